@@ -1,16 +1,17 @@
-import { promisify } from 'node:util';
-import { gunzip, gunzipSync } from 'node:zlib';
-import type { Dispatcher } from 'undici';
 import { steadyMs } from '../../common/steady-clock.ts';
 import type { Timers } from '../../common/timers.ts';
+import type { BodyBudget, BodyHolder } from './body-budget.ts';
 import {
   BodyLimitError,
   badStatus,
   DeadlineError,
   type FetchFailure,
   fetchFailure,
+  ResponseError,
 } from './fetch-failure.ts';
 import { NOTICEABLE_MS } from './hold-ups.ts';
+import { ReceivedBody } from './received-body.ts';
+import type { ResponseHandler, ResponseHead } from './response-parser.ts';
 
 export type FetchOutcome =
   | {
@@ -34,29 +35,26 @@ export interface Carrier {
   readonly maxBodyBytes: number;
   /** For the deadline. */
   readonly timers: Timers;
-  /** Number of answers that came over the present socket. */
-  answered: number;
-  /** Sends the request again. */
+  readonly budget: BodyBudget;
+  /** Sends the request, and passes the response to the exchange. */
   send(exchange: Exchange): void;
-  /** Destroys the socket, connected or connecting, and so ends the request. */
-  cutOff(reason: Error): void;
+  /** Destroys the socket, connected or connecting. The exchange hears nothing more from it. */
+  cutOff(): void;
   /** What carries the request on after a redirect, or why nothing does. null: it is left to the caller. */
   follow(location: string): Carrier | string | null;
   /** Closes what `follow` opened. */
   hangUpFollowed(): void;
 }
 
-/** Up to this size, uncompressing here is faster than in another thread, even for a zip bomb. */
-const SYNC_GUNZIP_BYTES = 4096;
-
-const gunzipAside = promisify(gunzip);
+/** The body of an error page is read up to this size, to keep the connection. */
+const MOST_SKIPPED_BYTES = 65_536;
 
 /**
  * One request and its answer, after redirects if there are any. Whatever the cache does, it ends by the
  * deadline, holds at most `maxBodyBytes`, and calls `done` once; anything that arrives later is ignored. The
  * deadline is extended once if this process was held up.
  */
-export class Exchange implements Dispatcher.DispatchHandler {
+export class Exchange implements ResponseHandler, BodyHolder {
   readonly #first: Carrier;
   /** Another one than the first after a redirect. */
   #carrier: Carrier;
@@ -71,10 +69,8 @@ export class Exchange implements Dispatcher.DispatchHandler {
   #gzip = false;
   #contentType = '';
   #location = '';
-  #chunks: Buffer[] = [];
-  #size = 0;
-  /** Whether the socket had carried an answer before this exchange. */
-  #onKeptSocket: boolean;
+  readonly #body: ReceivedBody;
+  #skippedBytes = 0;
 
   /** @param timeoutMs for connecting, headers and body together */
   constructor(carrier: Carrier, timeoutMs: number, done: (outcome: FetchOutcome) => void) {
@@ -82,7 +78,7 @@ export class Exchange implements Dispatcher.DispatchHandler {
     this.#carrier = carrier;
     this.#timeoutMs = timeoutMs;
     this.#done = done;
-    this.#onKeptSocket = carrier.answered > 0;
+    this.#body = new ReceivedBody(carrier.maxBodyBytes, carrier.budget, this);
     this.#dueMs = carrier.timers.now() + timeoutMs;
     this.#deadline = carrier.timers.set(() => this.#expire(), timeoutMs);
   }
@@ -96,53 +92,57 @@ export class Exchange implements Dispatcher.DispatchHandler {
   forget(): void {
     this.#done = null;
     this.#carrier.timers.clear(this.#deadline);
+    this.#body.drop();
   }
 
-  onRequestStart(): void {
+  onSent(): void {
     this.#sentMs = steadyMs();
   }
 
-  onResponseStart(
-    controller: Dispatcher.DispatchController,
-    status: number,
-    headers: Record<string, string | string[] | undefined>,
-  ): void {
-    if (status < 200) return;
+  onHead({ status, length, contentType, contentEncoding, location }: Readonly<ResponseHead>): void {
     this.#status = status;
-    this.#contentType = firstOf(headers['content-type']);
-    if (isRedirect(status)) this.#location = firstOf(headers['location']);
-    this.#gzip = firstOf(headers['content-encoding']).toLowerCase() === 'gzip';
-    if (Number(headers['content-length'] ?? 0) > this.#carrier.maxBodyBytes)
-      controller.abort(this.#tooLarge());
+    this.#contentType = contentType;
+    this.#gzip = contentEncoding.toLowerCase() === 'gzip';
+    if (isSuccess(status)) this.#body.reserve(length);
+    else if (isRedirect(status)) this.#location = location;
   }
 
-  onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
-    this.#size += chunk.length;
-    if (this.#size > this.#carrier.maxBodyBytes) controller.abort(this.#tooLarge());
-    else if (isSuccess(this.#status)) this.#chunks.push(chunk);
+  onBody(bytes: Buffer, start: number, end: number): void {
+    if (isSuccess(this.#status)) {
+      this.#body.append(bytes, start, end);
+      return;
+    }
+    this.#skippedBytes += end - start;
+    if (this.#skippedBytes > MOST_SKIPPED_BYTES) throw new BodyLimitError('the error page is too large');
   }
 
-  onResponseEnd(): void {
-    this.#carrier.answered++;
+  /** The response is complete. */
+  onEnd(): void {
     if (!isSuccess(this.#status)) {
       if (!this.#follows()) this.#finish(this.#badStatus());
       return;
     }
-    const [only] = this.#chunks;
-    const body =
-      this.#chunks.length === 1 && only !== undefined ? only : Buffer.concat(this.#chunks, this.#size);
-    if (this.#gzip && body.length > 0) this.#unpack(body);
-    else this.#answer(body);
+    if (this.#carrier === this.#first) this.#first.hangUpFollowed();
+    if (!this.#gzip || this.#body.bytes.length === 0) this.#answer();
+    else this.#body.gunzip((error) => (error === null ? this.#answer() : this.onError(error)));
   }
 
-  onResponseError(_controller: Dispatcher.DispatchController, error: Error): void {
-    if (this.#wasIdleClose(error)) {
-      this.#onKeptSocket = false;
-      // undici accepts no new request while it still reports a failure.
-      setImmediate(() => {
-        if (this.#done !== null) this.#carrier.send(this);
-      });
-    } else this.#fail(error);
+  /** The request has failed, and its socket is closed. */
+  onError(error: unknown): void {
+    // A bad status has already failed the poll, even if the body fails too.
+    if (this.#status !== 0 && !isSuccess(this.#status)) {
+      this.#finish(this.#badStatus());
+      return;
+    }
+    const reason = error instanceof Error ? error : new Error(String(error));
+    const isBegun = isSuccess(this.#status);
+    const failure = fetchFailure(reason, this.#carrier.url, isBegun ? 'body' : 'before-headers');
+    this.#finish({ kind: 'failure', failure: isBegun ? { ...failure, status: this.#status } : failure });
+  }
+
+  evict(): void {
+    this.#carrier.cutOff();
+    this.onError(new ResponseError('crowded out'));
   }
 
   /** Goes on where a redirect leads to, within the same deadline. */
@@ -155,19 +155,11 @@ export class Exchange implements Dispatcher.DispatchHandler {
       return true;
     }
     this.#carrier = next;
-    this.#onKeptSocket = next.answered > 0;
     this.#status = 0;
-    this.#size = 0;
+    this.#skippedBytes = 0;
     this.#location = '';
     next.send(this);
     return true;
-  }
-
-  /** The cache may close a kept connection just when it is used again. That is no failure: retry once. */
-  #wasIdleClose(error: Error): boolean {
-    const code = 'code' in error ? error.code : '';
-    const dropped = code === 'UND_ERR_SOCKET' || code === 'ECONNRESET' || code === 'EPIPE';
-    return dropped && this.#onKeptSocket && this.#status === 0 && this.#done !== null;
   }
 
   /** After a hold-up of this process, answers may still be unread. So the lost time is added, once. */
@@ -179,48 +171,13 @@ export class Exchange implements Dispatcher.DispatchHandler {
       this.#deadline = timers.set(() => this.#expire(), Math.min(lateMs, this.#timeoutMs));
       return;
     }
-    const error = new DeadlineError(`no complete answer within ${this.#timeoutMs} ms`);
-    this.#fail(error);
-    this.#carrier.cutOff(error);
+    this.#carrier.cutOff();
+    this.onError(new DeadlineError(`no complete answer within ${this.#timeoutMs} ms`));
   }
 
-  #tooLarge(): BodyLimitError {
-    return new BodyLimitError(`the body is larger than max_body_bytes (${this.#carrier.maxBodyBytes})`);
-  }
-
-  #unpack(packed: Buffer): void {
-    const limit = { maxOutputLength: this.#carrier.maxBodyBytes };
-    if (packed.length > SYNC_GUNZIP_BYTES) {
-      gunzipAside(packed, limit).then(
-        (body) => this.#answer(body),
-        (error: unknown) => this.#fail(error),
-      );
-      return;
-    }
-    let body: Buffer;
-    try {
-      body = gunzipSync(packed, limit);
-    } catch (error) {
-      this.#fail(error);
-      return;
-    }
-    this.#answer(body);
-  }
-
-  #answer(body: Buffer): void {
+  #answer(): void {
+    const body = this.#body.bytes;
     this.#finish({ kind: 'answer', body, contentType: this.#contentType, sentMs: this.#sentMs });
-  }
-
-  #fail(error: unknown): void {
-    // A bad status has already failed the poll, even if the body fails too.
-    if (this.#status !== 0 && !isSuccess(this.#status)) {
-      this.#finish(this.#badStatus());
-      return;
-    }
-    const reason = error instanceof Error ? error : new Error(String(error));
-    const isBegun = isSuccess(this.#status);
-    const failure = fetchFailure(reason, this.#carrier.url, isBegun ? 'body' : 'before-headers');
-    this.#finish({ kind: 'failure', failure: isBegun ? { ...failure, status: this.#status } : failure });
   }
 
   #badStatus(): FetchOutcome {
@@ -234,7 +191,6 @@ export class Exchange implements Dispatcher.DispatchHandler {
     const done = this.#done;
     if (done === null) return;
     this.forget();
-    this.#chunks = [];
     if (this.#carrier !== this.#first && outcome.kind === 'failure') this.#first.hangUpFollowed();
     done(outcome);
   }
@@ -243,6 +199,3 @@ export class Exchange implements Dispatcher.DispatchHandler {
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
 const isRedirect = (status: number): boolean => [301, 302, 303, 307, 308].includes(status);
-
-const firstOf = (value: string | string[] | undefined): string =>
-  (Array.isArray(value) ? value[0] : value) ?? '';

@@ -30,12 +30,34 @@ export class BodyLimitError extends Error {
   readonly code = 'BODY_LIMIT';
 }
 
+/** Why the HTTP client ended a request. The codes are those of undici, so errors of both get the same texts. */
+export class ResponseError extends Error {
+  override readonly name = 'ResponseError';
+  readonly code: string;
+
+  constructor(kind: keyof typeof RESPONSE_CODES, message: string = kind) {
+    super(message);
+    this.code = RESPONSE_CODES[kind];
+  }
+}
+
+const RESPONSE_CODES = {
+  closed: 'UND_ERR_SOCKET',
+  truncated: 'UND_ERR_RES_CONTENT_LENGTH_MISMATCH',
+  malformed: 'HPE_INVALID',
+  'head too large': 'UND_ERR_HEADERS_OVERFLOW',
+  'unpacked too large': 'ERR_BUFFER_TOO_LARGE',
+  'crowded out': 'CROWDED_OUT',
+} as const;
+
 export interface FetchFailure {
   readonly class: FailureClass;
   /** What follows `fetch error: ` in the published status. */
   readonly text: string;
   /** Status of the answer, if one began. */
   readonly status?: number;
+  /** The monitor had no memory for the answer, so the failure says little about the cache. */
+  readonly isCrowdedOut?: true;
 }
 
 /** Whether the cache did not answer at all, or not in time. A refusal may come from a firewall. */
@@ -61,7 +83,7 @@ export const badStatus = (status: number, why = ''): FetchFailure => ({
 export function fetchFailure(error: Error, url: string, phase: FetchPhase): FetchFailure {
   const { class: failureClass, cause } = causeOf(error, phase);
   const text = phase === 'body' ? `reading body: ${cause}` : `Get "${url}": ${cause}`;
-  return { class: failureClass, text };
+  return { class: failureClass, text, ...(codeOf(error) === 'CROWDED_OUT' ? { isCrowdedOut: true } : {}) };
 }
 
 const codeOf = (error: Error): string =>
@@ -85,6 +107,9 @@ const dialErrors: Readonly<Record<string, readonly [FailureClass, string]>> = {
 
 function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause: string } {
   const code = codeOf(error);
+  // Several addresses were tried, and one of them did not answer in time.
+  if (error instanceof AggregateError && error.errors.some((each) => codeOf(each) === 'ETIMEDOUT'))
+    return { class: 'timeout', cause: `dial tcp: ${requestProblem(error)}` };
   const dial = dialErrors[code];
   if (dial !== undefined) return { class: dial[0], cause: `dial tcp${addressOf(error)}: ${dial[1]}` };
   switch (code) {
@@ -96,9 +121,11 @@ function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause:
             ? 'context deadline exceeded (Client.Timeout or context cancellation while reading body)'
             : 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)',
       };
-    // Several addresses were tried, and one of them did not answer in time.
-    case 'UND_ERR_CONNECT_TIMEOUT':
-      return { class: 'timeout', cause: `dial tcp: ${requestProblem(error)}` };
+    case 'CROWDED_OUT':
+      return {
+        class: 'too_large',
+        cause: 'too many large answers are in memory, and this one is the largest',
+      };
     case 'BODY_LIMIT':
       return { class: 'too_large', cause: error.message };
     case 'ECONNRESET':

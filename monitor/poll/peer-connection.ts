@@ -1,3 +1,4 @@
+import { monitorBodies } from './body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
 import type { FetchOutcome } from './exchange.ts';
 
@@ -15,8 +16,8 @@ export class PeerConnection {
   #isClosed = false;
 
   constructor(options: PeerConnectionOptions) {
-    this.#options = options;
-    this.#plain = new CacheConnection({ ...options, fqdn: '' });
+    this.#options = { ...options, budget: monitorBodies };
+    this.#plain = new CacheConnection({ ...this.#options, fqdn: '' });
   }
 
   /** Sends one request. Calls `done` exactly once, unless the connection is closed first. */

@@ -87,8 +87,7 @@ export class PeerPoller {
     const startMs = performance.now();
     polled.connection.fetch((outcome) => {
       if (outcome.kind === 'failure' && tries > 1) {
-        // undici accepts no new request while it still reports a failure.
-        setImmediate(() => this.#ask(polled, tries - 1));
+        this.#ask(polled, tries - 1);
         return;
       }
       polled.isRunning = false;

@@ -97,7 +97,7 @@ describe('a kept connection whose answer has begun to arrive', () => {
     const { server, asked } = await askedServer(t);
     const { way, timers } = wayTo(t, server.port);
     await pollQuickly(way, asked);
-    const begun = t.mock.method(Exchange.prototype, 'onResponseStart');
+    const begun = t.mock.method(Exchange.prototype, 'onHead');
     const outcome = fetchOver(way);
     await until('the request', () => asked.length === 2);
     asked[1]?.write(`${head(2)}o`);
