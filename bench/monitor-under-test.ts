@@ -1,16 +1,27 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { writeMonitorFiles } from '../sim/monitor-files.ts';
 import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
-import { buildWorld, type WorldOptions } from '../sim/world.ts';
+import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
+import type { LoopFigures } from './loop-probe.ts';
 
 /** Programs that can be measured: the monitor, and the minimum that any monitor on Node must do. */
 export type Program = 'monitor' | 'bare';
 
-const START_LIMIT_MS = 90_000;
+const START_LIMIT_MS = 180_000;
+
+interface StartOptions {
+  readonly program?: Program;
+  readonly settings: Readonly<Record<string, unknown>>;
+  /** The checkout that the program comes from; absent: `BENCH_ROOT`, or this one. */
+  readonly root?: string | undefined;
+  /** Measure its event loop, for `loopFigures`. */
+  readonly isProbed?: boolean;
+}
 
 /** A program that polls a simulated CDN. Other processes simulate the caches. */
 export class MonitorUnderTest {
@@ -31,14 +42,20 @@ export class MonitorUnderTest {
    *
    * @param root the checkout that `program` comes from
    */
-  static async start(
+  static start(
     program: Program,
     port: number,
     options: WorldOptions,
     settings: Readonly<Record<string, unknown>> = { stat_polling: false },
-    root: string = dirname(import.meta.dirname),
+    root?: string,
   ): Promise<MonitorUnderTest> {
-    const world = buildWorld(options);
+    return MonitorUnderTest.startOn(buildWorld(options), port, { program, settings, root });
+  }
+
+  /** The same for a CDN that is built already. */
+  static async startOn(world: World, port: number, options: StartOptions): Promise<MonitorUnderTest> {
+    const { program = 'monitor', settings, isProbed = false } = options;
+    const root = options.root ?? process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
     const [monitor] = world.monitors;
     if (monitor === undefined) throw new Error('a world without monitors cannot be measured');
     const trafficOps = await SimulatedTrafficOps.start(world);
@@ -53,7 +70,11 @@ export class MonitorUnderTest {
       program === 'bare'
         ? ['bench/bare.ts', files.opsCfg]
         : ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
-    const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'ignore'] });
+    const probe = isProbed ? ['--import', join(import.meta.dirname, 'loop-probe.ts')] : [];
+    const child = spawn(process.execPath, [...probe, ...args], {
+      cwd: root,
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+    });
     const started = new MonitorUnderTest(`http://127.0.0.1:${port}`, trafficOps, folder, child);
     await started.#untilReady();
     return started;
@@ -64,8 +85,21 @@ export class MonitorUnderTest {
     return this.#child.pid;
   }
 
+  /** Since the last call. */
+  async loopFigures(): Promise<LoopFigures> {
+    this.#child.send('figures');
+    const [figures] = await once(this.#child, 'message');
+    return figures;
+  }
+
+  /** Serialises and compresses the documents now, so that this does not compete with the monitor. @returns publishes them */
+  prepareSnapshot(world: World): () => void {
+    return this.#trafficOps.prepare(world);
+  }
+
   async stop(): Promise<void> {
-    this.#child.kill('SIGKILL');
+    // Its port is free only after it has ended.
+    if (this.#child.kill('SIGKILL')) await once(this.#child, 'exit');
     await this.#trafficOps.close();
     await rm(this.#folder, { recursive: true, force: true });
   }

@@ -20,11 +20,9 @@ const system = {
   notAvailable: false,
 };
 
-/** Statistics in the answer to a stat poll. */
+/** Statistics in the answer to a stat poll. All are counters that grow each second. */
 const STATS = 2000;
 
-/** This many of them grow each second, as on a cache with traffic. */
-const MOVING = 500;
 /** Number of payloads, one for each second. Then the counters start again, as after a restart. */
 const SECONDS = 100;
 
@@ -36,8 +34,7 @@ function allStats(second: number): Record<string, number> {
       stats[`plugin.remap_stats.edge.${xmlId}.${domain}.${name}`] = 900_000_000 + second * 1000;
   }
   for (let index = Object.keys(stats).length; index < STATS; index++)
-    stats[`proxy.process.http.sample_${index}.metric_total`] =
-      ((index * 7919) % 1_000_003) + (index < MOVING ? second * index : 0);
+    stats[`proxy.process.http.sample_${index}.metric_total`] = ((index * 7919) % 1_000_003) + second * index;
   return stats;
 }
 

@@ -1,10 +1,12 @@
-// npm run bench [-- poll stats serve latency assign lost share operator memory] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll stats serve latency assign blocks sizing soak lost share operator memory] : measures monitor and operator on this machine and prints a table.
+
 import { measureAssignment } from './assignment-time.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
 import { measureOperator } from './operator-scale.ts';
 import { measurePollCost, type PollCost } from './poll-cost.ts';
+import { measureAssignmentBlock, measureBlocks, measureSize, measureSoak, type Scenario } from './scale.ts';
 import { measureServeRate } from './serve-rate.ts';
 import { type MonitorShare, measureIdle, measureSharedGroup, reckonedMb, underWay } from './shared-group.ts';
 import { measureStatCost } from './stat-cost.ts';
@@ -171,12 +173,45 @@ async function lostCaches(): Promise<void> {
   }
 }
 
+/** Runs a measurement for each size in BENCH_CACHES, without and with statistics, or as BENCH_STATISTICS says. */
+async function forEachSize(
+  sizes: string,
+  measure: (scenario: Scenario) => Promise<void>,
+  statistics = 'no,yes',
+): Promise<void> {
+  const nginx = await NginxCaches.start(CACHE_PORT);
+  try {
+    for (const word of (process.env['BENCH_STATISTICS'] ?? statistics).split(',')) {
+      for (const caches of (process.env['BENCH_CACHES'] ?? sizes).split(',').map(Number))
+        await measure({ caches, hasStatistics: word === 'yes', nginx, port: MONITOR_PORT });
+    }
+  } finally {
+    await nginx.stop();
+  }
+}
+
+async function blocks(scenario: Scenario): Promise<void> {
+  await measureBlocks(scenario);
+  if (!scenario.hasStatistics) await measureAssignmentBlock(scenario);
+}
+
+function sizing(): Promise<void> {
+  console.log(
+    '| caches | stat polls | cores | polls done of due | memory, MB | peak with a new snapshot, MB |',
+  );
+  console.log('| --- | --- | --- | --- | --- | --- |');
+  return forEachSize('1000,5000,20000', measureSize);
+}
+
 const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['poll', pollCosts],
   ['stats', statCosts],
   ['serve', serveRate],
   ['latency', verdictLatency],
   ['assign', assignment],
+  ['blocks', () => forEachSize('500,5000,20000', blocks)],
+  ['sizing', sizing],
+  ['soak', () => forEachSize('1000', (scenario) => measureSoak(scenario, 30), 'yes')],
   ['lost', lostCaches],
   ['share', sharedGroup],
   ['operator', () => measureOperator(200, 5000)],
@@ -184,7 +219,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
 ]);
 
 /** They take minutes each, and nothing else should run on the machine. */
-const onRequest = ['lost', 'share', 'operator', 'memory'];
+const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'operator', 'memory'];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : all;

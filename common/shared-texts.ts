@@ -1,3 +1,5 @@
+import { stableHash } from './stable-hash.ts';
+
 /**
  * Replaces equal texts, and equal lists of them, by one object, to save memory. JSON.parse creates a new text
  * each time, and thousands of caches repeat the same few cachegroups, profiles and delivery services.
@@ -15,9 +17,10 @@ export class SharedTexts {
   }
 
   list<Text extends string>(texts: readonly Text[]): readonly Text[] {
-    const key = JSON.stringify(texts);
+    // The key is short, because thousands of lists may have thousands of texts each.
+    const key = `${texts.length} ${stableHash(texts.join())}`;
     const known = this.#lists.get(key);
-    if (known !== undefined) return known as readonly Text[];
+    if (known?.every((text, index) => text === texts[index])) return known as readonly Text[];
     const list = texts.map((text) => this.text(text));
     this.#lists.set(key, list);
     return list;

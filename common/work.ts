@@ -64,3 +64,17 @@ export function* concatenated(parts: readonly Buffer[]): Work<Buffer> {
   }
   return whole;
 }
+
+/** Passes the items to `use`, some at a time; an empty list if there are none. */
+export function* inBatches<Item>(items: Iterable<Item>, use: (batch: readonly Item[]) => void): Work {
+  let batch: Item[] = [];
+  for (const item of items) {
+    if (batch.length === STEP_ITEMS) {
+      use(batch);
+      batch = [];
+      yield;
+    }
+    batch.push(item);
+  }
+  use(batch);
+}

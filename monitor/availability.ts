@@ -1,6 +1,7 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
 import { steadyMs } from '../common/steady-clock.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
+import type { Work } from '../common/work.ts';
 import type { Settings } from './config/settings.ts';
 import { shortHostname } from './config/short-hostname.ts';
 import { legacyView } from './groups/legacy-view.ts';
@@ -66,6 +67,7 @@ export class Availability {
   readonly exchange: StatisticsExchange | null;
   readonly #gate: Gate;
   readonly #options: AvailabilityOptions;
+  #hasServices = false;
 
   constructor(options: AvailabilityOptions) {
     this.#options = options;
@@ -84,6 +86,7 @@ export class Availability {
         if (this.distributed !== null && change.caches.length > 0) options.onNews();
       },
       onResult: (polled) => this.distributed?.memberPolled(polled),
+      onCaches: (peer, caches, timeMs) => this.distributed?.memberReported(peer, caches, timeMs),
       onFault,
     });
     this.combined = new CombinedStates({
@@ -97,7 +100,10 @@ export class Availability {
     this.exchange = this.distributed !== null && exchanges ? this.#newExchange(this.distributed) : null;
     this.#gate = new Gate(
       this.states,
-      () => this.peering.unasked() ?? this.exchange?.unasked() ?? null,
+      () =>
+        this.#hasServices
+          ? (this.peering.unasked() ?? this.exchange?.unasked() ?? null)
+          : 'the first snapshot is being applied',
       () => this.contact.lostBecause(steadyMs()),
       options.onNews,
     );
@@ -114,21 +120,32 @@ export class Availability {
   }
 
   /**
-   * Works out from a snapshot who polls what; `apply` follows.
+   * Takes over a snapshot. The last step changes assignment, states and peers together, so that no request and
+   * no report to the operator sees a mixture. Call `applyServices` afterwards.
    *
-   * @throws AssignmentMissing if that cannot be known; then everything stays as it is
+   * @param beforeChange called in that step, while the states are still the old ones
+   * @returns warnings for people
+   * @throws AssignmentMissing if it is not known who polls what; then everything stays as it is
    */
-  assign({ snapshot, config, parameters }: AppliedSnapshot, nowMs: number): void {
-    this.distributed?.configure(snapshot, config.health.subjects, parameters, nowMs);
-  }
-
-  /** Takes over a snapshot for which `assign` did not throw. @returns warnings for people */
-  apply({ snapshot, config, parameters }: AppliedSnapshot, nowMs: number): readonly string[] {
-    const { healthProtocol } = this.#options.settings().monitor;
+  *apply(
+    { snapshot, config, parameters }: AppliedSnapshot,
+    beforeChange: () => void,
+  ): Work<readonly string[]> {
+    const choice = this.distributed === null ? null : yield* this.distributed.choose(snapshot);
+    yield;
+    const nowMs = Date.now();
+    beforeChange();
+    if (choice !== null) this.distributed?.configure(choice, config.health.subjects, parameters, nowMs);
     this.states.apply({ ...config.health, polledElsewhere: this.elsewhere }, nowMs);
     const warnings = this.#applyPeers(snapshot, parameters);
-    this.combined.apply(this.states.sorted, config.health.deliveryServices, healthProtocol, nowMs);
+    this.combined.applyCaches(this.states.sorted, this.#options.settings().monitor.healthProtocol, nowMs);
     return warnings;
+  }
+
+  /** Counts the caches of the delivery services. The gate does not open before this has ended once. */
+  *applyServices({ config }: AppliedSnapshot): Work {
+    yield* this.combined.applyServices(config.health.deliveryServices, Date.now());
+    this.#hasServices = true;
   }
 
   /** Takes over which caches this monitor polls now, under the same snapshot and assignment. */

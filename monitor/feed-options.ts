@@ -27,6 +27,7 @@ export function feedOptionsOf(
     },
     fallbackIntervalMs: monitor.monitorConfigPollingIntervalMs,
     shrinkHoldMs: monitor.snapshotShrinkHoldMs,
+    maxBytes: monitor.trafficOpsMaxBytes,
     pollingProtocol: monitor.cachePollingProtocol,
     historyCount: monitor.crConfigHistoryCount,
   };

@@ -1,7 +1,11 @@
+import { getHeapStatistics } from 'node:v8';
 import { monitorName } from '../common/ids.ts';
 import { messageOf, stackOf } from '../common/message-of.ts';
+import { Slicer } from '../common/slicer.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/traffic-ops/feed.ts';
+import { parseDocument } from '../common/traffic-ops/json-document.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
+import type { Work } from '../common/work.ts';
 import { Availability } from './availability.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
@@ -9,11 +13,13 @@ import { fixedKey } from './config/fixed-key.ts';
 import type { Settings } from './config/settings.ts';
 import { shortHostname } from './config/short-hostname.ts';
 import { feedOptionsOf } from './feed-options.ts';
+import { needsSnapshot } from './health/assigned-caches.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import { AssignmentMissing } from './intake/assignment-choice.ts';
 import { CachePolling } from './intake/cache-polling.ts';
-import { healthConfigOf } from './intake/health-config.ts';
+import { healthConfigInSteps } from './intake/health-config.ts';
 import { familiesOfHost, lackedFamilies } from './intake/host-families.ts';
+import { replacedCaches } from './intake/polling-plan.ts';
 import { eventLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { pollingParameters } from './poll/polling-parameters.ts';
@@ -25,6 +31,9 @@ import type { Served } from './serve/served.ts';
 import { VerdictNews } from './serve/verdict-news.ts';
 import { Serving } from './serving.ts';
 import { Statistics } from './stats/statistics.ts';
+
+/** How much of the heap the names and texts of all statistics may take. */
+const HISTORY_HEAP_SHARE = 0.4;
 
 /**
  * One Traffic Monitor: config → poll → parse → health → peers → groups → serve. Everything that decides is a
@@ -48,7 +57,12 @@ export class TrafficMonitor {
   readonly #serving: Serving;
   #settings: Settings;
   /** The newest snapshot; it may still wait for an assignment. */
-  #latest: Snapshot | null = null;
+  #latest: { readonly snapshot: Snapshot; readonly document: unknown } | null = null;
+  /** Applies snapshots, assignments and changed duties in slices, one after the other. */
+  readonly #changes = new Slicer({ isSerial: true });
+  /** Changes that wait there. One of each kind is enough: it uses what is newest when it starts. */
+  readonly #waiting = new Map<'snapshot' | 'duties', Promise<void>>();
+  #isStopped = false;
   /** The snapshot in force. */
   #snapshot: Snapshot | null = null;
   #warned: ReadonlySet<string> = new Set();
@@ -68,7 +82,11 @@ export class TrafficMonitor {
     const onNews = (): void => {
       if (this.#availability.closedBecause('direct') === null) this.#news.publish();
     };
-    this.#statistics = new Statistics(monitorName(shortHostname(settings)), onEvent);
+    this.#statistics = new Statistics(
+      monitorName(shortHostname(settings)),
+      onEvent,
+      getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE,
+    );
     this.#feed = new TrafficOpsFeed(this.#feedOptions(settings));
     this.#credentials = new CredentialFiles({
       inUse: () => this.#settings.ops,
@@ -91,7 +109,7 @@ export class TrafficMonitor {
       onNews,
       onError: (component, message) => this.#error(component, message),
       onFault,
-      onAssignment: () => this.#applyLatest(),
+      onAssignment: () => void this.#applyLatest().catch(onFault),
       onDuties: () => this.#applyDuties(),
     });
     this.#polling = new CachePolling({
@@ -141,7 +159,7 @@ export class TrafficMonitor {
     await this.#authorities.follow(settings.monitor.cachePollingCaFile);
     await this.#availability.distributed?.follow();
     this.#feed.reconfigure(this.#feedOptions(settings));
-    this.#applyLatest();
+    await this.#applyLatest();
   }
 
   /** Log rotation sends SIGHUP too. It needs the logs reopened even if the new settings are refused. */
@@ -159,6 +177,7 @@ export class TrafficMonitor {
     this.#availability.distributed?.sources.reportNow();
     await new Promise((resolve) => setTimeout(resolve, drainMs));
     await this.#serving.stop();
+    this.#isStopped = true;
     this.#polling.stop();
     await this.#availability.stop();
     this.#credentials.stop();
@@ -217,6 +236,7 @@ export class TrafficMonitor {
       healthIntervalMs: () => this.#healthIntervalMs,
       errors: () => this.#errors,
       garbageCollection: watchGarbageCollection(),
+      throttled: (poller) => this.#polling.costly.throttled(poller),
       recent: this.#polling.recent,
       guests: this.#polling.guests,
       monitorName: () => shortHostname(this.#settings),
@@ -228,45 +248,62 @@ export class TrafficMonitor {
     return feedOptionsOf(settings, {
       userAgent: userAgentOf(this.#identity),
       log: this.#logs.for('traffic-ops'),
-      onSnapshot: (snapshot) => {
-        this.#latest = snapshot;
-        this.#applyLatest();
+      onSnapshot: async (snapshot) => {
+        const { monitoring, crConfig } = snapshot;
+        const bytes = needsSnapshot(monitoring) ? await crConfig.document.unpackAside() : null;
+        const document = bytes === null ? null : await this.#changes.run(parseDocument(bytes));
+        this.#latest = { snapshot, document };
+        await this.#applyLatest();
       },
     });
   }
 
   /** For a new snapshot or assignment. If it cannot be applied, that is logged and nothing changes. */
-  #applyLatest(): void {
-    if (this.#latest === null) return;
+  async #applyLatest(): Promise<void> {
     try {
-      this.#apply(this.#latest);
+      await this.#change('snapshot', () => this.#apply());
     } catch (error) {
       if (!(error instanceof AssignmentMissing)) throw error;
       this.#error('groups', `the snapshot is not applied, everything stays as it was: ${error.message}`);
     }
   }
 
-  #apply(snapshot: Snapshot): void {
+  #change(kind: 'snapshot' | 'duties', begin: () => Work): Promise<void> {
+    const waiting = this.#waiting.get(kind);
+    if (waiting !== undefined) return waiting;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#waiting.set(kind, promise);
+    resolve(this.#changes.run(this.#untilStopped(kind, begin)));
+    return promise;
+  }
+
+  *#untilStopped(kind: 'snapshot' | 'duties', begin: () => Work): Work {
+    this.#waiting.delete(kind);
+    const work = begin();
+    while (!this.#isStopped && work.next().done !== true) yield;
+  }
+
+  /** Polls and requests go on between the steps. Routers get the new CDN snapshot when all are done. */
+  *#apply(): Work {
+    if (this.#latest === null) return;
+    const { snapshot, document } = this.#latest;
     const { monitor } = this.#settings;
     const { monitoring } = snapshot;
-    const config = healthConfigOf(snapshot, monitor);
+    const config = yield* healthConfigInSteps(monitoring, document, monitor);
+    const { subjects } = config.health;
     const parameters = pollingParameters(monitoring);
     const applied = { snapshot, config, parameters };
-    const nowMs = Date.now();
-    this.#availability.assign(applied, nowMs);
-    const { elsewhere } = this.#availability;
-    const unusable = this.#polling.prepare(
-      { config, monitoring, parameters, settings: monitor },
-      elsewhere,
-      nowMs,
+    const polling = this.#polling;
+    const replaced = yield* replacedCaches(subjects, this.#availability.states);
+    const peerWarnings = yield* this.#availability.apply(applied, () =>
+      polling.forgetRates(replaced, Date.now()),
     );
-    const peerWarnings = this.#availability.apply(applied, nowMs);
-    const familyWarnings = lackedFamilies(
-      config.health.subjects,
-      monitor.cachePollingProtocol,
-      familiesOfHost(),
-    );
-    const polled = this.#polling.poll();
+    yield;
+    const pollingConfig = { config, monitoring, parameters, settings: monitor };
+    const unusable = yield* polling.prepareInSteps(pollingConfig, this.#availability.elsewhere, Date.now());
+    const polled = yield* polling.pollInSteps();
+    const familyWarnings = lackedFamilies(subjects, monitor.cachePollingProtocol, familiesOfHost());
+    yield* this.#availability.applyServices(applied);
     this.#snapshot = snapshot;
     this.#healthIntervalMs = parameters.healthIntervalMs;
     this.#warnOnce([
@@ -285,7 +322,9 @@ export class TrafficMonitor {
   /** This monitor polls other caches than before, under the same snapshot and assignment. */
   #applyDuties(): void {
     this.#availability.applyDuties();
-    this.#polling.setPolledElsewhere(this.#availability.elsewhere, Date.now());
+    this.#change('duties', () =>
+      this.#polling.setPolledElsewhere(this.#availability.elsewhere, Date.now()),
+    ).catch((error) => this.reportUnexpected(error));
   }
 
   /** Logs a warning when it is new, not again with each snapshot that still has the problem. */

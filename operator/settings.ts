@@ -1,4 +1,5 @@
 import { LISTEN_RULE, type ListenAddress, listenAddress } from '../common/listen-address.ts';
+import { MAX_ANSWER_BYTES } from '../common/traffic-ops/answer-body.ts';
 import type { GroupPlan, ServiceParameters } from './resources/group-plan.ts';
 import { dnsLabel } from './resources/names.ts';
 
@@ -31,6 +32,8 @@ export interface OperatorSettings {
   readonly allowedUrls: readonly AllowedUrl[];
   /** How long to hold back a snapshot that lacks many of the caches in force; 0: not at all. */
   readonly snapshotShrinkHoldMs: number;
+  /** Limit of one answer of Traffic Ops, for the operator and its monitors; absent: the default. */
+  readonly trafficOpsMaxBytes?: number;
   /** The Service for routers; null: there is none. */
   readonly routerService: ServiceParameters | null;
   readonly networkPolicy: boolean;
@@ -116,6 +119,7 @@ export function readSettings(environment: Environment): OperatorSettings {
       'SNAPSHOT_SHRINK_HOLD_SECONDS',
       text('SNAPSHOT_SHRINK_HOLD_SECONDS', '300'),
     ),
+    ...maxBytesOf(text('TRAFFIC_OPS_MAX_MEBIBYTES', '128')),
     routerService: serviceOf(text('ROUTER_SERVICE', '{}')),
     networkPolicy: flag('NETWORK_POLICY', 'false'),
     networkPolicySources: sourcesOf(text('NETWORK_POLICY_SOURCES', '[]')),
@@ -200,6 +204,16 @@ function secondsOf(name: string, value: string): number {
   if (!/^\d{1,6}$/.test(value))
     throw new Error(`${name} is "${value}": it has to be a whole number of seconds`);
   return Number(value) * 1000;
+}
+
+/** The default is left out: a new key in the config of monitors would replace all pods. */
+function maxBytesOf(mebibytes: string): { readonly trafficOpsMaxBytes?: number } {
+  if (!/^[1-9]\d{0,3}$/.test(mebibytes))
+    throw new Error(
+      `TRAFFIC_OPS_MAX_MEBIBYTES is "${mebibytes}": it has to be a whole number from 1 to 9999`,
+    );
+  const bytes = Number(mebibytes) * 2 ** 20;
+  return bytes === MAX_ANSWER_BYTES ? {} : { trafficOpsMaxBytes: bytes };
 }
 
 function leaseOf(name: string, value: string): number {

@@ -141,6 +141,16 @@ export class SimulatedTrafficOps {
     this.#documents = documentsOf(this.#content);
   }
 
+  /** Serialises and compresses large documents ahead of time. @returns serves them from then on */
+  prepare(content: TrafficOpsContent): () => void {
+    const documents = documentsOf(content);
+    for (const document of Object.values(documents)) void document.packed;
+    return () => {
+      this.#content = content;
+      this.#documents = documents;
+    };
+  }
+
   /** Serves exactly these documents: they may be older, of another CDN, or nonsense. */
   serveVerbatim(documents: Partial<Record<DocumentName, unknown>>): void {
     this.#documents = {

@@ -1,8 +1,9 @@
 import { byByteOrder } from '../byte-order.ts';
 import type { CachegroupName, GroupName } from '../ids.ts';
 import type { Coordinates } from '../traffic-ops/monitoring.ts';
+import { finish, mapped, type Work } from '../work.ts';
 import { distanceKm, placeAt } from './distance.ts';
-import { NOBODY, shareOut } from './share-out.ts';
+import { NOBODY, shareOutInSteps } from './share-out.ts';
 
 /** The place of a group of monitors. */
 export interface GroupPlace {
@@ -33,10 +34,17 @@ export function assignClosest(
   groups: readonly ClosestTaker[],
   cachegroups: readonly CachegroupPlace[],
 ): Map<GroupName, CachegroupName[]> {
+  return finish(assignClosestInSteps(groups, cachegroups));
+}
+
+export function* assignClosestInSteps(
+  groups: readonly ClosestTaker[],
+  cachegroups: readonly CachegroupPlace[],
+): Work<Map<GroupName, CachegroupName[]>> {
   const takers = inByteOrder(groups);
   const items = inByteOrder(cachegroups);
-  const owners = shareOut({
-    costs: distancesKm(takers, items),
+  const owners = yield* shareOutInSteps({
+    costs: yield* distancesInSteps(takers, items),
     loads: takers.map(({ load = 0 }) => load),
     previous: new Int32Array(items.length).fill(NOBODY),
   });
@@ -50,8 +58,15 @@ export function distancesKm(
   groups: readonly GroupPlace[],
   cachegroups: readonly CachegroupPlace[],
 ): Float64Array[] {
+  return finish(distancesInSteps(groups, cachegroups));
+}
+
+function distancesInSteps(
+  groups: readonly GroupPlace[],
+  cachegroups: readonly CachegroupPlace[],
+): Work<Float64Array[]> {
   const places = cachegroups.map(({ coordinates }) => placeAt(coordinates));
-  return groups.map(({ coordinates }) => {
+  return mapped(groups, ({ coordinates }) => {
     const from = placeAt(coordinates);
     return Float64Array.from(places, (place) => distanceKm(from, place));
   });

@@ -100,7 +100,8 @@ function checkNames({ group, groups }: AssignmentDocument): void {
     if (known.has(name))
       throw new AssignmentError(`groups has ${quote(name)} twice: each group may appear only once`);
     known.add(name);
-    const twice = cachegroups.find((cachegroup, index) => cachegroups.indexOf(cachegroup) !== index);
+    const seen = new Set<string>();
+    const twice = cachegroups.find((cachegroup, index) => seen.add(cachegroup).size === index);
     if (twice !== undefined)
       throw new AssignmentError(`the group ${quote(name)} has the cachegroup ${quote(twice)} twice`);
     for (const member of members) {

@@ -1,3 +1,5 @@
+import { finish, type Work } from '../work.ts';
+
 /** Items to share out over takers. Both are numbers; lower numbers win ties. */
 export interface Sharing {
   /**
@@ -24,10 +26,12 @@ export const NOBODY = -1;
  * move when a taker is added, and only its own when one is removed. Items that nobody may take stay with
  * `NOBODY`.
  */
-export function shareOut(sharing: Sharing): Int32Array {
+export const shareOut = (sharing: Sharing): Int32Array => finish(shareOutInSteps(sharing));
+
+export function* shareOutInSteps(sharing: Sharing): Work<Int32Array> {
   const run = new ShareOut(sharing);
-  run.giveOutFree();
-  while (run.even());
+  yield* run.giveOutFree();
+  while (yield* run.even());
   return run.owners;
 }
 
@@ -43,11 +47,12 @@ class ShareOut {
     for (const taker of this.owners) this.#carry(taker, 1);
   }
 
-  giveOutFree(): void {
+  *giveOutFree(): Work {
     const free = Uint32Array.from([...this.owners.keys()].filter((item) => this.owners[item] === NOBODY));
     let count = free.length;
     const takers = new Set(this.#costs.keys());
     while (count > 0) {
+      yield;
       const taker = this.#leastLoaded(takers);
       if (taker === NOBODY) return;
       const place = this.#cheapest(taker, free.subarray(0, count));
@@ -67,10 +72,11 @@ class ShareOut {
    * Returns whether anything moved. If so, call it again: a taker that found nothing to take may find
    * something now.
    */
-  even(): boolean {
+  *even(): Work<boolean> {
     let moved = false;
     const takers = new Set(this.#costs.keys());
     for (let taker = this.#leastLoaded(takers); taker !== NOBODY; taker = this.#leastLoaded(takers)) {
+      yield;
       const item = this.#takeOver(taker);
       if (item === NOBODY) {
         takers.delete(taker);

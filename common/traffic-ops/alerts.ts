@@ -6,8 +6,12 @@ export interface Alert {
   readonly text: string;
 }
 
+/** A larger answer is no message for people, and searching it would block the process. */
+const MOST_ALERT_BYTES = 2 ** 20;
+
 /** The alerts in an answer of Traffic Ops; none if the answer has another form. */
 export function alertsOf(body: Buffer): Alert[] {
+  if (body.length > MOST_ALERT_BYTES) return [];
   try {
     const bytes = topLevelValue(body, 'alerts');
     const value: unknown = bytes === undefined ? [] : JSON.parse(bytes.toString());

@@ -20,6 +20,9 @@ export const SHORTEST_GIVEN_MS = 400;
  */
 export const LONGEST_GIVEN_MS = 300_000;
 
+/** After an answer that was too large: receiving it again costs both sides much, and rarely helps. */
+export const TOO_LARGE_PAUSE_MS = 60_000;
+
 /**
  * Milliseconds to wait after a failed login; rule: reference 2.3.
  *

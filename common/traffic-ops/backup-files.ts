@@ -1,8 +1,8 @@
 import { open, readFile, realpath, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../message-of.ts';
-import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
-import { decodeMonitoringBytes } from './decode-monitoring.ts';
+import { crConfigProblem, decodeCrConfig, loadCrConfig } from './cr-config.ts';
+import { decodeMonitoringBytes, loadMonitoring } from './decode-monitoring.ts';
 import { KeptDocument } from './kept-document.ts';
 import type { CrConfig, MonitoringConfig } from './monitoring.ts';
 
@@ -89,31 +89,32 @@ export class BackupFiles {
    *
    * @throws Error naming the file and what is wrong with it, or if the disk does not answer
    */
-  load(): Promise<BackupDocuments> {
-    return this.#patiently(() => this.#loadBoth());
+  async load(): Promise<BackupDocuments> {
+    const paths = this.#paths;
+    const files = await this.#patiently(
+      async () => [await read(paths.monitoring), await read(paths.crConfig)] as const,
+    );
+    const monitoringDocument = await KeptDocument.of(files[0]);
+    const monitoring = await loadMonitoring(monitoringDocument).catch(
+      unusable(`backup file ${paths.monitoring}`),
+    );
+    const crConfig = await loadCrConfig(await KeptDocument.of(files[1]))
+      .then(complete)
+      .catch(unusable(`backup file ${paths.crConfig}`));
+    return { monitoring, monitoringDocument, crConfig };
   }
 
   /** As `load`, but null if the files were last in force before this time, or if they cannot be used. */
   async loadSince(sinceMs: number): Promise<DatedBackup | null> {
     try {
-      return await this.#patiently(async () => {
-        const files = await Promise.all([stat(this.#paths.monitoring), stat(this.#paths.crConfig)]);
-        const inForceMs = Math.min(...files.map(({ mtimeMs }) => mtimeMs));
-        return inForceMs >= sinceMs ? { ...(await this.#loadBoth()), inForceMs } : null;
-      });
+      const { monitoring, crConfig } = this.#paths;
+      const files = await this.#patiently(() => Promise.all([stat(monitoring), stat(crConfig)]));
+      const inForceMs = Math.min(...files.map(({ mtimeMs }) => mtimeMs));
+      return inForceMs >= sinceMs ? { ...(await this.load()), inForceMs } : null;
     } catch {
       // A monitor needs no backup files while Traffic Ops answers.
       return null;
     }
-  }
-
-  async #loadBoth(): Promise<BackupDocuments> {
-    const monitoring = new KeptDocument(await read(this.#paths.monitoring));
-    const crConfig = new KeptDocument(await read(this.#paths.crConfig));
-    return decodeBackup(monitoring, crConfig, {
-      monitoring: `backup file ${this.#paths.monitoring}`,
-      crConfig: `backup file ${this.#paths.crConfig}`,
-    });
   }
 
   /**
@@ -148,14 +149,22 @@ export function decodeBackup(
   names: { readonly monitoring: string; readonly crConfig: string },
 ): BackupDocuments {
   const monitoring = naming(names.monitoring, () => decodeMonitoringBytes(monitoringDocument.unpack()));
-  const crConfig = naming(names.crConfig, () => {
-    const decoded = decodeCrConfig(crConfigDocument);
-    const problem = crConfigProblem(decoded.stats, undefined, 0);
-    if (problem !== undefined) throw new Error(problem);
-    return decoded;
-  });
+  const crConfig = naming(names.crConfig, () => complete(decodeCrConfig(crConfigDocument)));
   return { monitoring, monitoringDocument, crConfig };
 }
+
+/** @throws Error if the snapshot lacks its name or date */
+function complete(crConfig: CrConfig): CrConfig {
+  const problem = crConfigProblem(crConfig.stats, undefined, 0);
+  if (problem !== undefined) throw new Error(problem);
+  return crConfig;
+}
+
+const unusable =
+  (name: string) =>
+  (error: unknown): never => {
+    throw new Error(`${name} not usable: ${messageOf(error)}`, { cause: error });
+  };
 
 async function read(file: string): Promise<Buffer> {
   if (file === '') throw new Error('no backup file is configured');
@@ -170,7 +179,7 @@ function naming<Value>(name: string, decode: () => Value): Value {
   try {
     return decode();
   } catch (error) {
-    throw new Error(`${name} not usable: ${messageOf(error)}`, { cause: error });
+    return unusable(name)(error);
   }
 }
 

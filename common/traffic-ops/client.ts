@@ -1,7 +1,8 @@
 import type { CdnName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
+import { documentSlicer } from './answer-body.ts';
 import { TrafficOpsError } from './errors.ts';
-import { parseJson } from './json-document.ts';
+import { parseDocument } from './json-document.ts';
 import type { KeptDocument } from './kept-document.ts';
 import { type OwnCdn, ownCdn } from './own-cdn.ts';
 import { type Connection, TrafficOpsSession } from './session.ts';
@@ -14,10 +15,12 @@ export interface TrafficOpsClientOptions {
   readonly userAgent: string;
   /** Deadline of a single exchange, 10 s by the contract. */
   readonly timeoutMs?: number | undefined;
+  /** Of an answer; undefined: the default. */
+  readonly maxBytes?: number | undefined;
   readonly now?: () => number;
 }
 
-export type Decode<Value> = (document: KeptDocument) => Value;
+export type Decode<Value> = (document: KeptDocument) => Value | Promise<Value>;
 
 export interface Fetched<Value> {
   readonly value: Value;
@@ -43,6 +46,7 @@ export class TrafficOpsClient {
       connection: options.connection,
       userAgent: options.userAgent,
       timeoutMs: options.timeoutMs ?? 10_000,
+      maxBytes: options.maxBytes,
       now: options.now ?? Date.now,
     };
     this.#v5 = new TrafficOpsSession({ ...common, versions: ['5.0'] });
@@ -72,7 +76,7 @@ export class TrafficOpsClient {
     return this.#try(async (session, major) => {
       const { document, remoteAddress } = await session.get(path, signal);
       try {
-        return ownCdn(parseJson(document.unpack().toString()), hostName, major);
+        return ownCdn(await documentSlicer.run(parseDocument(await document.unpackAside())), hostName, major);
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
         throw new TrafficOpsError('missing', `GET ${path}: ${reason}`, { remoteAddress });
@@ -94,7 +98,7 @@ export class TrafficOpsClient {
     return this.#try(async (session) => {
       const { document, remoteAddress } = await session.get(path, signal);
       try {
-        return { value: decode(document), document, remoteAddress };
+        return { value: await decode(document), document, remoteAddress };
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
         throw new TrafficOpsError('decode', `GET ${path}: ${reason}`, { remoteAddress });
@@ -110,6 +114,8 @@ export class TrafficOpsClient {
       first = asTrafficOpsError(error);
       // After an abort nobody waits for the answer, and a wrong address is wrong for both versions.
       if (first.kind === 'aborted' || first.kind === 'config') throw first;
+      // The other version would send as much again.
+      if (first.kind === 'too-large') throw first;
       // The user lacks the permission in both versions, so a login with 4.x would not help.
       if (first.kind === 'status' && first.status === 403 && !this.#v4.isLoggedIn) throw first;
     }
@@ -124,7 +130,7 @@ export class TrafficOpsClient {
 function bothFailed(first: TrafficOpsError, second: TrafficOpsError): TrafficOpsError {
   if (second.kind === 'aborted') return second;
   // 501 only means that this Traffic Ops is older, so the second error is the one that matters.
-  const telling = first.status === 501 ? second : first;
+  const telling = first.status === 501 || second.kind === 'too-large' ? second : first;
   const both = `with API 5.0: ${first.message}; with API 4.x: ${second.message}`;
   // If Traffic Ops is down, both errors are the same. Say it once: people read this on a phone at night.
   const isSame = second.message.replace(/\/api\/4\.\d\//, '/api/5.0/') === first.message;

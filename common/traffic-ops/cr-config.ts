@@ -1,8 +1,10 @@
 import { type CacheName, cacheName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
 import { SharedTexts } from '../shared-texts.ts';
+import { finish, mapped, type Work } from '../work.ts';
+import { documentSlicer } from './answer-body.ts';
 import { FieldError, Fields } from './fields.ts';
-import { parseJson } from './json-document.ts';
+import { parseDocument } from './json-document.ts';
 import type { KeptDocument } from './kept-document.ts';
 import type { CrConfig, CrConfigStats } from './monitoring.ts';
 
@@ -16,15 +18,32 @@ export class CrConfigError extends Error {
  *
  * @throws CrConfigError if it is no JSON object, or a field of `stats` has the wrong type
  */
-export function decodeCrConfig(document: KeptDocument): CrConfig {
+export const decodeCrConfig = (document: KeptDocument): CrConfig =>
+  finish(decode(document, document.unpack()));
+
+/** The same, without blocking the event loop. */
+export const loadCrConfig = async (document: KeptDocument): Promise<CrConfig> =>
+  documentSlicer.run(decode(document, await document.unpackAside()));
+
+/** Drops all but `stats` and the statuses of caches while the document is parsed. */
+function condense([top, ...below]: readonly string[], value: unknown): unknown {
+  if (top === undefined || top.toLowerCase() === 'stats') return value;
+  if (top.toLowerCase() !== 'contentservers' || below.length > 1) return null;
+  return below.length === 0 ? { status: statusIn(value) } : value;
+}
+
+const statusIn = (server: unknown): unknown =>
+  typeof server === 'object' && server !== null && 'status' in server ? server.status : '';
+
+function* decode(document: KeptDocument, bytes: Buffer): Work<CrConfig> {
   try {
-    const value = parseJson(document.unpack().toString());
+    const value = yield* parseDocument(bytes, condense);
     const fields = new Fields(value, 'CRConfig');
     const stats = decodeStats(fields.object('stats'));
     return {
       document,
       stats,
-      caches: decodeStatuses(fields.entries('contentServers')),
+      caches: yield* decodeStatuses(fields.entries('contentServers')),
     };
   } catch (error) {
     if (error instanceof FieldError) throw new CrConfigError(`invalid CRConfig: ${error.message}`);
@@ -33,12 +52,12 @@ export function decodeCrConfig(document: KeptDocument): CrConfig {
 }
 
 /** A status of a wrong type is left out: a monitor needs none here. */
-function decodeStatuses(servers: readonly [string, unknown][]): Map<CacheName, string> {
+function* decodeStatuses(servers: readonly [string, unknown][]): Work<Map<CacheName, string>> {
   const shared = new SharedTexts();
   return new Map(
-    servers.map(([name, server]) => {
-      const status = typeof server === 'object' && server !== null && 'status' in server ? server.status : '';
-      return [cacheName(name), typeof status === 'string' ? shared.text(status) : ''];
+    yield* mapped(servers, ([name, server]) => {
+      const status = statusIn(server);
+      return [cacheName(name), typeof status === 'string' ? shared.text(status) : ''] as const;
     }),
   );
 }

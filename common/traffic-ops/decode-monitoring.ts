@@ -1,11 +1,14 @@
 import { cachegroupName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
 import { SharedTexts } from '../shared-texts.ts';
+import { finish, mapped, type Work } from '../work.ts';
+import { documentSlicer } from './answer-body.ts';
 import { decodeProfile } from './decode-profiles.ts';
 import { decodeCache, decodeDeliveryService, decodeMonitor } from './decode-servers.ts';
 import { FieldError, Fields, wrongType } from './fields.ts';
-import { parseJson } from './json-document.ts';
-import type { MonitoringConfig } from './monitoring.ts';
+import { parseDocument } from './json-document.ts';
+import type { KeptDocument } from './kept-document.ts';
+import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
 
 /** The monitoring config cannot be used at all. The message says exactly why. */
@@ -20,41 +23,72 @@ export class MonitoringError extends Error {
  *
  * @throws MonitoringError naming the place and the value, or the rule that is broken
  */
-export function decodeMonitoring(value: unknown): MonitoringConfig {
-  const config = decode(value);
+export const decodeMonitoring = (value: unknown): MonitoringConfig =>
+  finish(validated(value, new SharedTexts()));
+
+/** As `decodeMonitoring`, from JSON text. @throws MonitoringError also if it is no JSON */
+export const decodeMonitoringBytes = (bytes: Buffer): MonitoringConfig => finish(decodeBytes(bytes));
+
+/** The same, without blocking the event loop. */
+export const loadMonitoring = async (document: KeptDocument): Promise<MonitoringConfig> =>
+  documentSlicer.run(decodeBytes(await document.unpackAside()));
+
+/** A cache that was decoded while the document was parsed: as JSON, all of them would take ten times the memory. */
+class DecodedCache {
+  readonly cache: CacheServer;
+
+  constructor(cache: CacheServer) {
+    this.cache = cache;
+  }
+}
+
+function* decodeBytes(bytes: Buffer): Work<MonitoringConfig> {
+  const shared = new SharedTexts();
+  const condense = (path: readonly string[], member: unknown): unknown => {
+    if (path.length !== 1 || path[0]?.toLowerCase() !== 'trafficservers') return member;
+    try {
+      return new DecodedCache(decodeCache(new Fields(member, ''), shared));
+    } catch {
+      // `decode` meets the same error, and knows its place.
+      return member;
+    }
+  };
+  let value: unknown;
+  try {
+    value = yield* parseDocument(bytes, condense);
+  } catch (error) {
+    throw new MonitoringError(`the monitoring config is not JSON: ${messageOf(error)}`, { cause: error });
+  }
+  return yield* validated(value, shared);
+}
+
+function* validated(value: unknown, shared: SharedTexts): Work<MonitoringConfig> {
+  const config = yield* decode(value, shared);
   const problem = monitoringProblem(config);
   if (problem !== undefined) throw new MonitoringError(problem);
   return config;
 }
 
-/** As `decodeMonitoring`, from JSON text. @throws MonitoringError also if it is no JSON */
-export function decodeMonitoringBytes(bytes: Buffer): MonitoringConfig {
-  let value: unknown;
-  try {
-    value = parseJson(bytes.toString());
-  } catch (error) {
-    throw new MonitoringError(`the monitoring config is not JSON: ${messageOf(error)}`, { cause: error });
-  }
-  return decodeMonitoring(value);
-}
-
-function decode(value: unknown): MonitoringConfig {
+function* decode(value: unknown, shared: SharedTexts): Work<MonitoringConfig> {
   try {
     const top = new Fields(value, '');
-    const shared = new SharedTexts();
+    const each = <Item>(key: string, read: (fields: Fields) => Item): Work<Item[]> =>
+      mapped(top.list(key), (item, index) => read(new Fields(item, `${key}[${index}]`)));
+    const caches = yield* mapped(top.list('trafficServers'), (item, index) =>
+      item instanceof DecodedCache
+        ? item.cache
+        : decodeCache(new Fields(item, `trafficServers[${index}]`), shared),
+    );
     return {
-      caches: mapBy(
-        top.objects('trafficServers').map((server) => decodeCache(server, shared)),
-        (cache) => cache.name,
-      ),
-      monitors: mapBy(top.objects('trafficMonitors').map(decodeMonitor), (monitor) => monitor.name),
-      cachegroups: new Map(top.objects('cacheGroups').map(decodeCachegroup)),
-      profiles: mapBy(top.objects('profiles').map(decodeProfile), (profile) => profile.name),
+      caches: mapBy(caches, (cache) => cache.name),
+      monitors: mapBy(yield* each('trafficMonitors', decodeMonitor), (monitor) => monitor.name),
+      cachegroups: new Map(yield* each('cacheGroups', decodeCachegroup)),
+      profiles: mapBy(yield* each('profiles', decodeProfile), (profile) => profile.name),
       deliveryServices: mapBy(
-        top.objects('deliveryServices').map(decodeDeliveryService),
+        yield* each('deliveryServices', decodeDeliveryService),
         (service) => service.xmlId,
       ),
-      topologies: new Map(top.entries('topologies').map(decodeTopology)),
+      topologies: new Map(yield* mapped(top.entries('topologies'), decodeTopology)),
       parameters: decodeParameters(top.entries('config')),
     };
   } catch (error) {

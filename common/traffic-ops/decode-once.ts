@@ -5,31 +5,21 @@ import type { KeptDocument } from './kept-document.ts';
  * more than fetching it.
  */
 export class DecodeOnce<Value> {
-  readonly #decode: (document: KeptDocument) => Value;
-  #last: { readonly document: KeptDocument; readonly result: () => Value } | undefined;
+  readonly #decode: (document: KeptDocument) => Value | Promise<Value>;
+  #last: { readonly document: KeptDocument; readonly result: Promise<Value> } | undefined;
 
-  constructor(decode: (document: KeptDocument) => Value) {
+  constructor(decode: (document: KeptDocument) => Value | Promise<Value>) {
     this.#decode = decode;
   }
 
   /** @param accepted the document in force: Traffic Ops may return to it after it sent another one */
-  decode(
+  async decode(
     document: KeptDocument,
     accepted: { readonly document: KeptDocument; readonly value: Value } | undefined,
-  ): Value {
+  ): Promise<Value> {
     if (accepted?.document.equals(document)) return accepted.value;
-    if (!this.#last?.document.equals(document)) this.#last = { document, result: this.#attempt(document) };
-    return this.#last.result();
-  }
-
-  #attempt(document: KeptDocument): () => Value {
-    try {
-      const value = this.#decode(document);
-      return () => value;
-    } catch (error) {
-      return () => {
-        throw error;
-      };
-    }
+    if (!this.#last?.document.equals(document))
+      this.#last = { document, result: Promise.resolve(document).then(this.#decode) };
+    return this.#last.result;
   }
 }

@@ -1,6 +1,13 @@
-import { cachegroupName, cacheName, deliveryServiceId, monitorName, profileName } from '../ids.ts';
+import {
+  cachegroupName,
+  cacheName,
+  type DeliveryServiceId,
+  deliveryServiceId,
+  monitorName,
+  profileName,
+} from '../ids.ts';
 import type { SharedTexts } from '../shared-texts.ts';
-import type { Fields } from './fields.ts';
+import { Fields } from './fields.ts';
 import type {
   CacheServer,
   DeliveryService,
@@ -25,12 +32,21 @@ export function decodeCache(server: Fields, shared: SharedTexts): CacheServer {
     type: shared.text(server.string('type')),
     // Saves memory: it mostly equals the name, but is another string object.
     hashId: hashId === name ? name : hashId,
-    deliveryServices: shared.list(
-      server.objects('deliveryServices').map((ds) => deliveryServiceId(ds.string('xmlId'))),
-    ),
+    deliveryServices: shared.list(assignedOf(server)),
     interfaces: server.objects('interfaces').map((each) => decodeInterface(each, shared)),
   };
 }
+
+/** A large CDN has millions of these entries, so the usual `{"xmlId":"…"}` is read directly. */
+const assignedOf = (server: Fields): readonly DeliveryServiceId[] =>
+  server.list('deliveryServices').map((entry, index) => {
+    const xmlId = typeof entry === 'object' && entry !== null && 'xmlId' in entry ? entry.xmlId : null;
+    if (typeof xmlId === 'string' && Object.keys(entry as object).length === 1)
+      return deliveryServiceId(xmlId);
+    return deliveryServiceId(
+      new Fields(entry, `${server.place('deliveryServices')}[${index}]`).string('xmlId'),
+    );
+  });
 
 function decodeInterface(networkInterface: Fields, shared: SharedTexts): NetworkInterface {
   const name = networkInterface.string('name');

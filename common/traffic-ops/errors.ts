@@ -2,8 +2,10 @@
 export type TrafficOpsErrorKind =
   /** The address cannot be used, e.g. it is no URL. */
   | 'config'
-  /** No complete answer: refused, reset, not resolved, not trusted, too slow, too large. */
+  /** No complete answer: refused, reset, not resolved, not trusted, too slow. */
   | 'network'
+  /** The answer exceeds the limit. */
+  | 'too-large'
   /** An answer with a status that is an error. */
   | 'status'
   /** Traffic Ops did not let this user in. */

@@ -1,9 +1,11 @@
 import http from 'node:http';
 import https from 'node:https';
 import { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
 import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../connection-attempts.ts';
 import { withoutCredentials } from '../secrets.ts';
+import { AnswerTooLarge, bytesOf, MAX_ANSWER_BYTES, receive } from './answer-body.ts';
 import { TrafficOpsError } from './errors.ts';
 
 export { withoutCredentials } from '../secrets.ts';
@@ -11,7 +13,9 @@ export { withoutCredentials } from '../secrets.ts';
 /** One HTTP answer, whatever its status. */
 export interface Answer {
   readonly status: number;
+  /** Empty if its checksum is the one that the request knows. */
   readonly body: Buffer;
+  readonly checksum: string;
   /** `ip:port` of Traffic Ops, empty if unknown. */
   readonly remoteAddress: string;
   /** undefined: no such header. */
@@ -24,11 +28,11 @@ export interface Request {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** Of an earlier successful answer: if this one is the same, its body is not needed. */
+  readonly knownChecksum?: string | undefined;
   /** Aborted when the program no longer wants the answer. */
   readonly signal: AbortSignal;
 }
-
-const MAX_ANSWER_BYTES = 512 * 1024 * 1024;
 
 /** Codes of Node.js for a certificate whose authority is not known here. */
 const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
@@ -59,13 +63,14 @@ export class HttpExchange {
   readonly #httpAgent: http.Agent;
   readonly #httpsAgent: https.Agent;
   readonly #timeoutMs: number;
+  readonly #maxBytes: number;
   #connectedMs = performance.now();
   readonly #client = axios.create({
-    responseType: 'arraybuffer',
+    responseType: 'stream',
+    decompress: false,
     validateStatus: () => true,
     maxRedirects: 0,
     proxy: false,
-    maxContentLength: MAX_ANSWER_BYTES,
     // Bodies are bytes in both directions: axios must not convert them.
     transformRequest: [(data: unknown) => data],
     transformResponse: [(data: unknown) => data],
@@ -75,8 +80,14 @@ export class HttpExchange {
    * @param options.insecure do not verify the certificate of Traffic Ops
    * @param options.ca PEM of the authorities to trust instead of those of the process
    * @param options.timeoutMs for a whole exchange: connect, headers and body
+   * @param options.maxBytes of an answer, compressed or uncompressed
    */
-  constructor(options: { insecure: boolean; ca?: string | undefined; timeoutMs: number }) {
+  constructor(options: {
+    insecure: boolean;
+    ca?: string | undefined;
+    timeoutMs: number;
+    maxBytes?: number | undefined;
+  }) {
     const { insecure, ca, timeoutMs } = options;
     const kept = { keepAlive: true, autoSelectFamilyAttemptTimeout: Math.ceil(timeoutMs * ATTEMPT_SHARE) };
     this.#httpAgent = knowingPeers(new http.Agent(kept));
@@ -88,6 +99,7 @@ export class HttpExchange {
       }),
     );
     this.#timeoutMs = timeoutMs;
+    this.#maxBytes = options.maxBytes ?? MAX_ANSWER_BYTES;
   }
 
   /** Closes idle connections; the exchange can still be used. */
@@ -96,7 +108,7 @@ export class HttpExchange {
     this.#httpsAgent.destroy();
   }
 
-  /** @throws TrafficOpsError of kind `network` or `aborted`; a status is never an error here */
+  /** @throws TrafficOpsError of kind `network`, `too-large` or `aborted`; a status is never an error here */
   async send(request: Request): Promise<Answer> {
     const startMs = performance.now();
     if (startMs - this.#connectedMs > LONGEST_KEPT_MS) {
@@ -124,7 +136,7 @@ export class HttpExchange {
     request.signal.addEventListener('abort', abort);
     if (request.signal.aborted) abort();
     try {
-      const response: AxiosResponse<Buffer> = await this.#client.request({
+      const response: AxiosResponse<Readable> = await this.#client.request({
         method: request.method,
         url: request.url,
         headers: { Accept: null, 'Accept-Encoding': 'gzip', ...request.headers },
@@ -134,7 +146,16 @@ export class HttpExchange {
         httpAgent: this.#httpAgent,
         httpsAgent: this.#httpsAgent,
       });
-      return toAnswer(response);
+      const head = headOf(response);
+      if (Number(head.header('content-length')) > this.#maxBytes) {
+        response.data.destroy();
+        throw new AnswerTooLarge();
+      }
+      const sent = await receive(response.data, this.#maxBytes);
+      const isKnown = head.status < 300 && sent.checksum === request.knownChecksum;
+      const isPacked = /^(?:x-)?gzip$/i.test(head.header('content-encoding') ?? '');
+      const body = isKnown ? Buffer.alloc(0) : await bytesOf(sent, isPacked, this.#maxBytes);
+      return { ...head, body, checksum: sent.checksum };
     } finally {
       clearTimeout(timer);
       request.signal.removeEventListener('abort', abort);
@@ -144,6 +165,11 @@ export class HttpExchange {
   #failure(request: Request, error: unknown, startMs: number): TrafficOpsError {
     const what = `${request.method} ${withoutCredentials(request.url)}`;
     if (request.signal.aborted) return new TrafficOpsError('aborted', `${what}: given up`);
+    if (error instanceof AnswerTooLarge) {
+      const limit = `the answer is larger than ${this.#maxBytes} bytes`;
+      const remedy = 'if the CDN is that large, raise traffic_ops_max_bytes (chart: trafficOps.maxMebibytes)';
+      return new TrafficOpsError('too-large', `${what}: ${limit}; ${remedy}`);
+    }
     if (axios.isCancel(error) || codeOf(error) === 'ECONNABORTED') {
       return new TrafficOpsError('network', `${what}: no complete answer within ${this.#timeoutMs} ms`);
     }
@@ -168,11 +194,10 @@ function knowingPeers<Agent extends http.Agent>(agent: Agent): Agent {
   return agent;
 }
 
-function toAnswer(response: AxiosResponse<Buffer>): Answer {
+function headOf(response: AxiosResponse<Readable>): Omit<Answer, 'body' | 'checksum'> {
   const setCookies: unknown = response.headers['set-cookie'];
   return {
     status: response.status,
-    body: response.data,
     remoteAddress: remoteAddressOf(response.request),
     header: (name) => {
       const value: unknown = response.headers[name];

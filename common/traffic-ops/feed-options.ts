@@ -52,6 +52,8 @@ export interface TrafficOpsFeedOptions {
   readonly onSnapshot: (snapshot: Snapshot, monitoringDocument: KeptDocument) => void | Promise<void>;
   /** Deadline of one exchange with Traffic Ops; default: 10,000, as in the contract. */
   readonly requestTimeoutMs?: number;
+  /** Limit of one answer of Traffic Ops; undefined: 128 MiB. */
+  readonly maxBytes?: number | undefined;
   /** For tests. */
   readonly clock?: Clock;
   /** For tests: uniform in [0, 1). */

@@ -1,22 +1,23 @@
 import { type Clock, systemClock } from '../clock.ts';
 import { type CdnName, cdnName, monitorName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
-import { loginDelayMs, mayUseDisk, pollIntervalMs } from './backoff.ts';
+import { documentSlicer } from './answer-body.ts';
+import { loginDelayMs, mayUseDisk, pollIntervalMs, TOO_LARGE_PAUSE_MS } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
-import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
-import { decodeMonitoringBytes } from './decode-monitoring.ts';
+import { crConfigProblem, loadCrConfig } from './cr-config.ts';
+import { loadMonitoring } from './decode-monitoring.ts';
 import { DecodeOnce } from './decode-once.ts';
 import { TrafficOpsError } from './errors.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
-import type { KeptDocument } from './kept-document.ts';
+import { KeptDocument } from './kept-document.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
 import { type GuardConditions, lostPolls, RECENT_MS, ShrinkGuard } from './shrink-guard.ts';
-import { changedStatuses, withStatuses } from './status-changes.ts';
+import { bytesWithStatuses, changedStatusesInSteps } from './status-changes.ts';
 
 /** The address that the Go Traffic Monitor puts into the history when it continues with its own copy. */
 const OWN_COPY = '127.0.0.1';
@@ -46,19 +47,27 @@ export class FeedRun {
   readonly #cdnFinder: CdnFinder;
   readonly #backups: BackupFiles | undefined;
   readonly #configuredCdn: CdnName | undefined;
-  readonly #monitoring = new DecodeOnce((document) => decodeMonitoringBytes(document.unpack()));
-  readonly #crConfig = new DecodeOnce(decodeCrConfig);
+  readonly #monitoring = new DecodeOnce(loadMonitoring);
+  readonly #crConfig = new DecodeOnce(loadCrConfig);
+  /** Whether the last poll was refused for its size. */
+  #wasTooLarge = false;
 
   constructor(options: TrafficOpsFeedOptions, state: FeedState, signal: AbortSignal) {
     const clock = options.clock ?? systemClock;
     const now = () => clock.now();
-    const { connection, userAgent, monitorName, requestTimeoutMs } = options;
+    const { connection, userAgent, monitorName, requestTimeoutMs, maxBytes } = options;
     this.#options = options;
     this.#state = state;
     this.#signal = signal;
     this.#clock = clock;
     this.#configuredCdn = options.configuredCdn === '' ? undefined : cdnName(options.configuredCdn);
-    this.#client = new TrafficOpsClient({ connection, userAgent, now, timeoutMs: requestTimeoutMs });
+    this.#client = new TrafficOpsClient({
+      connection,
+      userAgent,
+      now,
+      timeoutMs: requestTimeoutMs,
+      maxBytes,
+    });
     this.#report = new FeedReport(options.log, now);
     this.#backups = options.backupFiles && new BackupFiles(options.backupFiles);
     this.#cdnFinder = new CdnFinder({
@@ -144,6 +153,7 @@ export class FeedRun {
 
   /** Polls both documents once. Returns what went wrong; undefined: nothing. */
   async #poll(): Promise<string | undefined> {
+    this.#wasTooLarge = false;
     try {
       await this.#takeNew();
       this.#state.reachable = true;
@@ -153,6 +163,7 @@ export class FeedRun {
       return undefined;
     } catch (error) {
       if (this.#signal.aborted) return undefined;
+      this.#wasTooLarge = error instanceof TrafficOpsError && error.kind === 'too-large';
       this.#state.reachable = isAnswer(error);
       this.#state.lastError = messageOf(error);
       this.#recordFailure(error);
@@ -198,7 +209,7 @@ export class FeedRun {
     this.#state.remoteAddress = remoteAddress;
     const fresh = { crConfig, monitoring: monitoring.value };
     await this.#preferRecentBackups(cdn, fresh);
-    const problem = this.#problemOf(cdn, fresh);
+    const problem = await this.#problemOf(cdn, fresh);
     if (problem !== undefined) {
       if (this.#state.shrinkGuard.lost > 0) await this.#takeStatuses(fresh);
       throw new SnapshotRefused(problem, crConfig.stats, remoteAddress);
@@ -212,7 +223,7 @@ export class FeedRun {
   }
 
   /** Why a snapshot must not replace the one in force; undefined: it may. */
-  #problemOf(cdn: CdnName, fresh: FreshDocuments): string | undefined {
+  async #problemOf(cdn: CdnName, fresh: FreshDocuments): Promise<string | undefined> {
     const { accepted, shrinkGuard } = this.#state;
     const nowMs = this.#clock.now();
     const problem = crConfigProblem(fresh.crConfig.stats, this.#state.previousOf(cdn), nowMs);
@@ -221,7 +232,7 @@ export class FeedRun {
       return problem;
     }
     const inForce = accepted?.snapshot.cdn === cdn ? accepted.snapshot : undefined;
-    return shrinkGuard.problem(inForce, fresh, this.#guardConditions(nowMs));
+    return documentSlicer.run(shrinkGuard.problemInSteps(inForce, fresh, this.#guardConditions(nowMs)));
   }
 
   #guardConditions(nowMs: number): GuardConditions {
@@ -261,10 +272,13 @@ export class FeedRun {
     if (accepted === undefined) return;
     const { snapshot, acceptedAt } = accepted;
     let { monitoringDocument } = accepted;
-    const statuses = changedStatuses(snapshot.monitoring, fresh, this.#pollingProtocol);
+    const statuses = await documentSlicer.run(
+      changedStatusesInSteps(snapshot.monitoring, fresh, this.#pollingProtocol),
+    );
     if (statuses.size > 0) {
-      monitoringDocument = withStatuses(monitoringDocument, statuses);
-      const monitoring = decodeMonitoringBytes(monitoringDocument.unpack());
+      const changing = bytesWithStatuses(await monitoringDocument.unpackAside(), statuses);
+      monitoringDocument = await KeptDocument.of(await documentSlicer.run(changing));
+      const monitoring = await loadMonitoring(monitoringDocument);
       this.#state.accepted = { snapshot: { ...snapshot, monitoring }, monitoringDocument, acceptedAt };
       this.#report.statusesChanged(snapshot.cdn, statuses);
       await this.#handOver(this.#state.accepted);
@@ -360,6 +374,7 @@ export class FeedRun {
 
   #untilNextPoll(startedAt: number): number {
     const interval = this.#intervalMs;
+    if (this.#wasTooLarge) return Math.max(interval, TOO_LARGE_PAUSE_MS);
     const left = startedAt + interval - this.#clock.now();
     return Math.min(interval, Math.max(0, left));
   }
@@ -374,5 +389,5 @@ export class FeedRun {
 
 /** Whether Traffic Ops answered the request, even if the answer is useless. */
 function isAnswer(error: unknown): boolean {
-  return !(error instanceof TrafficOpsError) || error.kind === 'decode' || error.kind === 'missing';
+  return !(error instanceof TrafficOpsError) || ['decode', 'missing', 'too-large'].includes(error.kind);
 }

@@ -3,6 +3,8 @@
  * unknown keys are ignored, null means the zero value, and a wrong type is an error that names the place.
  */
 
+import { keysOf } from '../large-json.ts';
+
 /** A value has the wrong type. The message names the place and the value. */
 export class FieldError extends Error {
   override readonly name = 'FieldError';
@@ -19,7 +21,7 @@ export class Fields {
     this.#place = place;
     if (value === null || value === undefined) return;
     if (typeof value !== 'object' || Array.isArray(value)) throw wrongType(place, value, 'an object');
-    for (const [key, field] of Object.entries(value)) {
+    for (const [key, field] of entriesOf(value)) {
       // As in Go: if a key occurs in two spellings, a later null does not replace the earlier value.
       if (field !== null) this.#values.set(key.toLowerCase(), field);
     }
@@ -105,10 +107,13 @@ export class Fields {
    */
   entries(key: string): [string, unknown][] {
     const value = this.raw(key) ?? {};
-    if (typeof value === 'object' && !Array.isArray(value)) return Object.entries(value);
+    if (typeof value === 'object' && !Array.isArray(value)) return entriesOf(value);
     throw wrongType(this.place(key), value, 'an object');
   }
 }
+
+const entriesOf = (object: object): [string, unknown][] =>
+  keysOf(object).map((key) => [key, (object as Record<string, unknown>)[key]]);
 
 /** `<place> is <value>: must be <wanted>`. */
 export function wrongType(place: string, value: unknown, wanted: string): FieldError {

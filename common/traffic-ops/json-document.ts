@@ -4,7 +4,9 @@
  * unchanged.
  */
 
+import { type LargeJsonOptions, PART_BYTES, parseLargeJson } from '../large-json.ts';
 import { messageOf } from '../message-of.ts';
+import { finish, type Work } from '../work.ts';
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -28,7 +30,10 @@ export class JsonDocumentError extends Error {
  * @returns undefined if there is no such key
  * @throws JsonDocumentError if the document is not an object, or ends early
  */
-export function topLevelValue(document: Buffer, wanted: string): Buffer | undefined {
+export const topLevelValue = (document: Buffer, wanted: string): Buffer | undefined =>
+  finish(topLevelValueInSteps(document, wanted));
+
+export function* topLevelValueInSteps(document: Buffer, wanted: string): Work<Buffer | undefined> {
   const key = wanted.toLowerCase();
   let found: Buffer | undefined;
   let at = skipSpace(document, 0);
@@ -36,13 +41,14 @@ export function topLevelValue(document: Buffer, wanted: string): Buffer | undefi
   at = skipSpace(document, at + 1);
   if (document[at] === CLOSE_OBJECT) return endOf(document, at + 1, found);
   for (;;) {
+    yield;
     if (document[at] !== QUOTE) throw unexpected(document, at, 'a key');
     const keyEnd = skipString(document, at);
     const name = keyText(document.subarray(at, keyEnd), at);
     at = skipSpace(document, keyEnd);
     if (document[at] !== COLON) throw unexpected(document, at, '":"');
     at = skipSpace(document, at + 1);
-    const valueEnd = skipValue(document, at);
+    const valueEnd = yield* skipValue(document, at);
     if (name === key) found = document.subarray(at, valueEnd);
     at = skipSpace(document, valueEnd);
     if (document[at] === CLOSE_OBJECT) return endOf(document, at + 1, found);
@@ -85,33 +91,37 @@ function skipString(document: Buffer, from: number): number {
   throw unexpected(document, document.length, 'the end of a string');
 }
 
-function skipValue(document: Buffer, from: number): number {
+function* skipValue(document: Buffer, from: number): Work<number> {
   const first = document[from];
   if (first === QUOTE) return skipString(document, from);
-  if (first === OPEN_OBJECT || first === OPEN_ARRAY) return skipNested(document, from);
+  if (first === OPEN_OBJECT || first === OPEN_ARRAY) return yield* skipNested(document, from);
   let at = from;
   while (at < document.length && !endsScalar(document[at])) at++;
   if (at === from) throw unexpected(document, at, 'a value');
   return at;
 }
 
-function skipNested(document: Buffer, from: number): number {
-  let depth = 0;
-  let at = from;
-  while (at < document.length) {
-    const byte = document[at];
-    if (byte === QUOTE) {
-      at = skipString(document, at);
-      continue;
-    }
-    at++;
-    if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth++;
-    else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
-      depth--;
-      if (depth === 0) return at;
-    }
+function* skipNested(document: Buffer, from: number): Work<number> {
+  const place = { at: from, depth: 0 };
+  while (place.at < document.length) {
+    skipSome(document, place, Math.min(document.length, place.at + PART_BYTES));
+    if (place.depth === 0) return place.at;
+    yield;
   }
-  throw unexpected(document, at, 'the end of an object or array');
+  throw unexpected(document, place.at, 'the end of an object or array');
+}
+
+/** Moves on to `until`, or to the end of the outermost object or array. */
+function skipSome(document: Buffer, place: { at: number; depth: number }, until: number): void {
+  let { at, depth } = place;
+  do {
+    const byte = document[at];
+    at = byte === QUOTE ? skipString(document, at) : at + 1;
+    if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth++;
+    else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) depth--;
+  } while (depth > 0 && at < until);
+  place.at = at;
+  place.depth = depth;
 }
 
 function endsScalar(byte: number | undefined): boolean {
@@ -140,4 +150,22 @@ export function parseJson(text: string): unknown {
     const [reason] = /^(?:Unexpected token '.'|[^"]+)/su.exec(messageOf(error)) ?? ['no value'];
     throw new Error(reason);
   }
+}
+
+/** Real documents have at least 7 bytes a value. With far fewer, objects would take 20 times the document's size. */
+const LEAST_VALUE_BYTES = 5;
+
+/** As `parseJson`, in steps. @param condense see `LargeJsonOptions` */
+export function* parseDocument(bytes: Buffer, condense?: LargeJsonOptions['condense']): Work<unknown> {
+  if (bytes.length <= PART_BYTES) return parseJson(bytes.toString());
+  const mostValues = Math.max(1_000_000, Math.ceil(bytes.length / LEAST_VALUE_BYTES));
+  const options = {
+    mostDepth: 256,
+    mostValues,
+    parse: parseJson,
+    ...(condense === undefined ? {} : { condense }),
+  };
+  const { value, end } = yield* parseLargeJson(bytes, options);
+  if (skipSpace(bytes, end) < bytes.length) throw new Error(`Unexpected text after the JSON at byte ${end}`);
+  return value;
 }

@@ -1,8 +1,10 @@
-import { hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
-import { gunzip, gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync, gzip, gzipSync } from 'node:zlib';
+import { finish, type Work } from '../work.ts';
+import { documentSlicer, unpacked } from './answer-body.ts';
 
-const gunzipAside = promisify(gunzip);
+const gzipAside = promisify(gzip);
 
 /**
  * A document of Traffic Ops, byte for byte as it came (reference D14), but compressed. The document of a
@@ -15,16 +17,31 @@ export class KeptDocument {
   readonly size: number;
   readonly #digest: string;
 
-  /** @param packed the gzip of `bytes`, if the caller has it: compressing tens of MB blocks the process */
-  constructor(bytes: Buffer, packed: Buffer = gzipSync(bytes, { level: 1 })) {
+  /** Blocks the process for tens of MB; `of` does not. @param packed the gzip of `bytes` */
+  constructor(
+    bytes: Buffer,
+    packed: Buffer = gzipSync(bytes, { level: 1 }),
+    digest = finish(digestOf(bytes)),
+  ) {
     this.packed = packed;
     this.size = bytes.length;
-    this.#digest = digestOf(bytes);
+    this.#digest = digest;
+  }
+
+  /** @param known is returned if it consists of these bytes */
+  static async of(bytes: Buffer, known?: KeptDocument): Promise<KeptDocument> {
+    const digest = await documentSlicer.run(digestOf(bytes));
+    if (known !== undefined && known.#digest === digest) return known;
+    return new KeptDocument(
+      bytes,
+      await gzipAside(bytes, { level: 1, chunkSize: 262_144 }).then(compact),
+      digest,
+    );
   }
 
   /** Whether the document consists of these bytes. */
   isOf(bytes: Buffer): boolean {
-    return this.size === bytes.length && this.#digest === digestOf(bytes);
+    return this.size === bytes.length && this.#digest === finish(digestOf(bytes));
   }
 
   equals(other: KeptDocument): boolean {
@@ -38,8 +55,21 @@ export class KeptDocument {
 
   /** The same, but in another thread. */
   unpackAside(): Promise<Buffer> {
-    return gunzipAside(this.packed);
+    return unpacked(this.packed, this.size);
   }
 }
 
-const digestOf = (bytes: Buffer): string => hash('sha256', bytes, 'base64');
+/** A small result of zlib is a view that keeps its whole chunk in memory. */
+const compact = (bytes: Buffer): Buffer =>
+  bytes.buffer.byteLength > bytes.length ? Buffer.from(bytes) : bytes;
+
+const HASH_STEP_BYTES = 262_144;
+
+function* digestOf(bytes: Buffer): Work<string> {
+  const hash = createHash('sha256');
+  for (let start = 0; start < bytes.length; start += HASH_STEP_BYTES) {
+    hash.update(bytes.subarray(start, start + HASH_STEP_BYTES));
+    yield;
+  }
+  return hash.digest('base64');
+}

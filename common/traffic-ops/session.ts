@@ -1,11 +1,11 @@
-import { hash } from 'node:crypto';
 import { CookieJar } from 'tough-cookie';
 import { messageOf } from '../message-of.ts';
 import { withoutCredentials } from '../secrets.ts';
 import { alertsOf, saidBy } from './alerts.ts';
+import { documentSlicer } from './answer-body.ts';
 import { TrafficOpsError } from './errors.ts';
-import { type Answer, HttpExchange } from './exchange.ts';
-import { topLevelValue } from './json-document.ts';
+import { type Answer, HttpExchange, type Request } from './exchange.ts';
+import { topLevelValueInSteps } from './json-document.ts';
 import { KeptDocument } from './kept-document.ts';
 import { SessionSecrets } from './session-secrets.ts';
 import { type Validators, validatorHeaders, validatorsOf } from './validators.ts';
@@ -28,6 +28,8 @@ export interface SessionOptions {
   readonly userAgent: string;
   /** For each exchange as a whole. */
   readonly timeoutMs: number;
+  /** Of an answer; undefined: the default. */
+  readonly maxBytes?: number | undefined;
   readonly now: () => number;
 }
 
@@ -42,8 +44,8 @@ export interface ResponseValue {
 interface Known {
   /** undefined: conditional requests are not possible. */
   readonly validators: Validators | undefined;
-  /** Of the whole body. */
-  readonly digest: string;
+  /** Of the whole body, as it was sent. */
+  readonly checksum: string;
   readonly document: KeptDocument;
 }
 
@@ -68,7 +70,11 @@ export class TrafficOpsSession {
   constructor(options: SessionOptions) {
     this.#options = options;
     this.#base = options.connection.url.replace(/\/$/, '');
-    this.#http = new HttpExchange({ ...options.connection, timeoutMs: options.timeoutMs });
+    this.#http = new HttpExchange({
+      ...options.connection,
+      timeoutMs: options.timeoutMs,
+      maxBytes: options.maxBytes,
+    });
     this.#secrets = new SessionSecrets(options.connection);
     this.#version = options.versions[0];
   }
@@ -114,7 +120,7 @@ export class TrafficOpsSession {
   async get(path: string, signal: AbortSignal): Promise<ResponseValue> {
     for (let isRepeated = false; ; isRepeated = true) {
       const known = this.#known.get(path);
-      const request = { headers: validatorHeaders(known?.validators) };
+      const request = { headers: validatorHeaders(known?.validators), knownChecksum: known?.checksum };
       const { answer, url } = await this.#sendVersioned('GET', path, request, signal);
       if (answer.status === 401 && this.#mayLogIn && !isRepeated) {
         await this.login(signal);
@@ -126,17 +132,21 @@ export class TrafficOpsSession {
       if (answer.status >= 300) {
         throw this.#failed('GET', url, answer, 'status', answer.status === 403 ? LACKS_PERMISSION : '');
       }
-      return this.#remember(path, url, answer);
+      return this.#remember(path, url, answer, known);
     }
   }
 
-  #remember(path: string, url: string, answer: Answer): ResponseValue {
-    const known = this.#known.get(path);
-    // Most answers have not changed. Comparing a digest is faster than finding `response` in tens of MB.
-    const digest = hash('sha256', answer.body, 'base64');
+  async #remember(
+    path: string,
+    url: string,
+    answer: Answer,
+    known: Known | undefined,
+  ): Promise<ResponseValue> {
+    const { checksum } = answer;
+    // Most answers have not changed, and are not even uncompressed.
     const document =
-      known?.digest === digest ? known.document : this.#documentOf(url, answer, known?.document);
-    this.#known.set(path, { validators: validatorsOf(answer), digest, document });
+      known?.checksum === checksum ? known.document : await this.#documentOf(url, answer, known?.document);
+    this.#known.set(path, { validators: validatorsOf(answer), checksum, document });
     return { document, remoteAddress: answer.remoteAddress };
   }
 
@@ -149,7 +159,7 @@ export class TrafficOpsSession {
   async #sendVersioned(
     method: 'GET' | 'POST',
     path: string,
-    request: { readonly headers: Readonly<Record<string, string>>; readonly body?: string },
+    request: Pick<Request, 'headers' | 'body' | 'knownChecksum'>,
     signal: AbortSignal,
   ): Promise<{ answer: Answer; url: string }> {
     const { versions, now } = this.#options;
@@ -167,7 +177,7 @@ export class TrafficOpsSession {
   async #send(
     method: 'GET' | 'POST',
     url: string,
-    request: { readonly headers: Readonly<Record<string, string>>; readonly body?: string },
+    request: Pick<Request, 'headers' | 'body' | 'knownChecksum'>,
     signal: AbortSignal,
   ): Promise<Answer> {
     const base = this.#options.connection.url;
@@ -185,9 +195,8 @@ export class TrafficOpsSession {
       ...(request.body === undefined ? {} : { 'Content-Type': 'application/json' }),
       ...request.headers,
     };
-    const body = request.body === undefined ? {} : { body: request.body };
     this.#secrets.addCookies(cookie.split('; '));
-    const answer = await this.#http.send({ method, url, headers, ...body, signal });
+    const answer = await this.#http.send({ ...request, method, url, headers, signal });
     this.#secrets.addCookies(answer.setCookies);
     for (const setCookie of answer.setCookies) {
       await this.#cookies.setCookie(setCookie, site, { ignoreError: true });
@@ -195,16 +204,16 @@ export class TrafficOpsSession {
     return answer;
   }
 
-  #documentOf(url: string, answer: Answer, known: KeptDocument | undefined): KeptDocument {
+  async #documentOf(url: string, answer: Answer, known: KeptDocument | undefined): Promise<KeptDocument> {
     let bytes: Buffer | undefined;
     let reason = 'it has no "response"';
     try {
-      bytes = topLevelValue(answer.body, 'response');
+      bytes = await documentSlicer.run(topLevelValueInSteps(answer.body, 'response'));
     } catch (error) {
       reason = messageOf(error);
     }
     if (bytes === undefined) throw this.#failed('GET', url, answer, 'decode', reason);
-    return known?.isOf(bytes) ? known : new KeptDocument(bytes);
+    return KeptDocument.of(bytes, known);
   }
 
   /** What the server says is part of the message, without the secrets that it may repeat. */

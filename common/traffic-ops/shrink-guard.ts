@@ -1,4 +1,5 @@
 import type { CacheName } from '../ids.ts';
+import { finish, type Work } from '../work.ts';
 import { pollingProblem } from './cache-probes.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
@@ -64,10 +65,18 @@ export class ShrinkGuard {
   problem(
     inForce: GuardedSnapshot | undefined,
     fresh: GuardedSnapshot,
-    { holdMs, intervalMs, nowMs, pollingProtocol }: GuardConditions,
+    conditions: GuardConditions,
   ): string | undefined {
+    return finish(this.problemInSteps(inForce, fresh, conditions));
+  }
+
+  *problemInSteps(
+    inForce: GuardedSnapshot | undefined,
+    fresh: GuardedSnapshot,
+    { holdMs, intervalMs, nowMs, pollingProtocol }: GuardConditions,
+  ): Work<string | undefined> {
     if (inForce === undefined || isSame(inForce, fresh)) return this.#letPass();
-    const losses = lossesOf(inForce, fresh, pollingProtocol);
+    const losses = yield* lossesOf(inForce, fresh, pollingProtocol);
     const lost = losses.missing.length + losses.unpollable.length;
     const isBroken = stopsPolls(losses);
     const isShrunk = lost >= FEW_CACHES && lost > MOST_SHARE * losses.total;
@@ -122,7 +131,7 @@ export function lostPolls(
   fresh: GuardedSnapshot,
   protocol: PollingProtocol,
 ): string | undefined {
-  const losses = lossesOf(inForce, fresh, protocol);
+  const losses = finish(lossesOf(inForce, fresh, protocol));
   return stopsPolls(losses) ? described(losses) : undefined;
 }
 
@@ -135,7 +144,11 @@ const stopsPolls = ({ unpollable, polled }: Losses): boolean =>
  * snapshot was held back: otherwise, this would bring a broken snapshot into force. The CDN snapshot in force
  * still has the status from before.
  */
-function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: PollingProtocol): Losses {
+function* lossesOf(
+  inForce: GuardedSnapshot,
+  fresh: GuardedSnapshot,
+  protocol: PollingProtocol,
+): Work<Losses> {
   const problemIn = ({ monitoring }: GuardedSnapshot, server: CacheServer): string | null =>
     pollingProblem(server, monitoring.profiles.get(server.profile), protocol);
   let total = 0;
@@ -143,6 +156,7 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
   const missing: CacheName[] = [];
   const unpollable: [CacheName, string][] = [];
   for (const [name, server] of inForce.monitoring.caches) {
+    yield;
     const status = statusOf(newStatusOf(server, fresh));
     if (!inForce.crConfig.caches.has(name) || status === 'OFFLINE' || status === 'invalid') continue;
     const isPolled = status !== 'ONLINE';

@@ -23,7 +23,7 @@ export type SeedOutcome =
   | { readonly kind: 'none' };
 
 const unpack = promisify(gunzip);
-/** The same limit as for answers of Traffic Ops. */
+/** The operator has checked the size of what it stores; this only stops a damaged file. */
 const MAX_UNPACKED_BYTES = 512 * 1024 * 1024;
 
 /**

@@ -1,6 +1,8 @@
 import type { CacheName } from '../ids.ts';
+import { concatenated, finish, mapped, type Work } from '../work.ts';
 import { pollingProblem } from './cache-probes.ts';
 import { Fields } from './fields.ts';
+import { parseDocument } from './json-document.ts';
 import { KeptDocument } from './kept-document.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
@@ -24,13 +26,18 @@ export const newStatusOf = (
  * The caches in force whose status is another one in a new snapshot, with that status. A cache that can be
  * polled only with the whole new snapshot keeps its status: it would be down.
  */
-export function changedStatuses(
+export const changedStatuses = (
+  ...args: Parameters<typeof changedStatusesInSteps>
+): ReadonlyMap<CacheName, string> => finish(changedStatusesInSteps(...args));
+
+export function* changedStatusesInSteps(
   inForce: Pick<MonitoringConfig, 'caches' | 'profiles'>,
   fresh: StatusSource,
   protocol: PollingProtocol,
-): ReadonlyMap<CacheName, string> {
+): Work<ReadonlyMap<CacheName, string>> {
   const changed = new Map<CacheName, string>();
   for (const server of inForce.caches.values()) {
+    yield;
     const status = newStatusOf(server, fresh);
     if (status === server.status) continue;
     const isPollable = pollingProblem(server, inForce.profiles.get(server.profile), protocol) === null;
@@ -40,14 +47,28 @@ export function changedStatuses(
 }
 
 /** A monitoring config with other statuses of some caches. Everything else in it stays. */
-export function withStatuses(document: KeptDocument, statuses: ReadonlyMap<CacheName, string>): KeptDocument {
-  const config: object = JSON.parse(document.unpack().toString());
-  const changed = Object.entries(config).map(([key, value]): [string, unknown] =>
-    key.toLowerCase() === 'trafficservers' && Array.isArray(value)
-      ? [key, value.map((server: unknown) => withStatus(server, statuses))]
-      : [key, value],
-  );
-  return new KeptDocument(Buffer.from(JSON.stringify(Object.fromEntries(changed))));
+export const withStatuses = (
+  document: KeptDocument,
+  statuses: ReadonlyMap<CacheName, string>,
+): KeptDocument => new KeptDocument(finish(bytesWithStatuses(document.unpack(), statuses)));
+
+export function* bytesWithStatuses(bytes: Buffer, statuses: ReadonlyMap<CacheName, string>): Work<Buffer> {
+  const parts: Buffer[] = [];
+  const add = (text: string): number => parts.push(Buffer.from(text));
+  for (const [key, value] of Object.entries((yield* parseDocument(bytes)) as object)) {
+    add(`${parts.length === 0 ? '{' : ','}${JSON.stringify(key)}:`);
+    if (key.toLowerCase() !== 'trafficservers' || !Array.isArray(value)) add(JSON.stringify(value));
+    else {
+      add('[');
+      yield* mapped(value, (server, index) =>
+        add(`${index === 0 ? '' : ','}${JSON.stringify(withStatus(server, statuses))}`),
+      );
+      add(']');
+    }
+    yield;
+  }
+  add(parts.length === 0 ? '{}' : '}');
+  return yield* concatenated(parts);
 }
 
 function withStatus(server: unknown, statuses: ReadonlyMap<string, string>): unknown {

@@ -25,6 +25,8 @@ trafficOps:
   # time, in seconds. If monitors could not poll more than a quarter of them, it is not used. 0: every snapshot is used
   # at once.
   shrinkHoldSeconds: 300
+  # -- Operator and monitors refuse a larger answer of Traffic Ops, in MiB. Raise their memory limits with it.
+  maxMebibytes: 128
 
 # -- Defaults for the spec of all groups. Every field is in docs/trafficmonitorgroup-fields.md. A group removes a
 # default with `null`, e.g. `emea: {statFlushIntervalMs: null}`.

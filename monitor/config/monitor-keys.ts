@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { MAX_ANSWER_BYTES } from '../../common/traffic-ops/answer-body.ts';
 import { SHRINK_HOLD_MS } from '../../common/traffic-ops/shrink-guard.ts';
 import {
   flag,
@@ -251,6 +252,13 @@ export const MONITOR_KEYS = {
   traffic_ops_disk_retry_max: whole(2, {
     meaning:
       'The backup files are used after this many failed logins, not counting the first, if both files exist.',
+  }),
+  traffic_ops_max_bytes: whole(MAX_ANSWER_BYTES, {
+    min: 1,
+    unit: 'bytes',
+    meaning:
+      'If an answer of Traffic Ops is larger than this, compressed or uncompressed, it is refused, and the next poll is a minute later.',
+    differs: 'Not in Go, which reads without a limit.',
   }),
   traffic_ops_max_retry_interval_ms: milliseconds(60_000, {
     meaning:

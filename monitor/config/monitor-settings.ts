@@ -69,6 +69,7 @@ const settingsOf = (values: MonitorValues): MonitorSettings => ({
   snapshotShrinkHoldMs: values.snapshot_shrink_hold_ms,
   staticFileDir: values.static_file_dir,
   trafficOpsDiskRetryMax: values.traffic_ops_disk_retry_max,
+  trafficOpsMaxBytes: values.traffic_ops_max_bytes,
   trafficOpsMinRetryIntervalMs: values.traffic_ops_min_retry_interval_ms,
   trafficOpsMaxRetryIntervalMs: values.traffic_ops_max_retry_interval_ms,
   maxBodyBytes: values.max_body_bytes,

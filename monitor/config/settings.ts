@@ -70,6 +70,8 @@ export interface MonitorSettings {
   /** null: the built-in page. */
   readonly staticFileDir: string | null;
   readonly trafficOpsDiskRetryMax: number;
+  /** Ours: a larger answer of Traffic Ops is refused. */
+  readonly trafficOpsMaxBytes: number;
   readonly trafficOpsMinRetryIntervalMs: number;
   readonly trafficOpsMaxRetryIntervalMs: number;
   /** Ours: the poll fails if the answer of a cache is larger than this, compressed or uncompressed. */

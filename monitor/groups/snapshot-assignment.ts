@@ -1,4 +1,4 @@
-import { assignClosest } from '../../common/assignment/closest.ts';
+import { assignClosestInSteps } from '../../common/assignment/closest.ts';
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
 import { byByteOrder } from '../../common/byte-order.ts';
 import {
@@ -11,6 +11,7 @@ import {
 } from '../../common/ids.ts';
 import { cachegroupPlaces } from '../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { listedCachegroups } from './listed-cachegroups.ts';
 
 /** The snapshot does not say what this monitor has to poll. */
@@ -50,6 +51,14 @@ export function computeAssignment(
   config: MonitoringConfig,
   self: MonitorName,
 ): ComputedAssignment {
+  return finish(computeAssignmentInSteps(cdn, config, self));
+}
+
+export function* computeAssignmentInSteps(
+  cdn: CdnName,
+  config: MonitoringConfig,
+  self: MonitorName,
+): Work<ComputedAssignment> {
   const own = config.monitors.get(self);
   if (own === undefined || own.status === '' || own.cachegroup === '') {
     throw new NotInSnapshotError(
@@ -66,7 +75,7 @@ export function computeAssignment(
     else others.push(member);
   }
   const names = [...members.keys()].sort(byByteOrder);
-  const { polled, warnings } = cachegroupsOf(names, config);
+  const { polled, warnings } = yield* cachegroupsOf(names, config);
   const groups = names.map(
     (name): AssignedGroup => ({
       name,
@@ -88,25 +97,27 @@ export function computeAssignment(
 }
 
 /** Group → what it polls: the cachegroups that its parameter lists, and its share of those that none lists. */
-function cachegroupsOf(
+function* cachegroupsOf(
   groups: readonly GroupName[],
   config: MonitoringConfig,
-): {
+): Work<{
   readonly polled: ReadonlyMap<GroupName, readonly CachegroupName[]>;
   readonly warnings: readonly string[];
-} {
+}> {
   const { byGroup, warnings } = listedCachegroups(config, groups);
+  yield;
   const places = cachegroupPlaces(config);
-  const isListedFor = (group: GroupName, cachegroup: CachegroupName): boolean =>
-    byGroup.get(group)?.has(cachegroup) ?? false;
+  const placed = new Set(places.map(({ name }) => name));
   const takers = groups.map((group) => ({
     name: group,
     coordinates: config.cachegroups.get(cachegroupName(group)) ?? null,
-    load: places.filter(({ name }) => isListedFor(group, name)).length,
+    load: [...(byGroup.get(group) ?? [])].filter((name) => placed.has(name)).length,
   }));
-  const free = places.filter(({ name }) => !groups.some((group) => isListedFor(group, name)));
+  const listed = new Set([...byGroup.values()].flatMap((names) => [...names]));
+  const free = places.filter(({ name }) => !listed.has(name));
+  yield;
   const polled = new Map(
-    [...assignClosest(takers, free)].map(([group, taken]) => [
+    [...(yield* assignClosestInSteps(takers, free))].map(([group, taken]) => [
       group,
       [...(byGroup.get(group) ?? []), ...taken].sort(byByteOrder),
     ]),

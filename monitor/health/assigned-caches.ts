@@ -8,6 +8,7 @@ import {
 } from '../../common/ids.ts';
 import { SharedTexts } from '../../common/shared-texts.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
 
 /** Who serves what by the CDN snapshot: an older source, used only if the monitoring config has none. */
 export interface SnapshotAssignments {
@@ -26,6 +27,13 @@ export function deliveryServicesByCache(
   config: MonitoringConfig,
   snapshot: SnapshotAssignments,
 ): ReadonlyMap<CacheName, readonly DeliveryServiceId[]> {
+  return finish(deliveryServicesInSteps(config, snapshot));
+}
+
+export function* deliveryServicesInSteps(
+  config: MonitoringConfig,
+  snapshot: SnapshotAssignments,
+): Work<ReadonlyMap<CacheName, readonly DeliveryServiceId[]>> {
   const ofCachegroup = new Map<CachegroupName, DeliveryServiceId[]>();
   const untyped = new Set<DeliveryServiceId>();
   for (const { xmlId, topology, type } of config.deliveryServices.values()) {
@@ -35,15 +43,29 @@ export function deliveryServicesByCache(
       nodes ??= snapshot.topologies.get(snapshot.topologyOf.get(xmlId) ?? '');
     }
     for (const cachegroup of nodes ?? []) append(ofCachegroup, cachegroup, xmlId);
+    yield;
   }
   const assigned = new Map<CacheName, readonly DeliveryServiceId[]>();
   // Most caches have the same list as others: they share one object, to save memory.
   const shared = new SharedTexts();
-  for (const { name, cachegroup, deliveryServices } of config.caches.values()) {
-    const known = deliveryServices.filter((xmlId) => config.deliveryServices.has(xmlId));
+  // Caches of one cachegroup mostly share their own list, too. Then the result is worked out once.
+  const last = new Map<
+    CachegroupName,
+    { readonly own: readonly string[]; readonly all: readonly DeliveryServiceId[] }
+  >();
+  for (const { name, cachegroup, deliveryServices: own } of config.caches.values()) {
     const older = (snapshot.explicit.get(name) ?? []).filter((xmlId) => untyped.has(xmlId));
-    const all = new Set([...known, ...older, ...(ofCachegroup.get(cachegroup) ?? [])]);
-    assigned.set(name, shared.list([...all]));
+    const known = last.get(cachegroup);
+    if (known?.own === own && older.length === 0) assigned.set(name, known.all);
+    else {
+      const configured = own.filter((xmlId) => config.deliveryServices.has(xmlId));
+      const all = shared.list([
+        ...new Set([...configured, ...older, ...(ofCachegroup.get(cachegroup) ?? [])]),
+      ]);
+      assigned.set(name, all);
+      if (older.length === 0) last.set(cachegroup, { own, all });
+    }
+    yield;
   }
   return assigned;
 }
@@ -53,7 +75,10 @@ export const needsSnapshot = (config: MonitoringConfig): boolean =>
   [...config.deliveryServices.values()].some((deliveryService) => deliveryService.type === '');
 
 /** Reads a parsed snapshot, and ignores what does not have the expected shape. */
-export function snapshotAssignments(document: unknown): SnapshotAssignments {
+export const snapshotAssignments = (document: unknown): SnapshotAssignments =>
+  finish(snapshotAssignmentsInSteps(document));
+
+export function* snapshotAssignmentsInSteps(document: unknown): Work<SnapshotAssignments> {
   const topologyOf = new Map<DeliveryServiceId, string>();
   for (const [xmlId, deliveryService] of members(field(document, 'deliveryServices'))) {
     const topology = field(deliveryService, 'topology');
@@ -68,6 +93,7 @@ export function snapshotAssignments(document: unknown): SnapshotAssignments {
   for (const [name, server] of members(field(document, 'contentServers'))) {
     const xmlIds = members(field(server, 'deliveryServices')).map(([xmlId]) => deliveryServiceId(xmlId));
     if (xmlIds.length > 0) explicit.set(cacheName(name), xmlIds);
+    yield;
   }
   return { topologyOf, topologies, explicit };
 }

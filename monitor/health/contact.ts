@@ -93,7 +93,8 @@ export class Contact {
     const isShorter = limitMs(config) < limitMs(this.#config);
     // With the new, shorter limit a silence that was normal until now must not count as being cut off.
     if (isShorter && Number.isFinite(this.#heardMs) && this.lostBecause(nowMs) === null)
-      this.#heardMs = nowMs;
+      // A large answer is reported after it is parsed, so others may have come since.
+      this.#heardMs = Math.max(this.#heardMs, nowMs);
     this.#config = config;
     this.#configuredMs = nowMs;
   }

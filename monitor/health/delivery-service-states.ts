@@ -1,11 +1,20 @@
-import type { DeliveryServiceId } from '../../common/ids.ts';
+import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { Subject } from './subject.ts';
+
+/** The caches of a config, with their availability at the moment at which each is read. */
+export type CountedCaches = ReadonlyMap<
+  CacheName,
+  { readonly subject: Subject; readonly isAvailable: boolean }
+>;
 
 /** Decides which delivery services are available as caches come and go. */
 export interface DeliveryServiceAvailability {
   /** Counts again, from all available caches. */
   apply(ids: readonly DeliveryServiceId[], available: readonly Subject[], nowMs: number): void;
+  /** The same in steps. Until the last one, the delivery services and their availability stay as they were. */
+  applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work;
   /** A cache has become available or unavailable; called for changes only. */
   cacheChanged(cache: Subject, isAvailable: boolean, timeMs: number): void;
   isAvailable(id: DeliveryServiceId): boolean;
@@ -13,13 +22,20 @@ export interface DeliveryServiceAvailability {
   readonly sorted: readonly DeliveryServiceId[];
 }
 
+const NONE: readonly DeliveryServiceId[] = [];
+
 /**
  * Availability of delivery services without statistics: up while any assigned cache is up. Without stat
  * polls, the Go monitor leaves them all down (D44), which sends all traffic of the CDN to its bypass.
  */
 export class DeliveryServiceStates implements DeliveryServiceAvailability {
   /** How many caches of each are available. */
-  #available = new Map<DeliveryServiceId, number>();
+  readonly #counts = new Map<DeliveryServiceId, number>();
+  /** The available caches, and the delivery services for which they are counted. */
+  readonly #counted = new Map<CacheName, readonly DeliveryServiceId[]>();
+  /** The configured delivery services, and whether each is available. */
+  #published = new Map<DeliveryServiceId, boolean>();
+  #isApplying = false;
   #sorted: readonly DeliveryServiceId[] = [];
   readonly #onEvent: (event: AvailabilityEvent) => void;
 
@@ -28,37 +44,61 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
   }
 
   apply(ids: readonly DeliveryServiceId[], available: readonly Subject[], nowMs: number): void {
-    const before = this.#available;
-    this.#available = new Map(ids.map((id) => [id, 0]));
-    for (const { deliveryServices } of available) {
-      for (const id of deliveryServices) {
-        const count = this.#available.get(id);
-        if (count !== undefined) this.#available.set(id, count + 1);
-      }
-    }
-    this.#sorted = [...this.#available.keys()].sort();
-    for (const [id, count] of this.#available) {
-      const was = (before.get(id) ?? 0) > 0;
-      if (was !== count > 0) this.#tell(id, count > 0, nowMs);
-    }
+    const caches = new Map(available.map((subject) => [subject.name, { subject, isAvailable: true }]));
+    finish(this.applyInSteps(ids, caches, nowMs));
   }
 
-  cacheChanged({ deliveryServices }: Subject, isAvailable: boolean, timeMs: number): void {
-    for (const id of deliveryServices) {
-      const before = this.#available.get(id);
-      if (before === undefined) continue;
-      const count = before + (isAvailable ? 1 : -1);
-      this.#available.set(id, count);
-      if (before > 0 !== count > 0) this.#tell(id, isAvailable, timeMs);
+  *applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work {
+    this.#isApplying = true;
+    for (const [name, { subject, isAvailable }] of caches) {
+      this.#count(name, isAvailable ? subject.deliveryServices : NONE);
+      yield;
     }
+    for (const name of this.#counted.keys()) {
+      if (!caches.has(name)) this.#count(name, NONE);
+      yield;
+    }
+    this.#isApplying = false;
+    const before = this.#published;
+    this.#published = new Map(ids.map((id) => [id, before.get(id) ?? false]));
+    this.#sorted = [...this.#published.keys()].sort();
+    this.#publish(ids, nowMs);
+  }
+
+  cacheChanged({ name, deliveryServices }: Subject, isAvailable: boolean, timeMs: number): void {
+    this.#count(name, isAvailable ? deliveryServices : NONE);
+    if (!this.#isApplying) this.#publish(deliveryServices, timeMs);
   }
 
   isAvailable(id: DeliveryServiceId): boolean {
-    return (this.#available.get(id) ?? 0) > 0;
+    return this.#published.get(id) ?? false;
   }
 
   get sorted(): readonly DeliveryServiceId[] {
     return this.#sorted;
+  }
+
+  /** Counts a cache for these delivery services, instead of those that it was counted for. */
+  #count(name: CacheName, ids: readonly DeliveryServiceId[]): void {
+    const before = this.#counted.get(name) ?? NONE;
+    if (ids.length === 0) this.#counted.delete(name);
+    else this.#counted.set(name, ids);
+    if (ids.length === before.length && ids.every((id, index) => id === before[index])) return;
+    for (const id of ids) this.#counts.set(id, (this.#counts.get(id) ?? 0) + 1);
+    for (const id of before) {
+      const count = (this.#counts.get(id) ?? 0) - 1;
+      if (count === 0) this.#counts.delete(id);
+      else this.#counts.set(id, count);
+    }
+  }
+
+  #publish(ids: readonly DeliveryServiceId[], timeMs: number): void {
+    for (const id of ids) {
+      const isAvailable = this.#counts.has(id);
+      if (this.#published.get(id) !== !isAvailable) continue;
+      this.#published.set(id, isAvailable);
+      this.#tell(id, isAvailable, timeMs);
+    }
   }
 
   /** Reference 8.5. */

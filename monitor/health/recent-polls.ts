@@ -59,7 +59,9 @@ export class RecentPolls {
 
   /** Forgets all other caches, and makes room for these. */
   keepOnly(caches: ReadonlySet<CacheName>): void {
+    const { size } = this.#rows;
     for (const name of this.#rows.keys()) if (!caches.has(name)) this.#rows.delete(name);
+    if (this.#rows.size === size && this.#table.rows === caches.size) return;
     this.#rebuild(caches.size, this.#table.room);
   }
 

@@ -101,9 +101,16 @@ function monitoredOf({ interfaces }: CacheServer): readonly NetworkInterface[] {
  * counters. One address that stays is enough, because all caches get a new one when a CDN introduces IPv6.
  */
 export function isSameMachine(before: Subject, now: Subject): boolean {
-  if (before === now) return true;
+  if (before === now || hasSameFirstAddress(before, now)) return true;
   const known = bareAddresses(before);
   return known.length === 0 || bareAddresses(now).some((address) => known.includes(address));
+}
+
+/** The usual case, which needs no lists. */
+function hasSameFirstAddress({ server: before }: Subject, { server: now }: Subject): boolean {
+  const one = before.interfaces[0]?.addresses[0];
+  const other = now.interfaces[0]?.addresses[0];
+  return one?.serviceAddress === true && other?.serviceAddress === true && one.address === other.address;
 }
 
 /** Service addresses without their masks. */

@@ -48,7 +48,7 @@ export function firstRawViolation(thresholds: readonly Threshold[], stats: Paylo
   return null;
 }
 
-const decimal = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 
 /** Numbers, and strings that are one: reference 5.5. Signed, so a gauge below 0 is not too high (D148). */
 export function numberOf(value: unknown): number | null {

@@ -1,11 +1,12 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import type { Assignment } from '../groups/assignment-in-force.ts';
 import { developerAssignment } from '../groups/developer-assignment.ts';
 import type { Responsibility } from '../groups/responsibility.ts';
-import { computeAssignment, NotInSnapshotError } from '../groups/snapshot-assignment.ts';
+import { computeAssignmentInSteps, NotInSnapshotError } from '../groups/snapshot-assignment.ts';
 import type { Subject } from '../health/subject.ts';
 import type { AssignmentSources } from './assignment-sources.ts';
 
@@ -28,12 +29,15 @@ export interface AssignmentChoice {
  *
  * @throws AssignmentMissing
  */
-export function assignmentFor(
+export const assignmentFor = (...args: Parameters<typeof assignmentInSteps>): AssignmentChoice =>
+  finish(assignmentInSteps(...args));
+
+export function* assignmentInSteps(
   snapshot: Snapshot,
   { areUsed, inForce, waitsFor }: Pick<AssignmentSources, 'areUsed' | 'inForce' | 'waitsFor'>,
   self: MonitorName,
   settings: Pick<MonitorSettings, 'developerCaches' | 'developerMonitor'>,
-): AssignmentChoice {
+): Work<AssignmentChoice> {
   const { cdn, monitoring } = snapshot;
   if (settings.developerCaches.length > 0) {
     const { document, onlyCaches, warnings } = developerAssignment(snapshot, self, settings);
@@ -41,7 +45,7 @@ export function assignmentFor(
   }
   if (!areUsed) {
     try {
-      const { document, warnings } = computeAssignment(cdn, monitoring, self);
+      const { document, warnings } = yield* computeAssignmentInSteps(cdn, monitoring, self);
       return { assignment: { document, source: 'snapshot' }, onlyCaches: null, warnings };
     } catch (error) {
       if (error instanceof NotInSnapshotError) throw new AssignmentMissing(error.message);

@@ -3,6 +3,7 @@ import { Notices } from '../../common/notices.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
+import { finish, mapped, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { collectGarbageSoon } from '../garbage-collection.ts';
 import type { CacheState, PolledCache, PollerName } from '../health/cache-state.ts';
@@ -14,19 +15,23 @@ import { RecentPolls } from '../health/recent-polls.ts';
 import { isSameMachine, type Subject } from '../health/subject.ts';
 import { hasLostFamily, isUpOverBoth, type Verdict } from '../health/verdict.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
+import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
-import { CachePoller, type PollManner, type PollResult } from '../poll/cache-poller.ts';
+import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
 import { isSilence, isUnreached } from '../poll/fetch-failure.ts';
 import { PollTally } from '../poll/poll-tally.ts';
-import { type PollTarget, planTargets, statTarget } from '../poll/poll-targets.ts';
+import { statTarget } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import type { Statistics } from '../stats/statistics.ts';
+import { AnswerQueue, isQuick } from './answer-queue.ts';
+import { CostlyCaches } from './costly-caches.ts';
 import { GuestPolls } from './guest-polls.ts';
 import type { AppliedConfig } from './health-config.ts';
 import { familiesOfHost, lackedFamily } from './host-families.ts';
 import { failureOf, polledCache } from './polled-cache.ts';
+import { isAsked, NO_PLAN, planPolling, replacedCaches } from './polling-plan.ts';
 import type { SecondOpinions } from './second-opinions.ts';
-import { someOf, WitnessAsking } from './witness-asking.ts';
+import { WitnessAsking } from './witness-asking.ts';
 
 export interface CachePollingOptions {
   readonly userAgent: string;
@@ -43,7 +48,7 @@ export interface CachePollingOptions {
   readonly onNews: () => void;
   /** Errors of this monitor, for people. */
   readonly onError: (message: string) => void;
-  /** What Traffic Ops should be corrected for, found by polling. */
+  /** What people should correct in Traffic Ops or on a cache, found by polling. */
   readonly onWarning?: (message: string) => void;
   /** A fault of this program in taking in a result. */
   readonly onFault: (error: unknown) => void;
@@ -63,6 +68,9 @@ export interface CachePollingConfig {
 /** How many new caches get their first poll per 10 ms. Stat polls cost several times more. */
 const WELCOMES: Readonly<Record<PollerName, number>> = { health: 5, stat: 1 };
 
+/** Receiving a body up to `max_body_bytes` takes about this much CPU time, in ms. */
+const CUT_OFF_COST_MS = 50;
+
 const OUT_OF_FILES =
   'caches cannot be polled: this process, or its host, has too many files open; raise its limit of open files (ulimit -n, LimitNOFILE)';
 
@@ -77,6 +85,7 @@ export class CachePolling {
   readonly recent = new RecentPolls();
   /** Polls that other groups ask for. */
   readonly guests: GuestPolls;
+  readonly costly = new CostlyCaches((message) => this.#options.onWarning?.(message));
   readonly #options: CachePollingOptions;
   readonly #shapes = new ShapeMemory();
   readonly #notices = new Notices();
@@ -85,14 +94,10 @@ export class CachePolling {
   readonly #stat: CachePoller;
   readonly #witnesses: WitnessAsking;
   #applied: CachePollingConfig | null = null;
-  /** Only of caches that are polled here: in a large CDN, all others would take most of the memory. */
-  #targets: readonly PollTarget[] = [];
-  /** A few caches that others poll, or that nobody polls: possible witnesses. */
-  #others: readonly PollTarget[] = [];
+  #plan = NO_PLAN;
   /** An IP family that this host lacks; null: none. */
   #lackedFamily: Family | null = null;
-  /** Of any poll over the network in this CDN; null: there is none. */
-  #shortestTimeoutMs: number | null = null;
+  #isStopped = false;
 
   constructor(options: CachePollingOptions) {
     this.#options = options;
@@ -121,147 +126,188 @@ export class CachePolling {
    * @returns warnings for people
    */
   prepare(applied: CachePollingConfig, elsewhere: ReadonlySet<CacheName>, nowMs: number): readonly string[] {
+    this.forgetRates(finish(replacedCaches(applied.config.health.subjects, this.#options.states)), nowMs);
+    return finish(this.prepareInSteps(applied, elsewhere, nowMs));
+  }
+
+  /** A rate between the counters of two machines means nothing. */
+  forgetRates(caches: readonly CacheName[], nowMs: number): void {
+    for (const cache of caches) {
+      this.#options.statistics.traffic.forgetOwn(cache);
+      this.#options.statistics.services.forgetOwn(cache, nowMs);
+    }
+  }
+
+  /** Plans the polls and configures the statistics. @returns warnings for people */
+  *prepareInSteps(
+    applied: CachePollingConfig,
+    elsewhere: ReadonlySet<CacheName>,
+    nowMs: number,
+  ): Work<readonly string[]> {
+    const { config, monitoring, settings } = applied;
+    const { subjects } = config.health;
+    if (applied !== this.#applied) collectGarbageSoon();
     this.#applied = applied;
     this.#lackedFamily = lackedFamily(familiesOfHost());
-    const polledElsewhere = this.#plan(elsewhere);
-    this.#forgetReplaced(applied.config.health.subjects, nowMs);
-    const cachegroups = new Set(applied.config.health.subjects.map(({ server }) => server.cachegroup));
+    const cachegroups = new Set(subjects.map(({ server }) => server.cachegroup));
     for (const tally of Object.values(this.tallies)) tally.retain(cachegroups);
-    collectGarbageSoon();
-    return this.#configureStatistics(polledElsewhere, nowMs);
+    const { plan, polledElsewhere } = yield* planPolling(
+      monitoring,
+      settings.cachePollingProtocol,
+      elsewhere,
+    );
+    this.#plan = plan;
+    if (!settings.statPolling) return [];
+    const polled = new Set(plan.targets.map(({ cache }) => cache));
+    const input = { config: monitoring, subjects, polled, polledElsewhere, document: config.document };
+    return yield* this.#options.statistics.configureInSteps(input, nowMs);
   }
 
   /** Polls what was prepared. @returns the number of caches */
   poll(): number {
+    return finish(this.pollInSteps());
+  }
+
+  *pollInSteps(): Work<number> {
     if (this.#applied === null) return 0;
     const { parameters, settings } = this.#applied;
-    const targets = this.#targets;
+    const { targets, witnesses, shortestTimeoutMs } = this.#plan;
     const manner = { accept: settings.httpPollingFormat, maxBodyBytes: settings.maxBodyBytes };
-    const health: PollManner = {
+    this.#isStopped = false;
+    const asked = targets.filter(isAsked);
+    this.#options.contact.follow(new Set(asked.map(({ cache }) => cache)), shortestTimeoutMs);
+    this.#witnesses.apply({ circles: [asked, witnesses], ...manner });
+    this.guests.apply(this.#applied);
+    yield;
+    const health = {
       ...manner,
       intervalMs: parameters.healthIntervalMs,
       keepAlive: parameters.healthKeepAlive,
     };
-    this.#health.apply(targets, health);
+    yield* this.#health.applyInSteps(targets, health);
     if (settings.statPolling) {
       const stat = { ...manner, intervalMs: parameters.statIntervalMs, keepAlive: parameters.statKeepAlive };
-      this.#stat.apply(targets.map(statTarget), stat);
+      yield* this.#stat.applyInSteps(yield* mapped(targets, statTarget), stat);
     }
     const polled = new Set(targets.map(({ cache }) => cache));
-    this.#shapes.keepOnly(polled);
-    this.recent.keepOnly(polled);
-    const asked = targets.filter(isAsked);
-    this.#options.contact.follow(new Set(asked.map(({ cache }) => cache)), this.#shortestTimeoutMs);
-    this.#witnesses.apply({ circles: [asked, this.#others], ...manner });
-    this.guests.apply(this.#applied);
+    for (const known of [this.#shapes, this.recent, this.costly]) {
+      yield;
+      known.keepOnly(polled);
+    }
     return targets.length;
   }
 
   /** Changes which caches others poll, under the same snapshot. Call it after that of `CacheStates`. */
-  setPolledElsewhere(elsewhere: ReadonlySet<CacheName>, nowMs: number): void {
-    this.#configureStatistics(this.#plan(elsewhere), nowMs);
-    this.poll();
+  *setPolledElsewhere(elsewhere: ReadonlySet<CacheName>, nowMs: number): Work {
+    if (this.#applied === null) return;
+    yield* this.prepareInSteps(this.#applied, elsewhere, nowMs);
+    yield* this.pollInSteps();
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#health.stop();
     this.#stat.stop();
     this.#witnesses.stop();
     this.guests.stop();
   }
 
-  /** @returns the caches that others poll, without those that are ONLINE or cannot be polled */
-  #plan(elsewhere: ReadonlySet<CacheName>): ReadonlySet<CacheName> {
-    if (this.#applied === null) return new Set();
-    const { monitoring, settings } = this.#applied;
-    const { targets } = planTargets(monitoring, settings.cachePollingProtocol);
-    this.#targets = targets.filter(({ cache }) => !elsewhere.has(cache));
-    const others = targets.filter(({ cache }) => elsewhere.has(cache));
-    const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']).targets;
-    this.#others = someOf([...others, ...online]);
-    this.#shortestTimeoutMs = targets
-      .filter(isAsked)
-      .reduce<number | null>((least, { timeoutMs }) => Math.min(least ?? timeoutMs, timeoutMs), null);
-    return new Set(others.map(({ cache }) => cache));
-  }
-
-  /** A rate between the counters of two machines means nothing. */
-  #forgetReplaced(subjects: readonly Subject[], nowMs: number): void {
-    const { states, statistics } = this.#options;
-    for (const subject of subjects) {
-      const before = states.get(subject.name)?.subject;
-      if (before === undefined || isSameMachine(before, subject)) continue;
-      statistics.traffic.forgetOwn(subject.name);
-      statistics.services.forgetOwn(subject.name, nowMs);
-    }
-  }
-
-  #configureStatistics(polledElsewhere: ReadonlySet<CacheName>, nowMs: number): readonly string[] {
-    if (this.#applied?.settings.statPolling !== true) return [];
-    const { config, monitoring } = this.#applied;
-    const names = this.#targets.map(({ cache }) => cache);
-    return this.#options.statistics.configure(
-      {
-        config: monitoring,
-        subjects: config.health.subjects,
-        polled: new Set(names),
-        polledElsewhere,
-        document: config.document,
-      },
-      nowMs,
-    );
-  }
-
   #newPoller(poller: PollerName): CachePoller {
     const { userAgent, secureContext, seed, contact } = this.#options;
+    const queue = new AnswerQueue(poller, this.#shapes);
     return new CachePoller({
       userAgent,
       secureContext,
       // So health and stat polls of a cache, and polls of two monitors, come at different moments.
       seed: `${seed} ${poller}`,
       welcomes: WELCOMES[poller],
-      onResult: (result) => this.#take(result, poller),
+      onResult: (result) =>
+        isQuick(result, poller) ? this.#takeNow(result, poller) : this.#takeLater(result, poller, queue),
       turns: this.tallies[poller],
       doubtsRefusals: () => contact.applies,
     });
   }
 
-  #take(result: PollResult, poller: PollerName): void {
-    const { states, contact, onError, onFault } = this.#options;
+  #takeNow(result: PollResult, poller: PollerName): void {
     try {
-      let polled = polledCache(result, poller, this.#shapes);
-      const state = states.get(polled.cache);
-      const failure = failureOf(result, polled);
-      if (state !== undefined)
-        this.tallies[poller].ended(state.subject.server.cachegroup, result.durationMs, failure);
-      if (failure === 'out_of_files') {
-        if (this.#notices.due('files', '', steadyMs())) onError(OUT_OF_FILES);
-        if (state !== undefined && isBridged(state[poller], polled.endMs, this.#intervalMs(poller))) return;
-        polled = { ...polled, isUnsent: true };
-      }
-      const { opinions } = this.#options;
-      const isReached = result.outcome.kind === 'answer' || !isUnreached(result.outcome.failure);
-      // A host without an address of this family reaches no cache over it. That is not a lost path.
-      const isExpected = isReached || polled.family === this.#lackedFamily;
-      const isUndecided =
-        opinions !== null && !isExpected && state !== undefined && needsOpinion(state, polled);
-      // Noop polls send no request.
-      if (result.probe.kind === 'http') {
-        const { cache } = polled;
-        const { heldUpMs, outcome } = result;
-        const durationMs = result.durationMs + heldUpMs;
-        const isSilent = outcome.kind === 'failure' && isSilence(outcome.failure);
-        const poll = { cache, endMs: result.steadyMs, durationMs, heldUpMs, isSilent, isUndecided };
-        if (!contact.polled(poll)) return;
-      }
-      if (isReached && failure !== 'out_of_files' && poller === 'health')
-        opinions?.reached(polled.cache, polled.family);
-      if (isUndecided) this.#askOthers(opinions, state, polled, result);
-      else this.#record(polled, result);
+      this.#take(polledCache(result, poller, this.#shapes), result);
+      const isCutOff = result.outcome.kind === 'failure' && result.outcome.failure.class === 'too_large';
+      this.#charge(result.target.cache, poller, isCutOff ? CUT_OFF_COST_MS : 0);
     } catch (error) {
       // One cache's answer must not end the polls of all the others.
-      onFault(error);
+      this.#options.onFault(error);
     }
+  }
+
+  #takeLater(result: PollResult, poller: PollerName, queue: AnswerQueue): Promise<void> {
+    const { cache } = result.target;
+    const { states, onFault } = this.#options;
+    const subject = states.get(cache)?.subject;
+    return queue
+      .add(result, (polled, taken) => this.#takeParsed(polled, taken, subject))
+      .then((cpuMs) => this.#charge(cache, poller, cpuMs))
+      .catch(onFault);
+  }
+
+  /** @param subject the cache when its answer arrived */
+  *#takeParsed(polled: PolledCache, result: PollResult, subject: Subject | undefined): Work {
+    const now = this.#options.states.get(polled.cache)?.subject;
+    if (this.#isStopped || (subject !== undefined && now !== undefined && !isSameMachine(subject, now)))
+      return;
+    this.#take(polled, result);
+    if (polled.poller === 'stat' && polled.outcome.kind === 'sample')
+      yield* this.#takeStatistics(polled, result.target.format);
+  }
+
+  #charge(cache: CacheName, poller: PollerName, cpuMs: number): void {
+    if (this.costly.isFree(poller, cpuMs)) return;
+    const pauseMs = this.costly.charge(cache, poller, cpuMs, steadyMs());
+    // The gate waits for the first polls of every cache.
+    if (pauseMs > 0 && this.#options.states.get(cache)?.polled === true)
+      (poller === 'health' ? this.#health : this.#stat).pause(cache, pauseMs);
+  }
+
+  #take(parsed: PolledCache, result: PollResult): void {
+    const { states, contact, opinions, onError } = this.#options;
+    const { cache, poller } = parsed;
+    const { outcome, heldUpMs } = result;
+    const state = states.get(cache);
+    const failure = failureOf(result, parsed);
+    if (state !== undefined)
+      this.tallies[poller].ended(state.subject.server.cachegroup, result.durationMs, failure);
+    if (
+      parsed.outcome.kind === 'error' &&
+      (failure === 'too_large' || parsed.outcome.reason.includes(TOO_LARGE))
+    )
+      this.costly.warn(
+        cache,
+        `${poller} size`,
+        `a ${poller} poll failed: ${parsed.outcome.reason}`,
+        result.steadyMs,
+      );
+    let polled = parsed;
+    // These failures are the monitor's own.
+    if (failure === 'out_of_files' || (outcome.kind === 'failure' && outcome.failure.isCrowdedOut === true)) {
+      if (failure === 'out_of_files' && this.#notices.due('files', '', steadyMs())) onError(OUT_OF_FILES);
+      if (state !== undefined && isBridged(state[poller], polled.endMs, this.#intervalMs(poller))) return;
+      polled = { ...polled, isUnsent: true };
+    }
+    const isReached = outcome.kind === 'answer' || !isUnreached(outcome.failure);
+    // A host without an address of this family reaches no cache over it. That is not a lost path.
+    const isExpected = isReached || polled.family === this.#lackedFamily;
+    const isUndecided =
+      opinions !== null && !isExpected && state !== undefined && needsOpinion(state, polled);
+    // Noop polls send no request.
+    if (result.probe.kind === 'http') {
+      const durationMs = result.durationMs + heldUpMs;
+      const isSilent = outcome.kind === 'failure' && isSilence(outcome.failure);
+      const poll = { cache, endMs: result.steadyMs, durationMs, heldUpMs, isSilent, isUndecided };
+      if (!contact.polled(poll)) return;
+    }
+    if (isReached && failure !== 'out_of_files' && poller === 'health')
+      opinions?.reached(cache, polled.family);
+    if (isUndecided) this.#askOthers(opinions, state, polled, result);
+    else if (state !== undefined) this.#record(state, polled, result);
   }
 
   /** Other groups say whether they reach the cache. Then the failed poll counts. */
@@ -285,7 +331,7 @@ export class CachePolling {
       let told = second === null ? polled : { ...polled, second };
       if (state[poller].last !== last) told = { ...told, isOvertaken: true };
       try {
-        this.#record(told, result, isHastened);
+        this.#record(state, told, result, isHastened);
         contact.decided({ cache, heldUpMs: result.heldUpMs });
       } catch (error) {
         onFault(error);
@@ -294,12 +340,13 @@ export class CachePolling {
   }
 
   /** @param isHastened whether the other family is polled already */
-  #record(polled: PolledCache, { target }: PollResult, isHastened = false): void {
+  #record(state: CacheState, polled: PolledCache, { target }: PollResult, isHastened = false): void {
     const { states, onNews } = this.#options;
-    const before = states.get(polled.cache)?.verdict ?? null;
+    const before = state.verdict;
     if (states.record(polled)) onNews();
-    if (polled.poller === 'stat') this.#takeStatistics(polled, target.format);
-    else this.#takeHealth(polled, isHastened ? null : before);
+    if (polled.poller === 'health') this.#takeHealth(state, polled, isHastened ? null : before);
+    // `#takeParsed` adds the statistics of an answer, in steps.
+    else if (polled.outcome.kind === 'error') finish(this.#takeStatistics(polled, target.format));
   }
 
   #intervalMs(poller: PollerName): number {
@@ -308,9 +355,11 @@ export class CachePolling {
   }
 
   /** @param before the verdict before this poll; null: it does not matter */
-  #takeHealth({ cache, outcome, endMs, durationMs }: PolledCache, before: Verdict | null): void {
-    const state = this.#options.states.get(cache);
-    if (state === undefined) return;
+  #takeHealth(
+    state: CacheState,
+    { cache, outcome, endMs, durationMs }: PolledCache,
+    before: Verdict | null,
+  ): void {
     const { verdict, health } = state;
     // Until both families have failed, a dead cache stays up. So poll the other one soon (D152).
     if (outcome.kind === 'error' && hasLostFamily(before, verdict)) this.#health.hasten(cache);
@@ -324,21 +373,23 @@ export class CachePolling {
     });
   }
 
-  #takeStatistics(polled: PolledCache, format: string): void {
+  *#takeStatistics(polled: PolledCache, format: string): Work {
     const { states, statistics } = this.#options;
     const { cache, outcome, endMs, steadyMs: polledMs, durationMs } = polled;
     const state = states.get(cache);
-    if (outcome.kind === 'sample' && state !== undefined) this.#missing.take(state.subject, outcome.sample);
-    const vitals = state?.stat.isAnswering === true ? state.stat.vitals : null;
-    const isEnough = statistics.record({ cache, format, outcome, vitals, endMs, polledMs, durationMs });
+    if (state === undefined || !state.isDirect) return;
+    if (outcome.kind === 'sample') this.#missing.take(state.subject, outcome.sample);
+    const vitals = state.stat.isAnswering ? state.stat.vitals : null;
+    const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
+    const isEnough = yield* statistics.recordInSteps(poll);
     // `states.record` has dealt with failures already.
-    if (isEnough && outcome.kind === 'sample') states.markPolled(cache);
+    if (outcome.kind === 'error') return;
+    if (isEnough) states.markPolled(cache);
+    const omission = statistics.history.of(cache)?.omission ?? null;
+    if (omission !== null) this.costly.warn(cache, 'history', omission, polledMs);
   }
 }
 
 /** Whether the verdict depends on this failed poll, and on whether anybody reaches the cache. */
 const needsOpinion = (state: CacheState, { poller, outcome }: PolledCache): boolean =>
   state.subject.status === 'REPORTED' && outcome.kind === 'error' && !isLeftToHealth(state, poller, outcome);
-
-/** Noop polls send no request. */
-const isAsked = ({ probes }: PollTarget): boolean => probes[0]?.kind === 'http';

@@ -2,6 +2,7 @@ import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/id
 import type { Log } from '../../common/log.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Work } from '../../common/work.ts';
 import type { Settings } from '../config/settings.ts';
 import type { Assignment } from '../groups/assignment-in-force.ts';
 import { Duties } from '../groups/duties.ts';
@@ -18,7 +19,7 @@ import type { PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import type { PeerManner } from '../poll/peer-loop.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
-import { assignmentFor, assignmentWarnings } from './assignment-choice.ts';
+import { type AssignmentChoice, assignmentInSteps, assignmentWarnings } from './assignment-choice.ts';
 import { AssignmentSources } from './assignment-sources.ts';
 import { GroupAsking } from './group-asking.ts';
 import { OpinionAsking } from './opinion-asking.ts';
@@ -82,7 +83,7 @@ export class DistributedPolling {
       log,
       onEvent,
       onAnswer: (name, caches, timeMs) => {
-        if (this.duties.heard({ kind: 'group', name }, caches.keys(), timeMs)) options.onDuties();
+        if (this.duties.heard({ kind: 'group', name }, caches, timeMs)) options.onDuties();
       },
       onFault,
     });
@@ -131,21 +132,21 @@ export class DistributedPolling {
     return this.#assignment;
   }
 
-  /**
-   * Works out from a snapshot, and the assignment in force, what is polled here.
-   *
-   * @throws AssignmentMissing if that cannot be known; then everything stays as it is
-   */
+  /** The assignment to use with a snapshot. @throws AssignmentMissing; then everything stays as it is */
+  choose(snapshot: Snapshot): Work<AssignmentChoice> {
+    this.#cdn = snapshot.cdn;
+    return assignmentInSteps(snapshot, this.sources, this.#options.self, this.#options.settings().monitor);
+  }
+
+  /** Works out what is polled here. */
   configure(
-    snapshot: Snapshot,
+    { assignment, onlyCaches, warnings }: AssignmentChoice,
     subjects: readonly Subject[],
     { healthIntervalMs, statIntervalMs, peerIntervalMs }: PollingParameters,
     nowMs: number,
   ): void {
-    this.#cdn = snapshot.cdn;
     const { self, contact, settings } = this.#options;
     const { monitor } = settings();
-    const { assignment, onlyCaches, warnings } = assignmentFor(snapshot, this.sources, self, monitor);
     this.#assignment = assignment;
     this.duties.configure(
       {
@@ -259,15 +260,18 @@ export class DistributedPolling {
   /** A member of the own group was polled. */
   memberPolled({ peer, endMs, outcome }: PolledPeer<MonitorName>): void {
     const isOther = !this.isCutOff && this.duties.memberPolled(peer, signOf(outcome), endMs);
-    const caches = outcome.kind === 'answer' ? outcome.answer.caches.keys() : [];
-    const hasGivenUp = this.duties.heard({ kind: 'member', name: peer }, caches, endMs);
     if (isOther) {
       const isLive = this.duties.liveness.isLive(peer);
       this.#options.log.info(
         `member ${peer} of this group ${isLive ? 'is back: it polls its share of the caches again' : 'is gone: the other members poll its share of the caches'}`,
       );
+      this.#options.onDuties();
     }
-    if (isOther || hasGivenUp) this.#options.onDuties();
+  }
+
+  /** A member of the own group has reported these caches. */
+  memberReported(name: MonitorName, caches: readonly CacheName[], timeMs: number): void {
+    if (this.duties.heard({ kind: 'member', name }, caches, timeMs)) this.#options.onDuties();
   }
 
   /** Who polls what, for people; null: nothing is known yet. */

@@ -1,17 +1,18 @@
 import type { AssignedGroup } from '../../common/assignment/document.ts';
-import type { GroupName, MonitorName } from '../../common/ids.ts';
+import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { Notices } from '../../common/notices.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
+import { inBatches, type Work } from '../../common/work.ts';
 import type { Contact } from '../health/contact.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { PeerAnswer } from '../parse/peer-answer.ts';
 import { DISTRIBUTED_PEERS, PeerStates } from '../peers/peer-states.ts';
 import { type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
 import { newsLines } from '../poll/news-line.ts';
 import type { PeerManner } from '../poll/peer-loop.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
-import { polledPeer } from './polled-peer.ts';
+import { PeerAnswers } from './peer-answers.ts';
+import { polledPeerInSteps } from './polled-peer.ts';
 
 export interface GroupAskingOptions {
   readonly userAgent: string;
@@ -25,8 +26,8 @@ export interface GroupAskingOptions {
   /** Gets a warning while no running monitor answers a developer's monitor. */
   readonly log?: Log;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  /** A group has answered, and its states are taken in. @param timeMs since the epoch */
-  readonly onAnswer: (group: GroupName, caches: PeerAnswer['caches'], timeMs: number) => void;
+  /** A group has answered, and its states are taken in; called with some of its caches at a time. @param timeMs since the epoch */
+  readonly onAnswer: (group: GroupName, caches: readonly CacheName[], timeMs: number) => void;
   /** A fault of this program in taking in an answer. */
   readonly onFault: (error: unknown) => void;
 }
@@ -36,26 +37,23 @@ export class GroupAsking {
   readonly states: PeerStates<GroupName>;
   readonly #options: GroupAskingOptions;
   readonly #poller: GroupPoller;
+  readonly #answers: PeerAnswers;
   /** One warning for each reason, until a monitor answers. */
   readonly #notices = new Notices(Number.POSITIVE_INFINITY);
   /** When groups and their members answered last, ms since the epoch. */
   readonly #heardMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
+  /** When the result arrived that was taken in last, by the steady clock. */
+  readonly #takenMs = new Map<GroupName, number>();
 
   constructor(options: GroupAskingOptions) {
     this.#options = options;
+    this.#answers = new PeerAnswers(options.onFault);
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
       seed: `${options.self} groups`,
       ...(options.isDevelopers === true ? {} : { listen: newsLines(options.userAgent) }),
-      onAnswer: (answer) => {
-        try {
-          this.#take(answer);
-        } catch (error) {
-          // An error with one group's answer must not end the requests to the others.
-          options.onFault(error);
-        }
-      },
+      onAnswer: (answer) => this.#answers.add(answer.member, this.#take(answer, steadyMs())),
     });
   }
 
@@ -65,6 +63,11 @@ export class GroupAsking {
       groups.map(({ name }) => name),
       2 * (manner.intervalMs + manner.timeoutMs),
     );
+    const names = new Set<string>(
+      groups.flatMap(({ name, members }) => [name, ...members.map((one) => one.name)]),
+    );
+    for (const times of [this.#takenMs, this.#heardMs.groups, this.#heardMs.members] as Map<string, number>[])
+      for (const name of times.keys()) if (!names.has(name)) times.delete(name);
     const view = this.#options.isDevelopers === true ? 'all' : 'local';
     const asked = groups.map(({ name, members }) => ({
       name,
@@ -93,10 +96,15 @@ export class GroupAsking {
 
   stop(): void {
     this.#poller.stop();
+    this.#answers.stop();
   }
 
-  #take({ group, member, url, endMs, durationMs, outcome, isGroupSilent }: GroupAnswer): void {
-    const polled = polledPeer(group, url, { endMs, steadyMs: steadyMs(), outcome });
+  *#take(
+    { group, member, url, endMs, durationMs, outcome, isGroupSilent }: GroupAnswer,
+    arrivedMs: number,
+  ): Work {
+    const polled = yield* polledPeerInSteps(group, url, { endMs, steadyMs: arrivedMs, outcome });
+    yield;
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { contact, onAnswer } = this.#options;
     contact.groupAsked({ group, durationMs, isAnswered: caches !== null });
@@ -104,6 +112,9 @@ export class GroupAsking {
     if (outcome.kind === 'failure' && !isGroupSilent) return;
     // Nor does one whose answer cannot be read: the last answer of another member counts until it is too old.
     if (outcome.kind === 'answer' && caches === null && this.states.get(group)?.isAvailable === true) return;
+    // A later answer of another member was parsed first.
+    if (arrivedMs < (this.#takenMs.get(group) ?? 0)) return;
+    this.#takenMs.set(group, arrivedMs);
     this.states.record(polled);
     if (polled.outcome.kind === 'error') {
       const reason = outcome.kind === 'failure' ? outcome.failure.text : polled.outcome.reason;
@@ -114,7 +125,7 @@ export class GroupAsking {
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
     this.#heardMs.members.set(member, endMs);
     this.#heardMs.groups.set(group, endMs);
-    onAnswer(group, caches, endMs);
+    yield* inBatches(caches.keys(), (names) => onAnswer(group, names, endMs));
   }
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {

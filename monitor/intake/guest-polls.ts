@@ -2,8 +2,9 @@ import type { CacheName } from '../../common/ids.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
+import { oneStep } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { type CacheState, newCacheState } from '../health/cache-state.ts';
+import { type CacheState, newCacheState, type PolledCache } from '../health/cache-state.ts';
 import type { Contact } from '../health/contact.ts';
 import { findingOf, summarize } from '../health/poll-finding.ts';
 import type { Subject } from '../health/subject.ts';
@@ -16,7 +17,7 @@ import type { FetchOutcome } from '../poll/exchange.ts';
 import { isUnreached } from '../poll/fetch-failure.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { hostNamesOf } from '../poll/redirect.ts';
-import { polledCache } from './polled-cache.ts';
+import { AnswerQueue } from './answer-queue.ts';
 
 export interface GuestPollsOptions {
   readonly userAgent: string;
@@ -71,7 +72,7 @@ export class GuestPolls {
   total = 0;
   readonly #options: GuestPollsOptions;
   readonly #guests = new Map<string, Guest>();
-  readonly #shapes = new ShapeMemory(0);
+  readonly #answers = new AnswerQueue('health', new ShapeMemory(0));
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
   #running = 0;
   #config: GuestPollsConfig | null = null;
@@ -164,25 +165,31 @@ export class GuestPolls {
     guest.sighting = promise;
     guest.abandon = () => resolve(null);
     const done = (outcome: FetchOutcome): void => {
-      this.#running--;
-      guest.isRunning = false;
       const nowMs = steadyMs();
       const end = { endMs: Date.now(), steadyMs: nowMs, durationMs: nowMs - startMs, heldUpMs: 0 };
-      resolve(this.#judge(guest, { target, probe, ...end, outcome }));
+      void this.#answers.add({ target, probe, ...end, outcome }, (polled, result) =>
+        oneStep(() => {
+          // It was forgotten while its answer waited.
+          if (!guest.isRunning) return;
+          this.#running--;
+          guest.isRunning = false;
+          resolve(this.#judge(guest, polled, result));
+        }),
+      );
     };
     connection.fetch(done, Math.min(target.timeoutMs, withinMs));
   }
 
   /** Judges as if this monitor polled the cache. Its bandwidth is known from the second poll on. */
-  #judge({ state, config }: Guest, result: PollResult): Sighting | null {
-    const polled = polledCache(result, 'health', this.#shapes);
+  #judge({ state, config }: Guest, polled: PolledCache, result: PollResult): Sighting | null {
     const finding = findingOf(state, polled);
     summarize(state, polled, finding);
     const { outcome } = result;
     if (outcome.kind === 'failure') {
       const { failure } = outcome;
       const isReached = !isUnreached(failure);
-      if (failure.class === 'out_of_files' || (!isReached && this.#options.contact.isInDoubt)) return null;
+      const isOwnFault = failure.class === 'out_of_files' || failure.isCrowdedOut === true;
+      if (isOwnFault || (!isReached && this.#options.contact.isInDoubt)) return null;
       return { isReached, isHealthy: false, reason: failure.text };
     }
     const { cachePollingProtocol } = config.settings;
@@ -197,6 +204,7 @@ export class GuestPolls {
     this.#guests.delete(key);
     guest.connection.close();
     if (guest.isRunning) this.#running--;
+    guest.isRunning = false;
     guest.abandon();
   }
 

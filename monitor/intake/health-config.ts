@@ -1,11 +1,16 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { finish, mapped, sorted, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { deliveryServicesByCache, needsSnapshot, snapshotAssignments } from '../health/assigned-caches.ts';
+import {
+  deliveryServicesInSteps,
+  needsSnapshot,
+  snapshotAssignmentsInSteps,
+} from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/computed-stats.ts';
 import { type Subject, subjectOf } from '../health/subject.ts';
-import { planTargets } from '../poll/poll-targets.ts';
+import { planTargetsInSteps } from '../poll/poll-targets.ts';
 import { unmeasuredWarnings, unpollableWarnings } from './cache-warnings.ts';
 
 type PollingSettings = Pick<MonitorSettings, 'cachePollingProtocol' | 'statPolling'> &
@@ -20,22 +25,32 @@ export interface AppliedConfig {
 }
 
 /** Everything that health derives from one snapshot. Pure: the same snapshot gives the same plan. */
-export function healthConfigOf(
-  { monitoring, crConfig }: Snapshot,
-  { cachePollingProtocol: protocol, statPolling, bandwidthHistoryPolls }: PollingSettings,
-): AppliedConfig {
-  const plan = planTargets(monitoring, protocol);
+export function healthConfigOf({ monitoring, crConfig }: Snapshot, settings: PollingSettings): AppliedConfig {
   const document: unknown = needsSnapshot(monitoring)
     ? JSON.parse(crConfig.document.unpack().toString())
     : null;
-  const deliveryServices = deliveryServicesByCache(monitoring, snapshotAssignments(document));
-  const subjects = [...monitoring.caches.values()].map((server) =>
+  return finish(healthConfigInSteps(monitoring, document, settings));
+}
+
+/** @param document the parsed CDN snapshot, if `needsSnapshot`; otherwise null */
+export function* healthConfigInSteps(
+  monitoring: Snapshot['monitoring'],
+  document: unknown,
+  { cachePollingProtocol: protocol, statPolling, bandwidthHistoryPolls }: PollingSettings,
+): Work<AppliedConfig> {
+  const plan = yield* planTargetsInSteps(monitoring, protocol);
+  const deliveryServices = yield* deliveryServicesInSteps(
+    monitoring,
+    yield* snapshotAssignmentsInSteps(document),
+  );
+  const subjects = yield* mapped(monitoring.caches.values(), (server) =>
     subjectOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
   );
   return {
     document,
     health: {
-      subjects,
+      // Sorted here, so that the step that applies them has little to do.
+      subjects: yield* sorted(subjects, (a, b) => (a.name < b.name ? -1 : 1)),
       deliveryServices: [...monitoring.deliveryServices.keys()],
       protocol,
       gatedBy: statPolling ? 'stat' : 'health',

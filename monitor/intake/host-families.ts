@@ -40,9 +40,10 @@ export function lackedFamilies(
   const lacks = lackedFamily(host);
   if (POLLING_PROTOCOLS[protocol].only !== null || lacks === null) return [];
   const has = lacks === 'ipv4' ? 'ipv6' : 'ipv4';
-  const isConcerned = subjects.some(({ status, server }) => {
+  const isConcerned = subjects.some(({ status, server, hasIpv4, hasIpv6 }) => {
+    if (status !== 'REPORTED' || !(lacks === 'ipv4' ? hasIpv4 : hasIpv6)) return false;
     const address = serviceAddressesOf(server)[lacks];
-    return status === 'REPORTED' && address !== null && !LOOPBACK.has(address);
+    return address !== null && !LOOPBACK.has(address);
   });
   if (!isConcerned) return [];
   const name = lacks === 'ipv4' ? 'IPv4' : 'IPv6';

@@ -1,13 +1,15 @@
-import type { MonitorName } from '../../common/ids.ts';
+import type { CacheName, MonitorName } from '../../common/ids.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
+import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
 import { newsLines } from '../poll/news-line.ts';
 import type { PeerManner } from '../poll/peer-loop.ts';
-import { PeerPoller } from '../poll/peer-poller.ts';
+import { PeerPoller, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
-import { polledPeer } from './polled-peer.ts';
+import { PeerAnswers } from './peer-answers.ts';
+import { polledPeerInSteps } from './polled-peer.ts';
 
 /** A peer is idle after this many poll intervals without a new poll of a cache, and a minute at least. */
 const IDLE_INTERVALS = 4;
@@ -25,6 +27,8 @@ export interface PeeringOptions {
   readonly onChange: (change: PeerChange, timeMs: number) => void;
   /** Every result, after `onChange`. */
   readonly onResult: (polled: PolledPeer<MonitorName>) => void;
+  /** The caches of each answer that counts, some at a time, after `onResult`. */
+  readonly onCaches?: (peer: MonitorName, caches: readonly CacheName[], timeMs: number) => void;
   /** A fault of this program in taking in a result. */
   readonly onFault: (error: unknown) => void;
 }
@@ -44,28 +48,22 @@ export class Peering {
   readonly states: PeerStates<MonitorName>;
   readonly #quorum = new Quorum();
   readonly #poller: PeerPoller;
+  readonly #answers: PeerAnswers;
   readonly #onChange: PeeringOptions['onChange'];
+  readonly #onResult: PeeringOptions['onResult'];
+  readonly #onCaches: PeeringOptions['onCaches'];
 
-  constructor({ userAgent, seed, onEvent, onChange, onResult, onFault }: PeeringOptions) {
+  constructor({ userAgent, seed, onEvent, onChange, onResult, onCaches, onFault }: PeeringOptions) {
     this.states = new PeerStates(PEERS, onEvent);
     this.#onChange = onChange;
+    this.#onResult = onResult;
+    this.#onCaches = onCaches;
+    this.#answers = new PeerAnswers(onFault);
     this.#poller = new PeerPoller({
       userAgent,
       seed,
       listen: newsLines(userAgent),
-      onResult: (result) => {
-        try {
-          const { peer, url } = result.target;
-          const polled = polledPeer(peer, url, { ...result, steadyMs: steadyMs() });
-          this.#take(polled);
-          // A peer that has stopped polling still answers, but its answer does not count (D154).
-          const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;
-          onResult(reason === null ? polled : { ...polled, outcome: { kind: 'error', reason } });
-        } catch (error) {
-          // One peer's answer must not end the polls of the others.
-          onFault(error);
-        }
-      },
+      onResult: (result) => this.#answers.add(result.target.peer, this.#read(result, steadyMs())),
     });
   }
 
@@ -102,11 +100,23 @@ export class Peering {
 
   stop(): void {
     this.#poller.stop();
+    this.#answers.stop();
   }
 
-  #take(polled: PolledPeer<MonitorName>): void {
+  *#read(result: PeerResult, arrivedMs: number): Work {
+    const { peer, url } = result.target;
+    const polled = yield* polledPeerInSteps(peer, url, { ...result, steadyMs: arrivedMs });
+    yield;
     this.#onChange(this.states.record(polled), polled.endMs);
-    this.#observe(polled.steadyMs);
+    this.#observe(steadyMs());
+    // A peer that has stopped polling still answers, but its answer does not count (D154).
+    const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;
+    this.#onResult(reason === null ? polled : { ...polled, outcome: { kind: 'error', reason } });
+    if (polled.outcome.kind === 'error' || reason !== null || this.#onCaches === undefined) return;
+    yield;
+    yield* inBatches(polled.outcome.answer.caches.keys(), (caches) =>
+      this.#onCaches?.(peer, caches, polled.endMs),
+    );
   }
 
   /** Drops answers of peers that have become too old. @returns the steady time */

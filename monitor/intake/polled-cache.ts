@@ -1,3 +1,4 @@
+import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { PolledCache, PollerName } from '../health/cache-state.ts';
 import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
@@ -10,29 +11,50 @@ import type { PollFailure } from '../poll/poll-tally.ts';
  *
  * @param shapes what the caches' payloads looked like before
  */
-export function polledCache(
-  { target, probe, endMs, steadyMs, durationMs, heldUpMs, outcome }: PollResult,
+export const polledCache = (result: PollResult, poller: PollerName, shapes: ShapeMemory): PolledCache =>
+  polledWith(result, poller, finish(parsed(result, shapes)));
+
+export function* polledCacheInSteps(
+  result: PollResult,
   poller: PollerName,
   shapes: ShapeMemory,
+): Work<PolledCache> {
+  return polledWith(result, poller, yield* parsed(result, shapes));
+}
+
+/** The same with an outcome that is known already. */
+export function polledWith(
+  { target, probe, endMs, steadyMs, durationMs, heldUpMs, outcome }: PollResult,
+  poller: PollerName,
+  parsedOutcome: ParseOutcome,
 ): PolledCache {
-  const { cache } = target;
   // If this process was held up, the answer is older than the moment at which it was read, and rates have to
   // count that time. But the answer is not older than its request.
   const sentMs = outcome.kind === 'answer' ? outcome.sentMs : undefined;
   const ageMs = sentMs === undefined ? heldUpMs : Math.min(heldUpMs, steadyMs - sentMs);
-  const answered = { endMs: Math.round(endMs - ageMs), steadyMs: steadyMs - ageMs };
-  return { cache, poller, family: probe.family, ...answered, durationMs, outcome: parsed() };
-
-  function parsed(): ParseOutcome {
-    if (outcome.kind === 'failure') {
-      const url = probe.kind === 'http' ? probe.url : '';
-      return { kind: 'error', reason: `id ${cache} url ${url} fetch error: ${outcome.failure.text}` };
-    }
-    const format = formatNamed(target.format);
-    if (format === undefined) return { kind: 'error', reason: unknownFormatReason(target.format) };
-    return format.parse({ cache, body: outcome.body, contentType: outcome.contentType, shapes });
-  }
+  return {
+    cache: target.cache,
+    poller,
+    family: probe.family,
+    endMs: Math.round(endMs - ageMs),
+    steadyMs: steadyMs - ageMs,
+    durationMs,
+    outcome: parsedOutcome,
+  };
 }
+
+function parsed({ target, probe, outcome }: PollResult, shapes: ShapeMemory): Work<ParseOutcome> {
+  const { cache } = target;
+  if (outcome.kind === 'failure') {
+    const url = probe.kind === 'http' ? probe.url : '';
+    return failed(`id ${cache} url ${url} fetch error: ${outcome.failure.text}`);
+  }
+  const format = formatNamed(target.format);
+  if (format === undefined) return failed(unknownFormatReason(target.format));
+  return format.parseInSteps({ cache, body: outcome.body, contentType: outcome.contentType, shapes });
+}
+
+const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'error', reason }));
 
 /** Why a poll failed, for metrics: depends on where it failed, not on the text. null: it did not. */
 export function failureOf({ outcome }: PollResult, polled: PolledCache): PollFailure | null {

@@ -1,15 +1,16 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { type CacheName, groupName, type MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import { Slicer } from '../../common/slicer.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
+import type { Work } from '../../common/work.ts';
 import { type AskedGroup, type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
 import { LineSource } from '../poll/line-source.ts';
 import type { PeerManner } from '../poll/peer-loop.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import { GROUP_STATISTICS, type OtherMonitors } from '../stats/other-monitors.ts';
-import { readReportDocument } from '../stats/report-document.ts';
+import { readReportBody } from '../stats/report-document.ts';
 import { ReportError, readReportLine } from '../stats/report-lines.ts';
 import type { Statistics } from '../stats/statistics.ts';
 
@@ -23,9 +24,6 @@ export interface StatisticsExchangeOptions {
   /** A fault of this program in taking in an answer. */
   readonly onFault: (error: unknown) => void;
 }
-
-/** Reports are read for this long at a time, in ms; then polls and requests have their turn. */
-const TURN_MS = 5;
 
 /**
  * Largest answer in bytes, packed or unpacked: each delivery service of each cache takes 150.
@@ -44,6 +42,7 @@ export class StatisticsExchange implements OtherMonitors {
   readonly #options: StatisticsExchangeOptions;
   readonly #poller: GroupPoller;
   readonly #source: LineSource;
+  readonly #slicer = new Slicer();
   /** Monitor → its last problem: each is logged once, until it is over. */
   readonly #told = new Map<string, string>();
   /** Groups, and members, that were asked at least once, even without success. */
@@ -130,7 +129,7 @@ export class StatisticsExchange implements OtherMonitors {
     if (this.#reading.has(group)) return;
     this.#reading.add(group);
     try {
-      await this.#read(outcome.body.toString(), heardMs);
+      await this.#slicer.run(this.#read(outcome.body, heardMs));
       this.#told.delete(member);
     } catch (error) {
       if (!(error instanceof ReportError)) throw error;
@@ -142,17 +141,14 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   /** @throws ReportError if something cannot be used; the lines before it are taken in */
-  async #read(text: string, heardMs: number): Promise<void> {
-    const { head, lines } = readReportDocument(text);
+  *#read(body: Buffer, heardMs: number): Work {
+    const { head, lines } = readReportBody(body);
     const cdn = this.#document?.cdn;
     if (cdn !== undefined && head.cdn !== cdn)
       throw new ReportError(`they are of CDN "${head.cdn}", this monitor is in CDN "${cdn}"`);
-    let startMs = performance.now();
     for (const line of lines) {
       this.#options.statistics.receive(readReportLine(line, head.nowMs, heardMs), Date.now());
-      if (performance.now() - startMs < TURN_MS) continue;
-      await nextTurn();
-      startMs = performance.now();
+      yield;
     }
   }
 

@@ -1,4 +1,5 @@
-import { forEachCsvLine } from './csv-lines.ts';
+import type { Work } from '../../common/work.ts';
+import { readCsvLines } from './csv-lines.ts';
 import { floatFromText } from './number-text.ts';
 import type { StatValue } from './payload-stats.ts';
 import { readLoadavgLine } from './proc-loadavg.ts';
@@ -26,8 +27,8 @@ const NO_STATISTICS = [
 ] as const;
 
 /** Reads astats in CSV: the entries of `ats` and of `system` as lines of one table (reference 4.3). */
-export function readAstatsCsv({ cache, body }: Payload): Sample {
-  const values = readValues(body.toString());
+export function* readAstatsCsv({ cache, body }: Payload): Work<Sample> {
+  const values = yield* readValues(body);
   const loadavg = required(values, 'proc.loadavg', `failed to parse loadavg line for cache '${cache}'`);
   const loadAverages = explaining(
     () => `parsing loadavg for cache '${cache}': `,
@@ -51,9 +52,9 @@ export function readAstatsCsv({ cache, body }: Payload): Sample {
   };
 }
 
-function readValues(text: string): Values {
+function* readValues(body: Buffer): Work<Values> {
   const values: Values = new Map();
-  forEachCsvLine(text, (key, value) => {
+  yield* readCsvLines(body, (key, value) => {
     const read = isText(key) ? value : floatFromText(value);
     if (read !== undefined) values.set(key, read);
   });

@@ -1,5 +1,6 @@
+import type { Work } from '../../common/work.ts';
 import { AstatsStats, type AstatsSystem, addSystem, readAstatsSystem, systemNames } from './astats-system.ts';
-import { readCacheJson } from './cache-json.ts';
+import { readCacheBody } from './cache-json.ts';
 import { objectField, statsField } from './json-fields.ts';
 import type { JsonObject } from './json-value.ts';
 import type { FlatMember } from './learn-shape.ts';
@@ -7,7 +8,7 @@ import type { PayloadStats } from './payload-stats.ts';
 import { readLoadavgLine } from './proc-loadavg.ts';
 import { interfaceOf, mustBeReported, readNetDevLine } from './proc-net-dev.ts';
 import type { Payload, Sample } from './sample.ts';
-import { readShaped } from './shaped-payload.ts';
+import { readShaped, shapesFor } from './shaped-payload.ts';
 import { timestampOf } from './timestamp.ts';
 import { explaining } from './unreadable.ts';
 
@@ -17,18 +18,19 @@ const ATS: FlatMember = { name: 'ats', hidden: new Set(), added: systemNames };
  * Reads astats in JSON: `{"ats":{…},"system":{…}}` (reference 4.2).
  * An `ats` that is missing or no object counts as empty: a cache may answer a health poll without it (D1).
  */
-export function readAstatsJson(payload: Payload): Sample {
-  const shaped = readShaped(payload, ATS.name);
+export function* readAstatsJson(payload: Payload): Work<Sample> {
+  const shapes = shapesFor(payload);
+  const shaped = shapes === null ? null : yield* readShaped(payload, shapes, ATS.name);
   if (shaped !== null) {
     const system = readAstatsSystem(objectField(shaped.rest, 'system'));
     addSystem(shaped.table, system);
     return sampleOf(payload, system, shaped.table);
   }
-  const top: JsonObject = readCacheJson(payload.body.toString());
+  const top: JsonObject = yield* readCacheBody(payload.body);
   const ats = statsField(top, ATS.name);
   const system = readAstatsSystem(objectField(top, 'system'));
   const sample = sampleOf(payload, system, new AstatsStats(ats, system));
-  payload.shapes?.learn(payload.cache, payload.body, ATS, ats);
+  if (shapes !== null) yield* shapes.learn(payload.cache, payload.body, ATS, ats);
   return sample;
 }
 

@@ -1,3 +1,4 @@
+import { keysOf } from '../../common/large-json.ts';
 import { flagField, integerField, speedField, stringField } from './json-fields.ts';
 import type { JsonObject } from './json-value.ts';
 import type { PayloadStats, StatValue } from './payload-stats.ts';
@@ -75,10 +76,12 @@ export class AstatsStats implements PayloadStats {
     return Object.hasOwn(this.#ats, name) ? this.#ats[name] : undefined;
   }
 
+  *keys(): Generator<string> {
+    for (const name of keysOf(this.#ats)) if (!SYSTEM_STATS.has(name)) yield name;
+    yield* systemNames;
+  }
+
   forEach(visitor: (value: StatValue, name: string) => void): void {
-    for (const name of Object.keys(this.#ats)) {
-      if (!SYSTEM_STATS.has(name)) visitor(this.#ats[name], name);
-    }
-    for (const [name, ofSystem] of SYSTEM_STATS) visitor(ofSystem(this.#system), name);
+    for (const name of this.keys()) visitor(this.get(name), name);
   }
 }

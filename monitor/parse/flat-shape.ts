@@ -1,9 +1,12 @@
+import { STEP_ITEMS, type Work } from '../../common/work.ts';
 import { DIGITS, MOST_EXACT_DIGITS, NUMBER, type StatNames, StatTable } from './stat-table.ts';
 
 /** The names of a payload's values, and the bytes between them. */
 export interface ShapeParts {
   /** The bytes before each value, from the end of the previous one; then the bytes that end the object. */
-  readonly gaps: readonly Uint8Array[];
+  readonly gaps: Uint8Array;
+  /** Where each of them ends in `gaps`. */
+  readonly gapEnds: Uint32Array;
   readonly names: StatNames;
   /** Per value: the index of its name. */
   readonly columns: Uint32Array;
@@ -30,6 +33,8 @@ const LITERALS: readonly (readonly [bytes: Buffer, value: boolean | null])[] = [
 const NUMBER_TEXT = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 /** Real ones have about twenty characters. */
 const LONGEST_NUMBER = 100;
+/** Longer texts are left to the JSON parser, so that a step stays short. */
+export const LONGEST_SHAPED_TEXT = 2048;
 
 /**
  * The form of a cache's payloads: the same two thousand names in the same order, poll after poll. If all
@@ -38,51 +43,68 @@ const LONGEST_NUMBER = 100;
  */
 export class FlatShape {
   readonly names: StatNames;
-  readonly #gaps: Uint8Array;
+  readonly #gaps: DataView;
   readonly #gapEnds: Uint32Array;
   readonly #columns: Uint32Array;
 
-  constructor({ gaps, names, columns }: ShapeParts) {
+  constructor({ gaps, gapEnds, names, columns }: ShapeParts) {
     this.names = names;
-    this.#gaps = Buffer.concat(gaps);
-    let end = 0;
-    this.#gapEnds = Uint32Array.from(gaps, ({ length }) => (end += length));
+    this.#gaps = viewOf(gaps);
+    this.#gapEnds = gapEnds;
     this.#columns = columns;
   }
 
-  /** Approximate memory use, in bytes. */
+  /** Approximate memory use, in bytes, without the names, which the history shares. */
   get size(): number {
-    return this.#gaps.length + this.#gapEnds.byteLength + this.#columns.byteLength;
+    return this.#gaps.byteLength + this.#gapEnds.byteLength + this.#columns.byteLength;
   }
 
   /** null: the body does not have this shape, or has a value that needs the JSON parser. */
-  read(body: Buffer): FlatReading | null {
-    if (body.length < this.#gaps.length || this.#afterGap(0, body, 0) < 0) return null;
+  *read(body: Buffer): Work<FlatReading | null> {
+    const view = viewOf(body);
+    if (body.length < this.#gaps.byteLength || this.#afterGap(0, view, 0) < 0) return null;
     const table = new StatTable(this.names);
-    const columns = this.#columns;
     const reader = new ValueReader(body, table);
+    const count = this.#columns.length;
     let at = 0;
-    for (let value = 0; value < columns.length; value++) {
-      at = this.#afterGap(value, body, at);
-      if (at < 0) return null;
-      at = reader.read(at, columns[value] ?? 0);
+    for (let first = 0; first < count; first += STEP_ITEMS) {
+      if (first > 0) yield;
+      at = this.#readValues(reader, view, at, first, Math.min(count, first + STEP_ITEMS));
       if (at < 0) return null;
     }
-    const end = this.#afterGap(columns.length, body, at);
+    const end = this.#afterGap(count, view, at);
     return end < 0 ? null : { table, end };
   }
 
+  /** @returns where the last value ends; -1: the body differs */
+  #readValues(reader: ValueReader, body: DataView, start: number, first: number, end: number): number {
+    const columns = this.#columns;
+    let at = start;
+    for (let value = first; value < end && at >= 0; value++) {
+      at = this.#afterGap(value, body, at);
+      if (at >= 0) at = reader.read(at, columns[value] ?? 0);
+    }
+    return at;
+  }
+
   /** End of the gap that must begin at `at`; -1: the bytes differ. */
-  #afterGap(index: number, body: Buffer, at: number): number {
+  #afterGap(index: number, body: DataView, at: number): number {
     const gaps = this.#gaps;
     const start = index === 0 ? 0 : (this.#gapEnds[index - 1] ?? 0);
     const end = this.#gapEnds[index] ?? 0;
-    if (at + end - start > body.length) return -1;
+    if (at + end - start > body.byteLength) return -1;
     const shift = at - start;
-    for (let byte = start; byte < end; byte++) if (gaps[byte] !== body[shift + byte]) return -1;
+    let byte = start;
+    // Four bytes at a time: this loop is most of the cost of a stat poll.
+    for (; byte + 4 <= end; byte += 4)
+      if (gaps.getInt32(byte, true) !== body.getInt32(shift + byte, true)) return -1;
+    for (; byte < end; byte++) if (gaps.getUint8(byte) !== body.getUint8(shift + byte)) return -1;
     return shift + end;
   }
 }
+
+const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
+  new DataView(buffer, byteOffset, length);
 
 /** Reads single values into a table. All methods return where the value ends; -1: it needs the JSON parser. */
 class ValueReader {
@@ -103,7 +125,7 @@ class ValueReader {
     let number = first;
     let at = start + 1;
     let digit = (body[at] ?? 0) - ZERO;
-    while (digit >= 0 && digit <= 9) {
+    while (digit >= 0 && digit <= 9 && at - start <= MOST_EXACT_DIGITS) {
       number = number * 10 + digit;
       digit = (body[++at] ?? 0) - ZERO;
     }
@@ -122,7 +144,7 @@ class ValueReader {
     let at = start;
     for (let byte = body[at] ?? 0; byte !== QUOTE; byte = body[++at] ?? 0) {
       // After the end of the body, `byte` is 0, which a JSON text cannot contain either.
-      if (byte < FIRST_PRINTABLE || byte === BACKSLASH) return -1;
+      if (byte < FIRST_PRINTABLE || byte === BACKSLASH || at - start > LONGEST_SHAPED_TEXT) return -1;
       const digit = byte - ZERO;
       if (digit < 0 || digit > 9) isDigits = false;
       number = number * 10 + digit;

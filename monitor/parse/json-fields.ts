@@ -1,3 +1,4 @@
+import { keysOf } from '../../common/large-json.ts';
 import { isJsonObject, type JsonObject } from './json-value.ts';
 import { speedOf } from './speed.ts';
 import { typeName, Unreadable } from './unreadable.ts';
@@ -14,7 +15,7 @@ function field(object: JsonObject, name: string): unknown {
 }
 
 function fieldInAnyCase(object: JsonObject, name: string): unknown {
-  for (const key in object) {
+  for (const key of keysOf(object)) {
     if (key.length === name.length && key !== name && key.toLowerCase() === name.toLowerCase()) {
       return object[key];
     }

@@ -1,5 +1,7 @@
+import { JsonLimitError, parseLargeJson } from '../../common/large-json.ts';
+import type { Work } from '../../common/work.ts';
 import { firstValueExtent, hasMoreOpenings } from './json-extent.ts';
-import { reasonOf, typeName, Unreadable } from './unreadable.ts';
+import { reasonOf, TooLarge, typeName, Unreadable } from './unreadable.ts';
 
 /** A JSON object as `JSON.parse` makes it: every key is an own property, `__proto__` too. */
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -17,7 +19,34 @@ export function readJsonObject(text: string): JsonObject {
   if (hasMoreOpenings(text, MAX_NESTING) && firstValueExtent(text, MAX_NESTING).kind === 'too deep') {
     throw new Unreadable(`invalid JSON: nested deeper than ${MAX_NESTING} levels`);
   }
-  const value = parseFirstValue(text);
+  return asObject(parseFirstValue(text));
+}
+
+/** Longer strings in a body are cut to this many bytes while it is parsed. */
+export const LONGEST_TEXT_BYTES = 262_144;
+
+/**
+ * Like `readJsonObject`, in steps, for a body of more than `PART_BYTES`.
+ *
+ * @param parse like `JSON.parse`
+ */
+export function* readLargeJsonObject(
+  body: Buffer,
+  mostValues: number,
+  parse: (text: string) => unknown = JSON.parse,
+): Work<JsonObject> {
+  const options = { mostDepth: MAX_NESTING, mostValues, longestText: LONGEST_TEXT_BYTES, parse };
+  let value: unknown;
+  try {
+    ({ value } = yield* parseLargeJson(body, options));
+  } catch (error) {
+    const isTooMuch = error instanceof JsonLimitError && !error.message.startsWith('nested');
+    throw isTooMuch ? new TooLarge(error.message) : new Unreadable(`invalid JSON: ${reasonOf(error)}`);
+  }
+  return asObject(value);
+}
+
+function asObject(value: unknown): JsonObject {
   if (!isJsonObject(value)) throw new Unreadable(`invalid JSON: expected an object, got ${typeName(value)}`);
   return value;
 }

@@ -1,5 +1,7 @@
-import { FlatShape } from './flat-shape.ts';
-import { isJsonObject, type JsonObject } from './json-value.ts';
+import { keysOf } from '../../common/large-json.ts';
+import { STEP_ITEMS, type Work } from '../../common/work.ts';
+import { FlatShape, LONGEST_SHAPED_TEXT, type ShapeParts } from './flat-shape.ts';
+import type { JsonObject } from './json-value.ts';
 import { StatNames } from './stat-table.ts';
 
 /** Which member of a payload holds its statistics, and what else belongs to their table. */
@@ -13,74 +15,77 @@ export interface FlatMember {
 
 /** With fewer statistics the JSON parser is fast enough. */
 const LEAST_MEMBERS = 100;
-/** Real caches have a few thousand. Each takes memory in the shape. */
-const MOST_MEMBERS = 50_000;
-const LONGEST_BODY = 4 * 2 ** 20;
 
 const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
 const SCALAR = String.raw`(?:${STRING}|[-\d][\d.eE+-]*|true|false|null)`;
 
 /** Whether an object has enough members for a shape to be worth its memory. */
-export function isLarge(object: JsonObject): boolean {
-  let count = 0;
-  for (const _ in object) if (++count === LEAST_MEMBERS) return true;
-  return false;
-}
+export const isLarge = (object: JsonObject): boolean => keysOf(object).length >= LEAST_MEMBERS;
 
 /**
  * Makes the shape of a body that the JSON parser has read. null if that is impossible: too few statistics,
- * nested ones, duplicate names, names in another order than JavaScript keeps them, or anything before the
+ * nested ones, long texts, duplicate names, names in another order than JavaScript keeps them, or anything before the
  * member.
  *
  * @param object the member's value, from the JSON parser
  */
-export function learnShape(body: Buffer, member: FlatMember, object: JsonObject): FlatShape | null {
-  const found = Object.keys(object);
-  if (!isLarge(object) || found.length > MOST_MEMBERS || body.length > LONGEST_BODY) return null;
-  if (found.some((name) => member.added.includes(name))) return null;
-  if (Object.values(object).some((value) => isJsonObject(value) || Array.isArray(value))) return null;
-  const gaps = gapsOf(body, member.name, found);
+export function* learnShape(body: Buffer, member: FlatMember, object: JsonObject): Work<FlatShape | null> {
+  if (!isLarge(object)) return null;
+  const found = keysOf(object);
+  const hidden = [...member.hidden].filter((name) => Object.hasOwn(object, name));
+  if (member.added.some((name) => Object.hasOwn(object, name))) return null;
+  const shownCount = found.length - hidden.length + member.added.length;
+  const shown: string[] = [];
+  const columns = new Uint32Array(found.length);
+  for (const [index, name] of found.entries()) {
+    if (!isFlat(object[name])) return null;
+    columns[index] = member.hidden.has(name) ? shownCount + hidden.indexOf(name) : shown.push(name) - 1;
+    if (index % STEP_ITEMS === 0) yield;
+  }
+  const gaps = yield* gapsOf(body, member.name, found);
   if (gaps === null) return null;
-  const shown = found.filter((name) => !member.hidden.has(name));
-  const hidden = found.filter((name) => member.hidden.has(name));
-  const all = [...shown, ...member.added, ...hidden];
-  const columns = new Map(all.map((name, index) => [name, index]));
   return new FlatShape({
-    gaps,
-    names: new StatNames(all, shown.length + member.added.length),
-    columns: Uint32Array.from(found, (name) => columns.get(name) ?? 0),
+    ...gaps,
+    columns,
+    names: new StatNames(shown.concat(member.added, hidden), shownCount),
   });
 }
 
+const isFlat = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? value.length <= LONGEST_SHAPED_TEXT
+    : typeof value !== 'object' || value === null;
+
 /** The bytes before each value and after the last; null if the text does not have these names in order. */
-function gapsOf(body: Buffer, memberName: string, names: readonly string[]): Buffer[] | null {
+function* gapsOf(
+  body: Buffer,
+  memberName: string,
+  names: readonly string[],
+): Work<Pick<ShapeParts, 'gaps' | 'gapEnds'> | null> {
   // One character for each byte, so that positions in the text and in the body are equal.
   const text = body.toString('latin1');
   const head = new RegExp(String.raw`^\s*\{\s*"${memberName}"\s*:\s*\{`).exec(text);
   if (head === null) return null;
-  const next = new RegExp(String.raw`(?<before>\s*(?<name>${STRING})\s*:\s*)${SCALAR}\s*(?<end>[,}])`, 'y');
+  const next = new RegExp(String.raw`(\s*(${STRING})\s*:\s*)(${SCALAR})\s*([,}])`, 'y');
   next.lastIndex = head[0].length;
-  const gaps: Buffer[] = [];
+  const gaps = Buffer.allocUnsafeSlow(body.length);
+  const gapEnds = new Uint32Array(names.length + 1);
+  let size = 0;
   let gapStart = 0;
   for (const [index, name] of names.entries()) {
     const start = next.lastIndex;
-    const { before = '', name: token = '', end = '' } = next.exec(text)?.groups ?? {};
-    if (parsedName(body, start + before.indexOf('"'), token) !== name) return null;
+    const [, before = '', token = '', value = '', end = ''] = next.exec(text) ?? [];
+    const isPlainName = token === `"${name}"` && !/[\\\x80-\xff]/.test(token);
+    if (!isPlainName && parsedName(body, start + before.indexOf('"'), token) !== name) return null;
     if ((end === '}') !== (index === names.length - 1)) return null;
-    const valueStart = start + before.length;
-    gaps.push(Buffer.from(body.subarray(gapStart, valueStart)));
-    gapStart = valueEnd(text, valueStart);
+    size += body.copy(gaps, size, gapStart, start + before.length);
+    gapEnds[index] = size;
+    gapStart = start + before.length + value.length;
+    if (index % STEP_ITEMS === 0) yield;
   }
-  gaps.push(Buffer.from(body.subarray(gapStart, next.lastIndex)));
-  return gaps;
-}
-
-const value = new RegExp(SCALAR, 'y');
-
-function valueEnd(text: string, start: number): number {
-  value.lastIndex = start;
-  value.exec(text);
-  return value.lastIndex;
+  size += body.copy(gaps, size, gapStart, next.lastIndex);
+  gapEnds[names.length] = size;
+  return { gaps: new Uint8Array(gaps.subarray(0, size)), gapEnds };
 }
 
 function parsedName(body: Buffer, start: number, token: string): unknown {

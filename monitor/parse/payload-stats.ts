@@ -1,3 +1,4 @@
+import { keysOf } from '../../common/large-json.ts';
 import type { JsonObject } from './json-value.ts';
 
 /** Numbers, strings and booleans are comparable; anything else a payload holds is passed on as it is. */
@@ -6,6 +7,8 @@ export type StatValue = unknown;
 /** A view of the payload's other statistics. Nothing is copied until it is read. */
 export interface PayloadStats {
   get(name: string): StatValue | undefined;
+  /** All names, in the payload's order. */
+  keys(): Iterable<string>;
   /** Visits all of them, in the payload's order. */
   forEach(visitor: (value: StatValue, name: string) => void): void;
 }
@@ -27,9 +30,11 @@ export class ObjectStats implements PayloadStats {
     return Object.hasOwn(this.#values, name) && !this.#hidden.has(name) ? this.#values[name] : undefined;
   }
 
+  *keys(): Generator<string> {
+    for (const name of keysOf(this.#values)) if (!this.#hidden.has(name)) yield name;
+  }
+
   forEach(visitor: (value: StatValue, name: string) => void): void {
-    for (const name of Object.keys(this.#values)) {
-      if (!this.#hidden.has(name)) visitor(this.#values[name], name);
-    }
+    for (const name of this.keys()) visitor(this.#values[name], name);
   }
 }

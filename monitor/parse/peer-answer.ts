@@ -1,7 +1,9 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
+import { keysOf, PART_BYTES } from '../../common/large-json.ts';
 import { SharedTexts } from '../../common/shared-texts.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { booleanField, objectField, stringField } from './json-fields.ts';
-import { isJsonObject, type JsonObject, readJsonObject } from './json-value.ts';
+import { isJsonObject, type JsonObject, readJsonObject, readLargeJsonObject } from './json-value.ts';
 import { explaining, quotable, typeName, Unreadable } from './unreadable.ts';
 
 /** A peer's verdict on one cache. */
@@ -30,19 +32,34 @@ export const NO_ANSWER: PeerAnswer = { caches: new Map(), deliveryServices: new 
  *
  * @throws Unreadable that names the entry and its fault
  */
-export function readPeerAnswer(text: string): PeerAnswer {
-  const document = readJsonObject(text);
+export const readPeerAnswer = (text: string): PeerAnswer => finish(answerOf(readJsonObject(text)));
+
+/** Six for each cache: enough for 150,000 caches. */
+const MOST_VALUES = 1_000_000;
+
+/** Like `readPeerAnswer`, in steps. */
+export function* readPeerBody(body: Buffer): Work<PeerAnswer> {
+  const isSmall = body.length <= PART_BYTES;
+  return yield* answerOf(
+    isSmall ? readJsonObject(body.toString()) : yield* readLargeJsonObject(body, MOST_VALUES),
+  );
+}
+
+function* answerOf(document: JsonObject): Work<PeerAnswer> {
   const caches = new Map<CacheName, PeerOpinion>();
   const shared = new SharedTexts();
-  for (const [name, value] of Object.entries(objectField(document, 'caches')))
-    caches.set(
-      cacheName(name),
-      readEntry('caches', name, value, (entry) => opinionOf(entry, shared)),
-    );
+  const cacheEntries = objectField(document, 'caches');
+  for (const name of keysOf(cacheEntries)) {
+    const opinion = readEntry('caches', name, cacheEntries[name], (entry) => opinionOf(entry, shared));
+    caches.set(cacheName(name), opinion);
+    yield;
+  }
   const services = new Map<DeliveryServiceId, boolean>();
-  for (const [id, value] of Object.entries(objectField(document, 'deliveryServices'))) {
-    const isAvailable = readEntry('deliveryServices', id, value, (of) => booleanField(of, 'isAvailable'));
-    services.set(deliveryServiceId(id), isAvailable);
+  const serviceEntries = objectField(document, 'deliveryServices');
+  for (const id of keysOf(serviceEntries)) {
+    const read = (entry: JsonObject): boolean => booleanField(entry, 'isAvailable');
+    services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
+    yield;
   }
   return { caches, deliveryServices: services };
 }

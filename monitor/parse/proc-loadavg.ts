@@ -5,11 +5,16 @@ import { quotable, Unreadable } from './unreadable.ts';
 
 const FIELDS = 6;
 
+/** A line as Linux writes it; it needs no further checks. */
+const USUAL_LINE = /^(\d{1,9}\.\d\d) (\d{1,9}\.\d\d) (\d{1,9}\.\d\d) \d{1,9}\/\d{1,9} \d{1,9}$/;
+
 /**
  * Reads a line of Linux' /proc/loadavg, `0.30 0.12 0.21 8/863 1421` (reference 4.1).
  * Only the three averages are kept; running processes, all processes and the last process id must be numbers.
  */
 export function readLoadavgLine(line: string): Sample['loadAverages'] {
+  const usual = USUAL_LINE.exec(line);
+  if (usual !== null) return [Number(usual[1]), Number(usual[2]), Number(usual[3])];
   const fields = fieldsOf(line, isSeparator);
   if (fields.length !== FIELDS) {
     throw new Unreadable(`Expected ${FIELDS} fields in a loadavg line, got ${fields.length}`);

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { Work } from '../../common/work.ts';
 import type { PayloadStats } from './payload-stats.ts';
 import type { ShapeMemory } from './shape-memory.ts';
 
@@ -54,4 +55,6 @@ export interface PayloadFormat {
   /** Value of `health.polling.format`. */
   readonly name: string;
   parse(payload: Payload): ParseOutcome;
+  /** The same in steps, for large bodies. */
+  parseInSteps(payload: Payload): Work<ParseOutcome>;
 }

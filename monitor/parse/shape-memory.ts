@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { FlatReading, FlatShape } from './flat-shape.ts';
 import type { JsonObject } from './json-value.ts';
 import { type FlatMember, isLarge, learnShape } from './learn-shape.ts';
@@ -32,11 +33,15 @@ export class ShapeMemory {
 
   /** null: the body has to be parsed. */
   read(cache: CacheName, body: Buffer): FlatReading | null {
-    const known = this.#known.get(cache) ?? { shape: null, misses: 0 };
-    for (const shape of [known.shape, ...this.#recent]) {
-      const reading = shape?.read(body) ?? null;
+    return finish(this.readInSteps(cache, body));
+  }
+
+  *readInSteps(cache: CacheName, body: Buffer): Work<FlatReading | null> {
+    const own = this.#known.get(cache)?.shape ?? null;
+    for (const shape of [own, ...this.#recent.filter((recent) => recent !== own)]) {
+      const reading = shape === null ? null : yield* shape.read(body);
       if (reading === null) continue;
-      this.#known.set(cache, known);
+      const known = this.#knownOf(cache);
       known.misses = 0;
       if (shape !== known.shape) this.#hold(known, shape);
       return reading;
@@ -45,19 +50,18 @@ export class ShapeMemory {
   }
 
   /** Learns from a body that was parsed without error: the next one may have the same shape. */
-  learn(cache: CacheName, body: Buffer, member: FlatMember, object: JsonObject): void {
+  *learn(cache: CacheName, body: Buffer, member: FlatMember, object: JsonObject): Work {
     // Health polls bring a small payload between two large ones, whose shape must stay.
     if (!isLarge(object)) return;
-    const known = this.#known.get(cache) ?? { shape: null, misses: 0 };
-    this.#known.set(cache, known);
+    const known = this.#knownOf(cache);
     known.misses++;
     if ((known.misses & (known.misses - 1)) !== 0) return;
     this.#hold(known, null);
     if (this.#bytes >= this.#mostBytes) return;
-    const shape = learnShape(body, member, object);
+    const shape = yield* learnShape(body, member, object);
     // A shape that cannot read its own body is useless.
-    if (shape === null || shape.read(body) === null) return;
-    this.#hold(known, shape);
+    if (shape === null || (yield* shape.read(body)) === null) return;
+    this.#hold(this.#knownOf(cache), shape);
     this.#recent = [shape, ...this.#recent].slice(0, RECENT);
   }
 
@@ -73,6 +77,12 @@ export class ShapeMemory {
   /** Bytes that the shapes of all caches take. */
   get size(): number {
     return this.#bytes;
+  }
+
+  #knownOf(cache: CacheName): Known {
+    const known = this.#known.get(cache) ?? { shape: null, misses: 0 };
+    this.#known.set(cache, known);
+    return known;
   }
 
   #hold(known: Known, shape: FlatShape | null): void {

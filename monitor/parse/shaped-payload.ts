@@ -1,6 +1,9 @@
+import { PART_BYTES } from '../../common/large-json.ts';
+import type { Work } from '../../common/work.ts';
 import type { FlatReading } from './flat-shape.ts';
 import { type JsonObject, readJsonObject } from './json-value.ts';
 import type { Payload } from './sample.ts';
+import type { ShapeMemory } from './shape-memory.ts';
 import type { StatTable } from './stat-table.ts';
 
 /** A payload whose statistics were read without the JSON parser. */
@@ -10,14 +13,25 @@ export interface ShapedPayload {
   readonly rest: JsonObject;
 }
 
+/** Too small for the hundred statistics that a shape needs, as most health polls are. */
+const SMALL_BYTES = 800;
+
+/** The known shapes, if they can be of use for this payload. */
+export const shapesFor = ({ body, shapes }: Payload): ShapeMemory | null =>
+  body.length < SMALL_BYTES ? null : (shapes ?? null);
+
 /**
  * Reads a payload by a known shape; null: it has to be parsed as a whole. The result is the same as that of
  * the JSON parser.
  *
  * @param member name of the first member of the document, which holds the statistics
  */
-export function readShaped({ cache, body, shapes }: Payload, member: string): ShapedPayload | null {
-  const reading = shapes?.read(cache, body) ?? null;
+export function* readShaped(
+  { cache, body }: Payload,
+  shapes: ShapeMemory,
+  member: string,
+): Work<ShapedPayload | null> {
+  const reading = yield* shapes.readInSteps(cache, body);
   if (reading === null) return null;
   const rest = restOf(body, reading);
   // If two members have the same name, the last one counts.
@@ -28,6 +42,7 @@ export function readShaped({ cache, body, shapes }: Payload, member: string): Sh
 const NEXT_MEMBER = /^[ \t\r\n]*(?:,[ \t\r\n]*(?=")|(?=\}))/;
 
 function restOf(body: Buffer, { end }: FlatReading): JsonObject | null {
+  if (body.length - end > PART_BYTES) return null;
   const text = body.toString('utf8', end);
   if (!NEXT_MEMBER.test(text)) return null;
   try {

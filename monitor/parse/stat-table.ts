@@ -1,3 +1,4 @@
+import { STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { PayloadStats, StatValue } from './payload-stats.ts';
 
 /** Kind of a value in a table: a number. */
@@ -99,6 +100,10 @@ export class StatTable implements PayloadStats {
     return index < 0 ? undefined : this.at(index);
   }
 
+  keys(): readonly string[] {
+    return this.names.all.slice(0, this.names.shown);
+  }
+
   forEach(visitor: (value: StatValue, name: string) => void): void {
     const { all, shown } = this.names;
     for (let index = 0; index < shown; index++) visitor(this.at(index), all[index] ?? '');
@@ -110,16 +115,23 @@ export class StatTable implements PayloadStats {
  *
  * @param most longest table; further statistics are left out
  */
-export function tabulated(stats: PayloadStats, most: number): StatTable {
+export function* tabulated(stats: PayloadStats, most: number): Work<StatTable> {
   const names: string[] = [];
   const values: StatValue[] = [];
-  stats.forEach((value, name) => {
+  let seen = 0;
+  for (const name of stats.keys()) {
+    if (names.length === most) break;
+    if (++seen % STEP_ITEMS === 0) yield;
+    const value = stats.get(name);
     // Arrays and objects are not statistics. The Go monitor shows their first value forever.
-    if (value === undefined || (typeof value === 'object' && value !== null) || names.length === most) return;
+    if (value === undefined || (typeof value === 'object' && value !== null)) continue;
     names.push(name);
     values.push(value);
-  });
+  }
   const table = new StatTable(new StatNames(names));
-  for (let index = 0; index < values.length; index++) table.set(index, values[index]);
+  for (let index = 0; index < values.length; index++) {
+    table.set(index, values[index]);
+    if (index % STEP_ITEMS === 0) yield;
+  }
   return table;
 }

@@ -1,12 +1,14 @@
-import { readCacheJson } from './cache-json.ts';
+import { keysOf, PART_BYTES } from '../../common/large-json.ts';
+import type { Work } from '../../common/work.ts';
+import { readCacheBody } from './cache-json.ts';
 import { objectField } from './json-fields.ts';
 import type { JsonObject } from './json-value.ts';
 import type { FlatMember } from './learn-shape.ts';
 import { ObjectStats } from './payload-stats.ts';
 import type { Payload } from './sample.ts';
-import { readShaped } from './shaped-payload.ts';
+import { readShaped, shapesFor } from './shaped-payload.ts';
 import type { StatNames, StatTable } from './stat-table.ts';
-import { type GlobalTable, INTERFACE_PREFIX, SYSTEM_NAMES } from './stats-over-http-global.ts';
+import { type GlobalTable, interfaceCounterNames, SYSTEM_NAMES } from './stats-over-http-global.ts';
 import { Unreadable } from './unreadable.ts';
 
 const GLOBAL: FlatMember = { name: 'global', hidden: SYSTEM_NAMES, added: [] };
@@ -14,62 +16,80 @@ const GLOBAL: FlatMember = { name: 'global', hidden: SYSTEM_NAMES, added: [] };
 const INTERFACE_COUNTER = /"(plugin\.system_stats\.net\.[^"\\]*)"\s*:\s*(\d+)(?![\d.eE])/g;
 
 /** Reads `{"global":{…}}`; values may be numbers or texts (reference 4.4). */
-export function readStatsOverHttpJson(payload: Payload): GlobalTable {
-  const table = readShaped(payload, GLOBAL.name)?.table;
-  if (table !== undefined && !hasInexactCounter(table)) return shapedGlobal(table);
-  const text = payload.body.toString();
-  const global: JsonObject = objectField(readCacheJson(text), GLOBAL.name);
-  const names = Object.keys(global);
+export function* readStatsOverHttpJson(payload: Payload): Work<GlobalTable> {
+  const { body } = payload;
+  const shapes = shapesFor(payload);
+  const shaped = shapes === null ? null : yield* readShaped(payload, shapes, GLOBAL.name);
+  const table = shaped === null ? yield* parsedGlobal(payload) : yield* shapedGlobal(shaped.table);
+  const isRounded = (name: string): boolean => {
+    const value = table.get(name);
+    return typeof value === 'number' && value > Number.MAX_SAFE_INTEGER;
+  };
+  if (![...table.interfaceNames()].some(isRounded)) return table;
+  const exact = yield* digitsInSource(body, table);
+  return { ...table, exactDigits: (name) => exact.get(name) };
+}
+
+function* parsedGlobal(payload: Payload): Work<GlobalTable> {
+  const global: JsonObject = objectField(yield* readCacheBody(payload.body), GLOBAL.name);
+  const names = keysOf(global);
   if (names.length === 0) throw new Unreadable("No 'global' data object found in stats_over_http payload");
-  payload.shapes?.learn(payload.cache, payload.body, GLOBAL, global);
-  let exact: ReadonlyMap<string, string> | undefined;
+  const counters = yield* interfaceCounterNames(names);
+  const shapes = shapesFor(payload);
+  if (shapes !== null) yield* shapes.learn(payload.cache, payload.body, GLOBAL, global);
   return {
-    interfaceNames: () => names.filter(isOfInterface),
+    interfaceNames: () => counters,
     get: (name) => (Object.hasOwn(global, name) ? global[name] : undefined),
-    exactDigits: (name) => {
-      exact ??= digitsInSource(text, global);
-      return exact.get(name);
-    },
+    exactDigits: () => undefined,
     stats: new ObjectStats(global, SYSTEM_NAMES),
   };
 }
 
-const isOfInterface = (name: string): boolean => name.startsWith(INTERFACE_PREFIX);
+/** Interface counters → their indexes. Searched once for each shape. */
+const counterIndexes = new WeakMap<StatNames, ReadonlyMap<string, number>>();
 
-/** Searched once for each shape. */
-const interfaceNames = new WeakMap<StatNames, readonly string[]>();
-
-function interfaceNamesOf(names: StatNames): readonly string[] {
-  const found = interfaceNames.get(names) ?? names.all.filter(isOfInterface);
-  interfaceNames.set(names, found);
-  return found;
+function* shapedGlobal(table: StatTable): Work<GlobalTable> {
+  const { all } = table.names;
+  let indexes = counterIndexes.get(table.names);
+  if (indexes === undefined) {
+    let index = 0;
+    const names = yield* interfaceCounterNames(all);
+    indexes = new Map(
+      names.map((name) => {
+        index = all.indexOf(name, index);
+        return [name, index];
+      }),
+    );
+    counterIndexes.set(table.names, indexes);
+  }
+  const counters = indexes;
+  return {
+    interfaceNames: () => counters.keys(),
+    get: (name) => {
+      const index = counters.get(name);
+      return index === undefined ? table.get(name) : table.at(index);
+    },
+    exactDigits: () => undefined,
+    stats: table,
+  };
 }
 
-/** Whether an interface counter is a number that lost digits. A shape cannot find them in the text. */
-function hasInexactCounter(table: StatTable): boolean {
-  return interfaceNamesOf(table.names).some((name) => {
-    const value = table.get(name);
-    return typeof value === 'number' && value > Number.MAX_SAFE_INTEGER;
-  });
-}
-
-const shapedGlobal = (table: StatTable): GlobalTable => ({
-  interfaceNames: () => interfaceNamesOf(table.names),
-  get: (name) => table.get(name),
-  exactDigits: () => undefined,
-  stats: table,
-});
+/** More than the name and the digits of an interface counter take. */
+const OVERLAP_BYTES = 1024;
 
 /**
- * The original digits of all interface counters, which `JSON.parse` has rounded. Found in one pass, at the
- * first request. If the digits do not match the parsed value, they belong to something else (another object,
- * a text).
+ * The original digits of the interface counters that parsing has rounded. If the digits do not match the
+ * parsed value, they belong to something else (another object, a text).
  */
-function digitsInSource(text: string, global: JsonObject): ReadonlyMap<string, string> {
+function* digitsInSource(body: Buffer, global: GlobalTable): Work<ReadonlyMap<string, string>> {
+  const counters = new Set(global.interfaceNames());
   const found = new Map<string, string>();
-  for (const [, name, digits] of text.matchAll(INTERFACE_COUNTER)) {
-    if (name !== undefined && digits !== undefined && global[name] === Number(digits))
-      found.set(name, digits);
+  for (let start = 0; start < body.length; start += PART_BYTES) {
+    const text = body.toString('utf8', start, start + PART_BYTES + OVERLAP_BYTES);
+    for (const [, name = '', digits = ''] of text.matchAll(INTERFACE_COUNTER)) {
+      if (counters.has(name) && global.get(name) === Number(digits)) found.set(name, digits);
+    }
+    yield;
   }
   return found;
 }

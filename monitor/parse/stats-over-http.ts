@@ -1,3 +1,4 @@
+import type { Work } from '../../common/work.ts';
 import { bodyKind } from './content-type.ts';
 import { payloadFormat } from './payload-format.ts';
 import type { Payload, Sample } from './sample.ts';
@@ -14,10 +15,10 @@ export const statsOverHttp = payloadFormat('stats_over_http', readStatsOverHttp)
 /** How often `system_stats` reads the interfaces, in ms. */
 const REFRESH_MS = 5000;
 
-function readStatsOverHttp(payload: Payload): Sample {
+function* readStatsOverHttp(payload: Payload): Work<Sample> {
   const { cache, body, contentType } = payload;
   const kind = bodyKind(contentType, 'statsOverHTTP');
-  const global = kind === 'json' ? readStatsOverHttpJson(payload) : readStatsOverHttpCsv(body.toString());
+  const global = yield* kind === 'json' ? readStatsOverHttpJson(payload) : readStatsOverHttpCsv(body);
   const loadAverages = explaining(
     () => `Error parsing loadavg for cache '${cache}': `,
     () => readLoadAverages(global),

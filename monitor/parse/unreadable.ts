@@ -3,6 +3,16 @@ import { messageOf } from '../../common/message-of.ts';
 /** Why a payload cannot be read. Readers throw it, and `payloadFormat` turns it into an error outcome. */
 export class Unreadable extends Error {}
 
+/** Is in the reason of every payload that exceeds a limit. */
+export const TOO_LARGE = 'the answer is too large';
+
+/** A payload that exceeds a limit of the monitor. */
+export class TooLarge extends Unreadable {
+  constructor(excess: string) {
+    super(`${TOO_LARGE}: ${excess}`);
+  }
+}
+
 const LONGEST_QUOTE = 200;
 
 /** Shortens a piece of the payload for a reason, because reasons are published and logged. */

@@ -1,12 +1,14 @@
-import { readCacheJson } from './cache-json.ts';
+import type { Work } from '../../common/work.ts';
+import { readCacheBody } from './cache-json.ts';
 import { flagField, speedField, statsField, stringField } from './json-fields.ts';
+import type { JsonObject } from './json-value.ts';
 import { payloadFormat } from './payload-format.ts';
 import { ObjectStats } from './payload-stats.ts';
 import { readLoadavgLine } from './proc-loadavg.ts';
 import { interfaceOf, readNetDevLine } from './proc-net-dev.ts';
 import type { Payload, Sample } from './sample.ts';
 import { timestampOf } from './timestamp.ts';
-import { explaining, quotable } from './unreadable.ts';
+import { explaining, quotable, reasonOf, Unreadable } from './unreadable.ts';
 
 const NOTHING_HIDDEN: ReadonlySet<string> = new Set();
 
@@ -16,11 +18,13 @@ const NOTHING_HIDDEN: ReadonlySet<string> = new Set();
  */
 export const vstats = payloadFormat('vstats', readVstats);
 
-function readVstats({ body }: Payload): Sample {
-  const fields = explaining(
-    () => 'failed to decode reader data: ',
-    () => readFields(body),
-  );
+function* readVstats({ body }: Payload): Work<Sample> {
+  let fields: ReturnType<typeof readFields>;
+  try {
+    fields = readFields(yield* readCacheBody(body));
+  } catch (error) {
+    throw new Unreadable(`failed to decode reader data: ${reasonOf(error)}`);
+  }
   const { procNetDev, procLoadavg } = fields;
   const netDev = explaining(
     () => `failed to add interface data ${quotable(procNetDev)}: `,
@@ -41,8 +45,7 @@ function readVstats({ body }: Payload): Sample {
   };
 }
 
-function readFields(body: Buffer) {
-  const top = readCacheJson(body.toString());
+function readFields(top: JsonObject) {
   return {
     procNetDev: stringField(top, 'proc.net.dev'),
     procLoadavg: stringField(top, 'proc.loadavg'),

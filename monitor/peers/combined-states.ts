@@ -1,4 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
@@ -85,20 +86,35 @@ export class CombinedStates {
     protocol: HealthProtocol,
     nowMs: number,
   ): void {
-    const before = this.#caches;
+    this.applyCaches(locals, protocol, nowMs);
+    finish(this.applyServices(deliveryServices, nowMs));
+  }
+
+  /** The first half of `apply`. @param locals sorted by name */
+  applyCaches(locals: readonly CacheState[], protocol: HealthProtocol, nowMs: number): void {
+    const before = this.#sorted;
     this.#protocol = protocol;
-    this.#caches = new Map();
-    for (const state of locals) {
-      const { name } = state.subject;
-      const known = before.get(name);
-      const cache = known?.state === state ? known : new CombinedCache(state);
-      this.#caches.set(name, cache);
-      this.#combine(cache, nowMs);
+    const isSameSet =
+      locals.length === before.length && locals.every((state, index) => before[index]?.state === state);
+    if (!isSameSet) {
+      this.#sorted = locals.map((state) => {
+        const known = this.#caches.get(state.subject.name);
+        if (known?.state === state) return known;
+        const cache = new CombinedCache(state);
+        this.#caches.set(state.subject.name, cache);
+        return cache;
+      });
+      if (this.#caches.size > locals.length)
+        this.#caches = new Map(this.#sorted.map((cache) => [cache.subject.name, cache]));
     }
-    this.#sorted = [...this.#caches.values()];
+    for (const cache of this.#sorted) this.#combine(cache, nowMs);
     this.deliveryServices.apply(protocol);
-    const available = this.#sorted.filter((cache) => cache.isAvailable).map(({ subject }) => subject);
-    this.localServices.apply(deliveryServices, available, nowMs);
+    this.#revision++;
+  }
+
+  /** The second half of `apply`. Verdicts may change between its steps. */
+  *applyServices(deliveryServices: readonly DeliveryServiceId[], nowMs: number): Work {
+    yield* this.localServices.applyInSteps(deliveryServices, this.#caches, nowMs);
     this.#revision++;
   }
 

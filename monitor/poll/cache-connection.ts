@@ -1,4 +1,4 @@
-import { connect, isIP, type OnReadOpts, type Socket } from 'node:net';
+import net, { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext, type ConnectionOptions as TlsOptions } from 'node:tls';
 import { systemTimers, type Timers } from '../../common/timers.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
@@ -148,7 +148,7 @@ export class CacheConnection implements Carrier {
     const onread: OnReadOpts = { buffer: READ_BUFFER, callback: (size) => this.#read(socket, size) };
     const host = hostname.replace(/^\[|\]$/g, '');
     const target = { host, port: Number(port || (isSecure ? 443 : 80)), onread };
-    const socket = isSecure ? this.#connectSecurely(target) : connect(target);
+    const socket = isSecure ? this.#connectSecurely(target) : net.connect(target);
     socket.setNoDelay(true);
     if (this.#options.keepAlive) socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
     return socket

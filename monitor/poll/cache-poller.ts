@@ -1,10 +1,12 @@
 import type { CacheName } from '../../common/ids.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
-import { systemTimers, type Timers } from '../../common/timers.ts';
+import type { Timers } from '../../common/timers.ts';
+import { finish, type Work } from '../../common/work.ts';
+import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import type { FetchOutcome } from './exchange.ts';
 import { HoldUps } from './hold-ups.ts';
-import type { TurnObserver } from './poll-tally.ts';
+import type { MissReason, TurnObserver } from './poll-tally.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
 import { hostNamesOf } from './redirect.ts';
 import { RepeatingConnection } from './repeating-connection.ts';
@@ -31,7 +33,8 @@ export interface PollerOptions {
   readonly seed: string;
   /** How many new caches may have their first poll in one slot of 10 ms. The others wait. */
   readonly welcomes: number;
-  readonly onResult: (result: PollResult) => void;
+  /** If it returns a promise, the poll counts as running until that is settled. */
+  readonly onResult: (result: PollResult) => unknown;
   /** Is called for every turn; for metrics. */
   readonly turns?: TurnObserver;
   /** Whether a refusal counts only if it comes twice, half of the poll's timeout apart; absent: never. */
@@ -59,6 +62,8 @@ interface PolledTarget {
   running: boolean;
   /** Turns that were missed since the running poll began. */
   passed: number;
+  /** Its turns are skipped until then, by the clock of the timers; 0: they are not. */
+  pausedUntilMs: number;
 }
 
 /** For a cache that is polled less often, a kept connection costs more memory than a new one costs time. */
@@ -77,28 +82,49 @@ export class CachePoller {
 
   constructor(options: PollerOptions) {
     this.#options = options;
-    this.#timers = options.timers ?? systemTimers;
+    this.#timers = options.timers ?? new BatchedTimers();
     this.#holdUps = new HoldUps(this.#timers);
   }
 
   /** Polls these targets from now on. Targets that did not change keep their connections and their turns. */
   apply(targets: readonly PollTarget[], manner: PollManner): void {
+    finish(this.applyInSteps(targets, manner));
+  }
+
+  *applyInSteps(targets: readonly PollTarget[], manner: PollManner): Work {
     const known = new Set(this.#polled.keys());
-    const schedule = this.#scheduleFor(manner);
+    yield;
     const wanted = new Map(targets.map((target) => [target.cache as string, target]));
+    const isSameManner = this.#manner !== null && sameManner(this.#manner, manner);
     for (const [name, polled] of this.#polled) {
+      yield;
       const target = wanted.get(name);
-      if (target === undefined || !sameTarget(target, polled.target)) this.#drop(name, schedule);
-      else polled.target = target;
+      if (isSameManner && target !== undefined && sameTarget(target, polled.target)) polled.target = target;
+      else this.#drop(name);
     }
+    const schedule = (isSameManner ? this.#schedule : null) ?? this.#newSchedule(manner);
     for (const [name, target] of wanted) {
+      yield;
       if (this.#polled.has(name)) continue;
-      this.#polled.set(name, { target, connections: null, turn: 0, running: false, passed: 0 });
+      this.#polled.set(name, {
+        target,
+        connections: null,
+        turn: 0,
+        running: false,
+        passed: 0,
+        pausedUntilMs: 0,
+      });
       // At the start, the network may not be ready. And a cache that was polled until now would get rates
       // over too short a time.
       if (known.size === 0 || known.has(name)) schedule.add(name);
       else schedule.welcome(name);
     }
+  }
+
+  /** Skips the turns of a cache for this long. They count neither as due nor as missed. */
+  pause(cache: CacheName, pauseMs: number): void {
+    const polled = this.#polled.get(cache);
+    if (polled !== undefined) polled.pausedUntilMs = this.#timers.now() + pauseMs;
   }
 
   stop(): void {
@@ -126,9 +152,7 @@ export class CachePoller {
     return false;
   }
 
-  #scheduleFor(manner: PollManner): Schedule {
-    if (this.#schedule !== null && this.#manner !== null && sameManner(this.#manner, manner))
-      return this.#schedule;
+  #newSchedule(manner: PollManner): Schedule {
     this.stop();
     const { seed, welcomes, turns, timers } = this.#options;
     const schedule = new Schedule({
@@ -163,11 +187,11 @@ export class CachePoller {
     });
   }
 
-  #drop(name: string, schedule: Schedule): void {
+  #drop(name: string): void {
     const polled = this.#polled.get(name);
     if (polled === undefined) return;
     hangUp(polled);
-    schedule.remove(name);
+    this.#schedule?.remove(name);
     this.#polled.delete(name);
   }
 
@@ -180,6 +204,7 @@ export class CachePoller {
       polled.passed++;
       return;
     }
+    if (polled.pausedUntilMs > 0 && this.#timers.now() < polled.pausedUntilMs) return;
     turns?.taken(lateMs);
     const { probes } = polled.target;
     this.#ask(polled, polled.turn++ % probes.length);
@@ -191,19 +216,28 @@ export class CachePoller {
     if (probe === undefined || manner === null) return;
     polled.running = true;
     const startMs = this.#timers.now();
-    const heldUpBeforeMs = this.#holdUps.totalMs;
+    const heldUpBeforeMs = this.#holdUps.totalAt(startMs);
     const done = (outcome: FetchOutcome): void => {
-      polled.running = false;
-      if (polled.passed > 0) {
-        this.#options.turns?.missed(polled.passed, outcome.kind === 'answer' ? 'slow' : 'failing');
-        polled.passed = 0;
-      }
-      const heldUpMs = this.#holdUps.totalMs - heldUpBeforeMs;
-      const durationMs = Math.max(0, this.#timers.now() - startMs - heldUpMs);
-      if (!keepsConnections(polled.target, manner)) hangUp(polled);
+      const nowMs = this.#timers.now();
+      const heldUpMs = this.#holdUps.totalAt(nowMs) - heldUpBeforeMs;
+      const durationMs = Math.max(0, nowMs - startMs - heldUpMs);
       const { target } = polled;
-      const end = { endMs: Date.now(), steadyMs: steadyMs() };
-      this.#options.onResult({ target, probe, ...end, durationMs, heldUpMs, outcome });
+      if (!keepsConnections(target, manner)) hangUp(polled);
+      const reason = outcome.kind === 'answer' ? 'slow' : 'failing';
+      this.#end(polled, reason);
+      const result = {
+        target,
+        probe,
+        endMs: Date.now(),
+        steadyMs: steadyMs(),
+        durationMs,
+        heldUpMs,
+        outcome,
+      };
+      const taking = this.#options.onResult(result);
+      if (!(taking instanceof Promise)) return;
+      polled.running = true;
+      void taking.finally(() => this.#end(polled, reason));
     };
     if (probe.kind === 'noop') {
       done(noopAnswer);
@@ -213,6 +247,12 @@ export class CachePoller {
     const connection = polled.connections[number] ?? this.#connect(polled.target, probe.url, manner);
     polled.connections[number] = connection;
     connection.fetch(done);
+  }
+
+  #end(polled: PolledTarget, reason: MissReason): void {
+    polled.running = false;
+    if (polled.passed > 0) this.#options.turns?.missed(polled.passed, reason);
+    polled.passed = 0;
   }
 }
 

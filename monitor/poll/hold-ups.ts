@@ -30,20 +30,20 @@ export class HoldUps {
   }
 
   /** Total ms, including a hold-up that is noticed only now. */
-  get totalMs(): number {
-    return this.#timer === null ? this.#totalMs : this.#totalMs + this.#lateMs;
+  totalAt(nowMs: number): number {
+    return this.#timer === null ? this.#totalMs : this.#totalMs + this.#lateAt(nowMs);
   }
 
   #look(): void {
     this.#dueMs = this.#timers.now() + LOOK_EVERY_MS;
     this.#timer = this.#timers.set(() => {
-      this.#totalMs += this.#lateMs;
+      this.#totalMs += this.#lateAt(this.#timers.now());
       this.#look();
     }, LOOK_EVERY_MS);
   }
 
-  get #lateMs(): number {
-    const lateMs = this.#timers.now() - this.#dueMs;
+  #lateAt(nowMs: number): number {
+    const lateMs = nowMs - this.#dueMs;
     return lateMs > NOTICEABLE_MS ? lateMs : 0;
   }
 }

@@ -35,6 +35,8 @@ export async function requestMonitor(
   return requestMonitor(dispatcher, secure, options);
 }
 
+const MOST_ANSWER_BYTES = 65_536;
+
 /** Gets short answers of other monitors, over connections that are kept. */
 export class MonitorClient {
   readonly #agent: Agent;
@@ -42,7 +44,12 @@ export class MonitorClient {
 
   /** @param connections to each monitor */
   constructor(userAgent: string, connections: number) {
-    this.#agent = new Agent({ allowH2: false, pipelining: 1, connections });
+    this.#agent = new Agent({
+      allowH2: false,
+      pipelining: 1,
+      connections,
+      maxResponseSize: MOST_ANSWER_BYTES,
+    });
     this.#headers = { 'user-agent': userAgent };
   }
 

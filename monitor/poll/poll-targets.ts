@@ -7,6 +7,7 @@ import {
   type ServerStatus,
   statusOf,
 } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
 import { statUrl } from './polling-url.ts';
 
@@ -40,14 +41,18 @@ const LONGEST_TIMEOUT_MS = 600_000;
  *
  * @param statuses only caches with these statuses are planned; by default those that are polled
  */
-export function planTargets(
+export const planTargets = (...args: Parameters<typeof planTargetsInSteps>): TargetPlan =>
+  finish(planTargetsInSteps(...args));
+
+export function* planTargetsInSteps(
   config: MonitoringConfig,
   protocol: PollingProtocol,
   statuses: readonly ServerStatus[] = ['REPORTED', 'ADMIN_DOWN'],
-): TargetPlan {
+): Work<TargetPlan> {
   const targets: PollTarget[] = [];
   const unpollable = new Map<CacheName, string>();
   for (const server of config.caches.values()) {
+    yield;
     if (!statuses.includes(statusOf(server.status))) continue;
     const target = planTarget(server, config, protocol);
     if (typeof target === 'string') unpollable.set(server.name, target);

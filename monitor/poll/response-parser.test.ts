@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { request } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import { Duplex } from 'node:stream';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
@@ -9,7 +9,7 @@ import { ResponseParser } from './response-parser.ts';
 const RUNS = randomRuns(1500, 100_000).numRuns;
 
 /** Status, content type, body and size of the response; null: refused or incomplete. */
-function ours(text, cuts = []) {
+function ours(text: string, cuts: number[] = []) {
   const bytes = Buffer.from(text, 'latin1');
   const seen = { status: 0, contentType: '', body: '' };
   const parser = new ResponseParser({
@@ -27,7 +27,7 @@ function ours(text, cuts = []) {
       const used = parser.feed(piece, end - start);
       if (used >= 0) return { ...seen, size: start + used };
     } catch (error) {
-      assert.equal(error.name, 'ResponseError');
+      assert.equal((error as Error).name, 'ResponseError');
       return null;
     }
     piece.fill(0);
@@ -37,10 +37,10 @@ function ours(text, cuts = []) {
 }
 
 /** The same from llhttp, the strict parser of Node.js. */
-function strict(text) {
+function strict(text: string) {
   return new Promise((resolve) => {
     const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-    let response = null;
+    let response: IncomingMessage | null = null;
     let body = '';
     const end = () => {
       if (!response?.complete) return resolve(null);
@@ -65,7 +65,7 @@ function strict(text) {
   });
 }
 
-const chunk = (text) => `${text.length.toString(16)}\r\n${text}\r\n`;
+const chunk = (text: string) => `${text.length.toString(16)}\r\n${text}\r\n`;
 
 const valid = fc
   .record({
@@ -144,7 +144,7 @@ describe('the parser of responses', () => {
     ['trailers', `${CHUNKED}0\r\n`, 'a:\r\n', 16_500],
     ['a chunk extension', `${CHUNKED}1;`, 'x', 16_500],
     ['chunks of one byte', CHUNKED, chunk('x'), 350_000],
-  ]) {
+  ] as const) {
     it(`cuts off endless ${name}`, () => {
       const parser = new ResponseParser({ onHead() {}, onBody() {} });
       const more = Buffer.from(repeated);
@@ -160,6 +160,6 @@ describe('the parser of responses', () => {
 
   it('accepts a large body with one chunk per line', () => {
     const line = 'proxy.process.http.total_client_connections,1\n';
-    assert.equal(ours(`${CHUNKED}${chunk(line).repeat(100_000)}0\r\n\r\n`).body, line.repeat(100_000));
+    assert.equal(ours(`${CHUNKED}${chunk(line).repeat(100_000)}0\r\n\r\n`)?.body, line.repeat(100_000));
   });
 });

@@ -2,6 +2,7 @@ import type { NetworkInterface } from '../../common/traffic-ops/monitoring.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { interfaceVitals } from '../health/vitals.ts';
 import { float64, int64 } from '../stats/go-numbers.ts';
+import { objectParts } from './http/text-pieces.ts';
 import { newestVitals } from './newest-vitals.ts';
 
 /**
@@ -9,13 +10,14 @@ import { newestVitals } from './newest-vitals.ts';
  *
  * @param capacityKbps capacity of a cache, from stat polls or, without them, from health polls
  */
-export function cacheStatuses(
+export const cacheStatusParts = (
   caches: readonly CacheState[],
   capacityKbps: (state: CacheState) => number,
-): string {
-  const statuses = caches.map((state) => [state.subject.name, cacheStatus(state, capacityKbps(state))]);
-  return JSON.stringify(Object.fromEntries(statuses));
-}
+): Iterable<string> =>
+  objectParts(caches, (state) => [state.subject.name, cacheStatus(state, capacityKbps(state))]);
+
+export const cacheStatuses = (...args: Parameters<typeof cacheStatusParts>): string =>
+  [...cacheStatusParts(...args)].join('');
 
 function cacheStatus(state: CacheState, capacityKbps: number): Record<string, unknown> {
   const { subject, health, stat, verdict } = state;

@@ -1,7 +1,9 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { Subject } from '../health/subject.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
+import { bytesOf } from './http/text-pieces.ts';
 
 /** What is published about one cache. */
 export interface PublishedCache {
@@ -56,7 +58,7 @@ export class CrStatesWriter {
   #starts = new Uint32Array();
   /** Offset of the time in each entry, after its opening quote. */
   #timeStarts = new Uint32Array();
-  #document = Buffer.alloc(0);
+  #document: Buffer = Buffer.alloc(0);
   #deliveryServices = '';
 
   constructor(view: CrStatesView) {
@@ -65,40 +67,52 @@ export class CrStatesWriter {
 
   /** Returns the current document. Its bytes never change: it can be sent while the next one is made. */
   write(): Buffer {
+    return finish(this.writeInSteps());
+  }
+
+  /** The same in steps; one at a time. */
+  *writeInSteps(): Work<Buffer> {
+    const { sorted } = this.#view;
+    const isLaidOut = sorted === this.#sorted;
+    // If this fails halfway, the next document is laid out again.
+    this.#sorted = null;
     const deliveryServices = this.#writeDeliveryServices();
-    if (this.#view.sorted !== this.#sorted) this.#layOut(this.#view.sorted, deliveryServices);
-    else this.#revise(this.#changes(this.#sorted, deliveryServices));
+    if (isLaidOut) yield* this.#revise(yield* this.#changes(sorted, deliveryServices));
+    else this.#document = yield* bytesOf(this.#layOut(sorted, deliveryServices));
+    this.#sorted = sorted;
     this.#deliveryServices = deliveryServices;
     return this.#document;
   }
 
-  #layOut(sorted: readonly PublishedCache[], deliveryServices: string): void {
-    this.#sorted = sorted;
+  *#layOut(sorted: readonly PublishedCache[], deliveryServices: string): Generator<string> {
     this.#verdicts = [];
     this.#times = new Float64Array(sorted.length);
     this.#starts = new Uint32Array(sorted.length + 1);
     this.#timeStarts = new Uint32Array(sorted.length);
     let start = OPENING.length;
-    const texts = sorted.map((state, index) => {
+    yield OPENING;
+    for (const [index, state] of sorted.entries()) {
       const head = headOf(state);
       const time = rfc3339(state.lastPollMs);
+      const timeStart = start + Buffer.byteLength(head);
       this.#note(index, state);
       this.#starts[index] = start;
-      this.#timeStarts[index] = start + Buffer.byteLength(head);
-      start += Buffer.byteLength(head) + time.length + CLOSING.length + COMMA_BYTES;
-      return `${head}${time}${CLOSING}`;
-    });
+      this.#timeStarts[index] = timeStart;
+      start = timeStart + time.length + CLOSING.length + COMMA_BYTES;
+      yield `${index === 0 ? '' : ','}${head}${time}${CLOSING}`;
+    }
     this.#starts[sorted.length] = start;
-    this.#document = Buffer.from(`${OPENING}${texts.join(',')}${ending(deliveryServices)}`);
+    yield ending(deliveryServices);
   }
 
   /** The changes since the last document, in the order of the document. */
-  #changes(sorted: readonly PublishedCache[], deliveryServices: string): Change[] {
+  *#changes(sorted: readonly PublishedCache[], deliveryServices: string): Work<Change[]> {
     const changes: Change[] = [];
     const change = (index: number, from: number, to: number, text: string): void => {
       changes.push({ index, from, to, text, bytes: Buffer.byteLength(text) });
     };
     for (const [index, state] of sorted.entries()) {
+      if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
       const isSameVerdict = this.#verdicts[index] === (state.verdict ?? DOWN);
       if (isSameVerdict && this.#times[index] === (state.lastPollMs ?? NEVER)) continue;
       const from = (isSameVerdict ? this.#timeStarts : this.#starts)[index] ?? 0;
@@ -114,13 +128,14 @@ export class CrStatesWriter {
   }
 
   /** Makes the next document: copies the unchanged parts, and writes the changes between them. */
-  #revise(changes: readonly Change[]): void {
+  *#revise(changes: readonly Change[]): Work {
     if (changes.length === 0) return;
     const grown = changes.reduce((sum, { from, to, bytes }) => sum + bytes - (to - from), 0);
     const next = Buffer.allocUnsafe(this.#document.length + grown);
     let taken = 0;
     let end = 0;
-    for (const { from, to, text } of changes) {
+    for (const [index, { from, to, text }] of changes.entries()) {
+      if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
       end += this.#document.copy(next, end, taken, from);
       end += next.write(text, end);
       taken = to;

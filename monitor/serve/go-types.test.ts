@@ -194,7 +194,10 @@ describe('readers in Go can decode every field of every route', () => {
         for (const query of path.includes('Stats') && path !== '/publish/Stats' ? ['', 'hc=0'] : ['']) {
           const reply = await answer({ query: parseQuery(query), argument: '' });
           assert.equal(reply.status, 200);
-          assert.deepEqual(type(literalJson(textOf(reply)), ''), []);
+          const { body } = reply;
+          const text =
+            typeof body === 'object' && 'plain' in body ? String(await body.plain()) : textOf(reply);
+          assert.deepEqual(type(literalJson(text), ''), []);
         }
       });
     }

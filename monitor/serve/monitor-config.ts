@@ -1,35 +1,42 @@
 import type { CacheServer, MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
 import { int64 } from '../stats/go-numbers.ts';
+import { objectParts } from './http/text-pieces.ts';
 
 /** `/api/monitor-config`: the monitoring config in force, in the Go monitor's shape, reference 9.15. */
-export function monitorConfig(config: MonitoringConfig): string {
-  return JSON.stringify({
-    TrafficServer: mapped(config.caches, cacheServer),
-    CacheGroup: mapped(config.cachegroups, (coordinates, name) => ({ name, coordinates })),
-    Config: Object.fromEntries(config.parameters),
-    TrafficMonitor: mapped(config.monitors, ({ name, port, ip6, ip, fqdn, profile, cachegroup, status }) => ({
-      port,
-      ip6,
-      ip,
-      hostName: name,
-      fqdn,
-      profile,
-      cachegroup,
-      status,
-    })),
-    DeliveryService: mapped(config.deliveryServices, (deliveryService) => ({
-      xmlId: deliveryService.xmlId,
-      TotalTpsThreshold: deliveryService.totalTpsThreshold,
-      status: deliveryService.status,
-      TotalKbpsThreshold: deliveryService.totalKbpsThreshold,
-      topology: deliveryService.topology,
-      type: deliveryService.type,
-      ...unlessEmpty('hostRegexes', deliveryService.hostRegexes),
-    })),
-    Profile: mapped(config.profiles, profile),
-    Topology: config.topologies.size === 0 ? null : mapped(config.topologies, (nodes) => ({ nodes })),
-  });
+export function* monitorConfigParts(config: MonitoringConfig): Generator<string> {
+  yield '{"TrafficServer":';
+  yield* mapped(config.caches, cacheServer);
+  yield ',"CacheGroup":';
+  yield* mapped(config.cachegroups, (coordinates, name) => ({ name, coordinates }));
+  yield `,"Config":${JSON.stringify(Object.fromEntries(config.parameters))},"TrafficMonitor":`;
+  yield* mapped(config.monitors, ({ name, port, ip6, ip, fqdn, profile, cachegroup, status }) => ({
+    port,
+    ip6,
+    ip,
+    hostName: name,
+    fqdn,
+    profile,
+    cachegroup,
+    status,
+  }));
+  yield ',"DeliveryService":';
+  yield* mapped(config.deliveryServices, (deliveryService) => ({
+    xmlId: deliveryService.xmlId,
+    TotalTpsThreshold: deliveryService.totalTpsThreshold,
+    status: deliveryService.status,
+    TotalKbpsThreshold: deliveryService.totalKbpsThreshold,
+    topology: deliveryService.topology,
+    type: deliveryService.type,
+    ...unlessEmpty('hostRegexes', deliveryService.hostRegexes),
+  }));
+  yield ',"Profile":';
+  yield* mapped(config.profiles, profile);
+  yield ',"Topology":';
+  yield* config.topologies.size === 0 ? ['null'] : mapped(config.topologies, (nodes) => ({ nodes }));
+  yield '}';
 }
+
+export const monitorConfig = (config: MonitoringConfig): string => [...monitorConfigParts(config)].join('');
 
 function cacheServer(server: CacheServer): unknown {
   const { name, fqdn, status, cachegroup, port, httpsPort, type, hashId, deliveryServices, interfaces } =
@@ -82,7 +89,7 @@ function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
 const mapped = <K extends string, V>(
   map: ReadonlyMap<K, V>,
   convert: (value: V, key: K) => unknown,
-): unknown => Object.fromEntries([...map].map(([key, value]) => [key, convert(value, key)]));
+): Iterable<string> => objectParts(map, ([key, value]) => [key, convert(value, key)]);
 
 const unlessEmpty = (key: string, list: readonly unknown[]): Record<string, unknown> =>
   list.length === 0 ? {} : { [key]: list };

@@ -2,27 +2,31 @@ import type { GroupName } from '../../common/ids.ts';
 import type { GroupsView } from '../groups/groups-view.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { rfc3339 } from './http/json-text.ts';
+import { objectParts } from './http/text-pieces.ts';
 
 /** `/api/monitor-groups`: which group polls what, and who reported each verdict. docs/distributed.md. */
-export function monitorGroups(
+export function* monitorGroupParts(
   view: GroupsView,
   caches: readonly CacheState[],
   groupOf: (cache: CacheState) => GroupName | null,
   self: string,
   nowMs: number,
-): string {
+): Generator<string> {
   const { refused, ...rest } = view;
-  return JSON.stringify({
+  const head = JSON.stringify({
     ...rest,
     refused:
       refused === null
         ? null
         : { source: refused.source, reason: refused.reason, time: rfc3339(refused.timeMs) },
-    caches: Object.fromEntries(
-      caches.map((cache) => [cache.subject.name, cacheEntry(cache, groupOf(cache), self, nowMs)]),
-    ),
   });
+  yield `${head.slice(0, -1)},"caches":`;
+  yield* objectParts(caches, (cache) => [cache.subject.name, cacheEntry(cache, groupOf(cache), self, nowMs)]);
+  yield '}';
 }
+
+export const monitorGroups = (...args: Parameters<typeof monitorGroupParts>): string =>
+  [...monitorGroupParts(...args)].join('');
 
 function cacheEntry(state: CacheState, group: GroupName | null, self: string, nowMs: number) {
   const { subject, source, isDirect, lastPollMs } = state;

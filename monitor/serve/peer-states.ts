@@ -4,6 +4,7 @@ import type { PeerState } from '../peers/peer-states.ts';
 import { commonDate } from './http/json-text.ts';
 import { type Query, queryText } from './http/query.ts';
 import { badRequest, json, type Reply } from './http/reply.ts';
+import { Members, TextPieces } from './http/text-pieces.ts';
 import { type PeerFilter, passes, peerFilter } from './statistics/stat-filters.ts';
 
 /** What `/publish/PeerStates` is made from. */
@@ -27,23 +28,33 @@ export function peerStates(
 ): Reply {
   const filter = peerFilter(query, argument);
   if ('problem' in filter) return badRequest(filter.problem);
-  const told = peers
-    .filter(({ name }) => filter.peers?.has(name) ?? true)
-    .map((peer) => [peer.name, opinionsOf(peer, filter, typeOf)]);
-  return json(
-    JSON.stringify({ pp: queryText(query), date: commonDate(nowMs), peers: Object.fromEntries(told) }),
-  );
+  const asked = peers.filter(({ name }) => filter.peers?.has(name) ?? true);
+  const head = `{"pp":${JSON.stringify(queryText(query))},"date":"${commonDate(nowMs)}","peers":{`;
+  const pieces = piecesOf(head, asked, filter, typeOf);
+  const isSmall = asked.reduce((sum, { answer }) => sum + answer.caches.size, 0) <= OPINIONS_A_PIECE;
+  return json(isSmall ? [...pieces].join('') : { pieces });
 }
 
-function opinionsOf(
-  { answer }: PeerState<string>,
+const OPINIONS_A_PIECE = 256;
+
+function* piecesOf(
+  head: string,
+  peers: readonly PeerState<string>[],
   { caches, type }: PeerFilter,
   typeOf: PeerStatesSource['typeOf'],
-): Record<string, unknown> {
-  const told: [string, unknown][] = [];
-  for (const [name, { isAvailable, ipv4Available, ipv6Available }] of answer.caches) {
-    if (!passes(caches, name) || (type !== null && typeOf(name) !== type)) continue;
-    told.push([name, [{ value: isAvailable, ipv4Available, ipv6Available }]]);
+): Generator<string> {
+  const text = new TextPieces();
+  text.add(head);
+  let seen = 0;
+  for (const [index, { name: peer, answer }] of peers.entries()) {
+    text.add(`${index === 0 ? '' : ','}${JSON.stringify(peer)}:{`);
+    const members = new Members(text);
+    for (const [name, { isAvailable, ipv4Available, ipv6Available }] of answer.caches) {
+      if (passes(caches, name) && (type === null || typeOf(name) === type))
+        members.add(name, JSON.stringify([{ value: isAvailable, ipv4Available, ipv6Available }]));
+      if (++seen % OPINIONS_A_PIECE === 0) yield text.isFull ? text.take() : '';
+    }
+    text.add('}');
   }
-  return Object.fromEntries(told);
+  yield `${text.take()}}}`;
 }

@@ -1,24 +1,34 @@
 import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
+import { Slicer } from '../../common/slicer.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { SIGHTING } from '../parse/sighting.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { int64 } from '../stats/go-numbers.ts';
-import { cacheStatuses } from './cache-statuses.ts';
+import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc } from './config-doc.ts';
 import { availableCount, bandwidthKbps, cacheCount, capacityKbps, downCount } from './counts.ts';
 import { type CrStatesView, CrStatesWriter } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
 import { eventLog } from './event-log.ts';
 import type { Route } from './http/app.ts';
-import { type Prepared, PreparedBody, prepared, preparedDocument } from './http/prepared-body.ts';
+import {
+  type Prepared,
+  PreparedBody,
+  prepared,
+  preparedDocument,
+  preparedLater,
+} from './http/prepared-body.ts';
 import type { Query } from './http/query.ts';
 import { json, type Reply, unavailable } from './http/reply.ts';
+import { answerSlicer } from './http/stream-pieces.ts';
+import { bytesOf } from './http/text-pieces.ts';
 import { versionText } from './identity.ts';
-import { monitorConfig } from './monitor-config.ts';
-import { monitorGroups } from './monitor-groups.ts';
+import { monitorConfigParts } from './monitor-config.ts';
+import { monitorGroupParts } from './monitor-groups.ts';
 import { pageRoutes } from './page/page-routes.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
@@ -39,10 +49,10 @@ export function routesOf(served: Served): readonly Route[] {
     return statBufferIntervalMs + statFlushIntervalMs;
   };
   /** A body that is built again when the states of the caches change. */
-  const ofStates = (build: () => string | Buffer): (() => Prepared) => {
+  const ofStates = (build: () => Work<Buffer>, slicer = answerSlicer): (() => Prepared) => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
-    const body = new PreparedBody({ urgent, revision: () => states.revision, build, settleMs, boot });
+    const body = new PreparedBody({ urgent, revision: () => states.revision, build, slicer, settleMs, boot });
     return () => body.current(performance.now());
   };
   const { statistics } = served;
@@ -57,15 +67,17 @@ export function routesOf(served: Served): readonly Route[] {
     countsStatistics() ? statistics.traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted);
   const capacity = (): string =>
     countsStatistics() ? String(int64(statistics.traffic.totalCapacityKbps)) : capacityKbps(states.sorted);
+  // Its own, so that CrStates never waits for other answers.
+  const crStatesSlicer = new Slicer();
   const crStatesBody = (view: CrStatesView): (() => Prepared) => {
     const writer = new CrStatesWriter(view);
-    return ofStates(() => writer.write());
+    return ofStates(() => writer.writeInSteps(), crStatesSlicer);
   };
   const views = crStatesViews(states, combined, served.groups);
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
   const crStates = (query: Query): Prepared =>
     query.has('raw') ? raw() : query.has('local') && served.groups !== null ? local() : all();
-  const statusesBody = ofStates(() => cacheStatuses(states.configured, capacityOf));
+  const statusesBody = ofStates(() => bytesOf(cacheStatusParts(states.configured, capacityOf)));
   const events = new PreparedBody({
     urgent: () => served.events.revision,
     revision: () => served.events.revision,
@@ -80,7 +92,7 @@ export function routesOf(served: Served): readonly Route[] {
     build: () => {
       const nowMs = Date.now();
       const { view, groupOf } = served.groupsView(nowMs);
-      return monitorGroups(view, states.sorted, groupOf, served.monitorName(), nowMs);
+      return bytesOf(monitorGroupParts(view, states.sorted, groupOf, served.monitorName(), nowMs));
     },
     settleMs: () => GROUPS_SETTLE_MS,
     boot,
@@ -103,13 +115,14 @@ export function routesOf(served: Served): readonly Route[] {
   return [
     {
       path: '/publish/CrStates',
+      isUrgent: true,
       answer: ({ query }) => {
         // The verdicts of this monitor alone need no quorum: reference 7.4.
         const problem = query.has('raw') ? null : peering.quorumProblem();
         return problem === null ? json(crStates(query)) : unavailable(problem);
       },
     },
-    { path: '/publish/CrConfig', answer: () => crConfig(served, documents) },
+    { path: '/publish/CrConfig', isUrgent: true, answer: () => crConfig(served, documents) },
     ...statisticsRoutes({
       statistics,
       caches,
@@ -145,7 +158,12 @@ export function routesOf(served: Served): readonly Route[] {
       isUngated: true,
       answer: () => json(groupsBody.current(performance.now())),
     },
-    { path: SIGHTING, isUngated: true, answer: ({ query }) => sighting(query, served.guests) },
+    {
+      path: SIGHTING,
+      isUrgent: true,
+      isUngated: true,
+      answer: ({ query }) => sighting(query, served.guests),
+    },
     ...pageRoutes(served, { isAvailable, capacityOf, bandwidthKbps: bandwidth, capacityKbps: capacity }),
   ];
 }
@@ -163,7 +181,10 @@ function snapshotBodies(boot: string) {
   };
   const crConfigBody = kept<Snapshot['crConfig']>(({ document }, etag) => preparedDocument(document, etag));
   const monitoringBody = kept<Snapshot['monitoring']>((config, etag) =>
-    prepared(Buffer.from(monitorConfig(config)), etag),
+    preparedLater(
+      answerSlicer.run(bytesOf(monitorConfigParts(config))).then((bytes) => prepared(bytes, etag)),
+      etag,
+    ),
   );
   return {
     crConfig: (snapshot: Snapshot) => crConfigBody(snapshot.crConfig),

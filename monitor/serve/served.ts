@@ -4,7 +4,7 @@ import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import type { Settings } from '../config/settings.ts';
 import type { GroupsView } from '../groups/groups-view.ts';
-import type { CacheState } from '../health/cache-state.ts';
+import type { CacheState, PollerName } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
 import type { RecentPolls } from '../health/recent-polls.ts';
@@ -73,6 +73,8 @@ export interface Served {
   readonly healthIntervalMs: () => number;
   readonly errors: () => number;
   readonly garbageCollection: () => GarbageCollection;
+  /** How many caches are polled less often because their answers cost too much. */
+  readonly throttled: (poller: PollerName) => number;
   readonly recent: RecentPolls;
   /** Polls of caches that another group cannot reach. */
   readonly guests: ServedGuests;

@@ -1,25 +1,27 @@
+import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { Sample } from '../parse/sample.ts';
 import { DIGITS, OTHER, type StatNames, StatTable, tabulated } from '../parse/stat-table.ts';
-import { detached, type HistoryValue } from './history-value.ts';
+import type { HistoryValue } from './history-value.ts';
 import { InterfaceHistory } from './interface-history.ts';
-import { OlderEntries } from './older-entries.ts';
+import { isNarrow, NO_RING, OlderEntries } from './older-entries.ts';
+import { LONGEST_TEXT, OtherEntries, type OtherEntry } from './other-entries.ts';
 import { SampleTimes } from './sample-times.ts';
-import { EMPTY_LAYOUT, type StatLayout, type StatLayouts, sameNames } from './stat-layout.ts';
+import { EMPTY_LAYOUT, nameBytes, type StatLayout, type StatLayouts, sameNames } from './stat-layout.ts';
 
 /** Most statistics to keep for a cache. Real ones send a few thousand. */
 export const MOST_STATS = 100_000;
+
+/** For the names of one cache's statistics, and for its texts. */
+const MOST_NAME_BYTES = 16 * 2 ** 20;
+const MOST_TEXT_BYTES = 4 * 2 ** 20;
+/** Texts may take this much even if the names have used all the room. */
+const LEAST_TEXT_BYTES = 131_072;
 
 /**
  * The kind of a statistic that has no values yet. The others are NUMBER, DIGITS and OTHER, as in a table. If
  * the kind of a value changes, the statistic is OTHER: its values are objects in `#others`.
  */
 const NEW = 0;
-
-interface OtherEntry {
-  readonly value: HistoryValue;
-  timeMs: number;
-  span: number;
-}
 
 /** Gets one value after the other, the newest first, until it returns false. */
 export type EntryVisitor = (value: HistoryValue, timeMs: number, span: number) => boolean;
@@ -38,60 +40,74 @@ export class CacheHistory {
   readonly interfaces: InterfaceHistory;
   readonly #layouts: StatLayouts;
   #limit: number;
+  /** The lowest limit since the last sample. The rings get their new size with the next one. */
+  #shownLimit: number;
   #layout = EMPTY_LAYOUT;
-  /** Names of the newest sample. */
-  #names: StatNames | null = null;
+  /** Names of the newest sample. Weak, because they may be far more than the layout has. */
+  #names: WeakRef<StatNames> | null = null;
+  #lacksNames = false;
   #values = new Float64Array(0);
   #spans = new Uint32Array(0);
   #kinds = new Uint8Array(0);
-  /** For each slot, the block with its past values; -1: none. */
-  #blocks = new Int32Array(0);
+  /** For each slot, the ring with its past values. */
+  #rings = new Int32Array(0);
   #older: OlderEntries;
-  #others = new Map<number, OtherEntry[]>();
+  #others = new OtherEntries();
   #samples = 0;
+  /** While a sample is added, the slots from here on still end with the one before. */
+  #updatedSlots = Number.POSITIVE_INFINITY;
   readonly #times = new SampleTimes();
   readonly #found = new Map<string, number>();
 
   /** @param limit values to keep of each statistic, at least 1 */
   constructor(limit: number, layouts: StatLayouts) {
     this.#limit = limit;
+    this.#shownLimit = limit;
     this.#layouts = layouts;
     this.#older = new OlderEntries(limit - 1);
     this.interfaces = new InterfaceHistory(limit);
   }
 
   take(sample: Sample, timeMs: number): void {
-    this.interfaces.take(sample.interfaces, timeMs);
+    finish(this.takeInSteps(sample, timeMs));
+  }
+
+  /**
+   * Adds a sample, one at a time. The history can be read between the steps.
+   *
+   * @param roomBytes for names and texts
+   */
+  *takeInSteps(sample: Sample, timeMs: number, roomBytes = Number.POSITIVE_INFINITY): Work {
     const { stats } = sample;
-    const isTable = stats instanceof StatTable && stats.names.shown <= MOST_STATS;
-    const table = isTable ? stats : tabulated(stats, MOST_STATS);
-    this.#follow(table.names);
-    const { kinds, numbers } = table;
-    for (let slot = 0; slot < table.names.shown; slot++) {
-      const kind = kinds[slot] ?? OTHER;
-      if (kind === OTHER) this.#updateOther(slot, table.at(slot), timeMs);
-      else this.#update(slot, kind, numbers[slot] ?? 0, timeMs);
+    const table = stats instanceof StatTable ? stats : yield* tabulated(stats, MOST_STATS + 1);
+    if (table.names !== this.#names?.deref()) yield* this.#follow(table.names, roomBytes);
+    if (this.#shownLimit !== this.#limit || this.#older.capacity !== this.#limit - 1) yield* this.#resize();
+    const count = this.#layout.names.length;
+    this.#others.roomBytes = Math.min(
+      Math.max(roomBytes - this.#layout.bytes, LEAST_TEXT_BYTES),
+      MOST_TEXT_BYTES,
+    );
+    this.#others.isFull = false;
+    this.#others.hasCut = false;
+    this.#older.isFull = false;
+    this.#reserveRings(table);
+    this.interfaces.take(sample.interfaces, timeMs);
+    this.#times.set(++this.#samples, timeMs);
+    for (let first = 0; first < count; first += STEP_ITEMS) {
+      this.#updatedSlots = first;
+      if (first > 0) yield;
+      this.#update(table, first, Math.min(count, first + STEP_ITEMS), timeMs);
     }
-    this.#samples++;
-    this.#times.set(this.#samples, timeMs);
-    if (this.#times.isFull) this.#times.keepOnly(this.#samplesInUse());
+    this.#updatedSlots = Number.POSITIVE_INFINITY;
+    if (this.#times.isFull) this.#times.keepOnly(yield* this.#samplesInUse());
   }
 
   /** Drops the oldest values if there are too many. */
   setLimit(limit: number): void {
     if (limit === this.#limit) return;
     this.#limit = limit;
+    this.#shownLimit = Math.min(this.#shownLimit, limit);
     this.interfaces.setLimit(limit);
-    const before = this.#older;
-    this.#older = new OlderEntries(limit - 1);
-    for (let slot = 0; slot < this.#blocks.length; slot++) {
-      const block = this.#blocks[slot] ?? -1;
-      this.#blocks[slot] = -1;
-      for (let age = Math.min(before.count(block), limit - 1) - 1; age >= 0; age--) {
-        this.#keep(slot, before.value(block, age), before.span(block, age));
-      }
-    }
-    for (const entries of this.#others.values()) if (entries.length > limit) entries.length = limit;
   }
 
   /** The statistics of the newest sample. */
@@ -99,17 +115,33 @@ export class CacheHistory {
     return this.#layout;
   }
 
+  get textBytes(): number {
+    return this.#others.bytes;
+  }
+
+  /** What of the newest sample was not kept, for a warning; null: all was. */
+  get omission(): string | null {
+    if (this.#lacksNames)
+      return `it reports too many statistics; only the first ${this.#layout.names.length} are kept and summed`;
+    if (this.#others.isFull) return 'it reports too many texts; some have no history or are not kept';
+    if (this.#older.isFull) return 'it reports too many changing statistics; some have no history';
+    return this.#others.hasCut
+      ? `it reports texts of more than ${LONGEST_TEXT} characters; they are cut`
+      : null;
+  }
+
   /** Slot of a raw name; -1: the newest sample does not have it. */
   slotOf(name: string): number {
     const known = this.#found.get(name);
     if (known !== undefined) return known;
     const slot = this.#layout.names.indexOf(name);
-    if (slot >= 0) this.#found.set(name, slot);
+    // The key is the layout's own string: the argument may be a slice of a long query.
+    if (slot >= 0 && this.#found.size < MOST_FOUND) this.#found.set(this.#layout.names[slot] ?? name, slot);
     return slot;
   }
 
   newest(slot: number): HistoryValue {
-    if (this.#kinds[slot] === OTHER) return this.#others.get(slot)?.[0]?.value ?? null;
+    if (this.#kinds[slot] === OTHER) return this.#others.of(slot)[0]?.value ?? null;
     const value = this.#values[slot] ?? 0;
     return this.#kinds[slot] === DIGITS ? String(value) : value;
   }
@@ -121,147 +153,180 @@ export class CacheHistory {
 
   /** Visits the values of a statistic, the newest first. */
   visit(slot: number, visitor: EntryVisitor): void {
-    const newestMs = this.#times.get(this.#samples);
-    if (this.#kinds[slot] === OTHER) {
-      let isNewest = true;
-      for (const { value, timeMs, span } of this.#others.get(slot) ?? []) {
-        if (!visitor(value, isNewest ? newestMs : timeMs, span)) return;
-        isNewest = false;
-      }
+    const kind = this.#kinds[slot];
+    let left = this.#shownLimit;
+    if (kind === NEW) return;
+    if (kind === OTHER) {
+      for (const { value, timeMs, span } of this.#others.of(slot))
+        if (!visitor(value, timeMs, span) || --left === 0) return;
       return;
     }
-    const isText = this.#kinds[slot] === DIGITS;
-    const shown = (value: number): HistoryValue => (isText ? String(value) : value);
-    let span = this.#spans[slot] ?? 0;
-    if (!visitor(shown(this.#values[slot] ?? 0), newestMs, span)) return;
-    const block = this.#blocks[slot] ?? -1;
-    const count = this.#older.count(block);
-    let sample = this.#samples;
-    for (let age = 0; age < count; age++) {
+    let sample = slot < this.#updatedSlots ? this.#samples : this.#samples - 1;
+    const show = (value: number, span: number): boolean => {
+      const timeMs = this.#times.get(sample);
       sample -= span;
-      span = this.#older.span(block, age);
-      if (!visitor(shown(this.#older.value(block, age)), this.#times.get(sample), span)) return;
-    }
+      return visitor(kind === DIGITS ? String(value) : value, timeMs, span) && --left > 0;
+    };
+    const newest = this.#values[slot] ?? 0;
+    if (show(newest, this.#spans[slot] ?? 0)) this.#older.visit(this.#rings[slot] ?? NO_RING, newest, show);
   }
 
-  #update(slot: number, kind: number, number: number, timeMs: number): void {
-    const known = this.#kinds[slot];
-    if (known === NEW) {
-      this.#kinds[slot] = kind;
-      this.#values[slot] = number;
-      this.#spans[slot] = 1;
-      return;
+  /** Makes room for all statistics that change for the first time. */
+  #reserveRings({ kinds, numbers }: StatTable): void {
+    if (this.#older.capacity === 0) return;
+    const rings = this.#rings;
+    let narrow = 0;
+    let wide = 0;
+    for (let slot = 0; slot < rings.length; slot++) {
+      if (rings[slot] !== NO_RING || kinds[slot] === OTHER || kinds[slot] !== this.#kinds[slot]) continue;
+      const before = this.#values[slot] ?? 0;
+      const number = numbers[slot] ?? 0;
+      if (isSame(before, number)) continue;
+      if (isNarrow(before, this.#spans[slot] ?? 0, number)) narrow++;
+      else wide++;
     }
-    if (known !== kind) {
-      this.#updateOther(slot, kind === DIGITS ? String(number) : number, timeMs);
-      return;
-    }
-    const before = this.#values[slot] ?? 0;
-    const span = this.#spans[slot] ?? 0;
-    if (before === number || (Number.isNaN(before) && Number.isNaN(number))) {
-      this.#spans[slot] = span + 1;
-      return;
-    }
-    this.#keep(slot, before, span);
-    this.#values[slot] = number;
-    this.#spans[slot] = 1;
+    this.#older.reserve(narrow, wide);
   }
 
-  /** Adds a number to the past values. */
-  #keep(slot: number, value: number, span: number): void {
-    if (this.#limit === 1) return;
-    let block = this.#blocks[slot] ?? -1;
-    if (block < 0) {
-      block = this.#older.allocate();
-      this.#blocks[slot] = block;
+  #update(table: StatTable, first: number, end: number, timeMs: number): void {
+    const { kinds, numbers } = table;
+    const values = this.#values;
+    const spans = this.#spans;
+    const older = this.#older.capacity === 0 ? null : this.#older;
+    for (let slot = first; slot < end; slot++) {
+      const kind = kinds[slot] ?? OTHER;
+      const known = this.#kinds[slot];
+      if (kind === OTHER || (known !== kind && known !== NEW)) {
+        this.#updateOther(slot, table.at(slot), timeMs);
+        continue;
+      }
+      const number = numbers[slot] ?? 0;
+      const before = values[slot] ?? 0;
+      const span = spans[slot] ?? 0;
+      if (known === NEW) this.#kinds[slot] = kind;
+      else if (isSame(before, number)) {
+        spans[slot] = span + 1;
+        continue;
+      } else if (older !== null)
+        this.#rings[slot] = older.push(this.#rings[slot] ?? NO_RING, before, span, number);
+      values[slot] = number;
+      spans[slot] = 1;
     }
-    this.#older.push(block, value, span);
   }
 
   #updateOther(slot: number, value: unknown, timeMs: number): void {
     const isPlain = typeof value === 'boolean' || typeof value === 'number' || value === null;
     if (!isPlain && typeof value !== 'string') return;
-    const entries = this.#others.get(slot) ?? this.#asObjects(slot);
-    const newest = entries[0];
-    if (newest !== undefined && Object.is(newest.value, value)) {
-      newest.timeMs = timeMs;
-      newest.span++;
-      return;
-    }
-    entries.unshift({ value: typeof value === 'string' ? detached(value) : value, timeMs, span: 1 });
-    if (entries.length > this.#limit) entries.length = this.#limit;
+    if (this.#kinds[slot] !== OTHER) this.#makeOther(slot);
+    this.#others.add(slot, value, timeMs, this.#limit);
   }
 
   /** Moves the values of a slot from the columns to objects, because they are not all of the same kind. */
-  #asObjects(slot: number): OtherEntry[] {
+  #makeOther(slot: number): void {
     const entries: OtherEntry[] = [];
-    if (this.#kinds[slot] !== NEW) {
-      this.visit(slot, (value, timeMs, span) => {
-        entries.push({ value, timeMs, span });
-        return true;
-      });
-    }
-    this.#release(slot);
+    if (this.#others.hasRoom)
+      this.visit(slot, (value, timeMs, span) => entries.push({ value, timeMs, span }) > 0);
+    this.#older.release(this.#rings[slot] ?? NO_RING);
+    this.#rings[slot] = NO_RING;
     this.#kinds[slot] = OTHER;
-    this.#others.set(slot, entries);
-    return entries;
+    this.#others.adopt(slot, entries);
   }
 
-  #release(slot: number): void {
-    const block = this.#blocks[slot] ?? -1;
-    if (block >= 0) this.#older.release(block);
-    this.#blocks[slot] = -1;
-  }
-
-  /** Makes these names the slots. Payloads with the same names share one object: no need to compare. */
-  #follow(names: StatNames): void {
-    if (names === this.#names) return;
-    const shown = names.shown === names.all.length ? names.all : names.all.slice(0, names.shown);
-    if (!sameNames(shown, this.#layout.names)) this.#lay(this.#layouts.of(shown));
-    this.#names = names;
+  /** Makes these names the slots, as far as they fit. */
+  *#follow(names: StatNames, roomBytes: number): Work {
+    const most = Math.min(names.shown, MOST_STATS);
+    let leftBytes = Math.min(Math.max(roomBytes, this.#layout.bytes), MOST_NAME_BYTES);
+    let count = 0;
+    for (; count < most; count++) {
+      leftBytes -= nameBytes(names.all[count] ?? '');
+      if (leftBytes < 0) break;
+    }
+    const kept = names.all.slice(0, count);
+    if (!sameNames(kept, this.#layout.names)) yield* this.#lay(yield* this.#layouts.of(kept));
+    this.#names = new WeakRef(names);
+    this.#lacksNames = count < names.shown;
   }
 
   /** Gives every name a new slot, and moves its values there. */
-  #lay(layout: StatLayout): void {
-    const before = new Map(this.#layout.names.map((name, slot) => [name, slot]));
+  *#lay(layout: StatLayout): Work {
+    const before = new Map<string, number>();
+    for (const name of this.#layout.names) if (before.set(name, before.size).size % STEP_ITEMS === 0) yield;
     const { length } = layout.names;
     const values = new Float64Array(length);
     const spans = new Uint32Array(length);
     const kinds = new Uint8Array(length);
-    const blocks = new Int32Array(length).fill(-1);
-    const others = new Map<number, OtherEntry[]>();
-    layout.names.forEach((name, slot) => {
+    const rings = new Int32Array(length).fill(NO_RING);
+    const others = new OtherEntries();
+    for (let slot = 0; slot < length && before.size > 0; slot++) {
+      if (slot % STEP_ITEMS === 0) yield;
+      const name = layout.names[slot] ?? '';
       const from = before.get(name);
-      if (from === undefined) return;
+      if (from === undefined) continue;
       before.delete(name);
       values[slot] = this.#values[from] ?? 0;
       spans[slot] = this.#spans[from] ?? 0;
       kinds[slot] = this.#kinds[from] ?? NEW;
-      blocks[slot] = this.#blocks[from] ?? -1;
-      const entries = this.#others.get(from);
-      if (entries !== undefined) others.set(slot, entries);
-    });
-    for (const gone of before.values()) this.#release(gone);
+      rings[slot] = this.#rings[from] ?? NO_RING;
+      others.adopt(slot, this.#others.of(from));
+    }
+    for (const gone of before.values()) this.#older.release(this.#rings[gone] ?? NO_RING);
     this.#layout = layout;
     this.#values = values;
     this.#spans = spans;
     this.#kinds = kinds;
-    this.#blocks = blocks;
+    this.#rings = rings;
     this.#others = others;
     this.#found.clear();
   }
 
-  #samplesInUse(): Set<number> {
-    const used = new Set([this.#samples]);
-    for (let slot = 0; slot < this.#blocks.length; slot++) {
-      const block = this.#blocks[slot] ?? -1;
-      const count = this.#older.count(block);
-      let sample = this.#samples - (this.#spans[slot] ?? 0);
-      for (let age = 0; age < count; age++) {
-        used.add(sample);
-        sample -= this.#older.span(block, age);
+  /** Copies the past values into rings of the size that the limit asks for. */
+  *#resize(): Work {
+    const limit = this.#limit;
+    const kept = this.#shownLimit;
+    const older = new OlderEntries(limit - 1);
+    const others = new OtherEntries();
+    const rings = new Int32Array(this.#rings.length).fill(NO_RING);
+    for (let slot = 0; slot < rings.length; slot++) {
+      others.adopt(slot, this.#others.of(slot).slice(0, kept));
+      const entries: [value: number, span: number][] = [[this.#values[slot] ?? 0, 0]];
+      if (kept > 1)
+        this.#older.visit(
+          this.#rings[slot] ?? NO_RING,
+          this.#values[slot] ?? 0,
+          (...entry) => entries.push(entry) < kept,
+        );
+      for (let age = entries.length - 1; age > 0; age--) {
+        const [value = 0, span = 0] = entries[age] ?? [];
+        rings[slot] = older.push(rings[slot] ?? NO_RING, value, span, entries[age - 1]?.[0] ?? 0);
       }
+      yield;
+    }
+    this.#older = older;
+    this.#others = others;
+    this.#rings = rings;
+    this.#shownLimit = Math.min(limit, this.#limit);
+  }
+
+  /** The recent samples, and the older ones in which a past value was last seen. */
+  *#samplesInUse(): Work<Set<number>> {
+    const firstRecent = this.#samples - this.#limit;
+    const used = new Set(Array.from({ length: this.#limit + 1 }, (_, index) => firstRecent + index));
+    let sample = 0;
+    const note = (_value: number, span: number): boolean => {
+      if (sample < firstRecent) used.add(sample);
+      sample -= span;
+      return true;
+    };
+    for (let slot = 0; slot < this.#rings.length; slot++) {
+      sample = this.#samples - (this.#spans[slot] ?? 0);
+      this.#older.visit(this.#rings[slot] ?? NO_RING, 0, note);
+      if (slot % 64 === 63) yield;
     }
     return used;
   }
 }
+
+/** Only the few names that clients ask for again and again are worth remembering. */
+const MOST_FOUND = 64;
+
+const isSame = (a: number, b: number): boolean => a === b || (Number.isNaN(a) && Number.isNaN(b));

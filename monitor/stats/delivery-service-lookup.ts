@@ -1,4 +1,6 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import { finish } from '../../common/work.ts';
+import { detached } from './history-value.ts';
 import { classify, type HostRegexes, type RegexClasses } from './host-regexes.ts';
 
 /** Counters that caches have for each delivery service, in the order in which they are stored. */
@@ -34,8 +36,9 @@ export class DeliveryServiceLookup {
   /** Host name → its delivery service; null: none. */
   readonly #hosts = new Map<string, DeliveryServiceId | null>();
 
-  constructor(all: readonly HostRegexes[]) {
-    this.#classes = classify(all);
+  /** @param classes the result of `classify(all)`, if the caller has it */
+  constructor(all: readonly HostRegexes[], classes: RegexClasses = finish(classify(all))) {
+    this.#classes = classes;
     this.#known = new Set(all.map(({ xmlId }) => xmlId));
   }
 
@@ -61,16 +64,16 @@ export class DeliveryServiceLookup {
 
   /** The delivery service of a host name; null: none. */
   find(host: string): DeliveryServiceId | null {
+    if (host.length > LONGEST_HOST) return null;
     const known = this.#hosts.get(host);
     if (known !== undefined) return known;
     const found = this.#search(host);
     if (this.#hosts.size >= MOST_HOSTS) this.#hosts.clear();
-    this.#hosts.set(host, found);
+    this.#hosts.set(detached(host), found);
     return found;
   }
 
   #search(host: string): DeliveryServiceId | null {
-    if (host.length > LONGEST_HOST) return null;
     const { dotFoo, exact, patterns } = this.#classes;
     const [, label, rest] = host.split('.', 3);
     // The Go monitor requires a name of two labels and a domain.

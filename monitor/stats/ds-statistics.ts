@@ -1,8 +1,10 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
-import { type Contribution, frozen, ReportingCache, type Target } from './reporting-cache.ts';
+import { type AssignmentChange, Assignments } from './assignment-changes.ts';
+import { type Contribution, frozen, NONE_ASSIGNED, ReportingCache, type Target } from './reporting-cache.ts';
 import { type ServiceConfig, ServiceStatistics } from './service-statistics.ts';
 import { RATES } from './sums.ts';
 import { COUNTS_PER_SERVICE, type TrafficFigures } from './traffic-figures.ts';
@@ -29,11 +31,12 @@ export interface StatisticsConfig {
 export class DsStatistics implements DeliveryServiceAvailability {
   readonly #onEvent: (event: AvailabilityEvent) => void;
   #config: StatisticsConfig = { subjects: [], polled: new Set(), services: [] };
-  #services = new Map<DeliveryServiceId, ServiceStatistics>();
-  #caches = new Map<CacheName, ReportingCache>();
+  readonly #services = new Map<DeliveryServiceId, ServiceStatistics>();
+  readonly #caches = new Map<CacheName, ReportingCache>();
   #sorted: readonly DeliveryServiceId[] = [];
   #computedMs = 0;
   #revision = 0;
+  #isApplying = false;
 
   constructor(onEvent: (event: AvailabilityEvent) => void) {
     this.#onEvent = onEvent;
@@ -44,34 +47,51 @@ export class DsStatistics implements DeliveryServiceAvailability {
     this.#config = config;
   }
 
-  /** Computes all sums again, from the available caches and all that the caches have reported. */
+  /** Brings the sums in line with the config, and with the caches that are available. */
   apply(ids: readonly DeliveryServiceId[], available: readonly Pick<Subject, 'name'>[], nowMs: number): void {
-    const before = { services: this.#services, caches: this.#caches };
-    const configs = new Map(this.#config.services.map((config) => [config.xmlId, config]));
-    this.#services = new Map(
-      ids.map((id) => [id, new ServiceStatistics(configs.get(id) ?? withoutLimits(id))]),
+    finish(
+      this.applyInSteps(ids, new Map(available.map(({ name }) => [name, { isAvailable: true }])), nowMs),
     );
-    this.#sorted = [...this.#services.keys()].sort();
-    const up = new Set(available.map(({ name }) => name));
-    this.#caches = new Map();
-    for (const subject of this.#config.subjects) {
-      const cache = new ReportingCache(subject, up.has(subject.name));
-      const known = before.caches.get(subject.name);
-      if (known !== undefined && this.#config.polled.has(subject.name)) cache.inherit(known);
-      this.#caches.set(subject.name, cache);
-      for (const id of cache.assigned) {
-        const service = this.#services.get(id);
-        if (service !== undefined) service.configuredCaches++;
-      }
-      if (cache.isAvailable) this.#countAvailable(cache, 1);
-      const { contribution } = cache;
-      if (contribution.isReporting) this.#countReporting(cache, 1);
-      this.#contribute(cache, contribution, 1);
+  }
+
+  /** Changes only what differs, one cache at a time. Polls may be added between the steps. */
+  *applyInSteps(
+    ids: readonly DeliveryServiceId[],
+    caches: ReadonlyMap<CacheName, { readonly isAvailable: boolean }>,
+    nowMs: number,
+  ): Work {
+    const { subjects, polled, services } = this.#config;
+    const configs = new Map(services.map((config) => [config.xmlId, config]));
+    const wanted = new Set(ids);
+    let hasNewService = false;
+    this.#isApplying = true;
+    for (const id of ids) {
+      const config = configs.get(id) ?? withoutLimits(id);
+      const known = this.#services.get(id);
+      if (known !== undefined) known.config = config;
+      else this.#services.set(id, new ServiceStatistics(config));
+      hasNewService ||= known === undefined;
+      yield;
     }
-    for (const [id, service] of this.#services) {
-      service.isAvailable = before.services.get(id)?.isAvailable ?? false;
-      this.#settle(service, nowMs);
+    const assignments = new Assignments(wanted);
+    const gone = new Set(this.#caches.keys());
+    for (const subject of subjects) {
+      gone.delete(subject.name);
+      const cache = this.#cacheOf(subject, polled.has(subject.name));
+      const change = assignments.changeOf(cache.assigned, subject.deliveryServices);
+      this.#assign(cache, change);
+      if (hasNewService || change.added.length + change.removed.length > 0) this.#retarget(cache);
+      this.cacheChanged(subject, caches.get(subject.name)?.isAvailable ?? false, nowMs);
+      yield;
     }
+    for (const name of gone) {
+      this.#remove(name);
+      yield;
+    }
+    this.#isApplying = false;
+    for (const id of this.#services.keys()) if (!wanted.has(id)) this.#services.delete(id);
+    this.#sorted = [...wanted].sort();
+    this.#settleAll(ids, nowMs);
     this.#touch(nowMs);
   }
 
@@ -80,8 +100,8 @@ export class DsStatistics implements DeliveryServiceAvailability {
     const cache = this.#caches.get(name);
     if (cache === undefined || cache.isAvailable === isAvailable) return;
     cache.isAvailable = isAvailable;
-    this.#countAvailable(cache, isAvailable ? 1 : -1);
-    for (const id of cache.assigned) this.#settle(this.#services.get(id), timeMs);
+    this.#countAvailable(cache, cache.assigned, isAvailable ? 1 : -1);
+    this.#settleAll(cache.assigned, timeMs);
     this.#touch(timeMs);
   }
 
@@ -140,8 +160,56 @@ export class DsStatistics implements DeliveryServiceAvailability {
     return this.#revision;
   }
 
-  #countAvailable(cache: ReportingCache, by: 1 | -1): void {
-    for (const id of cache.assigned) {
+  /** The cache as it is counted; a new one if its cachegroup or type has changed, or if nobody polls it now. */
+  #cacheOf(subject: Subject, isPolled: boolean): ReportingCache {
+    const known = this.#caches.get(subject.name);
+    if (known?.group === subject.server.cachegroup && known.type === subject.type) {
+      const { isReporting, deliveryServices } = known.contribution;
+      if (isPolled || (!isReporting && deliveryServices.length === 0)) return known;
+    }
+    this.#remove(subject.name);
+    const cache = new ReportingCache(subject, false);
+    if (known !== undefined && isPolled) cache.inherit(known);
+    this.#caches.set(subject.name, cache);
+    cache.targets = this.#add(cache, cache.contribution);
+    return cache;
+  }
+
+  #remove(name: CacheName): void {
+    const cache = this.#caches.get(name);
+    if (cache === undefined) return;
+    this.#assign(cache, { assigned: NONE_ASSIGNED, added: [], removed: [...cache.assigned] });
+    subtract(cache, cache.targets, cache.contribution);
+    this.#caches.delete(name);
+  }
+
+  #assign(cache: ReportingCache, { assigned, added, removed }: AssignmentChange): void {
+    cache.assigned = assigned;
+    for (const [ids, by] of [[added, 1] as const, [removed, -1] as const]) {
+      if (cache.isAvailable) this.#countAvailable(cache, ids, by);
+      if (cache.contribution.isReporting) this.#countReporting(ids, by);
+      for (const id of ids) {
+        const service = this.#services.get(id);
+        if (service !== undefined) service.configuredCaches += by;
+      }
+    }
+  }
+
+  /** Adds the values of a cache again if they belong into other sums now. */
+  #retarget(cache: ReportingCache): void {
+    const { contribution, targets } = cache;
+    const isRight = contribution.deliveryServices.every((id, index) => {
+      const target = targets[index] ?? null;
+      const hasRates = contribution.isReporting && cache.assigned.has(id);
+      return target?.service === this.#services.get(id) && (target === null || target.hasRates === hasRates);
+    });
+    if (isRight) return;
+    cache.targets = this.#add(cache, contribution);
+    subtract(cache, targets, contribution);
+  }
+
+  #countAvailable(cache: ReportingCache, ids: Iterable<DeliveryServiceId>, by: 1 | -1): void {
+    for (const id of ids) {
       this.#services.get(id)?.change(cache.group, cache.type, (part) => {
         part.availableCaches += by;
       });
@@ -157,11 +225,13 @@ export class DsStatistics implements DeliveryServiceAvailability {
     const isSameSet = before.deliveryServices === now.deliveryServices;
     if (isSameSet && before.isReporting === now.isReporting) replace(cache.targets, now, before);
     else {
-      if (before.isReporting !== now.isReporting) this.#countReporting(cache, now.isReporting ? 1 : -1);
+      if (before.isReporting !== now.isReporting)
+        this.#countReporting(cache.assigned, now.isReporting ? 1 : -1);
       // The new values first: otherwise a part could be empty in between, and would be removed and created
       // again.
-      this.#contribute(cache, now, 1);
-      this.#contribute(cache, before, -1);
+      const { targets } = cache;
+      cache.targets = this.#add(cache, now);
+      subtract(cache, targets, before);
     }
     this.#settleAll(now.deliveryServices, nowMs);
     if (!isSameSet) this.#settleAll(before.deliveryServices, nowMs);
@@ -169,31 +239,26 @@ export class DsStatistics implements DeliveryServiceAvailability {
   }
 
   /** Adds one to the number of caches that report, or subtracts it. */
-  #countReporting(cache: ReportingCache, by: 1 | -1): void {
-    for (const id of cache.assigned) {
+  #countReporting(ids: Iterable<DeliveryServiceId>, by: 1 | -1): void {
+    for (const id of ids) {
       const service = this.#services.get(id);
       if (service !== undefined) service.reportingCaches += by;
     }
   }
 
-  /** Adds a cache's values to all sums, or subtracts them; rates only if assigned: reference 8.3, 8.4. */
-  #contribute(cache: ReportingCache, contribution: Contribution, sign: 1 | -1): void {
-    const { deliveryServices, counts, rates, isReporting } = contribution;
-    const targets = deliveryServices.map((id, index): Target | null => {
+  /** Adds a cache's values to all sums; rates only if assigned: reference 8.3, 8.4. */
+  #add(cache: ReportingCache, contribution: Contribution): readonly (Target | null)[] {
+    return contribution.deliveryServices.map((id, index): Target | null => {
       const service = this.#services.get(id);
       if (service === undefined) return null;
-      const hasRates = isReporting && cache.assigned.has(id);
-      const parts = service.change(cache.group, cache.type, (part) => {
-        part.countedCaches += sign;
-        part.sums.addCounts(counts, index * COUNTS_PER_SERVICE, sign);
-        if (hasRates) part.sums.addRates(rates, index * RATES, sign);
-      });
-      return { parts, hasRates };
+      const hasRates = contribution.isReporting && cache.assigned.has(id);
+      return { service, hasRates, parts: contribute(cache, { service, hasRates }, contribution, index, 1) };
     });
-    if (sign === 1) cache.targets = targets;
   }
 
-  #settleAll(ids: readonly DeliveryServiceId[], timeMs: number): void {
+  #settleAll(ids: Iterable<DeliveryServiceId>, timeMs: number): void {
+    // The sums are partly those of the old config: a delivery service could seem to have no caches.
+    if (this.#isApplying) return;
     for (const id of ids) this.#settle(this.#services.get(id), timeMs);
   }
 
@@ -217,6 +282,32 @@ export class DsStatistics implements DeliveryServiceAvailability {
     this.#computedMs = Math.round(nowMs);
     this.#revision++;
   }
+}
+
+/** Adds the values of one delivery service to its sums, or subtracts them. */
+function contribute(
+  { group, type }: ReportingCache,
+  { service, hasRates }: Pick<Target, 'service' | 'hasRates'>,
+  { counts, rates }: Contribution,
+  index: number,
+  sign: 1 | -1,
+): Target['parts'] {
+  return service.change(group, type, (part) => {
+    part.countedCaches += sign;
+    part.sums.addCounts(counts, index * COUNTS_PER_SERVICE, sign);
+    if (hasRates) part.sums.addRates(rates, index * RATES, sign);
+  });
+}
+
+/** Takes a cache's values out of the sums to which they were added. */
+function subtract(
+  cache: ReportingCache,
+  targets: ReportingCache['targets'],
+  contribution: Contribution,
+): void {
+  targets.forEach((target, index) => {
+    if (target !== null) contribute(cache, target, contribution, index, -1);
+  });
 }
 
 /** Replaces the old values of a cache by new ones for the same delivery services. */

@@ -1,6 +1,7 @@
 import { RE2JS } from 're2js';
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/message-of.ts';
+import type { Work } from '../../common/work.ts';
 
 /** The regexes for the host names of a delivery service. */
 export interface HostRegexes {
@@ -33,7 +34,7 @@ const LONGEST_REGEX = 1000;
  * Sorts regexes into classes. An invalid or duplicate regex is left out with a warning. The Go monitor would
  * stop updating everything that it derives from the config (D42).
  */
-export function classify(all: readonly HostRegexes[]): RegexClasses {
+export function* classify(all: readonly HostRegexes[]): Work<RegexClasses> {
   const dotFoo = new Map<string, DeliveryServiceId>();
   const exact = new Map<string, DeliveryServiceId>();
   const patterns: { regex: RE2JS; xmlId: DeliveryServiceId }[] = [];
@@ -41,6 +42,7 @@ export function classify(all: readonly HostRegexes[]): RegexClasses {
   const warnings: string[] = [];
   for (const { xmlId, regexes } of all) {
     for (const source of regexes) {
+      yield;
       const warn = (why: string): void => {
         const name = JSON.stringify(source.length > 100 ? `${source.slice(0, 100)}…` : source);
         warnings.push(`delivery service "${xmlId}": the host regex ${name} is ignored: ${why}`);

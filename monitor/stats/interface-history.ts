@@ -1,8 +1,10 @@
 import type { InterfaceCounters } from '../parse/sample.ts';
-import type { HistoryEntry } from './history-value.ts';
+import { detached, type HistoryEntry } from './history-value.ts';
 
 /** Most interfaces to keep. A machine has a handful, but a payload can name any number. */
 const MOST_INTERFACES = 256;
+/** Linux allows 15 characters. */
+const LONGEST_NAME = 256;
 
 export type InterfaceStat = 'inBytes' | 'outBytes' | 'speed';
 
@@ -30,11 +32,12 @@ export class InterfaceHistory {
     const lists = new Map<string, Lists>();
     for (const [name, { speedMbps, bytesIn, bytesOut }] of interfaces) {
       if (lists.size === MOST_INTERFACES) break;
+      if (name.length > LONGEST_NAME) continue;
       const known = this.#lists.get(name) ?? { inBytes: [], outBytes: [], speed: [] };
       this.#add(known.inBytes, bytesIn, timeMs);
       this.#add(known.outBytes, bytesOut, timeMs);
       this.#add(known.speed, speedMbps, timeMs);
-      lists.set(name, known);
+      lists.set(detached(name), known);
     }
     this.#lists = lists;
   }

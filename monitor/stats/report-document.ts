@@ -41,15 +41,41 @@ export interface ReadDocument {
 
 /** @throws ReportError with the reason, if the text is no such body */
 export function readReportDocument(text: string): ReadDocument {
-  const [first = '', ...rest] = text.trimEnd().split('\n');
-  if (rest.pop() !== CLOSE || !first.endsWith(OPEN)) {
+  const { head, lines } = readReportBody(Buffer.from(text));
+  return { head, lines: [...lines] };
+}
+
+const LF = 0x0a;
+
+/** The report of a cache with 10,000 delivery services has 2 MB. */
+const LONGEST_LINE_BYTES = 4 * 2 ** 20;
+
+/** Like `readReportDocument`, but each line is decoded when it is read, and may throw then. */
+export function readReportBody(body: Buffer): {
+  readonly head: ReportHead;
+  readonly lines: Iterable<string>;
+} {
+  const tail = body.toString('latin1', Math.max(0, body.length - 1024));
+  const end = body.length - (tail.length - tail.trimEnd().length) - CLOSE.length;
+  const firstEnd = body.indexOf(LF);
+  const first = body.toString('utf8', 0, Math.min(firstEnd, LONGEST_LINE_BYTES));
+  if (!tail.trimEnd().endsWith(`\n${CLOSE}`) || !first.endsWith(OPEN)) {
     throw new ReportError('not the statistics of a monitor: the first or the last line is wrong');
   }
-  const lines = rest.filter((line) => line !== '');
-  return {
-    head: readHead(first),
-    lines: lines.map((line) => (line.endsWith(',') ? line.slice(0, -1) : line)),
-  };
+  return { head: readHead(first), lines: linesOf(body, firstEnd + 1, end) };
+}
+
+function* linesOf(body: Buffer, from: number, to: number): Generator<string> {
+  for (let start = from; start < to; ) {
+    const end = body.indexOf(LF, start);
+    if (end - start > LONGEST_LINE_BYTES)
+      throw new ReportError(`a line has more than ${LONGEST_LINE_BYTES} bytes`);
+    const line = body.toString('utf8', start, end);
+    if (line !== '') yield line.endsWith(',') ? line.slice(0, -1) : line;
+    // Only a document without reports has an empty line.
+    else if (start > from) throw new ReportError('not the statistics of a monitor: it has empty lines');
+    start = end + 1;
+  }
 }
 
 function readHead(line: string): ReportHead {

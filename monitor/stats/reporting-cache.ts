@@ -3,6 +3,7 @@ import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
 import type { Subject } from '../health/subject.ts';
 import { PerSecondMemory } from './per-second.ts';
 import type { ServicePart } from './service-part.ts';
+import type { ServiceStatistics } from './service-statistics.ts';
 import { RATES } from './sums.ts';
 import { COUNTS_PER_SERVICE, type TrafficFigures } from './traffic-figures.ts';
 
@@ -28,6 +29,8 @@ const NOTHING: Contribution = {
   isReporting: false,
 };
 
+export const NONE_ASSIGNED: ReadonlySet<DeliveryServiceId> = new Set();
+
 /** A copy with arrays that no poll changes. */
 export const frozen = (contribution: Contribution): Contribution => ({
   ...contribution,
@@ -36,6 +39,7 @@ export const frozen = (contribution: Contribution): Contribution => ({
 
 /** The sums that include the values of a cache for one delivery service. */
 export interface Target {
+  readonly service: ServiceStatistics;
   /** They stay the same objects while the cache counts in them. */
   readonly parts: readonly ServicePart[];
   /** Rates count only where the cache is assigned. */
@@ -46,7 +50,8 @@ export interface Target {
 export class ReportingCache {
   readonly group: CachegroupName;
   readonly type: CacheType;
-  readonly assigned: ReadonlySet<DeliveryServiceId>;
+  /** The configured delivery services for which it is counted. Caches with the same ones share the set. */
+  assigned: ReadonlySet<DeliveryServiceId> = NONE_ASSIGNED;
   isAvailable: boolean;
   /** The result of another monitor, which counts instead of the own one; null: the own one counts. */
   received: Contribution | null = null;
@@ -59,7 +64,6 @@ export class ReportingCache {
   constructor(subject: Subject, isAvailable: boolean) {
     this.group = subject.server.cachegroup;
     this.type = subject.type;
-    this.assigned = new Set(subject.deliveryServices);
     this.isAvailable = isAvailable;
   }
 

@@ -1,5 +1,5 @@
 /** With fewer times, a clean-up is not worth the work. */
-const LEAST_TO_SWEEP = 64;
+const LEAST_TO_SWEEP = 160;
 
 /** The times of samples, by their number. Times that no value refers to are removed later. */
 export class SampleTimes {

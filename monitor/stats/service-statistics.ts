@@ -29,7 +29,7 @@ export function serviceConfigs(
 
 /** The statistics of one delivery service: reference 8. */
 export class ServiceStatistics {
-  readonly config: ServiceConfig;
+  config: ServiceConfig;
   /** Caches assigned to it. */
   configuredCaches = 0;
   /** Of those, the ones whose last stat poll was good. */

@@ -1,7 +1,9 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { Sample } from '../parse/sample.ts';
 import { CacheHistory } from './cache-history.ts';
+import { HistoryMemory } from './history-memory.ts';
 import type { StatInfo } from './stat-info.ts';
 import { StatLayouts } from './stat-layout.ts';
 
@@ -22,6 +24,7 @@ interface Past {
   limit: number;
   /** null: no good sample yet. */
   stats: CacheHistory | null;
+  isTaking: boolean;
   /** Newest first. */
   infos: StatInfo[];
 }
@@ -30,14 +33,24 @@ interface Past {
 export class StatHistory {
   readonly #pasts = new Map<CacheName, Past>();
   readonly #layouts = new StatLayouts();
+  readonly #memory: HistoryMemory;
+
+  /** @param memoryBytes for the names and texts of all caches */
+  constructor(memoryBytes: number = Number.POSITIVE_INFINITY) {
+    this.#memory = new HistoryMemory(memoryBytes);
+  }
 
   /** Takes over a new config: caches that are gone are forgotten (D39), histories are cut to their new length (D32). */
   apply(limits: ReadonlyMap<CacheName, number>): void {
-    for (const name of this.#pasts.keys()) if (!limits.has(name)) this.#pasts.delete(name);
+    for (const [name, { stats }] of this.#pasts) {
+      if (limits.has(name)) continue;
+      if (stats !== null) this.#memory.release(stats);
+      this.#pasts.delete(name);
+    }
     for (const [name, limit] of limits) {
       const past = this.#pasts.get(name);
-      if (past === undefined) this.#pasts.set(name, { limit, stats: null, infos: [] });
-      else {
+      if (past === undefined) this.#pasts.set(name, { limit, stats: null, isTaking: false, infos: [] });
+      else if (past.limit !== limit) {
         past.limit = limit;
         past.stats?.setLimit(limit);
         if (past.infos.length > limit) past.infos.length = limit;
@@ -52,11 +65,24 @@ export class StatHistory {
    * @returns the cache's history, with the sample in it; null if the cache is not configured
    */
   take(cache: CacheName, sample: Sample, timeMs: number): CacheHistory | null {
+    return finish(this.takeInSteps(cache, sample, timeMs));
+  }
+
+  /** Like `take`. Also returns null while an earlier sample of the cache is being added. */
+  *takeInSteps(cache: CacheName, sample: Sample, timeMs: number): Work<CacheHistory | null> {
     const past = this.#pasts.get(cache);
-    if (past === undefined) return null;
+    if (past === undefined || past.isTaking) return null;
     past.stats ??= new CacheHistory(past.limit, this.#layouts);
-    past.stats.take(sample, Math.round(timeMs));
-    return past.stats;
+    const { stats } = past;
+    past.isTaking = true;
+    try {
+      yield* stats.takeInSteps(sample, Math.round(timeMs), this.#memory.roomFor(stats));
+    } finally {
+      past.isTaking = false;
+    }
+    if (this.#pasts.get(cache) !== past) return null;
+    this.#memory.count(stats);
+    return stats;
   }
 
   /** Adds the result of a stat poll, successful or failed. */

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { countersMsOf, resultTimeMs } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
@@ -9,10 +11,11 @@ import type { CacheReport } from './cache-report.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';
 import { DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
+import { classify } from './host-regexes.ts';
 import { ReceivedReports } from './received-reports.ts';
 import { frozen } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
-import { deliveryServiceHosts } from './snapshot-regexes.ts';
+import { type DeliveryServiceHosts, deliveryServiceHosts } from './snapshot-regexes.ts';
 import { historyLimits, StatHistory } from './stat-history.ts';
 import { statInfoOf } from './stat-info.ts';
 import { hasTraffic, TrafficReader } from './traffic-figures.ts';
@@ -46,7 +49,7 @@ export interface StatisticsInput {
 
 /** The results of all stat polls: reference 6.2. A poll changes only its own cache and its sums. */
 export class Statistics {
-  readonly history = new StatHistory();
+  readonly history: StatHistory;
   readonly traffic = new CacheTraffic();
   /** Statistics and availability of delivery services. */
   readonly services: DsStatistics;
@@ -57,9 +60,15 @@ export class Statistics {
   /** Caches that are polled, here or by others. */
   #watched: ReadonlySet<CacheName> = new Set();
   #lookup = new DeliveryServiceLookup([]);
+  /** What `#lookup` was made from. */
+  #hosts: readonly DeliveryServiceHosts[] = [];
 
-  /** @param self name of this monitor */
-  constructor(self: MonitorName, onEvent: (event: AvailabilityEvent) => void) {
+  /**
+   * @param self name of this monitor
+   * @param memoryBytes for the names and texts of all caches; absent: no limit
+   */
+  constructor(self: MonitorName, onEvent: (event: AvailabilityEvent) => void, memoryBytes?: number) {
+    this.history = new StatHistory(memoryBytes);
     this.#self = self;
     this.#received = new ReceivedReports(self);
     this.services = new DsStatistics(onEvent);
@@ -72,17 +81,29 @@ export class Statistics {
    *
    * @returns which parts of the config cannot be used, for people
    */
-  configure(
+  configure(input: StatisticsInput, nowMs: number): readonly string[] {
+    return finish(this.configureInSteps(input, nowMs));
+  }
+
+  *configureInSteps(
     { config, subjects, polled, polledElsewhere, document }: StatisticsInput,
     nowMs: number,
-  ): readonly string[] {
-    this.#share(polled, polledElsewhere, nowMs);
+  ): Work<readonly string[]> {
     const hosts = deliveryServiceHosts(config, document);
-    this.#lookup = new DeliveryServiceLookup(hosts);
+    yield;
+    // With a new lookup, every name of every cache has to be looked up again.
+    if (!isDeepStrictEqual(hosts, this.#hosts)) {
+      this.#lookup = new DeliveryServiceLookup(hosts, yield* classify(hosts));
+      this.#hosts = hosts;
+    }
+    yield;
     const limits = new Map(historyLimits(config));
     for (const name of limits.keys()) if (!polled.has(name)) limits.delete(name);
+    yield;
     this.history.apply(limits);
+    yield;
     this.#watched = new Set([...polled, ...polledElsewhere]);
+    yield* this.#share(polled, polledElsewhere, nowMs);
     this.traffic.apply(this.#watched);
     this.services.configure({ subjects, polled: this.#watched, services: serviceConfigs(config, hosts) });
     return this.#lookup.warnings;
@@ -93,7 +114,11 @@ export class Statistics {
    *
    * @returns whether the cache is known well enough for the gate of reference 6.4
    */
-  record({ cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll): boolean {
+  record(poll: StatPoll): boolean {
+    return finish(this.recordInSteps(poll));
+  }
+
+  *recordInSteps({ cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll): Work<boolean> {
     if (outcome.kind === 'error') {
       this.history.addInfo(cache, statInfoOf(endMs, durationMs, vitals, outcome.reason));
       if (vitals !== null) return true;
@@ -104,11 +129,13 @@ export class Statistics {
     }
     const { sample } = outcome;
     const timeMs = resultTimeMs(sample, endMs);
-    const history = this.history.take(cache, sample, timeMs);
+    const history = yield* this.history.takeInSteps(cache, sample, timeMs);
+    const lookup = this.#lookup;
+    if (history !== null) yield* this.#reader.prepare(format, history, lookup);
     // The cache was removed from the config while the poll was running.
-    if (history === null) return true;
+    if (history === null || !this.history.has(cache)) return true;
     this.history.addInfo(cache, statInfoOf(timeMs, durationMs, vitals, null));
-    const figures = this.#reader.read(format, sample, history, this.#lookup);
+    const figures = this.#reader.read(format, sample, history, lookup);
     // Both samples of a rate need the same clock: that of the payloads, or the steady one.
     const rateTimeMs = countersMsOf(sample, polledMs);
     const traffic = vitals !== null && hasTraffic(format) ? vitals.traffic : NO_TRAFFIC;
@@ -172,15 +199,18 @@ export class Statistics {
     this.traffic.receive(report.cache, report);
   }
 
-  #share(polled: ReadonlySet<CacheName>, polledElsewhere: ReadonlySet<CacheName>, nowMs: number): void {
+  *#share(polled: ReadonlySet<CacheName>, polledElsewhere: ReadonlySet<CacheName>, nowMs: number): Work {
     for (const cache of this.#received.caches) {
       if (polled.has(cache)) continue;
+      yield;
       const last = this.report(cache);
       this.#reports.delete(cache);
       if (!polledElsewhere.has(cache)) {
         this.#received.forget(cache);
         continue;
       }
+      // Others polled it before, too.
+      if (this.#received.ownPolledMs(cache) === null) continue;
       this.#received.giveUp(cache, last);
       if (last !== null) this.#count(last, nowMs);
       this.services.forgetOwn(cache, nowMs);

@@ -1,4 +1,5 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { capacityKbpsOf } from '../health/cache-state.ts';
 import type { Sample } from '../parse/sample.ts';
 import type { CacheHistory } from './cache-history.ts';
@@ -40,6 +41,11 @@ interface Meanings {
 export class TrafficReader {
   readonly #meanings = new WeakMap<StatLayout, Meanings>();
 
+  /** Finds the meaning of the statistics in steps, so that `read` is quick. */
+  *prepare(format: string, history: CacheHistory, lookup: DeliveryServiceLookup): Work {
+    if (hasTraffic(format)) yield* this.#meaningsOf(history.layout, lookup, format === 'astats-dsnames');
+  }
+
   /**
    * @param format `health.polling.format`
    * @param history of the cache, which includes the sample
@@ -48,7 +54,7 @@ export class TrafficReader {
     if (!hasTraffic(format)) {
       return { capacityKbps: 0, deliveryServices: [], counts: NO_COUNTS };
     }
-    const meanings = this.#meaningsOf(history.layout, lookup, format === 'astats-dsnames');
+    const meanings = finish(this.#meaningsOf(history.layout, lookup, format === 'astats-dsnames'));
     const { deliveryServices, slots, places } = meanings;
     const counts = new Uint32Array(deliveryServices.length * COUNTS_PER_SERVICE);
     const takesTexts = format === 'stats_over_http';
@@ -62,20 +68,22 @@ export class TrafficReader {
     return { capacityKbps: capacityKbpsOf(sample), deliveryServices, counts };
   }
 
-  #meaningsOf(layout: StatLayout, lookup: DeliveryServiceLookup, byXmlId: boolean): Meanings {
+  *#meaningsOf(layout: StatLayout, lookup: DeliveryServiceLookup, byXmlId: boolean): Work<Meanings> {
     const known = this.#meanings.get(layout);
     if (known?.lookup === lookup && known.byXmlId === byXmlId) return known;
     const indexes = new Map<DeliveryServiceId, number>();
     const slots: number[] = [];
     const places: number[] = [];
-    layout.names.forEach((name, slot) => {
+    for (const [slot, name] of layout.names.entries()) {
+      // One name may have to be compared with thousands of regexes.
+      if (slot % 4 === 0) yield;
       const meaning = byXmlId ? lookup.byXmlId(name) : lookup.byHost(name);
-      if (meaning === null) return;
+      if (meaning === null) continue;
       const index = indexes.get(meaning.xmlId) ?? indexes.size;
       indexes.set(meaning.xmlId, index);
       slots.push(slot);
       places.push(index * COUNTS_PER_SERVICE + meaning.counter * 2);
-    });
+    }
     const meanings: Meanings = {
       lookup,
       byXmlId,

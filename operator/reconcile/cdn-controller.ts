@@ -199,6 +199,7 @@ export class CdnController {
       connect: (signal) => this.#connect(cdn, access.url, signal),
       userAgent,
       shrinkHoldMs: settings.snapshotShrinkHoldMs,
+      maxBytes: settings.trafficOpsMaxBytes,
       kept,
       log: this.#logOf(cdn),
       onChange: () => this.touch(cdn),

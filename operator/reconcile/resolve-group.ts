@@ -57,6 +57,7 @@ export function resolveGroup(
         secondOpinionMs: spec.secondOpinionMs ?? null,
         statsdAddress: spec.statsdAddress ?? null,
         snapshotShrinkHoldMs: settings.snapshotShrinkHoldMs,
+        trafficOpsMaxBytes: settings.trafficOpsMaxBytes,
         // The default is left out: a new key would replace all pods.
         leaseDurationMs: settings.monitorLeaseMs === MONITOR_LEASE_MS ? null : settings.monitorLeaseMs,
       },

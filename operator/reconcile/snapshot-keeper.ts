@@ -28,6 +28,8 @@ export interface KeeperOptions {
   readonly userAgent: string;
   /** How long to hold back a snapshot that lacks many of the caches in force, in ms; 0: not at all. */
   readonly shrinkHoldMs: number;
+  /** Limit of one answer of Traffic Ops; undefined: the default. */
+  readonly maxBytes?: number | undefined;
   /** The ConfigMaps in which the last snapshot was kept, in any order. */
   readonly kept: readonly ConfigMap[];
   readonly log: Log;
@@ -161,6 +163,7 @@ export class SnapshotKeeper {
       retry: { minMs: 500, maxMs: 10_000, diskAfterFailures: 1 },
       fallbackIntervalMs: 5000,
       shrinkHoldMs: this.#options.shrinkHoldMs,
+      maxBytes: this.#options.maxBytes,
       historyCount: 1,
       log,
       takeSeed: () => {

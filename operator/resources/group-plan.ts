@@ -57,6 +57,8 @@ export interface MonitorParameters {
   /** `host:port`. */
   readonly statsdAddress: string | null;
   readonly snapshotShrinkHoldMs: number;
+  /** undefined: the default. */
+  readonly trafficOpsMaxBytes?: number | undefined;
   readonly leaseDurationMs: number | null;
 }
 

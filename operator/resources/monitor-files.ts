@@ -34,6 +34,7 @@ export function monitorCfg(plan: GroupPlan): string {
     second_opinion_ms: monitor.secondOpinionMs,
     statsd_address: monitor.statsdAddress,
     snapshot_shrink_hold_ms: monitor.snapshotShrinkHoldMs,
+    traffic_ops_max_bytes: monitor.trafficOpsMaxBytes ?? null,
     lease_duration_ms: monitor.leaseDurationMs,
     assignment_file: `${CONFIG_DIR}/${ASSIGNMENT_FILE}`,
     assignment_config_map: groupObjectName(plan.name),

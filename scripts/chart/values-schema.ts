@@ -89,6 +89,7 @@ export function valuesSchema(): Schema {
         existingCaConfigMap: text,
         otherSecrets: list({ type: 'string', pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$' }),
         shrinkHoldSeconds: whole(0),
+        maxMebibytes: whole(1),
       }),
       groupDefaults: group,
       groups: {

@@ -111,6 +111,8 @@ spec:
               value: {{ include "tm.secretUrls" . | quote }}
             - name: SNAPSHOT_SHRINK_HOLD_SECONDS
               value: {{ .Values.trafficOps.shrinkHoldSeconds | quote }}
+            - name: TRAFFIC_OPS_MAX_MEBIBYTES
+              value: {{ .Values.trafficOps.maxMebibytes | quote }}
             - name: ROUTER_SERVICE
               value: {{ ternary (omit .Values.routerService "enabled") nil .Values.routerService.enabled | toJson | quote }}
             - name: NETWORK_POLICY

@@ -1,11 +1,14 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import express, { type Request, type RequestHandler, type Response } from 'express';
 import { messageOf } from '../../../common/message-of.ts';
+import { Slicer } from '../../../common/slicer.ts';
+import { oneStep } from '../../../common/work.ts';
 import type { GateScope } from '../../health/gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
 import { cleanPath } from './clean-path.ts';
+import { LargeAnswers } from './large-answers.ts';
 import { parseQuery, type Query } from './query.ts';
-import { type Reply, send, sendText, sentBytes } from './reply.ts';
+import { busy, limitTime, type Reply, send, sendText, sentBytes } from './reply.ts';
 import type { RequestTally } from './request-tally.ts';
 import { targetOf } from './request-target.ts';
 import type { StaticPages } from './static-pages.ts';
@@ -15,6 +18,8 @@ export interface Route {
   readonly path: string;
   /** Answers while the gate is closed, too. */
   readonly isUngated?: true;
+  /** Routers and verdicts depend on it, so its requests never wait behind others. */
+  readonly isUrgent?: true;
   answer(request: RouteRequest): Reply | Promise<Reply>;
 }
 
@@ -66,16 +71,15 @@ export function createApp(options: AppOptions): RequestListener {
     if (reason === null) sendText(response, 200, 'ready');
     else sendText(response, 503, `not ready: ${reason}`);
   });
+  const scrapes = new LargeAnswers();
   app.use('/metrics', (request, response) => {
     limitTime(response, options.writeTimeoutMs());
     const tell = tellerOf(request.originalUrl, options);
-    options.metrics().then(
-      (reply) => send(request, response, reply, tell),
-      (error: Error) => {
-        tell(error);
-        sendText(response, 500, 'Internal Server Error');
-      },
-    );
+    const reply = (): Promise<Reply> =>
+      options.metrics().then((made) => limited(made, scrapes, request, response));
+    void Promise.resolve(inTurn(response, reply))
+      .catch((error) => failed(error, tell))
+      .then((made) => send(request, response, made, tell));
   });
   app.use((request, response) => sendPage(request, response, options));
   return (request, response) => {
@@ -102,6 +106,7 @@ type DataAnswer = (request: IncomingMessage, response: ServerResponse, url: stri
 
 function dataAnswer(route: Route, options: AppOptions): DataAnswer {
   const count = options.answers.counterOf(route.path);
+  const large = new LargeAnswers();
   let toldMs = Number.NEGATIVE_INFINITY;
   const tell = (url: string, refusal: string): void => {
     const nowMs = performance.now();
@@ -127,10 +132,61 @@ function dataAnswer(route: Route, options: AppOptions): DataAnswer {
       // `send` may have answered 304. If it answers later, only `reply` has the right status already.
       count(response.statusCode === 304 ? 304 : reply.status, url, request.headers['user-agent']);
     };
-    const reply = replyOf(route, url, options);
-    if (reply instanceof Promise) void reply.then(finish);
+    const make = (): Reply | Promise<Reply> => {
+      const reply = replyOf(route, url, options);
+      return reply instanceof Promise ? reply : limited(reply, large, request, response, url);
+    };
+    const reply = route.isUrgent === true ? make() : inTurn(response, make);
+    if (reply instanceof Promise)
+      void reply.catch((error) => failed(error, tellerOf(url, options))).then(finish);
     else finish(reply);
   };
+}
+
+/** Requests take turns with the polls: one may take milliseconds, and a client can send thousands. */
+const requestSlicer = new Slicer();
+const MOST_WAITING_REQUESTS = 2000;
+
+function inTurn(response: ServerResponse, make: () => Reply | Promise<Reply>): Reply | Promise<Reply> {
+  if (requestSlicer.size >= MOST_WAITING_REQUESTS) return busy('too many requests are waiting');
+  const reply = (): Reply | Promise<Reply> => (response.req.socket.destroyed ? GONE : make());
+  return requestSlicer.run(oneStep(reply)).then((made) => made);
+}
+
+/** Nobody gets it. */
+const GONE: Reply = { status: 408, contentType: 'text/plain; charset=utf-8', body: '' };
+
+/** A reply whose body comes in pieces may have to share its body, or be refused. */
+function limited(
+  reply: Reply,
+  large: LargeAnswers,
+  { method, socket }: IncomingMessage,
+  response: ServerResponse,
+  key = '',
+): Reply | Promise<Reply> {
+  const { body } = reply;
+  if (typeof body !== 'object' || !('pieces' in body) || method === 'HEAD') return reply;
+  if (socket.destroyed) return GONE;
+  const ended = new AbortController();
+  response.once('close', () => ended.abort());
+  return large
+    .answer({ key, client: socket.remoteAddress ?? '', ended: ended.signal }, body.pieces)
+    .then((made) => {
+      if (made !== null) return { ...reply, body: made };
+      return ended.signal.aborted
+        ? GONE
+        : busy('too many large answers are being sent; try again, or request less');
+    })
+    .catch((error: Error) => {
+      // The same as when it fails later, while it is sent.
+      response.destroy();
+      throw error;
+    });
+}
+
+function failed(error: unknown, tell: (error: unknown) => void): Reply {
+  tell(error);
+  return { status: 500, contentType: 'text/plain; charset=utf-8', body: 'Internal Server Error' };
 }
 
 /**
@@ -154,8 +210,7 @@ function replyOf(route: Route, url: string, options: AppOptions): Reply | Promis
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
     return route.answer({ query: parseQuery(queryOf(url)), argument });
   } catch (error) {
-    tellerOf(url, options)(error);
-    return { status: 500, contentType: 'text/plain; charset=utf-8', body: 'Internal Server Error' };
+    return failed(error, tellerOf(url, options));
   }
 }
 
@@ -172,13 +227,6 @@ function pathOf(url: string): string {
 function queryOf(url: string): string {
   const mark = url.indexOf('?');
   return mark < 0 ? '' : url.slice(mark + 1);
-}
-
-/** Disconnects a client that reads too slowly: `serve_write_timeout_ms`, 0 for never. */
-function limitTime(response: ServerResponse, limitMs: number): void {
-  if (limitMs === 0) return;
-  const timer = setTimeout(() => response.destroy(), limitMs);
-  response.once('close', () => clearTimeout(timer));
 }
 
 function logAccess(

@@ -15,8 +15,22 @@ const EARLIEST_MS = Date.parse('0000-01-01T00:00:00Z');
 const LATEST_MS = Date.parse('9999-12-31T23:59:59.999Z');
 
 /** RFC 3339 in UTC, to the millisecond (D69), always of the same length; null is Go's unset time. */
-export const rfc3339 = (timeMs: number | null): string =>
-  timeMs === null ? UNSET_TIME : new Date(Math.min(Math.max(timeMs, EARLIEST_MS), LATEST_MS)).toISOString();
+export function rfc3339(timeMs: number | null): string {
+  if (timeMs === null) return UNSET_TIME;
+  const wholeMs = Math.trunc(Math.min(Math.max(timeMs, EARLIEST_MS), LATEST_MS));
+  const second = Math.floor(wholeMs / 1000);
+  let start = secondTexts.get(second);
+  if (start === undefined) {
+    if (secondTexts.size === MOST_SECONDS) secondTexts.clear();
+    start = new Date(wholeMs).toISOString().slice(0, -4);
+    secondTexts.set(second, start);
+  }
+  return `${start}${String(wholeMs - second * 1000).padStart(3, '0')}Z`;
+}
+
+/** The texts of recent seconds: CrStates has thousands of times within a few of them. */
+const secondTexts = new Map<number, string>();
+const MOST_SECONDS = 1000;
 
 const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

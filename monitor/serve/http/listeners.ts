@@ -6,6 +6,7 @@ import { createSecureContext } from 'node:tls';
 import { parseListenAddress } from '../../../common/listen-address.ts';
 import { messageOf } from '../../../common/message-of.ts';
 import type { Settings } from '../../config/settings.ts';
+import { admit, limitClients } from './client-limits.ts';
 import { redirectTo } from './redirect.ts';
 
 /** How long the running answers of a replaced listener may still take. */
@@ -103,7 +104,10 @@ export class Listeners {
 
   async #openPlain(address: string): Promise<Listener<Server>> {
     if (this.#plain?.address === address) return this.#plain;
-    const server = createServer(limits, (request, response) => this.#plainHandler(request, response));
+    const server = createServer(limits, (request, response) => {
+      if (admit(request, response)) this.#plainHandler(request, response);
+    });
+    limitClients(server, 'connection');
     const sockets = socketsOf(server);
     await listen(server, address, 'httpListener');
     return { address, server, sockets };
@@ -111,7 +115,10 @@ export class Listeners {
 
   async #openSecure(address: string, certificate: Certificate): Promise<Listener<SecureServer>> {
     if (this.#secure?.address === address) return this.#secure;
-    const server = createSecureServer({ ...limits, ...certificate }, this.#handler);
+    const server = createSecureServer({ ...limits, ...certificate }, (request, response) => {
+      if (admit(request, response)) this.#handler(request, response);
+    });
+    limitClients(server, 'secureConnection');
     const sockets = socketsOf(server);
     await listen(server, address, 'httpsListener');
     return { address, server, sockets };

@@ -1,12 +1,15 @@
 import { promisify } from 'node:util';
 import { gzip, gzipSync } from 'node:zlib';
+import type { Slicer } from '../../../common/slicer.ts';
 import type { KeptDocument } from '../../../common/traffic-ops/kept-document.ts';
+import type { Work } from '../../../common/work.ts';
+import { answerSlicer } from './stream-pieces.ts';
 
 /** One version of a body, shared by all requests for it. */
 export interface Prepared {
-  /** Bytes, uncompressed. */
+  /** Bytes, uncompressed; Infinity while the body is being built. */
   readonly size: number;
-  /** A weak tag, because the compressed and the plain form have the same content. */
+  /** A weak tag, because the compressed and the plain form have the same content; empty: none. */
   readonly etag: string;
   plain(): Buffer | Promise<Buffer>;
   /** Compressed once, for the first request that needs it. */
@@ -18,7 +21,9 @@ export interface BodySource {
   readonly urgent: () => number;
   /** Changes with anything else in the body, above all times. A new body is built after `settleMs`. */
   readonly revision: () => number;
-  readonly build: () => string | Buffer;
+  readonly build: () => string | Buffer | Work<Buffer>;
+  /** For a body that is built in steps; absent: that of all large answers. */
+  readonly slicer?: Slicer;
   /** ms that a body may lag behind `revision`. */
   readonly settleMs: () => number;
   /** Identifies this run of the process in entity tags. */
@@ -41,6 +46,7 @@ export class PreparedBody {
   #revision = -1;
   #builtMs = 0;
   #version = 0;
+  #isBuilding = false;
 
   constructor(source: BodySource) {
     this.#source = source;
@@ -53,6 +59,7 @@ export class PreparedBody {
   }
 
   #isStale(nowMs: number): boolean {
+    if (this.#isBuilding) return false;
     const age = nowMs - this.#builtMs;
     if (this.#source.urgent() !== this.#urgent && age >= URGENT_SPACING_MS) return true;
     return this.#source.revision() !== this.#revision && age >= this.#source.settleMs();
@@ -63,11 +70,41 @@ export class PreparedBody {
     this.#revision = this.#source.revision();
     this.#builtMs = nowMs;
     const built = this.#source.build();
-    const raw = typeof built === 'string' ? Buffer.from(built) : built;
-    this.#prepared = prepared(raw, `W/"${this.#source.boot}-${++this.#version}"`);
-    return this.#prepared;
+    const etag = `W/"${this.#source.boot}-${++this.#version}"`;
+    if (typeof built === 'string' || Buffer.isBuffer(built)) {
+      this.#prepared = prepared(typeof built === 'string' ? Buffer.from(built) : built, etag);
+      return this.#prepared;
+    }
+    this.#isBuilding = true;
+    const building = (this.#source.slicer ?? answerSlicer).run(this.#build(built, etag));
+    // Requests that wait for the body report the error.
+    building.catch(() => {});
+    if (!this.#isBuilding && this.#prepared !== null) return this.#prepared;
+    const waiting = preparedLater(building, etag);
+    if (this.#isBuilding) this.#prepared = waiting;
+    return waiting;
+  }
+
+  *#build(work: Work<Buffer>, etag: string): Work<Prepared> {
+    try {
+      this.#prepared = prepared(yield* work, etag);
+      return this.#prepared;
+    } catch (error) {
+      this.#prepared = null;
+      throw error;
+    } finally {
+      this.#isBuilding = false;
+    }
   }
 }
+
+/** A body that is still being built. */
+export const preparedLater = (building: Promise<Prepared>, etag: string): Prepared => ({
+  size: Number.POSITIVE_INFINITY,
+  etag,
+  plain: () => building.then((body) => body.plain()),
+  packed: () => building.then((body) => body.packed()),
+});
 
 /** A body for a single answer. */
 export function prepared(raw: Buffer, etag: string): Prepared {
@@ -77,7 +114,10 @@ export function prepared(raw: Buffer, etag: string): Prepared {
     etag,
     plain: () => raw,
     packed() {
-      packed ??= raw.length <= SYNC_GZIP_BYTES ? gzipSync(raw, { level: 1 }) : gzipAside(raw, { level: 1 });
+      packed ??=
+        raw.length <= SYNC_GZIP_BYTES
+          ? gzipSync(raw, { level: 1 })
+          : gzipAside(raw, { level: 1, chunkSize: 262_144 });
       return packed;
     },
   };

@@ -1,10 +1,13 @@
 /** Query parameters in the order that they were given. */
 export type Query = ReadonlyMap<string, readonly string[]>;
 
+/** Further pairs are ignored. No route has more than seven parameters. */
+const MOST_PAIRS = 1000;
+
 /** By Go's rules: `+` is a space, pairs with `;` or broken escapes are dropped. Reference 9.1. */
 export function parseQuery(text: string): Query {
   const query = new Map<string, string[]>();
-  for (const pair of text.split('&')) {
+  for (const pair of text.split('&', MOST_PAIRS)) {
     if (pair === '' || pair.includes(';')) continue;
     const equals = pair.indexOf('=');
     const key = unescaped(equals < 0 ? pair : pair.slice(0, equals));

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Prepared, prepared } from './prepared-body.ts';
 import { type Pieces, streamPieces } from './stream-pieces.ts';
+import { UnreadBodies } from './unread-bodies.ts';
 
 /** A body that is sent while it is made, because it may be too long to keep. */
 export interface Streamed {
@@ -44,8 +45,31 @@ export const unavailable = (refusal: string): Reply => ({
   refusal,
 });
 
+/** For a request that the monitor has no room for now. */
+export const busy = (refusal: string): Reply => ({
+  status: 503,
+  contentType: 'text/plain; charset=utf-8',
+  body: `Service Unavailable: ${refusal}\n`,
+  headers: { 'Retry-After': '5' },
+  refusal,
+});
+
 const bodyBytes = Symbol('body bytes');
-type Counted = ServerResponse & { [bodyBytes]?: number };
+const writeTimer = Symbol('write timer');
+type Counted = ServerResponse & { [bodyBytes]?: number; [writeTimer]?: NodeJS.Timeout };
+
+const unreadBodies = new UnreadBodies();
+
+/**
+ * Disconnects a client that reads too slowly: `serve_write_timeout_ms`, 0 for never. For a streamed body the
+ * time starts again with each piece, so a client that keeps reading gets all of it.
+ */
+export function limitTime(response: Counted, limitMs: number): void {
+  if (limitMs === 0) return;
+  const timer = setTimeout(() => response.destroy(), limitMs);
+  response[writeTimer] = timer;
+  response.once('close', () => clearTimeout(timer));
+}
 
 /** Body bytes that were sent, for the access log. */
 export const sentBytes = (response: Counted): number => response[bodyBytes] ?? 0;
@@ -75,7 +99,7 @@ export function send(
   }
   const isShared = typeof reply.body === 'object' && 'packed' in reply.body;
   const body = isShared ? (reply.body as Prepared) : prepared(Buffer.from(reply.body as string | Buffer), '');
-  if (isShared) {
+  if (body.etag !== '') {
     headers['ETag'] = body.etag;
     if (hasAlready(request.headers['if-none-match'], body.etag)) {
       response.writeHead(304, headers).end();
@@ -87,6 +111,9 @@ export function send(
     response.destroy();
   };
   const finish = (bytes: Buffer): void => {
+    if (response.destroyed || request.socket.destroyed) return;
+    const release = request.method === 'HEAD' ? null : unreadBodies.hold(bytes, response);
+    if (release !== null) response.once('close', release);
     headers['Content-Length'] = bytes.length;
     response.writeHead(reply.status, headers);
     if (request.method !== 'HEAD') (response as Counted)[bodyBytes] = bytes.length;
@@ -118,6 +145,7 @@ function sendStreamed(
   response[bodyBytes] = 0;
   streamPieces(response, pieces, isPacked, (bytes) => {
     response[bodyBytes] = sentBytes(response) + bytes;
+    if (!response.destroyed) response[writeTimer]?.refresh();
   }).catch((error: NodeJS.ErrnoException) => {
     if (!goneClient.has(error.code ?? '')) onError(error);
     // A body that cannot be completed must not look complete.

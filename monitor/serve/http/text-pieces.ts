@@ -1,3 +1,5 @@
+import { concatenated, type Work } from '../../../common/work.ts';
+
 /** About a millisecond of work, so that other requests do not wait longer. */
 const PIECE_CHARACTERS = 1 << 16;
 
@@ -32,6 +34,45 @@ export function* gathered(parts: Iterable<string>): Generator<string> {
     if (text.isFull) yield text.take();
   }
   yield text.take();
+}
+
+/** The bytes of a text that is made in parts, with a step for each. */
+export function* bytesOf(parts: Iterable<string>): Work<Buffer> {
+  const text = new TextPieces();
+  const pieces: Buffer[] = [];
+  for (const part of parts) {
+    text.add(part);
+    if (text.isFull) pieces.push(Buffer.from(text.take()));
+    yield;
+  }
+  return yield* concatenated([...pieces, Buffer.from(text.take())]);
+}
+
+/** A JSON object, with a part for each member. */
+export function* objectParts<Item>(
+  items: Iterable<Item>,
+  memberOf: (item: Item) => readonly [name: string, value: unknown],
+): Generator<string> {
+  let before = '{';
+  for (const item of items) {
+    const [name, value] = memberOf(item);
+    yield `${before}${JSON.stringify(name)}:${JSON.stringify(value)}`;
+    before = ',';
+  }
+  yield before === '{' ? '{}' : '}';
+}
+
+/** A JSON array, with a part for each element. */
+export function* arrayParts<Item>(
+  items: Iterable<Item>,
+  elementOf: (item: Item) => unknown,
+): Generator<string> {
+  let before = '[';
+  for (const item of items) {
+    yield before + JSON.stringify(elementOf(item));
+    before = ',';
+  }
+  yield before === '[' ? '[]' : ']';
 }
 
 /** Writes the members of a JSON object, separated by commas. */

@@ -129,6 +129,10 @@ export const METRICS = {
   tm_polls_for_other_groups_total: counter(
     'Polls of caches that other groups could not reach, made when they asked for a second opinion.',
   ),
+  tm_caches_throttled: gauge(
+    'Caches that are polled less often, because their answers take too much CPU time. The warning log names them.',
+    'poller',
+  ),
   tm_poll_interval_seconds: gauge('Interval between two health polls of a cache.'),
 
   tm_snapshot_age_seconds: gauge(

@@ -40,6 +40,7 @@ export function monitorFigures(
     answers: answers.routes,
     polls: new Map(pollers.map((poller) => [poller, tallies[poller]])),
     pollsForOthers: served.guests.total,
+    throttled: served.throttled,
     pollIntervalMs: served.healthIntervalMs(),
     snapshot: served.snapshot(),
     trafficOps,

@@ -1,5 +1,9 @@
-import { collectDefaultMetrics, Registry } from 'prom-client';
+import { readdir, stat } from 'node:fs/promises';
+import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { Slicer } from '../../../common/slicer.ts';
+import { oneStep, type Work } from '../../../common/work.ts';
 import type { Reply } from '../http/reply.ts';
+import { assignedServices } from './assigned-services.ts';
 import { cacheValues } from './cache-values.ts';
 import { CACHE_METRICS, METRICS } from './declared.ts';
 import { shownMetrics } from './shown.ts';
@@ -18,10 +22,14 @@ export class MetricsRegistry {
   readonly #source: MetricsSource;
   /** Of the process. */
   readonly #registry = new Registry();
+  readonly #slicer = new Slicer();
 
   constructor(source: MetricsSource) {
     this.#source = source;
     collectDefaultMetrics({ register: this.#registry });
+    const openFiles = this.#registry.getSingleMetric('process_open_fds');
+    // The library lists the open files synchronously, and a monitor has one for each cache.
+    if (openFiles instanceof Gauge) Object.assign(openFiles, { collect: () => countOpenFiles(openFiles) });
   }
 
   /** The answer of `/metrics`: all metrics in Prometheus' text format. */
@@ -32,8 +40,18 @@ export class MetricsRegistry {
 
   /** All metrics. Their values can be read only once. */
   async collect(): Promise<readonly CollectedMetric[]> {
-    const ofProcess = (await this.#registry.getMetricsAsJSON()).map(collectedMetric);
+    const ofProcess: CollectedMetric[] = [];
+    for (const { name } of this.#registry.getMetricsAsArray()) {
+      const metric = await this.#slicer.run(oneStep(() => this.#registry.getSingleMetric(name)?.get()));
+      if (metric !== undefined) ofProcess.push(collectedMetric(metric));
+    }
+    return this.#slicer.run(this.#withOwn(ofProcess));
+  }
+
+  *#withOwn(ofProcess: readonly CollectedMetric[]): Work<readonly CollectedMetric[]> {
     const figures = this.#source.figures();
+    yield;
+    yield* assignedServices(figures.caches);
     const values = metricValues(figures);
     const { caches, isAvailable } = figures;
     return [
@@ -43,6 +61,16 @@ export class MetricsRegistry {
         ? shownMetrics(CACHE_METRICS, (name) => cacheValues(name, caches, isAvailable))
         : []),
     ];
+  }
+}
+
+async function countOpenFiles(gauge: Gauge): Promise<void> {
+  const folder = '/proc/self/fd';
+  try {
+    // Since Linux 6.2 the size of the folder is the number of its entries. Listing it opens one more file.
+    gauge.set((await stat(folder)).size || (await readdir(folder)).length - 1);
+  } catch {
+    // With too many open files the folder cannot be listed; the last value stays.
   }
 }
 

@@ -25,7 +25,8 @@ const LINES_A_TURN = 500;
  */
 export class StatsdSender {
   readonly #options: StatsdOptions;
-  readonly #sent = new Map<string, number>();
+  /** Counters, as they were last sent. */
+  #sent = new Map<string, number>();
   #settings: StatsdSettings = { statsdAddress: null, statsdIntervalMs: 0 };
   #socket: StatsdSocket | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -65,15 +66,18 @@ export class StatsdSender {
     this.#isSending = true;
     try {
       let lines = 0;
+      const present = new Map<string, number>();
       for (const metric of await this.#options.collect()) {
         for (const value of metric.values) {
           if (++lines % LINES_A_TURN === 0) await nextTurn();
           if (this.#socket !== socket) return;
-          const line = this.#lineOf(metric, value);
+          const line = this.#lineOf(metric, value, present);
           if (line !== null) socket.add(line);
         }
       }
       socket.flush();
+      // Counters of cachegroups that are gone are dropped.
+      this.#sent = present;
     } catch (error) {
       this.#options.log.error(`metrics cannot be collected for statsd: ${String(error)}`);
     } finally {
@@ -85,6 +89,7 @@ export class StatsdSender {
   #lineOf(
     { name: metric, type }: CollectedMetric,
     { suffix = '', labels, value }: MetricValue,
+    present: Map<string, number>,
   ): string | null {
     if (suffix === '_bucket') return null;
     const name = metric + suffix;
@@ -95,6 +100,7 @@ export class StatsdSender {
     const key = `${name}${tags}`;
     const added = value - (this.#sent.get(key) ?? 0);
     this.#sent.set(key, value);
+    present.set(key, value);
     return added > 0 ? `${name}:${added}|c|#${tags}` : null;
   }
 }

@@ -1,6 +1,7 @@
 import type { GroupName } from '../../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../../common/work.ts';
 import type { GroupView } from '../../groups/groups-view.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
@@ -10,6 +11,7 @@ import type { RequestTally } from '../http/request-tally.ts';
 import type { Identity } from '../identity.ts';
 import { lostPathsOf } from '../lost-paths.ts';
 import { newestVitals } from '../newest-vitals.ts';
+import { assignedServices } from './assigned-services.ts';
 import type { MetricName } from './declared.ts';
 import { histogramValues, tallyValues } from './poll-values.ts';
 import { flag, one } from './shown.ts';
@@ -67,6 +69,8 @@ export interface MonitorFigures {
   readonly polls: ReadonlyMap<PollerName, PollTally>;
   /** Polls that other groups have asked for. */
   readonly pollsForOthers: number;
+  /** How many caches are polled less often; absent: none. */
+  readonly throttled?: (poller: PollerName) => number;
   readonly pollIntervalMs: number;
   readonly snapshot: Snapshot | null;
   readonly trafficOps: TrafficOpsStatus;
@@ -175,6 +179,7 @@ export function metricValues(figures: MonitorFigures): MetricValues {
     ),
     tm_poll_lateness_seconds: ofPollers(({ lateness }, poller) => histogramValues(lateness, { poller })),
     tm_polls_for_other_groups_total: one(figures.pollsForOthers),
+    tm_caches_throttled: ofPollers((_, poller) => one(figures.throttled?.(poller) ?? 0, { poller })),
     tm_poll_interval_seconds: one(figures.pollIntervalMs / 1000),
 
     tm_snapshot_age_seconds: acceptedAt === null ? [] : one(ageSeconds(nowMs, acceptedAt)),
@@ -210,9 +215,7 @@ function unassigned({ groups }: GroupFigures, cachegroups: readonly (readonly [s
 
 /** Steering delivery services have no caches: they are never available, but do not count as down. */
 function servicesDown({ caches, deliveryServices }: MonitorFigures): number {
-  // Many caches share one list.
-  const lists = new Set(caches.map(({ subject }) => subject.deliveryServices));
-  const assigned = new Set([...lists].flat());
+  const assigned = finish(assignedServices(caches));
   return deliveryServices.sorted.filter((id) => assigned.has(id) && !deliveryServices.isAvailable(id)).length;
 }
 

@@ -1,6 +1,7 @@
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import { statusText } from '../cache-statuses.ts';
+import { arrayParts } from '../http/text-pieces.ts';
 import { upFromOf } from '../lost-paths.ts';
 import { newestVitals } from '../newest-vitals.ts';
 
@@ -45,19 +46,23 @@ export interface CacheTableSource {
  * arrays, with the cachegroup as an index into a list. So 5,000 caches take half a megabyte, and a browser
  * reads them in milliseconds.
  */
-export function cacheTable(source: CacheTableSource): string {
+export function* cacheTableParts(source: CacheTableSource): Generator<string> {
   const { caches, isAvailable, sinceOf, capacityKbps, kbpsElsewhere } = source;
   const cachegroups = new Map<string, number>();
-  const rows = caches.map((state) => {
+  for (const {
+    subject: { server },
+  } of caches)
+    if (!cachegroups.has(server.cachegroup)) cachegroups.set(server.cachegroup, cachegroups.size);
+  // A new snapshot may move a cache while the rows are made.
+  const places = caches.map(({ subject }) => cachegroups.get(subject.server.cachegroup));
+  yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
+  yield* arrayParts(caches.entries(), ([index, state]) => {
     const { subject, health, verdict } = state;
-    const { cachegroup } = subject.server;
-    const place = cachegroups.get(cachegroup) ?? cachegroups.size;
-    cachegroups.set(cachegroup, place);
     const vitals = newestVitals(state);
     const since = sinceOf(state);
     return [
       subject.name,
-      place,
+      places[index],
       subject.server.type,
       subject.server.status,
       tableState(state, isAvailable(state)),
@@ -79,8 +84,10 @@ export function cacheTable(source: CacheTableSource): string {
       upFromOf(state),
     ];
   });
-  return JSON.stringify({ fields: cacheTableFields, cachegroups: [...cachegroups.keys()], rows });
+  yield '}';
 }
+
+export const cacheTable = (source: CacheTableSource): string => [...cacheTableParts(source)].join('');
 
 function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
   if (isAvailable) return 'available';

@@ -2,11 +2,12 @@ import type { CacheState } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
 import { PreparedBody } from '../http/prepared-body.ts';
 import { json } from '../http/reply.ts';
+import { bytesOf } from '../http/text-pieces.ts';
 import type { Served } from '../served.ts';
 import { cacheDetail, cacheHistory } from './cache-detail.ts';
-import { type CacheTableSource, cacheTable } from './cache-table.ts';
+import { type CacheTableSource, cacheTableParts } from './cache-table.ts';
 import { overview } from './overview.ts';
-import { serviceTable } from './service-table.ts';
+import { serviceTableParts } from './service-table.ts';
 
 /** The tables are made at most once a second, however many pages are open. */
 const SETTLE_MS = 1000;
@@ -24,12 +25,12 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
   const { identity, states, combined, statistics } = served;
   const { isAvailable, capacityOf: capacityKbps } = figures;
   const boot = `p${identity.startedMs.toString(36)}`;
-  const ofStates = (build: () => string): (() => ReturnType<PreparedBody['current']>) => {
+  const ofStates = (parts: () => Iterable<string>): (() => ReturnType<PreparedBody['current']>) => {
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
     const body = new PreparedBody({
       urgent,
       revision: () => states.revision,
-      build,
+      build: () => bytesOf(parts()),
       settleMs: () => SETTLE_MS,
       boot,
     });
@@ -46,9 +47,9 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     capacityKbps,
     kbpsElsewhere,
   });
-  const caches = ofStates(() => cacheTable(tableSource()));
+  const caches = ofStates(() => cacheTableParts(tableSource()));
   const services = ofStates(() =>
-    serviceTable({
+    serviceTableParts({
       ids: combined.deliveryServices.sorted,
       caches: states.sorted,
       isCacheAvailable: isAvailable,

@@ -1,6 +1,7 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
+import { arrayParts } from '../http/text-pieces.ts';
 
 export interface ServiceTableSource {
   readonly ids: readonly DeliveryServiceId[];
@@ -33,43 +34,65 @@ class Down {
  * `/api/delivery-services`: each delivery service with its caches, and with its traffic if statistics are
  * polled. Without statistics, `/publish/DsStats` has no delivery services. Not in Go, never gated.
  */
-export function serviceTable({ ids, caches, isCacheAvailable, isAvailable, statistics }: ServiceTableSource) {
-  const counts = new Map(ids.map((id) => [id, { groups: new Map<string, Count>(), down: new Down() }]));
+export function* serviceTableParts(source: ServiceTableSource): Generator<string> {
+  const { ids, caches, isCacheAvailable, isAvailable, statistics } = source;
+  const totals = new Map(ids.map((id) => [id, new Total()]));
+  const byCachegroup = new Map<string, Map<readonly DeliveryServiceId[], Count>>();
   for (const state of caches) {
-    const available = isCacheAvailable(state);
-    for (const id of state.subject.deliveryServices) {
-      const counted = counts.get(id);
-      if (counted === undefined) continue;
-      const { groups, down } = counted;
-      const { cachegroup } = state.subject.server;
-      const count = groups.get(cachegroup) ?? { configured: 0, available: 0 };
-      groups.set(cachegroup, count);
-      count.configured++;
-      if (available) count.available++;
-      else if (state.subject.status === 'REPORTED') down.add(state.subject.name);
+    const { name, status, server, deliveryServices } = state.subject;
+    // The caches of a cachegroup mostly share one list, so each list is counted once.
+    const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
+    const count = lists.get(deliveryServices) ?? { configured: 0, available: 0 };
+    byCachegroup.set(server.cachegroup, lists.set(deliveryServices, count));
+    count.configured++;
+    if (isCacheAvailable(state)) count.available++;
+    else if (status === 'REPORTED') for (const id of deliveryServices) totals.get(id)?.down.add(name);
+    yield '';
+  }
+  for (const [cachegroup, lists] of byCachegroup) {
+    for (const [list, count] of lists) {
+      for (const id of list) totals.get(id)?.add(cachegroup, count);
+      yield '';
     }
   }
-  return JSON.stringify({
-    deliveryServices: ids.map((id) => {
-      const counted = counts.get(id);
-      const groups = [...(counted?.groups ?? [])];
-      const known = statistics(id);
-      return {
-        xmlId: id,
-        type: known?.config.type ?? null,
-        isAvailable: isAvailable(id),
-        reason: known?.error ?? '',
-        caches: sum(groups, 'configured'),
-        cachesAvailable: sum(groups, 'available'),
-        cachesDown: counted?.down ?? new Down(),
-        kbps: known?.total.sums.kbps ?? null,
-        tps: known?.total.sums.tpsTotal ?? null,
-        cachegroups: groups.length,
-        cachegroupsDown: groups.filter(([, { available }]) => available === 0).map(([name]) => name),
-      };
-    }),
+  yield '{"deliveryServices":';
+  yield* arrayParts(totals, ([id, total]) => {
+    const known = statistics(id);
+    return {
+      xmlId: id,
+      type: known?.config.type ?? null,
+      isAvailable: isAvailable(id),
+      reason: known?.error ?? '',
+      caches: total.configured,
+      cachesAvailable: total.available,
+      cachesDown: total.down,
+      kbps: known?.total.sums.kbps ?? null,
+      tps: known?.total.sums.tpsTotal ?? null,
+      cachegroups: total.cachegroups,
+      cachegroupsDown: total.cachegroupsDown,
+    };
   });
+  yield '}';
 }
 
-const sum = (groups: readonly (readonly [string, Count])[], key: keyof Count): number =>
-  groups.reduce((total, [, count]) => total + count[key], 0);
+export const serviceTable = (source: ServiceTableSource): string => [...serviceTableParts(source)].join('');
+
+/** The caches of one delivery service. They must be added cachegroup by cachegroup. */
+class Total implements Count {
+  configured = 0;
+  available = 0;
+  cachegroups = 0;
+  readonly cachegroupsDown: string[] = [];
+  readonly down = new Down();
+  #cachegroup: string | null = null;
+
+  add(cachegroup: string, { configured, available }: Count): void {
+    this.configured += configured;
+    this.available += available;
+    if (cachegroup !== this.#cachegroup) {
+      this.#cachegroup = cachegroup;
+      this.cachegroups++;
+      if (available === 0) this.cachegroupsDown.push(cachegroup);
+    } else if (available > 0 && this.cachegroupsDown.at(-1) === cachegroup) this.cachegroupsDown.pop();
+  }
+}

@@ -1,6 +1,7 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { type CacheType, statusOf } from '../../../common/traffic-ops/monitoring.ts';
 import { serviceAddressesOf } from '../../../common/traffic-ops/service-addresses.ts';
+import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Subject } from '../../health/subject.ts';
 import type { CacheHistory } from '../../stats/cache-history.ts';
@@ -11,7 +12,7 @@ import { type Query, queryText } from '../http/query.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
 import { TextPieces } from '../http/text-pieces.ts';
 import { type AskedMonitor, type Frame, mergedPieces } from './merged-pieces.ts';
-import { type CacheFilter, cacheFilter, type NameFilter } from './stat-filters.ts';
+import { type CacheFilter, cacheFilter, type NameFilter, passes } from './stat-filters.ts';
 
 /** A cache of the combined states, as the statistics routes show it. */
 export interface ServedCache {
@@ -180,31 +181,42 @@ export const isAskedFor = ({ name, type }: ServedCache, { hosts, type: wanted }:
  * slot is one of the present layout.
  *
  * @param prefix of published names
+ * @returns also `PAUSE`, while it searches
  */
 export function* slotsAskedFor(
   stats: CacheHistory,
   { names, wildcard }: NameFilter,
   prefix: string,
 ): Generator<number> {
-  const asked = names === null ? null : [...names];
-  if (asked !== null && !wildcard) {
-    // To look up a few names is faster than to check thousands.
-    for (const name of asked.sort()) {
+  if (names !== null && !wildcard && names.size <= FEW_NAMES) {
+    for (const name of [...names].sort()) {
       const slot = name.startsWith(prefix) ? stats.slotOf(name.slice(prefix.length)) : -1;
       if (slot >= 0) yield slot;
     }
     return;
   }
   const { layout } = stats;
-  const slots =
-    asked === null
-      ? layout.sorted
-      : layout.sortedWhere((name) => {
-          const published = prefix + name;
-          return asked.some((part) => published.includes(part));
-        });
-  for (const planned of slots) {
-    const slot = stats.layout === layout ? planned : stats.slotOf(layout.names[planned] ?? '');
-    if (slot >= 0) yield slot;
+  const search: Work<Iterable<number>> =
+    names === null
+      ? layout.sorted()
+      : layout.sortedWhere((name) => passes({ names, wildcard }, prefix + name));
+  let step = search.next();
+  for (; step.done !== true; step = search.next()) yield PAUSE;
+  let later = { layout, slots: new Map<string, number>() };
+  for (const planned of step.value) {
+    while (stats.layout !== layout && stats.layout !== later.layout) {
+      const slots = new Map<string, number>();
+      later = { layout: stats.layout, slots };
+      for (const name of later.layout.names)
+        if (slots.set(name, slots.size).size % STEP_ITEMS === 0) yield PAUSE;
+    }
+    const slot = stats.layout === layout ? planned : later.slots.get(layout.names[planned] ?? '');
+    if (slot !== undefined) yield slot;
   }
 }
+
+/** Instead of a slot: other work may have its turn now. */
+export const PAUSE = -1;
+
+/** To look up this many names is faster than to check all. */
+const FEW_NAMES = 16;

@@ -6,7 +6,7 @@ import { interfaceStats } from '../../stats/interface-history.ts';
 import type { StatInfo } from '../../stats/stat-info.ts';
 import { valueText } from '../../stats/value-text.ts';
 import { Members, type TextPieces } from '../http/text-pieces.ts';
-import { type CacheDocument, slotsAskedFor } from './cache-document.ts';
+import { type CacheDocument, PAUSE, slotsAskedFor } from './cache-document.ts';
 import { type CacheFilter, passes } from './stat-filters.ts';
 
 /** `/publish/CacheStatsNew`: reference 9.7. Caches without data are there too, empty. */
@@ -35,7 +35,8 @@ export function* writePayloadStats(
 ): Generator<string> {
   if (stats === null) return;
   for (const slot of slotsAskedFor(stats, filter.stats, 'ats.')) {
-    members.add(`ats.${stats.layout.names[slot] ?? ''}`, entriesText(stats, slot, filter.historyCount));
+    if (slot === PAUSE) yield '';
+    else members.add(`ats.${stats.layout.names[slot] ?? ''}`, entriesText(stats, slot, filter.historyCount));
     if (text.isFull) yield text.take();
   }
 }

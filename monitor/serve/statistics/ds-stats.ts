@@ -1,3 +1,4 @@
+import { sorted, type Work } from '../../../common/work.ts';
 import { counters } from '../../stats/delivery-service-lookup.ts';
 import type { DsStatistics } from '../../stats/ds-statistics.ts';
 import type { ServicePart } from '../../stats/service-part.ts';
@@ -30,8 +31,12 @@ function* piecesOf(
     text.add(`${separator}${JSON.stringify(id)}:{`);
     separator = ',';
     const members = new Members(text);
-    for (const [name, value] of published(service, filter.stats)) {
+    const values = published(service, filter.stats);
+    let step = values.next();
+    for (; step.done !== true; step = values.next()) yield '';
+    for (const [name, value] of step.value) {
       members.add(name, `[{"time":${statistics.computedMs},"value":${value}}]`);
+      if (text.isFull) yield text.take();
     }
     text.add('}');
     // Also yields empty pieces: searching many values takes time, and other requests need their turn.
@@ -48,7 +53,7 @@ function isAskedFor(service: ServiceStatistics, { names, type }: ServiceFilter):
 }
 
 /** Published names, in order, with their values in JSON. Filters compare names without prefixes (D59). */
-function published(service: ServiceStatistics, filter: NameFilter): [name: string, value: string][] {
+function* published(service: ServiceStatistics, filter: NameFilter): Work<[name: string, value: string][]> {
   const found: [string, string][] = [];
   const add = (prefix: string, name: string, value: () => string): void => {
     if (passes(filter, name)) found.push([prefix + name, value()]);
@@ -66,7 +71,9 @@ function published(service: ServiceStatistics, filter: NameFilter): [name: strin
   const parts: (readonly [prefix: string, part: ServicePart])[] = [['total.', service.total]];
   for (const [group, part] of service.groups.sorted) parts.push([`location.${group}.`, part]);
   for (const [type, part] of service.types.sorted) parts.push([`type.${type}.`, part]);
-  for (const [prefix, { sums, isAvailable }] of parts) {
+  for (const [place, [prefix, { sums, isAvailable }]] of parts.entries()) {
+    // A delivery service may have thousands of cachegroups.
+    if (place % 64 === 63) yield;
     counters.forEach((name, index) => {
       add(prefix, name, () => `"${sums.count(index)}"`);
     });
@@ -78,5 +85,5 @@ function published(service: ServiceStatistics, filter: NameFilter): [name: strin
     add(`location.${prefix}`, 'error-string', () => '""');
     add(`location.${prefix}`, 'isAvailable', text(isAvailable));
   }
-  return found.sort(([a], [b]) => (a < b ? -1 : 1));
+  return yield* sorted(found, ([a], [b]) => (a < b ? -1 : 1));
 }

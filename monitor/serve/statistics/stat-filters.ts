@@ -53,7 +53,7 @@ const serviceKeys = ['hc', 'stats', 'wildcard', 'type', 'deliveryservices'];
 
 /** @param argument the part of the path after the route: one more host */
 export function cacheFilter(query: Query, argument: string): CacheFilter | FilterProblem {
-  const problem = queryProblem(query, cacheKeys, cacheKeys.length);
+  const problem = queryProblem(query, cacheKeys, cacheKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
   const type = cacheTypeFilter(query);
   if (type !== null && typeof type === 'object') return type;
@@ -68,7 +68,7 @@ export function cacheFilter(query: Query, argument: string): CacheFilter | Filte
 
 /** @param argument the part of the path after the route: one more peer. `hc` has no effect. */
 export function peerFilter(query: Query, argument: string): PeerFilter | FilterProblem {
-  const problem = queryProblem(query, peerKeys, peerKeys.length);
+  const problem = queryProblem(query, peerKeys, peerKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
   const type = cacheTypeFilter(query);
   if (type !== null && typeof type === 'object') return type;
@@ -77,7 +77,7 @@ export function peerFilter(query: Query, argument: string): PeerFilter | FilterP
 
 /** @param argument the part of the path after the route: one more delivery service */
 export function serviceFilter(query: Query, argument: string): ServiceFilter | FilterProblem {
-  const problem = queryProblem(query, serviceKeys, serviceKeys.length);
+  const problem = queryProblem(query, serviceKeys, serviceKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
   const text = first(query, 'type');
   const type = text === undefined ? null : typeOf(text);
@@ -115,6 +115,14 @@ const joined = (names: ReadonlySet<string>): string => [...names].join() || ',';
 const first = (query: Query, key: string): string | undefined => query.get(key)?.[0];
 
 const list = (query: Query, key: string): readonly string[] => first(query, key)?.split(',') ?? [];
+
+/** Each wildcard is compared with every name of every cache. */
+const MOST_WILDCARDS = 200;
+
+function wildcardProblem(query: Query): string | null {
+  const isTooMany = goBoolean(first(query, 'wildcard') ?? '') && list(query, 'stats').length > MOST_WILDCARDS;
+  return isTooMany ? `invalid query parameter stats - at most ${MOST_WILDCARDS} names with wildcard` : null;
+}
 
 const nameFilter = (query: Query): NameFilter => ({
   names: setOrNull(list(query, 'stats')),

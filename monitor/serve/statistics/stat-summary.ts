@@ -3,7 +3,7 @@ import { type HistoryEntry, numericValue } from '../../stats/history-value.ts';
 import { interfaceStats } from '../../stats/interface-history.ts';
 import { lossyNumber } from '../../stats/value-text.ts';
 import { Members } from '../http/text-pieces.ts';
-import { type CacheDocument, slotsAskedFor } from './cache-document.ts';
+import { type CacheDocument, PAUSE, slotsAskedFor } from './cache-document.ts';
 import { type CacheFilter, passes } from './stat-filters.ts';
 
 /**
@@ -21,9 +21,11 @@ export const statSummary: CacheDocument = {
     if (stats !== null) {
       const members = new Members(text);
       for (const slot of slotsAskedFor(stats, filter.stats, '')) {
-        const summed = summary(entriesOf(stats, slot));
+        const summed = slot === PAUSE ? null : summary(entriesOf(stats, slot));
         if (summed !== null) members.add(`ats.${stats.layout.names[slot] ?? ''}`, summed);
+        // Texts add nothing to the answer, but take time too.
         if (text.isFull) yield text.take();
+        else if (summed === null) yield '';
       }
     }
     text.add('}}');

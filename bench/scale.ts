@@ -1,0 +1,250 @@
+import { execFile } from 'node:child_process';
+import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import type { World } from '../sim/world.ts';
+import { type LargeCdnOptions, largeCdn, polledCaches } from './large-cdn.ts';
+import { MonitorUnderTest } from './monitor-under-test.ts';
+import type { NginxCaches } from './nginx-caches.ts';
+import { cpuSeconds, peakMb, residentMb } from './process-figures.ts';
+
+const ROUTES = [
+  '/metrics',
+  '/publish/CrStates',
+  '/publish/CrStates?raw',
+  '/publish/CrConfig',
+  '/publish/PeerStates',
+  '/publish/DistributedPeerStates',
+  '/publish/EventLog',
+  '/publish/Stats',
+  '/publish/ConfigDoc',
+  '/publish/DsStats',
+  '/publish/CacheStats?stats=kbps,maxKbps',
+  '/publish/CacheStatsNew?stats=sample_19&wildcard=1',
+  '/publish/StatSummary?stats=system.inf.speed',
+  '/api/group-statistics',
+  '/api/cache-statuses',
+  '/api/cache-count',
+  '/api/cache-available-count',
+  '/api/cache-down-count',
+  '/api/bandwidth-kbps',
+  '/api/bandwidth-capacity-kbps',
+  '/api/version',
+  '/api/traffic-ops-uri',
+  '/api/monitor-config',
+  '/api/crconfig-history',
+  '/api/monitor-groups',
+  '/api/overview',
+  '/api/caches',
+  '/api/delivery-services',
+];
+
+const HEALTH_INTERVAL_MS = 3000;
+
+/** One core cannot read the statistics of 20,000 caches every 6 s. */
+export const statIntervalMs = (caches: number): number => (caches > 5000 ? 20_000 : 6000);
+
+export interface Scenario {
+  readonly caches: number;
+  readonly hasStatistics: boolean;
+  readonly nginx: NginxCaches;
+  readonly port: number;
+}
+
+/** The monitor is its own peer, so that it reads the CrStates of the whole CDN, as in production. */
+const optionsOf = ({ caches, nginx, port }: Scenario): LargeCdnOptions => ({
+  caches,
+  cachePort: nginx.port,
+  peerPort: port,
+  intervals: { health: HEALTH_INTERVAL_MS, stat: statIntervalMs(caches) },
+});
+
+const start = (scenario: Scenario, settings: object, isProbed: boolean): Promise<MonitorUnderTest> =>
+  MonitorUnderTest.startOn(largeCdn(optionsOf(scenario)), scenario.port, {
+    settings: { stat_polling: scenario.hasStatistics, ...settings },
+    isProbed,
+  });
+
+/** Prints the longest block of the event loop, CPU time and memory for a snapshot, a scrape and each route. */
+export async function measureBlocks(scenario: Scenario): Promise<void> {
+  const { caches, hasStatistics } = scenario;
+  const tested = await start(scenario, {}, true);
+  try {
+    const megabytes = (document: unknown): string => (JSON.stringify(document).length / 1e6).toFixed(0);
+    const { monitoring, snapshot } = largeCdn(optionsOf(scenario));
+    console.log(
+      `\n${caches} caches, ${monitoring.deliveryServices.length} delivery services, ${hasStatistics ? 'with' : 'without'} statistics; documents of ${megabytes(monitoring)} and ${megabytes(snapshot)} MB\n`,
+    );
+    console.log(
+      '| step | longest block, ms | of it GC, ms | took, s | CPU beyond polls, s | memory, MB | answer, MB |',
+    );
+    console.log('| --- | --- | --- | --- | --- | --- | --- |');
+    await sleep(hasStatistics ? statIntervalMs(caches) : 5000);
+    const cores = await step(tested, 'polls, peer, unchanged Traffic Ops', null, () => sleep(12_000, null));
+    for (const revision of [1, 2]) {
+      const world = largeCdn(optionsOf(scenario), revision);
+      const publish = tested.prepareSnapshot(world);
+      await step(tested, 'new snapshot', cores, () => applied(tested, world, publish));
+    }
+    for (const route of ROUTES) await step(tested, route, cores, () => download(tested.url + route));
+  } finally {
+    await tested.stop();
+  }
+}
+
+/** The same in distributed mode, for a new assignment in which the own group has 40,000 cachegroups. */
+export async function measureAssignmentBlock(scenario: Scenario): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'bench-assignment-'));
+  const file = join(folder, 'assignment.json');
+  const { cdn, cachegroups } = largeCdn(optionsOf(scenario));
+  const names = Array.from(
+    { length: 40_000 },
+    (_, index) => cachegroups[index]?.cachegroup ?? `planned-${index}`,
+  );
+  const write = async (revision: number): Promise<void> => {
+    const groups = [
+      {
+        name: 'all',
+        cachegroups: names,
+        members: [{ name: 'tm-01', host: '127.0.0.1', port: scenario.port }],
+      },
+    ];
+    await writeFile(
+      `${file}.new`,
+      JSON.stringify({ version: 1, revision, cdn, group: 'all', redundancy: 'All', groups }),
+    );
+    await rename(`${file}.new`, file);
+  };
+  await write(1);
+  const tested = await start(scenario, { distributed_polling: true, assignment_file: file }, true);
+  try {
+    await sleep(5000);
+    const cores = await step(tested, 'distributed mode: polls', null, () => sleep(6000, null));
+    await step(tested, 'assignment of 40,000 cachegroups', cores, () =>
+      write(2).then(() => sleep(6000, null)),
+    );
+    await step(tested, 'distributed mode: /metrics', cores, () => download(`${tested.url}/metrics`));
+  } finally {
+    await tested.stop();
+    await rm(folder, { recursive: true });
+  }
+}
+
+/** Prints CPU and memory in steady state, with full histories, and the peak of a new snapshot. */
+export async function measureSize(scenario: Scenario): Promise<void> {
+  const { caches, hasStatistics, nginx } = scenario;
+  const tested = await start(scenario, {}, false);
+  try {
+    await sleep(hasStatistics ? 31 * statIntervalMs(caches) : 60_000);
+    const before = { cpu: cpuSeconds(tested.pid), answered: await nginx.answered(), ms: performance.now() };
+    await sleep(30_000);
+    const elapsedMs = performance.now() - before.ms;
+    const cores = ((cpuSeconds(tested.pid) - before.cpu) * 1000) / elapsedMs;
+    const pollsPerMs = (1 / HEALTH_INTERVAL_MS + (hasStatistics ? 1 / statIntervalMs(caches) : 0)) / 0.97;
+    const done =
+      ((await nginx.answered()) - before.answered) / (elapsedMs * pollsPerMs * polledCaches(caches));
+    const steadyMb = residentMb(tested.pid);
+    const world = largeCdn(optionsOf(scenario), 1);
+    await applied(tested, world, tested.prepareSnapshot(world));
+    const cells = [caches, hasStatistics ? `${statIntervalMs(caches) / 1000} s` : 'none', cores.toFixed(2)];
+    const memory = [steadyMb, peakMb(tested.pid)].map((mb) => mb.toFixed(0));
+    console.log(`| ${[...cells, `${(done * 100).toFixed(1)} %`, ...memory].join(' | ')} |`);
+    if (!hasStatistics || caches !== 5000) return;
+    const startMs = performance.now();
+    const bytes = await download(`${tested.url}/publish/CacheStatsNew?hc=0`, []);
+    const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
+    console.log(
+      `CacheStatsNew?hc=0 of ${caches} caches: ${(bytes / 1e9).toFixed(1)} GB in ${seconds} s, complete`,
+    );
+  } finally {
+    await tested.stop();
+  }
+}
+
+/** Prints the memory of a monitor that gets a new snapshot each minute. */
+export async function measureSoak(scenario: Scenario, minutes: number): Promise<void> {
+  const tested = await start(scenario, {}, false);
+  try {
+    console.log('| minutes | memory, MB: least | most |\n| --- | --- | --- |');
+    let samples: number[] = [];
+    for (let minute = 1; minute <= minutes; minute++) {
+      // The number of delivery services goes up and down, so that the CDN itself does not grow.
+      const world = largeCdn(optionsOf(scenario), minute % 5);
+      const stats = { ...world.snapshot.stats, date: 1_700_000_000 + minute };
+      tested.prepareSnapshot({ ...world, snapshot: { ...world.snapshot, stats } })();
+      for (let second = 0; second < 60; second += 5) {
+        await sleep(5000);
+        samples.push(residentMb(tested.pid));
+      }
+      for (const route of ['/publish/CrStates', '/metrics']) await download(tested.url + route);
+      if (minute % 5 !== 0) continue;
+      console.log(
+        `| ${minute - 5} to ${minute} | ${Math.min(...samples).toFixed(0)} | ${Math.max(...samples).toFixed(0)} |`,
+      );
+      samples = [];
+    }
+  } finally {
+    await tested.stop();
+  }
+}
+
+/**
+ * @param cores what the monitor uses without this step; null: the step measures it
+ * @param action returns the bytes of an answer, or null
+ * @returns the cores that the monitor used
+ */
+async function step(
+  tested: MonitorUnderTest,
+  name: string,
+  cores: number | null,
+  action: () => Promise<number | null>,
+): Promise<number> {
+  await tested.loopFigures();
+  const before = { cpu: cpuSeconds(tested.pid), ms: performance.now() };
+  const bytes = await action();
+  const seconds = (performance.now() - before.ms) / 1000;
+  const cpu = cpuSeconds(tested.pid) - before.cpu;
+  // A block shows in the probe only when its timer has run again.
+  await sleep(20);
+  const { blockMs, collectionMs } = await tested.loopFigures();
+  const cells = [
+    name,
+    blockMs.toFixed(0),
+    collectionMs.toFixed(0),
+    seconds.toFixed(2),
+    cores === null ? `(${(cpu / seconds).toFixed(2)} cores)` : Math.max(0, cpu - cores * seconds).toFixed(2),
+    residentMb(tested.pid).toFixed(0),
+    bytes === null ? '' : (bytes / 1e6).toFixed(1),
+  ];
+  console.log(`| ${cells.join(' | ')} |`);
+  return cpu / seconds;
+}
+
+/** Publishes a snapshot, and waits until routers get it. */
+async function applied(tested: MonitorUnderTest, { snapshot }: World, publish: () => void): Promise<null> {
+  publish();
+  for (;;) {
+    await sleep(250);
+    const overview = (await (await fetch(`${tested.url}/api/overview`)).json()) as {
+      snapshot: { dateMs: number };
+    };
+    if (overview.snapshot.dateMs === snapshot.stats.date * 1000) return null;
+  }
+}
+
+/** Reads an answer in another process. @returns its bytes on the wire @throws if it is incomplete */
+async function download(url: string, options = ['--header', 'Accept-Encoding: gzip']): Promise<number> {
+  const args = [
+    '--silent',
+    '--fail',
+    '--output',
+    '/dev/null',
+    '--write-out',
+    '%{size_download}',
+    ...options,
+    url,
+  ];
+  return Number((await promisify(execFile)('curl', args)).stdout);
+}
