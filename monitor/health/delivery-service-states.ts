@@ -29,7 +29,9 @@ const NONE: readonly DeliveryServiceId[] = [];
  * polls, the Go monitor leaves them all down (D44), which sends all traffic of the CDN to its bypass.
  */
 export class DeliveryServiceStates implements DeliveryServiceAvailability {
-  /** How many caches of each are available. */
+  /** How many available caches have each list of delivery services. Many caches share one. */
+  readonly #users = new Map<readonly DeliveryServiceId[], number>();
+  /** In how many of those lists each delivery service is. */
   readonly #counts = new Map<DeliveryServiceId, number>();
   /** The available caches, and the delivery services for which they are counted. */
   readonly #counted = new Map<CacheName, readonly DeliveryServiceId[]>();
@@ -83,13 +85,14 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
     const before = this.#counted.get(name) ?? NONE;
     if (ids.length === 0) this.#counted.delete(name);
     else this.#counted.set(name, ids);
-    if (ids.length === before.length && ids.every((id, index) => id === before[index])) return;
-    for (const id of ids) this.#counts.set(id, (this.#counts.get(id) ?? 0) + 1);
-    for (const id of before) {
-      const count = (this.#counts.get(id) ?? 0) - 1;
-      if (count === 0) this.#counts.delete(id);
-      else this.#counts.set(id, count);
-    }
+    this.#use(ids, 1);
+    this.#use(before, -1);
+  }
+
+  #use(list: readonly DeliveryServiceId[], by: 1 | -1): void {
+    if (list.length === 0) return;
+    const isFirstOrLast = add(this.#users, list, by) === (by === 1 ? 1 : 0);
+    if (isFirstOrLast) for (const id of list) add(this.#counts, id, by);
   }
 
   #publish(ids: readonly DeliveryServiceId[], timeMs: number): void {
@@ -113,4 +116,12 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
       ipv6Available: false,
     });
   }
+}
+
+/** Changes a count, and removes it at 0. @returns the new count */
+function add<Key>(counts: Map<Key, number>, key: Key, by: number): number {
+  const count = (counts.get(key) ?? 0) + by;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
+  return count;
 }

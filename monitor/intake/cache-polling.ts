@@ -68,6 +68,9 @@ export interface CachePollingConfig {
 /** How many new caches get their first poll per 10 ms. Stat polls cost several times more. */
 const WELCOMES: Readonly<Record<PollerName, number>> = { health: 5, stat: 1 };
 
+/** Waking up costs as much as ten health polls, so these are sent in larger batches. */
+const SLOT_MS: Readonly<Record<PollerName, number>> = { health: 30, stat: 10 };
+
 /** Receiving a body up to `max_body_bytes` takes about this much CPU time, in ms. */
 const CUT_OFF_COST_MS = 50;
 
@@ -220,6 +223,7 @@ export class CachePolling {
       secureContext,
       // So health and stat polls of a cache, and polls of two monitors, come at different moments.
       seed: `${seed} ${poller}`,
+      slotMs: SLOT_MS[poller],
       welcomes: WELCOMES[poller],
       onResult: (result) =>
         isQuick(result, poller) ? this.#takeNow(result, poller) : this.#takeLater(result, poller, queue),

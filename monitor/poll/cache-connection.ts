@@ -61,7 +61,7 @@ export class CacheConnection implements Carrier {
   #unpausedBytes = 0;
   /** The exchange that waits for this socket, and the parser of its response. */
   #awaiting: { readonly exchange: Exchange; readonly parser: ResponseParser } | null = null;
-  /** The last exchange that began here; it may have been redirected. */
+  /** The running exchange that began here; it may have been redirected. */
   #running: Exchange | null = null;
   #followed: CacheConnection | null = null;
   /** Resumed by the next connection, unless the accepted certificates have changed. */
@@ -112,6 +112,10 @@ export class CacheConnection implements Carrier {
     this.#socket = null;
     this.#awaiting = null;
     this.#isReused = false;
+  }
+
+  onFinished(): void {
+    this.#running = null;
   }
 
   follow(location: string): Carrier | string | null {

@@ -31,7 +31,9 @@ export interface PollerOptions {
   readonly userAgent: string;
   /** Gives two monitors different times for their turns. */
   readonly seed: string;
-  /** How many new caches may have their first poll in one slot of 10 ms. The others wait. */
+  /** The longest time whose polls are sent together, in ms; absent: 10. */
+  readonly slotMs?: number;
+  /** How many new caches may have their first poll in 10 ms. The others wait. */
   readonly welcomes: number;
   /** If it returns a promise, the poll counts as running until that is settled. */
   readonly onResult: (result: PollResult) => unknown;
@@ -154,9 +156,11 @@ export class CachePoller {
 
   #newSchedule(manner: PollManner): Schedule {
     this.stop();
-    const { seed, welcomes, turns, timers } = this.#options;
+    const { seed, slotMs = 10, welcomes, turns, timers } = this.#options;
     const schedule = new Schedule({
       intervalMs: manner.intervalMs,
+      // Short intervals need enough slots to spread the polls.
+      slotMs: Math.min(slotMs, Math.max(10, manner.intervalMs / 30)),
       seed,
       welcomes,
       onTurn: (name, lateMs) => this.#poll(name, lateMs),

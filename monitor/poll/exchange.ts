@@ -40,6 +40,8 @@ export interface Carrier {
   send(exchange: Exchange): void;
   /** Destroys the socket, connected or connecting. The exchange hears nothing more from it. */
   cutOff(): void;
+  /** The exchange that began here has ended. */
+  onFinished(): void;
   /** What carries the request on after a redirect, or why nothing does. null: it is left to the caller. */
   follow(location: string): Carrier | string | null;
   /** Closes what `follow` opened. */
@@ -192,6 +194,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
     if (done === null) return;
     this.forget();
     if (this.#carrier !== this.#first && outcome.kind === 'failure') this.#first.hangUpFollowed();
+    this.#first.onFinished();
     done(outcome);
   }
 }

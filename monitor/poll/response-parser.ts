@@ -26,31 +26,23 @@ const FREE_FRAMING_BYTES = 262_144;
 type State =
   'status' | 'headers' | 'body' | 'until-close' | 'chunk-size' | 'chunk' | 'chunk-end' | 'trailers' | 'done';
 
-const TAB = 0x09;
-const LF = 0x0a;
-const CR = 0x0d;
-const SPACE = 0x20;
-const COLON = 0x3a;
-const DELETE = 0x7f;
+/** How many bytes are decoded at a time to find the end of a head, or of a chunk header. */
+const HEAD_WINDOW = 512;
+const CHUNK_WINDOW = 32;
 
-const TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]";
-const STATUS_LINE = /^HTTP\/1\.[01] [1-9]\d\d(?: |$)/;
-const CHUNK_EXTENSION = `;${TOKEN}+(?:=(?:${TOKEN}+|"[^"\\\\]*"))?`;
-const CHUNK_SIZE = new RegExp(`^[0-9A-Fa-f]{1,16}(?=(?:${CHUNK_EXTENSION})*$)`);
+const TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
+const TEXT = String.raw`[\t -~\x80-\xff]*`;
+const USED = 'content-type|content-length|connection|content-encoding|transfer-encoding|location';
+const EXTENSION = String.raw`;${TOKEN}(?:=(?:${TOKEN}|"[\t !#-[\]-~\x80-\xff]*"))?`;
 
-/** 1 for each byte that a header name may contain. */
-const IS_TOKEN = Uint8Array.from({ length: 256 }, (_, byte) =>
-  new RegExp(TOKEN).test(String.fromCharCode(byte)) ? 1 : 0,
+const STATUS_LINE = new RegExp(String.raw`HTTP/1\.([01]) ([1-9]\d\d)(?: ${TEXT})?\r\n`, 'y');
+const CHUNK_LINE = new RegExp(String.raw`([0-9A-Fa-f]{1,16})(?:${EXTENSION})*\r\n`, 'y');
+
+/** Skips the headers that polls do not use; then takes a used one, or the empty line, if it is there. */
+const NEXT_HEADER = new RegExp(
+  String.raw`(?:(?!(?:${USED}):)${TOKEN}:${TEXT}\r\n)*(?:(${USED}):(${TEXT})\r\n|(\r\n))?`,
+  'iy',
 );
-
-const USED_HEADERS = [
-  'content-type',
-  'content-length',
-  'connection',
-  'content-encoding',
-  'transfer-encoding',
-  'location',
-] as const;
 
 /**
  * Parses one HTTP/1.1 response to a GET request (RFC 9112), from bytes that arrive in any pieces. It is
@@ -65,7 +57,7 @@ export class ResponseParser {
   #isChunked = false;
   #asksToClose = false;
   /** The start of a line whose end has not arrived. */
-  #partial: Buffer[] | null = null;
+  #partial = '';
   /** Bytes of lines, counted against `MOST_HEAD_BYTES`. */
   #lineBytes = 0;
   #framingBytes = 0;
@@ -85,9 +77,7 @@ export class ResponseParser {
   feed(bytes: Buffer, end: number): number {
     let at = 0;
     while (at < end && this.#state !== 'done') {
-      const state = this.#state;
-      const isData = state === 'body' || state === 'chunk' || state === 'until-close';
-      at = isData ? this.#readData(bytes, at, end) : this.#readLine(bytes, at, end);
+      at = this.#isInData ? this.#readData(bytes, at, end) : this.#readLines(bytes, at, end);
     }
     return this.#state === 'done' ? at : -1;
   }
@@ -102,82 +92,75 @@ export class ResponseParser {
     return this.#state === 'body' && !this.keepsAlive;
   }
 
+  get #isInData(): boolean {
+    return this.#state === 'body' || this.#state === 'chunk' || this.#state === 'until-close';
+  }
+
   #readData(bytes: Buffer, start: number, available: number): number {
-    const end = Math.min(available, start + this.#left);
+    const end = Math.min(available, start + this.#left) | 0;
     this.#left -= end - start;
     if (this.#left === 0) this.#state = this.#state === 'chunk' ? 'chunk-end' : 'done';
     this.#handler.onBody(bytes, start, end);
     return end;
   }
 
-  #readLine(bytes: Buffer, start: number, available: number): number {
-    const last = Math.min(available, start + MOST_HEAD_BYTES - this.#lineBytes);
-    let end = start;
-    for (; end < last; end++) {
-      const byte = bytes[end] ?? 0;
-      if (byte >= SPACE && byte !== DELETE) continue;
-      if (byte === LF) break;
-      const isLineEnd = byte === CR && (end + 1 === available || bytes[end + 1] === LF);
-      if (!isLineEnd && byte !== TAB) throw malformed('control character in a line');
+  #readLines(bytes: Buffer, start: number, available: number): number {
+    const window = this.#state === 'status' || this.#state === 'headers' ? HEAD_WINDOW : CHUNK_WINDOW;
+    const end = Math.min(available, start + window);
+    const arrived = bytes.toString('latin1', start, end);
+    const text = this.#partial + arrived;
+    let at = 0;
+    // A line that arrives byte by byte is searched only once.
+    let hasLine = this.#partial === '' || arrived.includes('\n');
+    while (hasLine && !this.#isInData && this.#state !== 'done') {
+      const next = this.#takeLines(text, at);
+      hasLine = next > at;
+      at = next;
+      if (!hasLine && text.includes('\n', at)) throw malformed(`invalid line in ${this.#state}`);
     }
-    if (end === last && last < available) throw new ResponseError('head too large');
-    const next = Math.min(end + 1, available);
-    this.#lineBytes += next - start;
-    if (end < available && this.#partial === null) {
-      this.#takeLine(bytes, start, end);
-      return next;
-    }
-    if (this.#partial?.at(-1)?.at(-1) === CR && bytes[start] !== LF)
-      throw malformed('control character in a line');
-    this.#partial ??= [];
-    this.#partial.push(Buffer.from(bytes.subarray(start, end)));
-    if (end < available) {
-      const line = Buffer.concat(this.#partial);
-      this.#partial = null;
-      this.#takeLine(line, 0, line.length);
-    }
-    return next;
+    this.#partial = hasLine ? '' : text.slice(at);
+    if (this.#lineBytes + this.#partial.length > MOST_HEAD_BYTES) throw new ResponseError('head too large');
+    return hasLine ? end - (text.length - at) : end;
   }
 
-  /** @param lineFeed position of the LF that ends the line */
-  #takeLine(bytes: Buffer, start: number, lineFeed: number): void {
-    const end = lineFeed - 1;
-    if (end < start || bytes[end] !== CR) throw malformed('a line ends without CR');
-    const isEmpty = end === start;
-    switch (this.#state) {
-      case 'status':
-        if (!isEmpty) this.#takeStatus(bytes.toString('latin1', start, end));
-        break;
-      case 'headers':
-        if (isEmpty) this.#endHead();
-        else this.#takeHeader(bytes, start, end);
-        break;
-      case 'chunk-size':
-        this.#takeChunkSize(bytes.toString('latin1', start, end));
-        break;
-      case 'chunk-end':
-        if (!isEmpty) throw malformed('a chunk is longer than its size');
-        this.#state = 'chunk-size';
-        break;
-      default:
-        if (isEmpty) this.#state = 'done';
-        else if (isFraming(usedHeader(bytes, start, nameEnd(bytes, start, end))))
-          throw malformed('a trailer sets the length');
+  /** @returns where the lines end that it has taken; `at`: the next one is incomplete or invalid */
+  #takeLines(text: string, at: number): number {
+    const state = this.#state;
+    if (state === 'status' && !'H\r'.includes(text[at] ?? '')) throw malformed('not HTTP');
+    if (state === 'chunk-end' || (state === 'status' && text.startsWith('\r', at))) {
+      if (!text.startsWith('\r\n', at)) return at;
+      if (state === 'chunk-end') this.#state = 'chunk-size';
+      return this.#count(at, at + 2);
     }
+    const pattern = state === 'status' ? STATUS_LINE : state === 'chunk-size' ? CHUNK_LINE : NEXT_HEADER;
+    pattern.lastIndex = at;
+    const match = pattern.exec(text);
+    if (match === null) return at;
+    const end = this.#count(at, pattern.lastIndex);
+    const first = match[1];
+    if (state === 'status') {
+      this.#head.status = Number(match[2]);
+      this.keepsAlive = first === '1';
+      this.#state = 'headers';
+    } else if (state === 'chunk-size') this.#takeChunkSize(first ?? '');
+    else if (first !== undefined) this.#takeHeader(first.toLowerCase(), withoutBlanks(match[2] ?? ''));
+    else if (match[3] !== undefined && state === 'headers') this.#endHead();
+    else if (match[3] !== undefined) this.#state = 'done';
+    return end;
   }
 
-  #takeStatus(line: string): void {
-    if (!STATUS_LINE.test(line)) throw malformed('invalid status line');
-    this.#head.status = Number(line.slice(9, 12));
-    this.keepsAlive = line[7] === '1';
-    this.#state = 'headers';
+  #count(start: number, end: number): number {
+    this.#lineBytes += end - start;
+    if (this.#lineBytes > MOST_HEAD_BYTES) throw new ResponseError('head too large');
+    return end;
   }
 
-  #takeHeader(bytes: Buffer, start: number, end: number): void {
-    const colon = nameEnd(bytes, start, end);
-    const name = usedHeader(bytes, start, colon);
-    if (name === null) return;
-    const value = trimmed(bytes, colon + 1, end);
+  #takeHeader(name: string, value: string): void {
+    if (this.#state === 'trailers') {
+      if (name === 'content-length' || name === 'transfer-encoding')
+        throw malformed('a trailer sets the length');
+      return;
+    }
     const head = this.#head;
     switch (name) {
       case 'content-length':
@@ -191,7 +174,7 @@ export class ResponseParser {
         this.#isChunked = true;
         break;
       case 'connection':
-        this.#asksToClose ||= /(?:^|,)[ \t]*close[ \t]*(?:,|$)/i.test(value);
+        this.#asksToClose ||= value !== 'keep-alive' && /(?:^|,)[ \t]*close[ \t]*(?:,|$)/i.test(value);
         this.keepsAlive ||= /(?:^|,)[ \t]*keep-alive[ \t]*(?:,|$)/i.test(value);
         break;
       case 'content-type':
@@ -225,9 +208,7 @@ export class ResponseParser {
     this.#handler.onHead(this.#head);
   }
 
-  #takeChunkSize(line: string): void {
-    const [digits] = CHUNK_SIZE.exec(line) ?? [];
-    if (digits === undefined) throw malformed('invalid chunk size');
+  #takeChunkSize(digits: string): void {
     this.#left = Number.parseInt(digits, 16);
     this.#framingBytes += this.#lineBytes - this.#left / 4;
     if (this.#framingBytes > FREE_FRAMING_BYTES) throw malformed('too many tiny chunks');
@@ -246,32 +227,11 @@ const newHead = (): ResponseHead => ({
 
 const malformed = (reason: string): ResponseError => new ResponseError('malformed', reason);
 
-const isFraming = (name: string | null): boolean => name === 'content-length' || name === 'transfer-encoding';
-
-/** Position of the colon after the name of a header. */
-function nameEnd(bytes: Buffer, start: number, end: number): number {
-  let at = start;
-  while (at < end && IS_TOKEN[bytes[at] ?? 0] === 1) at++;
-  if (at === start || bytes[at] !== COLON) throw malformed('invalid header name');
-  return at;
-}
-
-/** Compares bytes, so that the other headers need no strings. */
-function usedHeader(bytes: Buffer, start: number, end: number): (typeof USED_HEADERS)[number] | null {
-  for (const name of USED_HEADERS) {
-    if (name.length !== end - start) continue;
-    let at = start;
-    // The bit 0x20 makes a letter lower case, and is set in "-".
-    while (at < end && ((bytes[at] ?? 0) | 0x20) === name.charCodeAt(at - start)) at++;
-    if (at === end) return name;
-  }
-  return null;
-}
-
-function trimmed(bytes: Buffer, from: number, to: number): string {
-  let start = from;
-  let end = to;
-  while (start < end && (bytes[start] ?? 0) <= SPACE) start++;
-  while (end > start && (bytes[end - 1] ?? 0) <= SPACE) end--;
-  return bytes.toString('latin1', start, end);
+/** Unlike `trim`, this keeps the byte 0xa0. */
+function withoutBlanks(value: string): string {
+  let start = 0;
+  let end = value.length;
+  while (start < end && value.charCodeAt(start) <= 0x20) start++;
+  while (end > start && value.charCodeAt(end - 1) <= 0x20) end--;
+  return value.slice(start, end);
 }

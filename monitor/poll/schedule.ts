@@ -7,7 +7,9 @@ export interface ScheduleOptions {
   readonly intervalMs: number;
   /** Shifts all turns, so that two monitors do not poll a cache at the same moment. */
   readonly seed: string;
-  /** How many new members may have their first turn in one slot of 10 ms; absent: none. */
+  /** Length of a slot in ms; absent: 10. */
+  readonly slotMs?: number;
+  /** How many new members may have their first turn in 10 ms; absent: none. */
   readonly welcomes?: number;
   /** Called for each member at its turn. `lateMs`: how late the turn is. */
   readonly onTurn: (id: string, lateMs: number) => void;
@@ -22,6 +24,9 @@ const steadyTimers: Timers = { ...systemTimers, now: steadyMs };
 
 /** Turns within one slot are taken together, so that many polls need one timer and few system calls. */
 const SLOT_MS = 10;
+
+/** After a stall, turns are caught up for this long at a time, in ms, so that their answers come in portions too. */
+const CATCH_UP_MS = 3;
 
 /** If a turn is later than this, in ms, this process was stalled. */
 const STALLED_MS = 100;
@@ -53,16 +58,17 @@ export class Schedule {
   constructor({
     intervalMs,
     seed,
+    slotMs = SLOT_MS,
     welcomes = 0,
     onTurn,
     onLost = () => {},
     timers = steadyTimers,
   }: ScheduleOptions) {
-    const count = Math.max(1, Math.min(Math.floor(intervalMs), Math.round(intervalMs / SLOT_MS)));
+    const count = Math.max(1, Math.min(Math.floor(intervalMs), Math.round(intervalMs / slotMs)));
     this.#slots = Array.from({ length: count }, () => NOBODY);
     this.#slotMs = intervalMs / count;
     this.#seed = stableHash(seed);
-    this.#welcomes = welcomes;
+    this.#welcomes = Math.round((welcomes * slotMs) / SLOT_MS);
     this.#onTurn = onTurn;
     this.#onLost = onLost;
     this.#timers = timers;
@@ -133,10 +139,17 @@ export class Schedule {
     for (let number = this.#taken + 1; number < first; number++) lost += this.#slot(number).length;
     if (lost > 0) this.#onLost(lost);
     this.#taken = Math.max(this.#taken, now);
+    let startMs: number | undefined;
     for (let number = first; number <= now; number++) {
       const members = this.#slot(number);
       if (members.length === 0) continue;
-      const lateMs = this.#timers.now() - number * this.#slotMs;
+      const nowMs = this.#timers.now();
+      startMs ??= nowMs;
+      if (nowMs - startMs > CATCH_UP_MS) {
+        this.#taken = number - 1;
+        break;
+      }
+      const lateMs = nowMs - number * this.#slotMs;
       const isDisplaced = lateMs > STALLED_MS && now - number > this.#slots.length / 2;
       for (const id of members) {
         if (!this.#isDue(id, number)) continue;

@@ -36,14 +36,18 @@ export function processStats(
   peers: readonly PeerState<string>[],
 ): string {
   const oldest = oldestPolled(peers);
-  const spans = caches
-    .filter(({ health }) => health.spanMs > 0)
-    .sort((a, b) => a.health.spanMs - b.health.spanMs);
-  const slowest = spans.at(-1);
+  const spans: number[] = [];
+  let slowest: CacheState | undefined;
+  for (const state of caches) {
+    const { spanMs } = state.health;
+    if (spanMs <= 0) continue;
+    spans.push(spanMs);
+    if (spanMs >= (slowest?.health.spanMs ?? 0)) slowest = state;
+  }
   const actual = Math.round(slowest?.health.spanMs ?? 0);
   const target = Math.round(figures.targetIntervalMs);
   // If no cache was polled twice, there is no percentile. The Go monitor drops the connection then (D3).
-  const percentile = Math.round(spans[Math.floor(spans.length * 0.95)]?.health.spanMs ?? 0);
+  const percentile = Math.round(Float64Array.from(spans).sort()[Math.floor(spans.length * 0.95)] ?? 0);
   const stats = {
     'Max Memory (MB)': text(figures.residentBytes / MB),
     'git-revision': identity.gitRevision,

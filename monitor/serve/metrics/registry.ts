@@ -3,12 +3,11 @@ import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep, type Work } from '../../../common/work.ts';
 import type { Reply } from '../http/reply.ts';
-import { assignedServices } from './assigned-services.ts';
 import { cacheValues } from './cache-values.ts';
 import { CACHE_METRICS, METRICS } from './declared.ts';
 import { shownMetrics } from './shown.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText } from './text.ts';
-import { type MonitorFigures, metricValues } from './values.ts';
+import { type MonitorFigures, metricValuesInSteps } from './values.ts';
 
 /** What the metrics need from the monitor. */
 export interface MetricsSource {
@@ -51,8 +50,7 @@ export class MetricsRegistry {
   *#withOwn(ofProcess: readonly CollectedMetric[]): Work<readonly CollectedMetric[]> {
     const figures = this.#source.figures();
     yield;
-    yield* assignedServices(figures.caches);
-    const values = metricValues(figures);
+    const values = yield* metricValuesInSteps(figures);
     const { caches, isAvailable } = figures;
     return [
       ...shownMetrics(METRICS, (name) => values[name]),

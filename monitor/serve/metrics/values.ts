@@ -1,7 +1,7 @@
 import type { GroupName } from '../../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import { finish } from '../../../common/work.ts';
+import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { GroupView } from '../../groups/groups-view.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
@@ -79,15 +79,22 @@ export interface MonitorFigures {
 export type MetricValues = Readonly<Record<MetricName, Iterable<MetricValue>>>;
 
 /** The values of all metrics except those of single caches. They can be read only once. */
-export function metricValues(figures: MonitorFigures): MetricValues {
+export const metricValues = (figures: MonitorFigures): MetricValues => finish(metricValuesInSteps(figures));
+
+export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues> {
   const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = figures;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
-  const sumsOf = byCachegroup(figures);
+  const assigned = yield* assignedServices(figures.caches);
+  const sumsOf = yield* byCachegroup(figures);
+  const lostPaths = lostPathsOf(figures.caches);
+  yield;
   const cachegroups = [...sumsOf];
   // With many monitors for one CDN, most of the output would be about cachegroups that others poll.
-  const isPolledHere = (cachegroup: string): boolean => sumsOf.get(cachegroup)?.isPolledHere ?? false;
+  const isPolledHere = (cachegroup: string): boolean => (sumsOf.get(cachegroup)?.direct ?? 0) > 0;
   const ofCachegroups = (value: (sums: CachegroupSums) => number): MetricValue[] =>
     cachegroups.map(([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
+  const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
+    one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
   const ofPollers = (values: (tally: PollTally, poller: PollerName) => MetricValue[]): MetricValue[] =>
     [...polls].flatMap(([poller, tally]) => values(tally, poller));
   const { acceptedAt } = trafficOps;
@@ -112,16 +119,16 @@ export function metricValues(figures: MonitorFigures): MetricValues {
     tm_cachegroup_caches: ofCachegroups(({ caches }) => caches),
     tm_cachegroup_caches_available: ofCachegroups(({ available }) => available),
     tm_cachegroup_caches_down: ofCachegroups(({ down }) => down),
-    tm_cachegroup_caches_path_lost: lostPathsOf(figures.caches).flatMap(({ cachegroup, upFrom, caches }) =>
+    tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>
       one(caches, { cachegroup, up_from: upFrom }),
     ),
     tm_cachegroup_bandwidth_kbps: ofCachegroups(({ kbps }) => kbps),
     tm_cachegroup_bandwidth_capacity_kbps: ofCachegroups(({ capacityKbps }) => capacityKbps),
     tm_cachegroup_measured_ratio: ofCachegroups(({ measured, polled }) => measured / Math.max(1, polled)),
-    tm_caches_unpolled: one(figures.caches.filter(({ isKnown }) => !isKnown).length),
-    tm_caches_polled_here: one(figures.caches.filter(({ isDirect }) => isDirect).length),
+    tm_caches_unpolled: total(({ unknown }) => unknown),
+    tm_caches_polled_here: total(({ direct }) => direct),
 
-    tm_caches_overridden: one(figures.caches.filter(figures.isOverridden).length),
+    tm_caches_overridden: total(({ overridden }) => overridden),
 
     tm_peers: one(peers.length),
     tm_peers_available: one(peers.filter(({ isAvailable }) => isAvailable).length),
@@ -158,7 +165,7 @@ export function metricValues(figures: MonitorFigures): MetricValues {
 
     tm_delivery_services: one(services.sorted.length),
     tm_delivery_services_available: one(services.sorted.filter((id) => services.isAvailable(id)).length),
-    tm_delivery_services_down: one(servicesDown(figures)),
+    tm_delivery_services_down: one(servicesDown(figures, assigned)),
     tm_bandwidth_kbps: one(figures.bandwidthKbps),
     tm_bandwidth_capacity_kbps: one(figures.capacityKbps),
 
@@ -201,28 +208,35 @@ interface CachegroupSums {
   polled: number;
   /** Caches that this monitor has polled. */
   measured: number;
-  /** Whether this monitor polls any of them. */
-  isPolledHere: boolean;
+  /** Caches that this monitor has to poll. */
+  direct: number;
+  unknown: number;
+  overridden: number;
   kbps: number;
   capacityKbps: number;
 }
 
 /** How many of these cachegroups belong to no group. */
 function unassigned({ groups }: GroupFigures, cachegroups: readonly (readonly [string, unknown])[]): number {
-  const assigned = new Set<string>(groups.flatMap((group) => group.cachegroups));
-  return cachegroups.filter(([name]) => !assigned.has(name)).length;
+  const left = new Set(cachegroups.map(([name]) => name));
+  for (const group of groups) for (const name of group.cachegroups) left.delete(name);
+  return left.size;
 }
 
 /** Steering delivery services have no caches: they are never available, but do not count as down. */
-function servicesDown({ caches, deliveryServices }: MonitorFigures): number {
-  const assigned = finish(assignedServices(caches));
+function servicesDown({ deliveryServices }: MonitorFigures, assigned: ReadonlySet<string>): number {
   return deliveryServices.sorted.filter((id) => assigned.has(id) && !deliveryServices.isAvailable(id)).length;
 }
 
 /** Computes all sums in one loop over the caches. */
-function byCachegroup({ caches, isAvailable }: MonitorFigures): ReadonlyMap<string, CachegroupSums> {
+function* byCachegroup({
+  caches,
+  isAvailable,
+  isOverridden,
+}: MonitorFigures): Work<ReadonlyMap<string, CachegroupSums>> {
   const sums = new Map<string, CachegroupSums>();
-  for (const state of caches) {
+  for (const [index, state] of caches.entries()) {
+    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
     const { cachegroup } = state.subject.server;
     let own = sums.get(cachegroup);
     if (own === undefined) {
@@ -234,7 +248,9 @@ function byCachegroup({ caches, isAvailable }: MonitorFigures): ReadonlyMap<stri
         measured: 0,
         kbps: 0,
         capacityKbps: 0,
-        isPolledHere: false,
+        direct: 0,
+        unknown: 0,
+        overridden: 0,
       };
       sums.set(cachegroup, own);
     }
@@ -243,7 +259,9 @@ function byCachegroup({ caches, isAvailable }: MonitorFigures): ReadonlyMap<stri
     else if (state.subject.status === 'REPORTED') own.down++;
     if (state.subject.status !== 'ONLINE') own.polled++;
     if (state.isDirect && state.polled) own.measured++;
-    own.isPolledHere ||= state.isDirect;
+    if (state.isDirect) own.direct++;
+    if (!state.isKnown) own.unknown++;
+    if (isOverridden(state)) own.overridden++;
     own.kbps += newestVitals(state)?.kbpsOut ?? 0;
     own.capacityKbps += state.capacityKbps;
   }

@@ -1,6 +1,7 @@
 import { withoutCredentials } from '../../../common/secrets.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
@@ -24,7 +25,9 @@ export interface Overview {
 }
 
 /** `/api/overview`: all values for the top of the page in one answer. Not in Go, never gated. */
-export function overview(told: Overview): string {
+export const overview = (told: Overview): string => finish(overviewInSteps(told));
+
+export function* overviewInSteps(told: Overview): Work<string> {
   const { identity, settings, snapshot, trafficOps } = told;
   return JSON.stringify({
     monitor: told.monitor,
@@ -49,7 +52,7 @@ export function overview(told: Overview): string {
             dateMs: dateMs(snapshot.crConfig.stats.date),
             acceptedMs: trafficOps.acceptedAt,
           },
-    caches: counts(told),
+    caches: yield* counts(told),
     bandwidthKbps: told.bandwidthKbps,
     capacityKbps: told.capacityKbps,
   });
@@ -60,9 +63,10 @@ function dateMs(date: unknown): number | null {
 }
 
 /** `down`: REPORTED but not available, as in `/api/cache-down-count`. */
-function counts({ caches, isAvailable }: Overview) {
+function* counts({ caches, isAvailable }: Overview) {
   const count = { all: caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
-  for (const state of caches) {
+  for (const [index, state] of caches.entries()) {
+    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
     if (isAvailable(state)) count.available++;
     else if (state.verdict === null) count.unpolled++;
     else if (state.subject.status === 'REPORTED') count.down++;

@@ -1,12 +1,14 @@
+import type { Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
 import { PreparedBody } from '../http/prepared-body.ts';
 import { json } from '../http/reply.ts';
+import { answerSlicer } from '../http/stream-pieces.ts';
 import { bytesOf } from '../http/text-pieces.ts';
 import type { Served } from '../served.ts';
 import { cacheDetail, cacheHistory } from './cache-detail.ts';
 import { type CacheTableSource, cacheTableParts } from './cache-table.ts';
-import { overview } from './overview.ts';
+import { overviewInSteps } from './overview.ts';
 import { serviceTableParts } from './service-table.ts';
 
 /** The tables are made at most once a second, however many pages are open. */
@@ -57,8 +59,8 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
       statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
     }),
   );
-  const tell = (): string =>
-    overview({
+  const tell = (): Work<string> =>
+    overviewInSteps({
       identity,
       monitor: served.monitorName(),
       settings: served.settings(),
@@ -75,7 +77,7 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     });
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
-    open('/api/overview', () => json(tell())),
+    open('/api/overview', async () => json(await answerSlicer.run(tell()))),
     open('/api/caches', () => json(caches())),
     open('/api/cache', ({ query }) => cacheDetail(query, tableSource())),
     open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent)),
