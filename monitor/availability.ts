@@ -68,6 +68,8 @@ export class Availability {
   readonly #gate: Gate;
   readonly #options: AvailabilityOptions;
   #hasServices = false;
+  /** Whether the states are partly those of the previous snapshot or assignment. */
+  #isApplying = false;
 
   constructor(options: AvailabilityOptions) {
     this.#options = options;
@@ -120,10 +122,9 @@ export class Availability {
   }
 
   /**
-   * Takes over a snapshot. The last step changes assignment, states and peers together, so that no request and
-   * no report to the operator sees a mixture. Call `applyServices` afterwards.
+   * Takes over a snapshot. Call `applyServices` afterwards.
    *
-   * @param beforeChange called in that step, while the states are still the old ones
+   * @param beforeChange called when it is certain that the snapshot is applied, before the states change
    * @returns warnings for people
    * @throws AssignmentMissing if it is not known who polls what; then everything stays as it is
    */
@@ -135,10 +136,23 @@ export class Availability {
     yield;
     const nowMs = Date.now();
     beforeChange();
-    if (choice !== null) this.distributed?.configure(choice, config.health.subjects, parameters, nowMs);
-    this.states.apply({ ...config.health, polledElsewhere: this.elsewhere }, nowMs);
+    this.#isApplying = true;
+    try {
+      if (choice !== null) this.distributed?.configure(choice, config.health.subjects, parameters, nowMs);
+      const { elsewhere } = this;
+      yield;
+      yield* this.states.applyInSteps({ ...config.health, polledElsewhere: elsewhere }, nowMs);
+      if (this.elsewhere !== elsewhere) this.states.setPolledElsewhere(this.elsewhere);
+    } finally {
+      this.#isApplying = false;
+    }
     const warnings = this.#applyPeers(snapshot, parameters);
-    this.combined.applyCaches(this.states.sorted, this.#options.settings().monitor.healthProtocol, nowMs);
+    yield;
+    yield* this.combined.applyCaches(
+      this.states.sorted,
+      this.#options.settings().monitor.healthProtocol,
+      nowMs,
+    );
     return warnings;
   }
 
@@ -150,7 +164,8 @@ export class Availability {
 
   /** Takes over which caches this monitor polls now, under the same snapshot and assignment. */
   applyDuties(): void {
-    this.states.setPolledElsewhere(this.elsewhere);
+    // Otherwise `apply` does it when it is done.
+    if (!this.#isApplying) this.states.setPolledElsewhere(this.elsewhere);
   }
 
   /** Why requests about these caches get 503 now, for people; null: they are answered. */
@@ -217,6 +232,7 @@ export class Availability {
       onFault,
       onEvent,
       states: this.states,
+      isApplying: () => this.#isApplying,
       contact: this.contact,
       members: this.peering.states,
       onAssignment,

@@ -186,9 +186,9 @@ export class Duties {
     const presence = { liveMembers: new Set(this.liveness.live), silentGroups: this.#silence.groups };
     const responsibility = new Responsibility(assignment, self, presence, onlyCaches);
     const elsewhere = new Set<CacheName>();
-    const known = new Set<CacheName>();
+    const gone = new Set(this.#handover.caches);
     for (const { name, server, status } of subjects) {
-      known.add(name);
+      if (gone.size > 0) gone.delete(name);
       if (responsibility.isMine(name, server.cachegroup)) {
         this.#handover.end(name);
         continue;
@@ -201,7 +201,7 @@ export class Duties {
         elsewhere.add(name);
       }
     }
-    for (const cache of this.#handover.caches) if (!known.has(cache)) this.#handover.end(cache);
+    for (const cache of gone) this.#handover.end(cache);
     this.#responsibility = responsibility;
     this.#elsewhere = elsewhere;
   }

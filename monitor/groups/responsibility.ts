@@ -6,6 +6,7 @@ import {
 } from '../../common/assignment/buckets.ts';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../common/ids.ts';
+import { finish, type Work } from '../../common/work.ts';
 
 /** What may change without a new assignment: which monitors are alive. */
 export interface Presence {
@@ -13,6 +14,26 @@ export interface Presence {
   readonly liveMembers: ReadonlySet<MonitorName>;
   /** Other groups that have not answered for so long that others poll their caches. */
   readonly silentGroups: ReadonlySet<GroupName>;
+}
+
+type GroupsByCachegroup = ReadonlyMap<CachegroupName, readonly GroupName[]>;
+
+const known = new WeakMap<AssignmentDocument, GroupsByCachegroup>();
+
+/** The groups that an assignment names for each cachegroup. Worked out once for each document. */
+export function* groupsByCachegroup(assignment: AssignmentDocument): Work<GroupsByCachegroup> {
+  const found = known.get(assignment);
+  if (found !== undefined) return found;
+  const groups = new Map<CachegroupName, readonly GroupName[]>();
+  for (const { name, cachegroups } of assignment.groups) {
+    const alone = [name];
+    for (const cachegroup of cachegroups) {
+      groups.set(cachegroup, groups.get(cachegroup)?.concat(name) ?? alone);
+      yield;
+    }
+  }
+  known.set(assignment, groups);
+  return groups;
 }
 
 /**
@@ -29,7 +50,7 @@ export class Responsibility {
   readonly #self: MonitorName;
   readonly #presence: Presence;
   readonly #onlyCaches: ReadonlySet<CacheName> | null;
-  readonly #groups = new Map<CachegroupName, GroupName[]>();
+  readonly #groups: GroupsByCachegroup;
   /** null: every member polls every cache of the group. */
   readonly #shares: BucketOwners<MonitorName> | null;
   /** Which group polls a cachegroup that the assignment gives to no group. */
@@ -46,13 +67,7 @@ export class Responsibility {
     this.#self = self;
     this.#presence = presence;
     this.#onlyCaches = onlyCaches;
-    for (const { name, cachegroups } of assignment.groups) {
-      for (const cachegroup of cachegroups) {
-        const groups = this.#groups.get(cachegroup);
-        if (groups === undefined) this.#groups.set(cachegroup, [name]);
-        else groups.push(name);
-      }
-    }
+    this.#groups = finish(groupsByCachegroup(assignment));
     const { redundancy, groups, group: own } = assignment;
     const members = groups.find(({ name }) => name === own)?.members ?? [];
     const names = [self, ...members.map(({ name }) => name)];

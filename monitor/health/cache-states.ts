@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
+import { finish, STEP_ITEMS, sorted, type Work } from '../../common/work.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
 import {
   type CacheState,
@@ -106,14 +107,19 @@ export class CacheStates {
    * - Now polled by another monitor: keeps its verdict until that monitor has one.
    */
   apply(config: HealthConfig, nowMs: number): void {
+    finish(this.applyInSteps(config, nowMs));
+  }
+
+  /** Updates one cache at a time; the last step adds and removes caches. No `setPolledElsewhere` in between. */
+  *applyInSteps(config: HealthConfig, nowMs: number): Work {
     const states = new Map<CacheName, CacheState>();
     const unwatched: CacheState[] = [];
     this.#protocol = config.protocol;
     this.#gatedBy = config.gatedBy;
     if (config.polledElsewhere.size > 0) this.#hasOthers = true;
     this.#unpollable = config.unpollable;
-    this.#unknown = 0;
-    for (const subject of config.subjects) {
+    for (const [index, subject] of config.subjects.entries()) {
+      if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
       if (subject.status === 'OFFLINE' || subject.status === 'invalid') {
         unwatched.push(newCacheState(subject));
         continue;
@@ -137,12 +143,13 @@ export class CacheStates {
         else if (subject.status === 'ADMIN_DOWN' && isAvailable(state)) {
           this.#setDown(state, lastFinding(state), nowMs);
         }
-        if (!state.isKnown) this.#unknown++;
       }
     }
+    const all = yield* sorted([...states.values()], byName);
+    this.#configured = unwatched.length === 0 ? all : yield* sorted([...all, ...unwatched], byName);
     this.#states = states;
-    this.#sorted = [...states.values()].sort(byName);
-    this.#configured = unwatched.length === 0 ? this.#sorted : [...this.#sorted, ...unwatched].sort(byName);
+    this.#sorted = all;
+    this.#unknown = all.reduce((count, { isKnown }) => count + (isKnown ? 0 : 1), 0);
     this.#applied = true;
     this.#pollersChanged();
   }

@@ -9,6 +9,7 @@ import { Duties } from '../groups/duties.ts';
 import { type GroupsView, groupsView } from '../groups/groups-view.ts';
 import type { MemberSign } from '../groups/member-liveness.ts';
 import { PollProgress } from '../groups/poll-progress.ts';
+import { groupsByCachegroup } from '../groups/responsibility.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { Contact } from '../health/contact.ts';
@@ -41,6 +42,8 @@ export interface DistributedOptions {
   readonly onFault: (error: unknown) => void;
   readonly onEvent: (event: AvailabilityEvent) => void;
   readonly states: CacheStates;
+  /** Whether the states do not follow the assignment in use yet. */
+  readonly isApplying: () => boolean;
   readonly contact: Contact;
   /** The other members of the own group, and what they say. */
   readonly members: PeerStates<MonitorName>;
@@ -133,9 +136,12 @@ export class DistributedPolling {
   }
 
   /** The assignment to use with a snapshot. @throws AssignmentMissing; then everything stays as it is */
-  choose(snapshot: Snapshot): Work<AssignmentChoice> {
+  *choose(snapshot: Snapshot): Work<AssignmentChoice> {
     this.#cdn = snapshot.cdn;
-    return assignmentInSteps(snapshot, this.sources, this.#options.self, this.#options.settings().monitor);
+    const { self, settings } = this.#options;
+    const choice = yield* assignmentInSteps(snapshot, this.sources, self, settings().monitor);
+    yield* groupsByCachegroup(choice.assignment.document);
+    return choice;
   }
 
   /** Works out what is polled here. */
@@ -303,12 +309,15 @@ export class DistributedPolling {
     if (inForce === null) return null;
     const { document } = inForce;
     const acted = this.#assignment?.document ?? null;
-    const { states, notReadyBecause, trafficOpsProblem } = this.#options;
+    const { states, isApplying, notReadyBecause, trafficOpsProblem } = this.#options;
     return {
       cdn: document.cdn,
       group: document.group,
       appliedRevision: acted?.revision ?? 0,
-      ...this.#progress.look(document, acted?.revision === document.revision ? states.sorted : null),
+      ...this.#progress.look(
+        document,
+        acted?.revision === document.revision && !isApplying() ? states.sorted : null,
+      ),
       notReadyBecause: notReadyBecause(),
       trafficOpsProblem: trafficOpsProblem(),
     };

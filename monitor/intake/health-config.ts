@@ -1,6 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { finish, mapped, sorted, type Work } from '../../common/work.ts';
+import { finish, mapped, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import {
   deliveryServicesInSteps,
@@ -49,8 +49,7 @@ export function* healthConfigInSteps(
   return {
     document,
     health: {
-      // Sorted here, so that the step that applies them has little to do.
-      subjects: yield* sorted(subjects, (a, b) => (a.name < b.name ? -1 : 1)),
+      subjects,
       deliveryServices: [...monitoring.deliveryServices.keys()],
       protocol,
       gatedBy: statPolling ? 'stat' : 'health',

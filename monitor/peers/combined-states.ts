@@ -86,29 +86,28 @@ export class CombinedStates {
     protocol: HealthProtocol,
     nowMs: number,
   ): void {
-    this.applyCaches(locals, protocol, nowMs);
+    finish(this.applyCaches(locals, protocol, nowMs));
     finish(this.applyServices(deliveryServices, nowMs));
   }
 
-  /** The first half of `apply`. @param locals sorted by name */
-  applyCaches(locals: readonly CacheState[], protocol: HealthProtocol, nowMs: number): void {
-    const before = this.#sorted;
+  /** The first half of `apply`. Caches are added and removed together, with their verdicts. */
+  *applyCaches(locals: readonly CacheState[], protocol: HealthProtocol, nowMs: number): Work {
     this.#protocol = protocol;
-    const isSameSet =
-      locals.length === before.length && locals.every((state, index) => before[index]?.state === state);
-    if (!isSameSet) {
-      this.#sorted = locals.map((state) => {
-        const known = this.#caches.get(state.subject.name);
-        if (known?.state === state) return known;
-        const cache = new CombinedCache(state);
-        this.#caches.set(state.subject.name, cache);
-        return cache;
-      });
-      if (this.#caches.size > locals.length)
-        this.#caches = new Map(this.#sorted.map((cache) => [cache.subject.name, cache]));
-    }
-    for (const cache of this.#sorted) this.#combine(cache, nowMs);
     this.deliveryServices.apply(protocol);
+    const before = this.#caches;
+    const caches = new Map<CacheName, CombinedCache>();
+    for (const state of locals) {
+      const { name } = state.subject;
+      const known = before.get(name);
+      const cache = known?.state === state ? known : new CombinedCache(state);
+      caches.set(name, cache);
+      // From now on it follows changes, although it is not published yet.
+      before.set(name, cache);
+      this.#combine(cache, nowMs);
+      yield;
+    }
+    this.#caches = caches;
+    this.#sorted = [...caches.values()];
     this.#revision++;
   }
 

@@ -251,10 +251,12 @@ function differing<K, V>(
   same: (a: V, b: V) => boolean,
 ): K[] {
   const keys: K[] = [];
+  let kept = 0;
   for (const [key, value] of now) {
     const was = before.get(key);
+    if (was !== undefined) kept++;
     if (was === undefined || !same(was, value)) keys.push(key);
   }
-  for (const key of before.keys()) if (!now.has(key)) keys.push(key);
+  if (kept < before.size) for (const key of before.keys()) if (!now.has(key)) keys.push(key);
   return keys;
 }

@@ -59,8 +59,13 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
       statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
     }),
   );
-  const tell = (): Work<string> =>
-    overviewInSteps({
+  function* tell(): Work<string> {
+    // Each of these walks over all caches.
+    const bandwidthKbps = Number(figures.bandwidthKbps());
+    yield;
+    const totalKbps = Number(figures.capacityKbps());
+    yield;
+    return yield* overviewInSteps({
       identity,
       monitor: served.monitorName(),
       settings: served.settings(),
@@ -71,10 +76,11 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
       healthIntervalMs: served.healthIntervalMs(),
       caches: states.sorted,
       isAvailable,
-      bandwidthKbps: Number(figures.bandwidthKbps()),
-      capacityKbps: Number(figures.capacityKbps()),
+      bandwidthKbps,
+      capacityKbps: totalKbps,
       nowMs: Date.now(),
     });
+  }
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
     open('/api/overview', async () => json(await answerSlicer.run(tell()))),
