@@ -25,8 +25,14 @@ const steadyTimers: Timers = { ...systemTimers, now: steadyMs };
 /** Turns within one slot are taken together, so that many polls need one timer and few system calls. */
 const SLOT_MS = 10;
 
-/** After a stall, turns are caught up for this long at a time, in ms, so that their answers come in portions too. */
-const CATCH_UP_MS = 3;
+/**
+ * Turns are taken for this long at a time, in ms, so that their answers come in portions too. This matters
+ * in large slots, after a stall, and while the garbage collector slows down every allocation.
+ */
+const PORTION_MS = 3;
+
+/** Turns between two looks at the clock. */
+const TURNS_PER_CHECK = 16;
 
 /** If a turn is later than this, in ms, this process was stalled. */
 const STALLED_MS = 100;
@@ -49,6 +55,8 @@ export class Schedule {
   readonly #newcomers = new Set<string>();
   /** Members that had a turn outside their slot, and none in it since → the slot of that turn. */
   readonly #displaced = new Map<string, number>();
+  /** The members that still wait for their turn in a slot that was interrupted. */
+  #rest: { readonly slot: number; readonly members: readonly string[] } | null = null;
   #timer: object | null = null;
   /** The last slot whose turns were taken, counted from the epoch. */
   #taken = 0;
@@ -101,6 +109,7 @@ export class Schedule {
     const others = this.#slot(place).filter((member) => member !== id);
     // Never changed in place: the members of this slot may be having their turns just now.
     this.#slots[place] = others.length === 0 ? NOBODY : others;
+    this.#rest &&= { ...this.#rest, members: this.#rest.members.filter((member) => member !== id) };
     this.#newcomers.delete(id);
     this.#displaced.delete(id);
   }
@@ -139,26 +148,33 @@ export class Schedule {
     for (let number = this.#taken + 1; number < first; number++) lost += this.#slot(number).length;
     if (lost > 0) this.#onLost(lost);
     this.#taken = Math.max(this.#taken, now);
-    let startMs: number | undefined;
+    const endMs = this.#timers.now() + PORTION_MS;
     for (let number = first; number <= now; number++) {
-      const members = this.#slot(number);
-      if (members.length === 0) continue;
-      const nowMs = this.#timers.now();
-      startMs ??= nowMs;
-      if (nowMs - startMs > CATCH_UP_MS) {
-        this.#taken = number - 1;
-        break;
-      }
-      const lateMs = nowMs - number * this.#slotMs;
-      const isDisplaced = lateMs > STALLED_MS && now - number > this.#slots.length / 2;
-      for (const id of members) {
-        if (!this.#isDue(id, number)) continue;
-        if (isDisplaced) this.#displaced.set(id, now);
-        this.#onTurn(id, lateMs);
-      }
+      if (this.#takeSlot(number, now, endMs)) continue;
+      this.#taken = number - 1;
+      break;
     }
     this.#takeNewcomers(now);
     if (this.#timer !== null) this.#wait(this.#nextUsed());
+  }
+
+  /** @returns whether all members of the slot had their turn by `endMs` */
+  #takeSlot(number: number, now: number, endMs: number): boolean {
+    const members = this.#rest?.slot === number ? this.#rest.members : this.#slot(number);
+    this.#rest = null;
+    if (members.length === 0) return true;
+    const lateMs = this.#timers.now() - number * this.#slotMs;
+    const isDisplaced = lateMs > STALLED_MS && now - number > this.#slots.length / 2;
+    for (const [index, id] of members.entries()) {
+      if (index % TURNS_PER_CHECK === 0 && this.#timers.now() > endMs) {
+        this.#rest = { slot: number, members: members.slice(index) };
+        return false;
+      }
+      if (!this.#isDue(id, number)) continue;
+      if (isDisplaced) this.#displaced.set(id, now);
+      this.#onTurn(id, lateMs);
+    }
+    return true;
   }
 
   /** No turn if the last one was less than half an interval ago: rates over a short time say little. */
