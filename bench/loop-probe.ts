@@ -4,13 +4,26 @@ import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 export interface LoopFigures {
   /** The longest time between two runs of a timer of 1 ms: one turn of the event loop, with all its callbacks. */
   readonly blockMs: number;
+  /** The most CPU time between two runs of that timer. It leaves out the time when other threads had the core. */
+  readonly blockCpuMs: number;
   /** The longest pause for garbage collection. */
   readonly collectionMs: number;
-  readonly heapMb: number;
 }
 
 const delays = monitorEventLoopDelay({ resolution: 1 });
 delays.enable();
+
+const threadCpuMs = (): number => {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
+};
+let blockCpuMs = 0;
+let lastCpuMs = threadCpuMs();
+setInterval(() => {
+  const cpuMs = threadCpuMs();
+  blockCpuMs = Math.max(blockCpuMs, cpuMs - lastCpuMs);
+  lastCpuMs = cpuMs;
+}, 1).unref();
 
 let collectionMs = 0;
 new PerformanceObserver((list) => {
@@ -20,10 +33,11 @@ new PerformanceObserver((list) => {
 process.on('message', () => {
   const figures: LoopFigures = {
     blockMs: delays.max / 1e6,
+    blockCpuMs,
     collectionMs,
-    heapMb: process.memoryUsage().heapUsed / 2 ** 20,
   };
   process.send?.(figures);
   delays.reset();
+  blockCpuMs = 0;
   collectionMs = 0;
 });

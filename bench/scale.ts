@@ -43,8 +43,8 @@ const ROUTES = [
 
 const HEALTH_INTERVAL_MS = 3000;
 
-/** One core cannot read the statistics of 20,000 caches every 6 s. */
-export const statIntervalMs = (caches: number): number => (caches > 5000 ? 20_000 : 6000);
+/** At most 333 stat polls a second, so that the monitor stays below one core. */
+export const statIntervalMs = (caches: number): number => Math.max(6000, caches * 3);
 
 export interface Scenario {
   readonly caches: number;
@@ -78,9 +78,9 @@ export async function measureBlocks(scenario: Scenario): Promise<void> {
       `\n${caches} caches, ${monitoring.deliveryServices.length} delivery services, ${hasStatistics ? 'with' : 'without'} statistics; documents of ${megabytes(monitoring)} and ${megabytes(snapshot)} MB\n`,
     );
     console.log(
-      '| step | longest block, ms | of it GC, ms | took, s | CPU beyond polls, s | memory, MB | answer, MB |',
+      '| step | longest block, ms | in CPU time, ms | longest GC pause, ms | took, s | CPU beyond polls, s | memory, MB | answer, MB |',
     );
-    console.log('| --- | --- | --- | --- | --- | --- | --- |');
+    console.log(`${'| --- '.repeat(8)}|`);
     await sleep(hasStatistics ? statIntervalMs(caches) : 5000);
     const cores = await step(tested, 'polls, peer, unchanged Traffic Ops', null, () => sleep(12_000, null));
     for (const revision of [1, 2]) {
@@ -208,10 +208,11 @@ async function step(
   const cpu = cpuSeconds(tested.pid) - before.cpu;
   // A block shows in the probe only when its timer has run again.
   await sleep(20);
-  const { blockMs, collectionMs } = await tested.loopFigures();
+  const { blockMs, blockCpuMs, collectionMs } = await tested.loopFigures();
   const cells = [
     name,
     blockMs.toFixed(0),
+    blockCpuMs.toFixed(0),
     collectionMs.toFixed(0),
     seconds.toFixed(2),
     cores === null ? `(${(cpu / seconds).toFixed(2)} cores)` : Math.max(0, cpu - cores * seconds).toFixed(2),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { SWITCHES } from './garbage-collection.ts';
+import { collectionFlags, SWITCHES } from './garbage-collection.ts';
 
 describe('a switch for garbage collection', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
@@ -10,4 +10,23 @@ describe('a switch for garbage collection', () => {
       assert.ok(known.includes(`${name} `), 'look for what has taken its place, and measure: bench stats');
     });
   }
+});
+
+describe('the flags for garbage collection', () => {
+  const [countBuffers] = SWITCHES;
+  const plain = { execArgv: [], version: 'v24.1.0' };
+
+  it('let the heap grow less when it holds statistics', () => {
+    assert.deepEqual(collectionFlags(true, plain), [countBuffers, '--heap-growing-percent=50']);
+    assert.deepEqual(collectionFlags(false, plain), [countBuffers, '--heap-growing-percent=100']);
+  });
+
+  it('keep the share that Node.js was started with', () => {
+    const execArgv = ['--heap-growing-percent=5'];
+    assert.deepEqual(collectionFlags(true, { ...plain, execArgv }), [countBuffers]);
+  });
+
+  it('leave out what Node.js 22 does not know', () => {
+    assert.deepEqual(collectionFlags(true, { ...plain, version: 'v22.18.0' }), ['--heap-growing-percent=50']);
+  });
 });

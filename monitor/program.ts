@@ -45,8 +45,7 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   allowFarAddresses();
   const files = parseArguments(args);
   const settings = await readStartSettings(files, process.env);
-  // Bodies of health polls are small: without statistics the default takes less memory.
-  if (settings.monitor.statPolling) collectByHeapSize();
+  collectByHeapSize(settings.monitor.statPolling);
   const logs = openLogs(settings);
   logUnknownKeys(settings, logs.for('config'));
   if (settings.ops.url === '')
