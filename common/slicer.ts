@@ -1,3 +1,4 @@
+import { inNextTurn } from './next-turn.ts';
 import type { Work } from './work.ts';
 
 /** How long one slicer may work in one turn of the event loop. */
@@ -65,7 +66,7 @@ export class Slicer {
     this.#spentMs += this.#now() - startMs;
     if (this.#isTurnPlanned) return;
     this.#isTurnPlanned = true;
-    setImmediate(() => {
+    inNextTurn(() => {
       this.#isTurnPlanned = false;
       this.#spentMs = 0;
       if (this.#jobs.length > 0) this.#work();

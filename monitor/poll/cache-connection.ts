@@ -1,5 +1,6 @@
 import net, { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext, type ConnectionOptions as TlsOptions } from 'node:tls';
+import { inNextTurn } from '../../common/next-turn.ts';
 import { systemTimers, type Timers } from '../../common/timers.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
 import { type Carrier, Exchange, type FetchOutcome } from './exchange.ts';
@@ -214,7 +215,7 @@ export class CacheConnection implements Carrier {
     this.#unpausedBytes += size;
     if (this.#unpausedBytes < TURN_BYTES) return true;
     this.#unpausedBytes = 0;
-    setImmediate(() => {
+    inNextTurn(() => {
       if (socket === this.#socket) socket.resume();
     });
     return false;

@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { countConnection } from '../../../common/next-turn.ts';
 
 /** A request head may have a megabyte, but only this many connections may be sending a long one at a time. */
 const MOST_LONG_HEADS = 32;
@@ -25,6 +26,7 @@ const connections = new WeakMap<Socket, Connection>();
  */
 export function limitClients(server: Server, event: 'connection' | 'secureConnection'): void {
   const sockets = new Map<Socket, Connection>();
+  server.on('connection', countConnection);
   server.on(event, (socket: Socket) => {
     const connection: Connection = { readBytes: 0, open: new Set() };
     sockets.set(socket, connection);

@@ -1,0 +1,122 @@
+/**
+ * 200 healthy caches beside costly caches and clients, with a heap of 512 MB. CI runs all kinds together and
+ * reports the times. `npm run test:neighbours` also runs each kind alone, for a minute, and asserts the times.
+ */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { reportTime } from '../../common/testing/timings.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { EAGERNESS } from '../../monitor/poll/polling-parameters.ts';
+import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
+import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import { COSTLY_KINDS, type CostlyKind, clientsThatDoNotRead, costlyCaches } from './neighbours.ts';
+
+const IS_MEASURING = process.env['NEIGHBOURS'] === 'measure';
+const HEALTHY = 200;
+const INTERVAL_MS = 1000;
+/** A health poll in each interval, and a stat poll in every second one. */
+const POLLS_PER_INTERVAL = 1.5;
+const WATCHED_POLLS = IS_MEASURING ? 90 : 12;
+const CLIENTS = 300;
+/** No poll may fail and no wait may end because the machine is busy. */
+const PATIENT_MS = 240_000;
+
+/** All kinds together exceed the memory for bodies, so the largest answers may never be read. */
+const CROWDED_OUT = /too many large answers are in memory/;
+
+// The monitor inherits it.
+process.env['NODE_OPTIONS'] = '--max-old-space-size=512';
+
+/** A CDN in which the healthy caches are simulated, and servers of this test play the others. */
+async function cdnWith(t: TestContext, kinds: readonly CostlyKind[]) {
+  const costlyCount = kinds.reduce((sum, { caches }) => sum + caches, 0);
+  const cdn = await SimulatedCdn.start({
+    world: {
+      edges: HEALTHY + costlyCount,
+      formats: ['astats', 'stats_over_http'],
+      profile: { connectionTimeoutMs: PATIENT_MS, thresholds: { loadavg: '25.0' } },
+      intervals: { health: INTERVAL_MS, stat: 2 * INTERVAL_MS },
+    },
+    state: { extraStats: 500 },
+  });
+  t.after(() => cdn.close());
+  const healthy = new Set(cdn.world.caches);
+  const costly = new Map<string, { kind: CostlyKind; port: number }>();
+  for (const kind of kinds) {
+    for (const port of await costlyCaches(t, kind)) {
+      const cache = [...healthy].find(({ format }) => format === kind.format);
+      assert.ok(cache);
+      healthy.delete(cache);
+      costly.set(cache.name, { kind, port });
+    }
+  }
+  const { monitoring } = cdn.world;
+  const trafficServers = monitoring.trafficServers.map((server) => {
+    const port = costly.get(server.hostname)?.port;
+    if (port === undefined) return server;
+    const ipAddresses = [{ address: '127.0.0.1', gateway: null, serviceAddress: true }];
+    const interfaces = server.interfaces.map((one) => ({ ...one, ipAddresses }));
+    return { ...server, port, ip: '127.0.0.1', interfaces };
+  });
+  cdn.trafficOps.serveVerbatim({ monitoring: { ...monitoring, trafficServers } });
+  return { cdn, healthy: [...healthy].map(({ name }) => name), costly };
+}
+
+async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number) {
+  const { cdn, healthy, costly } = await cdnWith(t, kinds);
+  const folder = await MonitorFolder.create(t, cdn);
+  folder.write({ monitor: { stat_polling: true, log_location_warning: 'stdout' } });
+  const child = folder.start(t);
+  await folder.untilOpen(child);
+  const heads = clientsThatDoNotRead(t, folder.port, clients);
+
+  const polls = () =>
+    healthy.map((name) => cdn.farm.cache(name)).map((cache) => cache.healthPolls + cache.fullPolls);
+  const sum = (numbers: readonly number[]) => numbers.reduce((all, one) => all + one, 0);
+  const [before, startMs] = [polls(), performance.now()];
+  const times: number[] = [];
+  let mostMib = 0;
+  const unnamed = new Set(kinds);
+  const isDone = async () => {
+    const askedMs = performance.now();
+    const states = await folder.states();
+    times.push(performance.now() - askedMs);
+    mostMib = Math.max(mostMib, child.residentMib ?? 0);
+    const down = healthy.filter((name) => states[name]?.isAvailable !== true);
+    assert.deepEqual(down, []);
+    const lines = child.stdout.split('\n');
+    for (const [name, { kind }] of costly) {
+      const told = [states[name]?.status, ...lines.filter((line) => line.includes(`cache ${name}: `))].join();
+      if (kind.notice.test(told) || (kinds.length > 1 && CROWDED_OUT.test(told))) unnamed.delete(kind);
+    }
+    const isPolled = polls().every((count, index) => count >= (before[index] ?? 0) + WATCHED_POLLS);
+    return isPolled && unnamed.size === 0 && heads.length === clients;
+  };
+  await until('the healthy caches are polled on, and the others are named', isDone, PATIENT_MS).catch(
+    (error: Error) => {
+      const missing = [...unnamed].map(({ name }) => name);
+      assert.fail(`${error.message}; not named: ${missing}; ${heads.length} clients have an answer`);
+    },
+  );
+
+  const due = (HEALTHY * POLLS_PER_INTERVAL * (performance.now() - startMs)) / (INTERVAL_MS * EAGERNESS);
+  const missed = Math.max(0, 1 - (sum(polls()) - sum(before)) / due);
+  const slowMs = times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)] ?? 0;
+  reportTime(`CrStates at the 99th percentile ${t.name}`, slowMs);
+  t.diagnostic(`missed polls: ${(missed * 100).toFixed(1)} %; memory: at most ${mostMib.toFixed(0)} MiB`);
+  if (IS_MEASURING) {
+    assert.ok(missed <= 0.02, `${missed} of the polls were missed`);
+    assert.ok(slowMs <= 250, `CrStates took ${slowMs} ms`);
+  }
+  const refusals = heads.filter((head) => !head.startsWith('HTTP/1.1 200'));
+  for (const head of refusals) assert.match(`${head}\r\n`, /^HTTP\/1.1 503 .*\r\nRetry-After: 5\r\n/s);
+  if (clients > 0) assert.ok(refusals.length > 0 && refusals.length < clients, `${refusals.length} refused`);
+  assert.ok(child.running, child.stderr);
+}
+
+if (IS_MEASURING) {
+  for (const kind of COSTLY_KINDS) test(`beside ${kind.name}`, (t) => run(t, [kind], 0));
+  test(`beside ${CLIENTS} clients that do not read`, (t) => run(t, [], CLIENTS));
+}
+
+test('beside all costly caches and clients together', (t) => run(t, COSTLY_KINDS, CLIENTS));
