@@ -26,6 +26,12 @@ test('MONITOR_RUN_AS_USER can leave the choice to Kubernetes', () => {
   assert.equal(readSettings({ ...least, MONITOR_RUN_AS_USER: '1000650000' }).runAsUser, 1_000_650_000);
 });
 
+test('TRAFFIC_OPS_MAX_MEBIBYTES reaches the monitors only if it is not the default', () => {
+  const bytesOf = (text: string) =>
+    readSettings({ ...least, TRAFFIC_OPS_MAX_MEBIBYTES: text }).trafficOpsMaxBytes;
+  assert.deepEqual(['128', '256'].map(bytesOf), [undefined, 256 * 2 ** 20]);
+});
+
 test('COMMON_LABELS is a JSON object', () => {
   assert.deepEqual(readSettings(least).commonLabels, {});
   assert.deepEqual(readSettings({ ...least, COMMON_LABELS: '{"team":"cdn"}' }).commonLabels, { team: 'cdn' });
@@ -62,6 +68,7 @@ const refused: readonly [changes: Record<string, string>, reason: RegExp][] = [
   [{ TRAFFIC_OPS_INSECURE: 'yes' }, /TRAFFIC_OPS_INSECURE is "yes"/],
   [{ ROUTER_SERVICE: 'NodePort' }, /ROUTER_SERVICE is "NodePort": it has to be a JSON object/],
   [{ SNAPSHOT_SHRINK_HOLD_SECONDS: '5m' }, /SNAPSHOT_SHRINK_HOLD_SECONDS is "5m"/],
+  [{ TRAFFIC_OPS_MAX_MEBIBYTES: '0' }, /TRAFFIC_OPS_MAX_MEBIBYTES is "0": it has to be a whole number/],
   [{ LEADER_LEASE_SECONDS: '1' }, /LEADER_LEASE_SECONDS is "1": it has to be from 2 to 300/],
   [{ MONITOR_LEASE_SECONDS: '301' }, /MONITOR_LEASE_SECONDS is "301": it has to be from 2 to 300/],
   [{ MONITOR_LEASE_SECONDS: '10s' }, /MONITOR_LEASE_SECONDS is "10s": it has to be a whole number/],

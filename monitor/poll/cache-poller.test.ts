@@ -79,6 +79,17 @@ describe('polling', { concurrency: true }, () => {
     assert.ok(first.durationMs >= 3 && first.durationMs <= manner().intervalMs + 6, `${first.durationMs} ms`);
   });
 
+  it('skips the turns of a cache during its pause', (t) => {
+    const timers = new ManualTimers();
+    const { poller, results } = pollerOf(t, { timers });
+    const noop: Probe = { kind: 'noop', family: 'ipv4' };
+    poller.apply([target('costly', [noop]), target('usual', [noop])], manner({ intervalMs: 100 }));
+    poller.pause(cacheName('costly'), 701);
+    for (let ms = 0; ms < 1000; ms++) timers.pass(1);
+    const polls = (name: string) => results.filter((result) => result.target.cache === name).length;
+    assert.deepEqual([polls('costly'), polls('usual')], [3, 10]);
+  });
+
   it('knows whether any poll is under way', async (t) => {
     const waiting: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => waiting.push(response));

@@ -242,3 +242,31 @@ describe('a schedule', () => {
     assert.ok(turns.length >= 9 && turns.length <= 11, `${turns.length} turns`);
   });
 });
+
+describe('a slot with many members', () => {
+  it('is taken in portions of 3 ms, and a member that is removed meanwhile gets no turn', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const ids = names(100);
+    const turns: string[] = [];
+    let nowMs = 0;
+    const schedule = new Schedule({
+      intervalMs: 1000,
+      slotMs: 1000,
+      seed: 'tm-1',
+      onTurn: (id) => {
+        turns.push(id);
+        nowMs += 0.1;
+      },
+      timers: { ...systemTimers, now: () => nowMs },
+    });
+    t.after(() => schedule.stop());
+    addAll(schedule, ids);
+    schedule.start();
+    nowMs = 1000;
+    t.mock.timers.tick(1000);
+    assert.equal(turns.length, 32);
+    schedule.remove(ids.pop() ?? '');
+    for (let turn = 0; turn < 10; turn++) t.mock.timers.tick(1);
+    assert.deepEqual(turns, ids);
+  });
+});

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
+import { cacheName } from '../../common/ids.ts';
 import { CacheHistory, MOST_STATS } from './cache-history.ts';
 import type { HistoryEntry } from './history-value.ts';
+import { StatHistory } from './stat-history.ts';
 import { StatLayouts } from './stat-layout.ts';
 import { sampleOf } from './testing/samples.ts';
 
@@ -41,6 +43,8 @@ describe('the history of a cache', () => {
       fc.integer({ min: 0, max: 3 }),
       fc.integer({ min: 0, max: 3 }).map(String),
       fc.constantFrom<unknown>('', 'a', '007', true, false, null, 0.5, 1e300, Number.NaN, '9'.repeat(20)),
+      // Steps on both sides of what fits into 32 bits.
+      fc.constantFrom(2 ** 31 - 1, 2 ** 31, 2 ** 31 + 3, -(2 ** 31), 2 ** 53 - 1, 2 ** 53 - 2),
     );
     const name = fc.constantFrom('a', 'b', 'c', '__proto__', 'constructor', '7');
     const stats = fc
@@ -152,5 +156,77 @@ describe('the history of interfaces', () => {
     assert.equal(history.interfaces.names.length, 256);
     history.take(sampleOf({}, counted(1n)), 2);
     assert.deepEqual(history.interfaces.names, ['eth0']);
+  });
+});
+
+describe('the memory of a history', () => {
+  const many = (count: number, value: (index: number) => unknown, prefix = 'stat') =>
+    sampleOf(
+      Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}.${index}`, value(index)])),
+    );
+
+  it('holds 1,024 characters of a text', () => {
+    const history = new CacheHistory(30, new StatLayouts());
+    history.take(sampleOf({ text: 'x'.repeat(100_000) }), 1000);
+    assert.equal(entriesOf(history, 'text')[0]?.value, `${'x'.repeat(1024)}…`);
+    assert.match(history.omission ?? '', /texts of more than 1024 characters/);
+  });
+
+  it('holds 4 MiB of texts, and drops past values before new ones', () => {
+    const history = new CacheHistory(30, new StatLayouts());
+    const text = (poll: number) => String(poll).padEnd(500);
+    for (let poll = 0; poll < 10; poll++)
+      history.take(
+        many(2000, () => text(poll)),
+        poll,
+      );
+    assert.ok(history.textBytes <= 4 * 2 ** 20);
+    assert.equal(entriesOf(history, 'stat.1999')[0]?.value, text(9));
+    assert.match(history.omission ?? '', /too many texts/);
+  });
+
+  it('holds 24 MiB of past numbers; the other statistics have their newest value', () => {
+    const history = new CacheHistory(1000, new StatLayouts());
+    for (const poll of [1, 2])
+      history.take(
+        many(5000, () => poll),
+        poll,
+      );
+    const values = (name: string) => entriesOf(history, name).map(({ value }) => value);
+    assert.deepEqual([values('stat.0'), values('stat.4999')], [[2, 1], [2]]);
+    assert.match(history.omission ?? '', /too many changing statistics/);
+  });
+
+  it('is shared out: caches with many names of their own leave room for a usual one', () => {
+    const histories = new StatHistory(4 * 2 ** 20);
+    const caches = ['a', 'b', 'c', 'usual'].map(cacheName);
+    histories.apply(new Map(caches.map((name) => [name, 30])));
+    const omissions = caches.map(
+      (name) => histories.take(name, many(name === 'usual' ? 2000 : 90_000, Number, name), 1000)?.omission,
+    );
+    assert.equal(omissions.pop(), null);
+    for (const omission of omissions) assert.match(omission ?? '', /too many statistics; only the first/);
+  });
+
+  it('shows each statistic before or after a sample while that is added', () => {
+    const history = new CacheHistory(3, new StatLayouts());
+    history.take(
+      many(3000, () => 1),
+      1000,
+    );
+    const before = [{ value: 1, timeMs: 1000, span: 1 }];
+    const after = [{ value: 2, timeMs: 2000, span: 1 }, ...before];
+    let halfDone = 0;
+    for (const _ of history.takeInSteps(
+      many(3000, () => 2),
+      2000,
+    )) {
+      assert.deepEqual(entriesOf(history, 'stat.2999'), before);
+      const first = entriesOf(history, 'stat.0');
+      assert.deepEqual(first, first.length === 2 ? after : before);
+      if (first.length === 2) halfDone++;
+    }
+    assert.ok(halfDone > 0);
+    assert.deepEqual(entriesOf(history, 'stat.2999'), after);
   });
 });

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { type CacheName, cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { finish } from '../../common/work.ts';
+import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import type { Subject } from '../health/subject.ts';
 import { counters } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
 import type { ServicePart } from './service-part.ts';
@@ -340,4 +343,74 @@ describe('availability of delivery services', () => {
       assert.equal(service?.error, '');
     });
   }
+});
+
+describe('a config that is applied in steps', () => {
+  const names = ['edge-1', 'edge-2', 'edge-3'];
+  const services = ['one', 'two', 'three'];
+  const cache = fc.record({ group: fc.constantFrom('near', 'far'), services: fc.subarray(services) });
+  const config = fc.record({ caches: fc.tuple(cache, cache, cache), services: fc.subarray(services) });
+  const change = fc.record({
+    cache: fc.nat(2),
+    kind: fc.constantFrom('poll', 'fail', 'up', 'down'),
+    services: fc.subarray(services),
+  });
+  type Config = typeof config extends fc.Arbitrary<infer Value> ? Value : never;
+  type Change = typeof change extends fc.Arbitrary<infer Value> ? Value : never;
+
+  /** Both ways to decide on delivery services, fed with the same configs and changes. */
+  function fed() {
+    const statistics = new DsStatistics(() => {});
+    const states = new DeliveryServiceStates(() => {});
+    const known = new Map<CacheName, { subject: Subject; isAvailable: boolean }>();
+    let nowMs = 0;
+    function* apply(next: Config) {
+      const subjects = next.caches.map((parts, index) => subjectWith({ ...parts, name: names[index] ?? '' }));
+      for (const subject of subjects)
+        known.set(subject.name, { subject, isAvailable: known.get(subject.name)?.isAvailable ?? true });
+      statistics.configure({
+        subjects,
+        polled: polledOf(subjects),
+        services: next.services.map((id) => serviceWith(id)),
+      });
+      for (const one of [statistics, states]) yield* one.applyInSteps(ids(...next.services), known, 0);
+    }
+    const make = ({ cache: index, kind, services: reported }: Change) => {
+      const name = cacheName(names[index] ?? '');
+      const state = known.get(name) ?? assert.fail();
+      nowMs += 1000;
+      const counts = Object.fromEntries(reported.map((id) => [id, { out_bytes: BigInt(nowMs * nowMs) }]));
+      if (kind === 'poll') statistics.take(name, figuresOf(counts), nowMs, nowMs);
+      else if (kind === 'fail') statistics.fail(name, nowMs);
+      else if (state.isAvailable !== (kind === 'up')) {
+        state.isAvailable = kind === 'up';
+        for (const one of [statistics, states]) one.cacheChanged(state.subject, state.isAvailable, nowMs);
+      }
+    };
+    const result = () => [everything(statistics), states.sorted.map((id) => [id, states.isAvailable(id)])];
+    return { apply, make, result };
+  }
+
+  it('has the same result if polls come between the steps as if they come after them', () => {
+    const changes = fc.array(change, { maxLength: 20, size: 'max' });
+    fc.assert(
+      fc.property(config, changes, config, changes, (first, early, second, late) => {
+        const [mixed, ordered] = [fed(), fed()];
+        for (const one of [mixed, ordered]) {
+          finish(one.apply(first));
+          early.forEach(one.make);
+        }
+        finish(ordered.apply(second));
+        late.forEach(ordered.make);
+        const steps = mixed.apply(second);
+        for (const one of late) {
+          steps.next();
+          mixed.make(one);
+        }
+        finish(steps);
+        assert.deepEqual(mixed.result(), ordered.result());
+      }),
+      { seed: 18, numRuns: 300 },
+    );
+  });
 });

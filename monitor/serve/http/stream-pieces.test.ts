@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { sleep, until } from '../../../common/testing/waiting.ts';
 import { ask, type Question } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { json, send, sentBytes } from './reply.ts';
+import { json, limitTime, send, sentBytes } from './reply.ts';
 import { inTurns, type Pieces } from './stream-pieces.ts';
 
 const PIECE = 'x'.repeat(1 << 16);
@@ -108,4 +108,16 @@ it('the process does its other work while pieces are made', async () => {
   busy = false;
   assert.equal(text.length, 20);
   assert.ok(turns >= 8, `${turns} turns in 60 ms`);
+});
+
+it('the time limit of a streamed answer starts again with each piece', async (t) => {
+  const timer = setTimeout(() => {}, 3_600_000);
+  const refresh = t.mock.method(timer, 'refresh');
+  const { port } = await httpServer(t, (request, response) => {
+    t.mock.method(globalThis, 'setTimeout', () => timer, { times: 1 });
+    limitTime(response, 10_000);
+    send(request, response, json({ pieces: times(50, PIECE) }), () => {});
+  });
+  assert.equal((await ask({ port })).body.length, 50 * PIECE.length);
+  assert.ok(refresh.mock.callCount() >= 50);
 });

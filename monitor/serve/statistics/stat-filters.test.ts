@@ -131,3 +131,18 @@ describe('whether a statistic is asked for', () => {
     });
   }
 });
+
+it('a filter may have 200 names with wildcard, and any number without', () => {
+  const isRefused = (count: number, wildcard: number) =>
+    [ofCaches, ofServices].map(
+      (read) => 'problem' in read(`wildcard=${wildcard}&stats=${Array(count).fill('a')}`),
+    );
+  assert.deepEqual(
+    [isRefused(200, 1), isRefused(201, 1), isRefused(201, 0)],
+    [
+      [false, false],
+      [true, true],
+      [false, false],
+    ],
+  );
+});

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Slicer } from './slicer.ts';
+import { oneStep, type Work } from './work.ts';
+
+/** A slicer whose work takes 1 ms a step. */
+function slicerOf(isSerial = false) {
+  const steps: string[] = [];
+  const slicer = new Slicer({ isSerial, now: () => steps.length });
+  function* work(name: string, count: number): Work<string> {
+    for (let step = 0; step < count; step++) {
+      steps.push(name);
+      yield;
+    }
+    return name;
+  }
+  return { slicer, work, done: () => steps.join('') };
+}
+
+describe('a slicer', () => {
+  it('works for 4 ms in a turn of the event loop, however much work it has', async () => {
+    const { slicer, work, done } = slicerOf();
+    const results = Promise.all([slicer.run(work('a', 10)), slicer.run(work('b', 6))]);
+    assert.deepEqual([done(), slicer.size], ['aaaa', 2]);
+    assert.deepEqual(await results, ['a', 'b']);
+    assert.deepEqual([done(), slicer.size], ['aaaaaaaabbbbaabb', 0]);
+  });
+
+  it('can finish each piece of work before the next', async () => {
+    const { slicer, work, done } = slicerOf(true);
+    await Promise.all([slicer.run(work('a', 10)), slicer.run(work('b', 2))]);
+    assert.equal(done(), 'aaaaaaaaaabb');
+  });
+
+  it('goes on after work that throws', async () => {
+    const { slicer, work } = slicerOf(true);
+    const broken = oneStep(() => assert.fail('broken'));
+    const results = await Promise.allSettled(
+      [work('a', 9), broken, work('b', 1)].map((one) => slicer.run(one)),
+    );
+    assert.deepEqual(
+      results.map(({ status }) => status),
+      ['fulfilled', 'rejected', 'fulfilled'],
+    );
+  });
+
+  it('accepts work from within its own work', async () => {
+    const { slicer, work } = slicerOf();
+    assert.equal(await slicer.run(oneStep(() => slicer.run(work('inner', 9)))), 'inner');
+  });
+});
