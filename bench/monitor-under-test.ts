@@ -12,7 +12,7 @@ import type { LoopFigures } from './loop-probe.ts';
 /** Programs that can be measured: the monitor, and the minimum that any monitor on Node must do. */
 export type Program = 'monitor' | 'bare';
 
-const START_LIMIT_MS = 180_000;
+const START_LIMIT_MS = 300_000;
 
 interface StartOptions {
   readonly program?: Program;

@@ -197,9 +197,9 @@ async function blocks(scenario: Scenario): Promise<void> {
 
 function sizing(): Promise<void> {
   console.log(
-    '| caches | stat polls | cores | polls done of due | memory, MB | peak with a new snapshot, MB |',
+    '| caches | health polls | stat polls | cores | polls done of due | memory, MB | peak with a new snapshot, MB |',
   );
-  console.log('| --- | --- | --- | --- | --- | --- |');
+  console.log('| --- | --- | --- | --- | --- | --- | --- |');
   return forEachSize('1000,5000,20000', measureSize);
 }
 

@@ -41,11 +41,6 @@ const ROUTES = [
   '/api/delivery-services',
 ];
 
-const HEALTH_INTERVAL_MS = 3000;
-
-/** At most 333 stat polls a second, so that the monitor stays below one core. */
-export const statIntervalMs = (caches: number): number => Math.max(6000, caches * 3);
-
 export interface Scenario {
   readonly caches: number;
   readonly hasStatistics: boolean;
@@ -53,12 +48,20 @@ export interface Scenario {
   readonly port: number;
 }
 
+/** The defaults of Traffic Control, or longer ones where one core could not keep up with them. */
+function intervalsOf({ caches, hasStatistics }: Scenario): {
+  readonly health: number;
+  readonly stat: number;
+} {
+  return { health: hasStatistics && caches > 5000 ? 6000 : 3000, stat: Math.max(6000, caches * 3) };
+}
+
 /** The monitor is its own peer, so that it reads the CrStates of the whole CDN, as in production. */
-const optionsOf = ({ caches, nginx, port }: Scenario): LargeCdnOptions => ({
-  caches,
-  cachePort: nginx.port,
-  peerPort: port,
-  intervals: { health: HEALTH_INTERVAL_MS, stat: statIntervalMs(caches) },
+const optionsOf = (scenario: Scenario): LargeCdnOptions => ({
+  caches: scenario.caches,
+  cachePort: scenario.nginx.port,
+  peerPort: scenario.port,
+  intervals: intervalsOf(scenario),
 });
 
 const start = (scenario: Scenario, settings: object, isProbed: boolean): Promise<MonitorUnderTest> =>
@@ -81,7 +84,7 @@ export async function measureBlocks(scenario: Scenario): Promise<void> {
       '| step | longest block, ms | in CPU time, ms | longest GC pause, ms | took, s | CPU beyond polls, s | memory, MB | answer, MB |',
     );
     console.log(`${'| --- '.repeat(8)}|`);
-    await sleep(hasStatistics ? statIntervalMs(caches) : 5000);
+    await sleep(hasStatistics ? intervalsOf(scenario).stat : 5000);
     const cores = await step(tested, 'polls, peer, unchanged Traffic Ops', null, () => sleep(12_000, null));
     for (const revision of [1, 2]) {
       const world = largeCdn(optionsOf(scenario), revision);
@@ -135,20 +138,27 @@ export async function measureAssignmentBlock(scenario: Scenario): Promise<void> 
 /** Prints CPU and memory in steady state, with full histories, and the peak of a new snapshot. */
 export async function measureSize(scenario: Scenario): Promise<void> {
   const { caches, hasStatistics, nginx } = scenario;
+  const { health, stat } = intervalsOf(scenario);
   const tested = await start(scenario, {}, false);
   try {
-    await sleep(hasStatistics ? 31 * statIntervalMs(caches) : 60_000);
+    // The monitor is ready after two stat polls of each cache, and keeps 30 values.
+    await sleep(hasStatistics ? 28 * stat : 60_000);
     const before = { cpu: cpuSeconds(tested.pid), answered: await nginx.answered(), ms: performance.now() };
     await sleep(30_000);
     const elapsedMs = performance.now() - before.ms;
     const cores = ((cpuSeconds(tested.pid) - before.cpu) * 1000) / elapsedMs;
-    const pollsPerMs = (1 / HEALTH_INTERVAL_MS + (hasStatistics ? 1 / statIntervalMs(caches) : 0)) / 0.97;
+    const pollsPerMs = (1 / health + (hasStatistics ? 1 / stat : 0)) / 0.97;
     const done =
       ((await nginx.answered()) - before.answered) / (elapsedMs * pollsPerMs * polledCaches(caches));
     const steadyMb = residentMb(tested.pid);
     const world = largeCdn(optionsOf(scenario), 1);
     await applied(tested, world, tested.prepareSnapshot(world));
-    const cells = [caches, hasStatistics ? `${statIntervalMs(caches) / 1000} s` : 'none', cores.toFixed(2)];
+    const cells = [
+      caches,
+      `${health / 1000} s`,
+      hasStatistics ? `${stat / 1000} s` : 'none',
+      cores.toFixed(2),
+    ];
     const memory = [steadyMb, peakMb(tested.pid)].map((mb) => mb.toFixed(0));
     console.log(`| ${[...cells, `${(done * 100).toFixed(1)} %`, ...memory].join(' | ')} |`);
     if (!hasStatistics || caches !== 5000) return;

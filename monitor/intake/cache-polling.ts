@@ -279,19 +279,13 @@ export class CachePolling {
     const failure = failureOf(result, parsed);
     if (state !== undefined)
       this.tallies[poller].ended(state.subject.server.cachegroup, result.durationMs, failure);
-    if (
-      parsed.outcome.kind === 'error' &&
-      (failure === 'too_large' || parsed.outcome.reason.includes(TOO_LARGE))
-    )
-      this.costly.warn(
-        cache,
-        `${poller} size`,
-        `a ${poller} poll failed: ${parsed.outcome.reason}`,
-        result.steadyMs,
-      );
+    const isCrowdedOut = outcome.kind === 'failure' && outcome.failure.isCrowdedOut === true;
+    const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
+    if (failure === 'too_large' || reason.includes(TOO_LARGE))
+      this.costly.warnOfSize(cache, poller, reason, isCrowdedOut, result.steadyMs);
     let polled = parsed;
     // These failures are the monitor's own.
-    if (failure === 'out_of_files' || (outcome.kind === 'failure' && outcome.failure.isCrowdedOut === true)) {
+    if (failure === 'out_of_files' || isCrowdedOut) {
       if (failure === 'out_of_files' && this.#notices.due('files', '', steadyMs())) onError(OUT_OF_FILES);
       if (state !== undefined && isBridged(state[poller], polled.endMs, this.#intervalMs(poller))) return;
       polled = { ...polled, isUnsent: true };

@@ -64,6 +64,20 @@ export class CostlyCaches {
     return pauseMs;
   }
 
+  /** Logs a poll that failed for its size. @param isCrowdedOut the bodies of all caches together were too large */
+  warnOfSize(
+    cache: CacheName,
+    poller: PollerName,
+    reason: string,
+    isCrowdedOut: boolean,
+    nowMs: number,
+  ): void {
+    const hint = isCrowdedOut
+      ? '; if this affects many caches, the monitor needs more CPU or longer intervals'
+      : '';
+    this.warn(cache, `${poller} size`, `a ${poller} poll failed: ${reason}${hint}`, nowMs);
+  }
+
   /** Logs a problem with the answers of a cache, unless it was logged lately. @param topic one of a few */
   warn(cache: CacheName, topic: string, problem: string, nowMs: number): void {
     const warned = this.#warnedMs.get(cache) ?? new Map<string, number>();
