@@ -21,6 +21,7 @@ interface StartOptions {
   readonly root?: string | undefined;
   /** Measure its event loop, for `loopFigures`. */
   readonly isProbed?: boolean;
+  readonly nodeFlags?: readonly string[];
 }
 
 /** A program that polls a simulated CDN. Other processes simulate the caches. */
@@ -54,7 +55,7 @@ export class MonitorUnderTest {
 
   /** The same for a CDN that is built already. */
   static async startOn(world: World, port: number, options: StartOptions): Promise<MonitorUnderTest> {
-    const { program = 'monitor', settings, isProbed = false } = options;
+    const { program = 'monitor', settings, isProbed = false, nodeFlags = [] } = options;
     const root = options.root ?? process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
     const [monitor] = world.monitors;
     if (monitor === undefined) throw new Error('a world without monitors cannot be measured');
@@ -71,7 +72,7 @@ export class MonitorUnderTest {
         ? ['bench/bare.ts', files.opsCfg]
         : ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
     const probe = isProbed ? ['--import', join(import.meta.dirname, 'loop-probe.ts')] : [];
-    const child = spawn(process.execPath, [...probe, ...args], {
+    const child = spawn(process.execPath, [...nodeFlags, ...probe, ...args], {
       cwd: root,
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });

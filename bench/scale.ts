@@ -68,6 +68,8 @@ const start = (scenario: Scenario, settings: object, isProbed: boolean): Promise
   MonitorUnderTest.startOn(largeCdn(optionsOf(scenario)), scenario.port, {
     settings: { stat_polling: scenario.hasStatistics, ...settings },
     isProbed,
+    // As docs/sizing.md says for a monitor that needs more than 6 GB.
+    nodeFlags: scenario.hasStatistics && scenario.caches > 5000 ? ['--max-old-space-size=12288'] : [],
   });
 
 /** Prints the longest block of the event loop, CPU time and memory for a snapshot, a scrape and each route. */

@@ -170,7 +170,8 @@ export const MONITOR_KEYS = {
     meaning: 'Longest time to receive a request. 0: no limit.',
   }),
   serve_write_timeout_ms: milliseconds(10_000, {
-    meaning: 'Longest time to send an answer. 0: no limit.',
+    meaning: 'Longest time to send an answer, or one piece of an answer that is sent in chunks. 0: no limit.',
+    differs: 'Go cuts off every answer after this time.',
   }),
   service_account_dir: text('/var/run/secrets/kubernetes.io/serviceaccount', {
     type: 'path',
