@@ -93,16 +93,12 @@ export class CacheTraffic {
 
   /** The sum over all caches that report: `/api/bandwidth-kbps`. */
   get totalKbps(): number {
-    let total = 0;
-    for (const { outBytesPerSecond, isReporting } of this.#all()) if (isReporting) total += outBytesPerSecond;
-    return total / 125;
+    return this.#sum(({ outBytesPerSecond, isReporting }) => (isReporting ? outBytesPerSecond : 0)) / 125;
   }
 
   /** The sum over all configured caches, from their last successful polls: `/api/bandwidth-capacity-kbps`. */
   get totalCapacityKbps(): number {
-    let total = 0;
-    for (const { capacityKbps } of this.#all()) total += capacityKbps;
-    return total;
+    return this.#sum(({ capacityKbps }) => capacityKbps);
   }
 
   /**
@@ -115,8 +111,15 @@ export class CacheTraffic {
     return own !== undefined && (own.isKnown || polledMs - own.firstPolledMs > STILL_MS);
   }
 
-  *#all(): Generator<CacheBandwidth> {
-    yield* this.#received.values();
-    for (const [cache, own] of this.#own) if (!this.#received.has(cache)) yield own;
+  /** Uses no iterators: their megabytes of garbage would block the event loop during a garbage collection. */
+  #sum(figureOf: (bandwidth: CacheBandwidth) => number): number {
+    let total = 0;
+    this.#received.forEach((received) => {
+      total += figureOf(received);
+    });
+    this.#own.forEach((own, cache) => {
+      if (!this.#received.has(cache)) total += figureOf(own);
+    });
+    return total;
   }
 }
