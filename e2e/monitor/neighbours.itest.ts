@@ -1,6 +1,7 @@
 /**
- * 200 healthy caches beside costly caches and clients, with a heap of 512 MB. CI runs all kinds together and
- * reports the times. `npm run test:neighbours` also runs each kind alone, for a minute, and asserts the times.
+ * 200 healthy caches beside costly caches and clients, with a heap of 512 MB. CI runs a few of each kind
+ * together and reports the times. `npm run test:neighbours` runs all of them, each kind alone and then all
+ * together, for a minute each, and asserts the times.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
@@ -65,7 +66,8 @@ async function cdnWith(t: TestContext, kinds: readonly CostlyKind[]) {
 async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number) {
   const { cdn, healthy, costly } = await cdnWith(t, kinds);
   const folder = await MonitorFolder.create(t, cdn);
-  folder.write({ monitor: { stat_polling: true, log_location_warning: 'stdout' } });
+  const patience = IS_MEASURING ? {} : { serve_write_timeout_ms: PATIENT_MS };
+  folder.write({ monitor: { stat_polling: true, log_location_warning: 'stdout', ...patience } });
   const child = folder.start(t);
   await folder.untilOpen(child);
   const heads = clientsThatDoNotRead(t, folder.port, clients);
@@ -117,6 +119,8 @@ async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number
 if (IS_MEASURING) {
   for (const kind of COSTLY_KINDS) test(`beside ${kind.name}`, (t) => run(t, [kind], 0));
   test(`beside ${CLIENTS} clients that do not read`, (t) => run(t, [], CLIENTS));
+  test('beside all costly caches and clients together', (t) => run(t, COSTLY_KINDS, CLIENTS));
+} else {
+  const few = COSTLY_KINDS.map((kind) => ({ ...kind, caches: Math.min(kind.caches, 3) }));
+  test('beside costly caches of each kind and clients that do not read', (t) => run(t, few, CLIENTS));
 }
-
-test('beside all costly caches and clients together', (t) => run(t, COSTLY_KINDS, CLIENTS));

@@ -8,9 +8,9 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
 import { counters } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
-import type { ServicePart } from './service-part.ts';
 import type { ServiceConfig } from './service-statistics.ts';
 import { figuresOf, ids, polledOf, type SubjectParts, serviceWith, subjectWith } from './testing/samples.ts';
+import { everything } from './testing/service-values.ts';
 
 interface World {
   readonly statistics: DsStatistics;
@@ -35,31 +35,6 @@ function world(): World {
       );
     },
   };
-}
-
-/** All that is known of all delivery services, as plain values. */
-function everything(statistics: DsStatistics): unknown {
-  const part = ({ sums, availableCaches, countedCaches }: ServicePart) => ({
-    counts: counters.map((_, index) => sums.count(index)),
-    rates: [0, 1, 2, 3, 4].map((index) => sums.rate(index)),
-    availableCaches,
-    countedCaches,
-  });
-  return statistics.sorted.map((id) => {
-    const service = statistics.get(id);
-    if (service === undefined) return null;
-    const { configuredCaches, reportingCaches, isAvailable, error } = service;
-    return {
-      id,
-      configuredCaches,
-      reportingCaches,
-      isAvailable,
-      error,
-      total: part(service.total),
-      groups: service.groups.sorted.map(([name, one]) => [name, part(one)]),
-      types: service.types.sorted.map(([name, one]) => [name, part(one)]),
-    };
-  });
 }
 
 const [one] = ids('one');

@@ -49,9 +49,9 @@ describe('an answer about statistics', () => {
   });
 
   it('is not kept if it is long: each request gets its own pieces', () => {
-    const { answers, ask } = keeping();
+    const { answers, ask } = keeping(1000);
     const LENGTH = 1 << 20;
-    assert.deepEqual([ask('a', 0, LENGTH), ask('a', 0)], ['pieces', '2']);
+    assert.deepEqual([ask('a', 0, LENGTH), ask('a', 100)], ['pieces', '2']);
     const long = answers.answer('long', function* () {
       for (let piece = 0; piece < 100; piece++) yield 'x'.repeat(LENGTH / 100);
     });
@@ -66,6 +66,15 @@ describe('an answer about statistics', () => {
     assert.equal(ask('a', 15), 'pieces');
     assert.equal([...slow.pieces].join('').trim(), '1');
     assert.deepEqual([ask('a', 99), ask('a', 100)], ['1', 'pieces']);
+  });
+
+  it('is not begun in advance for 100 ms after a long one, so that a refusal costs nothing', () => {
+    const { ask, answer } = keeping(1000);
+    assert.deepEqual([ask('long', 0, 1 << 20), ask('refused', 50)], ['pieces', 'pieces']);
+    const short = answer('short', 99);
+    assert.ok('pieces' in short && Symbol.iterator in short.pieces);
+    assert.equal([...short.pieces].join('').trim(), '2');
+    assert.deepEqual([ask('short', 99), ask('later', 100)], ['2', '3']);
   });
 
   it('is dropped for newer ones when there are many', () => {

@@ -5,6 +5,11 @@ import { type Pieces, TURN_MS } from '../http/stream-pieces.ts';
 const LONGEST_KEPT_CHARACTERS = 1 << 18;
 /** Most answers that are kept at the same time. */
 const MOST_KEPT = 64;
+/**
+ * After a long answer, no answer is begun in advance for this long, in ms. In a flood of requests for long
+ * answers most are refused, and their beginnings would be made for nothing.
+ */
+const PAUSE_MS = 100;
 
 interface Kept {
   readonly body: Prepared;
@@ -22,6 +27,7 @@ export class KeptAnswers {
   readonly #clock: () => number;
   readonly #kept = new Map<string, Kept>();
   #version = 0;
+  #pauseEndMs = Number.NEGATIVE_INFINITY;
 
   /**
    * @param lagMs how long an answer may be kept; it lacks any newer data
@@ -45,12 +51,14 @@ export class KeptAnswers {
     const known = this.#kept.get(question);
     if (known !== undefined) return known.body;
     const rest = make()[Symbol.iterator]();
+    if (askedMs < this.#pauseEndMs) return { pieces: this.#followedBy('', rest, question, askedMs) };
     let text = '';
     while (text.length <= LONGEST_KEPT_CHARACTERS && this.#clock() - askedMs < TURN_MS) {
       const next = rest.next();
       if (next.done === true) return this.#keep(question, text, askedMs);
       text += next.value;
     }
+    this.#pauseEndMs = askedMs + PAUSE_MS;
     return { pieces: this.#followedBy(text, rest, question, askedMs) };
   }
 
