@@ -1,5 +1,5 @@
 /**
- * 200 healthy caches beside costly caches and clients, with a heap of 512 MB. CI runs a few of each kind
+ * 200 healthy caches beside costly caches and clients, with a heap of 512 MB. CI runs one cache of each kind
  * together and reports the times. `npm run test:neighbours` runs all of them, each kind alone and then all
  * together, for a minute each, and asserts the times.
  */
@@ -121,6 +121,6 @@ if (IS_MEASURING) {
   test(`beside ${CLIENTS} clients that do not read`, (t) => run(t, [], CLIENTS));
   test('beside all costly caches and clients together', (t) => run(t, COSTLY_KINDS, CLIENTS));
 } else {
-  const few = COSTLY_KINDS.map((kind) => ({ ...kind, caches: Math.min(kind.caches, 3) }));
-  test('beside costly caches of each kind and clients that do not read', (t) => run(t, few, CLIENTS));
+  const oneOfEach = COSTLY_KINDS.map((kind) => ({ ...kind, caches: 1 }));
+  test('beside a costly cache of each kind and clients that do not read', (t) => run(t, oneOfEach, CLIENTS));
 }

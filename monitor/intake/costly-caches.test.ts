@@ -30,8 +30,13 @@ describe('the cost of a cache', () => {
     assert.match(warnings[0] ?? '', /^cache edge-1: its answers to health polls take too much CPU time/);
   });
 
+  it('does not delay the second poll, which a starting monitor waits for', () => {
+    assert.equal(watched().costly.charge(edge, 'stat', 3000, 0), 0);
+  });
+
   it('never causes a pause of more than 30 s, and none once the cache is cheap again', () => {
     const { costly } = watched();
+    costly.charge(edge, 'health', 3000, 0);
     assert.equal(costly.charge(edge, 'health', 3000, 0), 30_000);
     assert.equal(costly.charge(edge, 'health', 1, 30_000), 0);
     assert.equal(costly.throttled('health'), 0);
@@ -39,7 +44,8 @@ describe('the cost of a cache', () => {
 
   it('is forgotten with the cache', () => {
     const { costly } = watched();
-    costly.charge(edge, 'health', 3000, 0);
+    for (const nowMs of [0, 1000]) costly.charge(edge, 'health', 3000, nowMs);
+    assert.equal(costly.throttled('health'), 1);
     costly.keepOnly(new Set());
     assert.equal(costly.throttled('health'), 0);
   });

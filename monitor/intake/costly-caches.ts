@@ -54,7 +54,8 @@ export class CostlyCaches {
     const { debtMs: beforeMs, atMs } = accounts.get(cache) ?? { debtMs: 0, atMs: nowMs };
     const owedMs = Math.max(0, beforeMs - (nowMs - atMs) * CORE_SHARE) + cpuMs - FREE_MS;
     const debtMs = Math.min(owedMs, BURST_MS + LONGEST_PAUSE_MS * CORE_SHARE);
-    const pauseMs = Math.max(0, (debtMs - BURST_MS) / CORE_SHARE);
+    // No pause follows the first costly poll: a starting monitor serves nothing until it has the second.
+    const pauseMs = accounts.has(cache) ? Math.max(0, (debtMs - BURST_MS) / CORE_SHARE) : 0;
     if (debtMs <= 0) accounts.delete(cache);
     else accounts.set(cache, { debtMs, atMs: nowMs, isThrottled: pauseMs > 0 });
     if (pauseMs > 0) {
