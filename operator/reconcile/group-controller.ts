@@ -27,8 +27,11 @@ const CONFLICT_MS = 200;
 /** How often to check a waiting group, in ms. Each of its changes triggers a check too. */
 const WAIT_MS = 2000;
 
-/** For one eviction. If the API server asks to wait for longer, the next check tries again: ms. */
-const EVICTION_MS = 2000;
+/**
+ * For one eviction, in ms. An aborted eviction can use up the disruption budget for two minutes, so a slow API
+ * server gets time. This is less than its `Retry-After` of 10 s: then the next check tries again.
+ */
+const EVICTION_MS = 8000;
 
 /** How long the status waits for more changes: ms. */
 const STATUS_GATHER_MS = 300;
