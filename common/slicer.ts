@@ -2,7 +2,7 @@ import { inNextTurn } from './next-turn.ts';
 import type { Work } from './work.ts';
 
 /** How long one slicer may work in one turn of the event loop. */
-const SLICE_MS = 4;
+export const SLICE_MS = 4;
 
 /** Adds up the CPU time of a piece of work. */
 export interface CpuMeter {

@@ -1,6 +1,7 @@
 /**
  * A computation that can pause at each `yield`, so that it need not block the event loop. It reads no clock:
- * a `Slicer` decides when it pauses. The code between two yields should take a few milliseconds at most.
+ * a `Slicer` decides when it pauses. The code between two yields should take about a millisecond, and allocate
+ * little: while the garbage collector is marking, each 64 KB can cost up to 5 ms more.
  */
 export type Work<Result = void> = Generator<void, Result, void>;
 
@@ -31,8 +32,44 @@ export function* mapped<Item, Result>(
   return results;
 }
 
+/** Like `Array.prototype.filter`, with a step for each item. */
+export function* filtered<Item>(items: Iterable<Item>, isKept: (item: Item) => boolean): Work<Item[]> {
+  const kept: Item[] = [];
+  for (const item of items) {
+    if (isKept(item)) kept.push(item);
+    yield;
+  }
+  return kept;
+}
+
+/** A map with an entry for each item, and a step for each. */
+export function* mapOf<Item, Key, Value>(
+  items: Iterable<Item>,
+  entryOf: (item: Item) => readonly [Key, Value],
+): Work<Map<Key, Value>> {
+  const map = new Map<Key, Value>();
+  for (const item of items) {
+    map.set(...entryOf(item));
+    yield;
+  }
+  return map;
+}
+
+/** A set with a member for each item, and a step for each. */
+export function* setOf<Item, Member>(
+  items: Iterable<Item>,
+  memberOf: (item: Item) => Member,
+): Work<Set<Member>> {
+  const set = new Set<Member>();
+  for (const item of items) {
+    set.add(memberOf(item));
+    yield;
+  }
+  return set;
+}
+
 /** Items that a cheap loop handles between two yields. */
-export const STEP_ITEMS = 1024;
+export const STEP_ITEMS = 256;
 
 /** Like `Array.prototype.toSorted`: a stable merge sort. */
 export function* sorted<Item>(items: readonly Item[], compare: (a: Item, b: Item) => number): Work<Item[]> {

@@ -4,12 +4,9 @@ import type { PolledCache, PollerName } from '../health/cache-state.ts';
 import type { ShapeMemory } from '../parse/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import { type BodyBudget, cacheBodies } from '../poll/body-budget.ts';
-import type { PollResult } from '../poll/cache-poller.ts';
+import { type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
 import { fetchFailure, ResponseError } from '../poll/fetch-failure.ts';
 import { polledCacheInSteps, polledWith } from './polled-cache.ts';
-
-/** A health poll up to this size is parsed when it arrives: that takes two ms at worst. */
-const SMALL_BYTES = 16_384;
 
 /** Larger answers wait in a queue of their own, so that they do not delay the usual ones. */
 const HUGE_BYTES = 2 ** 20;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-timers.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -52,6 +53,14 @@ function pollerOf(t: TestContext, { turns = new PollTally(), timers = systemTime
   return { poller, results, more };
 }
 
+/** Lets time pass, and waits for the result of each poll. */
+async function pass(poller: CachePoller, timers: ManualTimers, totalMs: number) {
+  for (let ms = 0; ms < totalMs; ms++) {
+    timers.pass(1);
+    while (poller.isPolling) await turn();
+  }
+}
+
 const okServer = (t: TestContext): Promise<RunningServer> =>
   httpServer(t, (_request, response) => response.end('ok'));
 
@@ -79,13 +88,13 @@ describe('polling', { concurrency: true }, () => {
     assert.ok(first.durationMs >= 3 && first.durationMs <= manner().intervalMs + 6, `${first.durationMs} ms`);
   });
 
-  it('skips the turns of a cache during its pause', (t) => {
+  it('skips the turns of a cache during its pause', async (t) => {
     const timers = new ManualTimers();
     const { poller, results } = pollerOf(t, { timers });
     const noop: Probe = { kind: 'noop', family: 'ipv4' };
     poller.apply([target('costly', [noop]), target('usual', [noop])], manner({ intervalMs: 100 }));
     poller.pause(cacheName('costly'), 701);
-    for (let ms = 0; ms < 1000; ms++) timers.pass(1);
+    await pass(poller, timers, 1000);
     const polls = (name: string) => results.filter((result) => result.target.cache === name).length;
     assert.deepEqual([polls('costly'), polls('usual')], [3, 10]);
   });
@@ -237,7 +246,7 @@ describe('polling', { concurrency: true }, () => {
     const timers = new ManualTimers();
     const { poller, results } = pollerOf(t, { timers });
     poller.apply([target('edge-1', [{ kind: 'noop', family: 'ipv4' }])], manner());
-    timers.pass(2 * manner().intervalMs);
+    await pass(poller, timers, 2 * manner().intervalMs);
     assert.equal(results.length, 2);
     const [first] = results;
     assert.ok(first?.outcome.kind === 'answer');

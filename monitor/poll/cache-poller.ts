@@ -1,7 +1,8 @@
 import type { CacheName } from '../../common/ids.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
 import type { Timers } from '../../common/timers.ts';
-import { finish, type Work } from '../../common/work.ts';
+import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
+import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import type { FetchOutcome } from './exchange.ts';
@@ -71,6 +72,15 @@ interface PolledTarget {
 /** For a cache that is polled less often, a kept connection costs more memory than a new one costs time. */
 const LONGEST_KEPT_MS = 60_000;
 
+/** Parsing an answer up to this size takes two ms at worst. */
+export const SMALL_BYTES = 16_384;
+
+/**
+ * The results of all pollers, in the order of their arrival. All sockets are read first: then a burst of answers
+ * cannot block the event loop, and handling them together costs less. A cache has one result here at most.
+ */
+const results = new Backlog();
+
 const noopAnswer: FetchOutcome = { kind: 'answer', body: Buffer.alloc(0), contentType: '' };
 
 /** Polls every target once an interval, over its own kept connection. The families of a cache take turns. */
@@ -94,9 +104,8 @@ export class CachePoller {
   }
 
   *applyInSteps(targets: readonly PollTarget[], manner: PollManner): Work {
-    const known = new Set(this.#polled.keys());
-    yield;
-    const wanted = new Map(targets.map((target) => [target.cache as string, target]));
+    const known = yield* setOf(this.#polled.keys(), (name) => name);
+    const wanted = yield* mapOf(targets, (target) => [target.cache as string, target]);
     const isSameManner = this.#manner !== null && sameManner(this.#manner, manner);
     for (const [name, polled] of this.#polled) {
       yield;
@@ -227,8 +236,7 @@ export class CachePoller {
       const durationMs = Math.max(0, nowMs - startMs - heldUpMs);
       const { target } = polled;
       if (!keepsConnections(target, manner)) hangUp(polled);
-      const reason = outcome.kind === 'answer' ? 'slow' : 'failing';
-      this.#end(polled, reason);
+      this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
       const result = {
         target,
         probe,
@@ -238,10 +246,10 @@ export class CachePoller {
         heldUpMs,
         outcome,
       };
-      const taking = this.#options.onResult(result);
-      if (!(taking instanceof Promise)) return;
       polled.running = true;
-      void taking.finally(() => this.#end(polled, reason));
+      // A large body must count against the budget of all bodies again at once.
+      if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);
+      else results.add(() => this.#report(polled, result));
     };
     if (probe.kind === 'noop') {
       done(noopAnswer);
@@ -251,6 +259,16 @@ export class CachePoller {
     const connection = polled.connections[number] ?? this.#connect(polled.target, probe.url, manner);
     polled.connections[number] = connection;
     connection.fetch(done);
+  }
+
+  /** Passes on a result, unless its target was removed or changed meanwhile. */
+  #report(polled: PolledTarget, result: PollResult): void {
+    if (this.#polled.get(result.target.cache) !== polled) return;
+    this.#end(polled, 'stalled');
+    const taking = this.#options.onResult(result);
+    if (!(taking instanceof Promise)) return;
+    polled.running = true;
+    void taking.finally(() => this.#end(polled, 'slow'));
   }
 
   #end(polled: PolledTarget, reason: MissReason): void {
