@@ -4,6 +4,9 @@ import type { Work } from './work.ts';
 /** `JSON.parse` reads this much in about a millisecond. Smaller documents need no steps. */
 export const PART_BYTES = 65_536;
 
+/** Parsing this much allocates up to about 250 KB. */
+const STEP_BYTES = 16_384;
+
 export interface LargeJsonOptions {
   readonly mostDepth: number;
   /** Of the whole document, estimated by its commas and brackets. */
@@ -45,7 +48,7 @@ export const keysOf = (object: object): readonly string[] => largeKeys.get(objec
 export function* parseLargeJson(
   bytes: Buffer,
   options: LargeJsonOptions,
-  partBytes: number = PART_BYTES,
+  partBytes: number = STEP_BYTES,
 ): Work<{ readonly value: unknown; readonly end: number }> {
   // Counting is ten times cheaper than parsing, so a document with too many values is refused first.
   if (bytes.length > 10 * options.mostValues) yield* new Scanner(bytes, options, null).run();
@@ -91,7 +94,7 @@ class Scanner {
     this.#builder?.begin(this.#at);
     if (bytes[this.#at] !== OPEN_OBJECT && bytes[this.#at] !== OPEN_ARRAY) return bytes.length;
     while (this.#at < bytes.length) {
-      if (this.#scan(Math.min(bytes.length, this.#at + PART_BYTES))) return this.#at;
+      if (this.#scan(Math.min(bytes.length, this.#at + STEP_BYTES))) return this.#at;
       yield;
     }
     return bytes.length;

@@ -26,4 +26,21 @@ describe('work for the next turn', () => {
   it('waits until no more clients connect', async () => assert.equal(await turnsUntilAction(10, 1), 11));
 
   it('waits for 25 ms at most', async () => assert.equal(await turnsUntilAction(1000, 5), 6));
+
+  it('is spread over several turns if it takes long, and keeps its order', async () => {
+    let nowMs = 0;
+    const turns: number[][] = [];
+    for (const number of [1, 2, 3, 4, 5]) {
+      const slice = () => {
+        nowMs += 4;
+        turns.at(-1)?.push(number);
+      };
+      inNextTurn(slice, () => nowMs);
+    }
+    while (nowMs < 20) {
+      turns.push([]);
+      await turn();
+    }
+    assert.deepEqual(turns, [[1, 2], [3, 4], [5]]);
+  });
 });

@@ -1,7 +1,8 @@
 import { type CacheName, cacheName } from '../ids.ts';
+import { keysOf } from '../large-json.ts';
 import { messageOf } from '../message-of.ts';
 import { SharedTexts } from '../shared-texts.ts';
-import { finish, mapped, type Work } from '../work.ts';
+import { finish, mapOf, type Work } from '../work.ts';
 import { documentSlicer } from './answer-body.ts';
 import { FieldError, Fields } from './fields.ts';
 import { parseDocument } from './json-document.ts';
@@ -43,7 +44,7 @@ function* decode(document: KeptDocument, bytes: Buffer): Work<CrConfig> {
     return {
       document,
       stats,
-      caches: yield* decodeStatuses(fields.entries('contentServers')),
+      caches: yield* decodeStatuses(fields.dictionary('contentServers')),
     };
   } catch (error) {
     if (error instanceof FieldError) throw new CrConfigError(`invalid CRConfig: ${error.message}`);
@@ -52,14 +53,12 @@ function* decode(document: KeptDocument, bytes: Buffer): Work<CrConfig> {
 }
 
 /** A status of a wrong type is left out: a monitor needs none here. */
-function* decodeStatuses(servers: readonly [string, unknown][]): Work<Map<CacheName, string>> {
+function decodeStatuses(servers: Readonly<Record<string, unknown>>): Work<Map<CacheName, string>> {
   const shared = new SharedTexts();
-  return new Map(
-    yield* mapped(servers, ([name, server]) => {
-      const status = statusIn(server);
-      return [cacheName(name), typeof status === 'string' ? shared.text(status) : ''] as const;
-    }),
-  );
+  return mapOf(keysOf(servers), (name) => {
+    const status = statusIn(servers[name]);
+    return [cacheName(name), typeof status === 'string' ? shared.text(status) : ''];
+  });
 }
 
 function decodeStats(stats: Fields): CrConfigStats {

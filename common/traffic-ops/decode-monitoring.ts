@@ -1,7 +1,7 @@
 import { cachegroupName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
 import { SharedTexts } from '../shared-texts.ts';
-import { finish, mapped, type Work } from '../work.ts';
+import { finish, mapOf, mapped, type Work } from '../work.ts';
 import { documentSlicer } from './answer-body.ts';
 import { decodeProfile } from './decode-profiles.ts';
 import { decodeCache, decodeDeliveryService, decodeMonitor } from './decode-servers.ts';
@@ -80,11 +80,11 @@ function* decode(value: unknown, shared: SharedTexts): Work<MonitoringConfig> {
         : decodeCache(new Fields(item, `trafficServers[${index}]`), shared),
     );
     return {
-      caches: mapBy(caches, (cache) => cache.name),
-      monitors: mapBy(yield* each('trafficMonitors', decodeMonitor), (monitor) => monitor.name),
+      caches: yield* mapBy(caches, (cache) => cache.name),
+      monitors: yield* mapBy(yield* each('trafficMonitors', decodeMonitor), (monitor) => monitor.name),
       cachegroups: new Map(yield* each('cacheGroups', decodeCachegroup)),
-      profiles: mapBy(yield* each('profiles', decodeProfile), (profile) => profile.name),
-      deliveryServices: mapBy(
+      profiles: yield* mapBy(yield* each('profiles', decodeProfile), (profile) => profile.name),
+      deliveryServices: yield* mapBy(
         yield* each('deliveryServices', decodeDeliveryService),
         (service) => service.xmlId,
       ),
@@ -150,6 +150,6 @@ function intervalProblem(config: MonitoringConfig, key: MonitorParameter): strin
   return Math.trunc(interval) > 0 ? undefined : `${place} is ${interval}: must be at least 1 (milliseconds)`;
 }
 
-function mapBy<Key, Item>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item> {
-  return new Map(items.map((item) => [keyOf(item), item]));
+function mapBy<Key, Item>(items: readonly Item[], keyOf: (item: Item) => Key): Work<Map<Key, Item>> {
+  return mapOf(items, (item) => [keyOf(item), item]);
 }

@@ -106,8 +106,13 @@ export class Fields {
    * The entries of an object whose keys are data and therefore case-sensitive, in the order of the document.
    */
   entries(key: string): [string, unknown][] {
+    return entriesOf(this.dictionary(key));
+  }
+
+  /** The same object as it is, for one that is too large for a list of its entries. */
+  dictionary(key: string): Readonly<Record<string, unknown>> {
     const value = this.raw(key) ?? {};
-    if (typeof value === 'object' && !Array.isArray(value)) return entriesOf(value);
+    if (typeof value === 'object' && !Array.isArray(value)) return value as Record<string, unknown>;
     throw wrongType(this.place(key), value, 'an object');
   }
 }

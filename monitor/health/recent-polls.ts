@@ -67,10 +67,11 @@ export class RecentPolls {
 
   #rebuild(rows: number, room: number): void {
     const table = new Table(rows, room);
-    for (const [place, [cache, row]] of [...this.#rows].entries()) {
+    let place = 0;
+    this.#rows.forEach((row, cache) => {
       if (row < this.#table.rows) table.take(place, this.#table, row);
-      this.#rows.set(cache, place);
-    }
+      this.#rows.set(cache, place++);
+    });
     this.#table = table;
   }
 }

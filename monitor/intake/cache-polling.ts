@@ -3,7 +3,7 @@ import { Notices } from '../../common/notices.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
-import { finish, mapped, type Work } from '../../common/work.ts';
+import { filtered, finish, mapped, setOf, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { collectGarbageSoon } from '../garbage-collection.ts';
 import type { CacheState, PolledCache, PollerName } from '../health/cache-state.ts';
@@ -152,7 +152,7 @@ export class CachePolling {
     if (applied !== this.#applied) collectGarbageSoon();
     this.#applied = applied;
     this.#lackedFamily = lackedFamily(familiesOfHost());
-    const cachegroups = new Set(subjects.map(({ server }) => server.cachegroup));
+    const cachegroups = yield* setOf(subjects, ({ server }) => server.cachegroup);
     for (const tally of Object.values(this.tallies)) tally.retain(cachegroups);
     const { plan, polledElsewhere } = yield* planPolling(
       monitoring,
@@ -161,7 +161,7 @@ export class CachePolling {
     );
     this.#plan = plan;
     if (!settings.statPolling) return [];
-    const polled = new Set(plan.targets.map(({ cache }) => cache));
+    const polled = yield* setOf(plan.targets, ({ cache }) => cache);
     const input = { config: monitoring, subjects, polled, polledElsewhere, document: config.document };
     return yield* this.#options.statistics.configureInSteps(input, nowMs);
   }
@@ -177,8 +177,8 @@ export class CachePolling {
     const { targets, witnesses, shortestTimeoutMs } = this.#plan;
     const manner = { accept: settings.httpPollingFormat, maxBodyBytes: settings.maxBodyBytes };
     this.#isStopped = false;
-    const asked = targets.filter(isAsked);
-    this.#options.contact.follow(new Set(asked.map(({ cache }) => cache)), shortestTimeoutMs);
+    const asked = yield* filtered(targets, isAsked);
+    this.#options.contact.follow(yield* setOf(asked, ({ cache }) => cache), shortestTimeoutMs);
     this.#witnesses.apply({ circles: [asked, witnesses], ...manner });
     this.guests.apply(this.#applied);
     yield;
@@ -192,7 +192,7 @@ export class CachePolling {
       const stat = { ...manner, intervalMs: parameters.statIntervalMs, keepAlive: parameters.statKeepAlive };
       yield* this.#stat.applyInSteps(yield* mapped(targets, statTarget), stat);
     }
-    const polled = new Set(targets.map(({ cache }) => cache));
+    const polled = yield* setOf(targets, ({ cache }) => cache);
     for (const known of [this.#shapes, this.recent, this.costly]) {
       yield;
       known.keepOnly(polled);

@@ -104,7 +104,7 @@ export class GroupAsking {
     arrivedMs: number,
   ): Work {
     const polled = yield* polledPeerInSteps(group, url, { endMs, steadyMs: arrivedMs, outcome });
-    yield;
+    const compared = yield* this.states.compare(polled);
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { contact, onAnswer } = this.#options;
     contact.groupAsked({ group, durationMs, isAnswered: caches !== null });
@@ -115,7 +115,7 @@ export class GroupAsking {
     // A later answer of another member was parsed first.
     if (arrivedMs < (this.#takenMs.get(group) ?? 0)) return;
     this.#takenMs.set(group, arrivedMs);
-    this.states.record(polled);
+    this.states.record(polled, compared);
     if (polled.outcome.kind === 'error') {
       const reason = outcome.kind === 'failure' ? outcome.failure.text : polled.outcome.reason;
       this.#logSilence(group, member, reason, endMs);

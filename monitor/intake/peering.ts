@@ -106,8 +106,8 @@ export class Peering {
   *#read(result: PeerResult, arrivedMs: number): Work {
     const { peer, url } = result.target;
     const polled = yield* polledPeerInSteps(peer, url, { ...result, steadyMs: arrivedMs });
-    yield;
-    this.#onChange(this.states.record(polled), polled.endMs);
+    const compared = yield* this.states.compare(polled);
+    this.#onChange(this.states.record(polled, compared), polled.endMs);
     this.#observe(steadyMs());
     // A peer that has stopped polling still answers, but its answer does not count (D154).
     const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;

@@ -1,6 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import type { Work } from '../../common/work.ts';
+import { filtered, setOf, type Work } from '../../common/work.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { isSameMachine, type Subject } from '../health/subject.ts';
@@ -27,16 +27,19 @@ export function* planPolling(
 ): Work<{ readonly plan: PollingPlan; readonly polledElsewhere: ReadonlySet<CacheName> }> {
   const { targets } = yield* planTargetsInSteps(monitoring, protocol);
   const online = (yield* planTargetsInSteps(monitoring, protocol, ['ONLINE'])).targets;
-  const others = targets.filter(({ cache }) => elsewhere.has(cache));
+  const others = yield* filtered(targets, ({ cache }) => elsewhere.has(cache));
+  let shortestTimeoutMs: number | null = null;
+  for (const target of targets) {
+    if (isAsked(target))
+      shortestTimeoutMs = Math.min(shortestTimeoutMs ?? target.timeoutMs, target.timeoutMs);
+    yield;
+  }
   const plan = {
-    targets: targets.filter(({ cache }) => !elsewhere.has(cache)),
-    witnesses: someOf([...others, ...online]),
-    shortestTimeoutMs: targets
-      .filter(isAsked)
-      .reduce<number | null>((least, { timeoutMs }) => Math.min(least ?? timeoutMs, timeoutMs), null),
+    targets: yield* filtered(targets, ({ cache }) => !elsewhere.has(cache)),
+    witnesses: someOf(others.concat(online)),
+    shortestTimeoutMs,
   };
-  yield;
-  return { plan, polledElsewhere: new Set(others.map(({ cache }) => cache)) };
+  return { plan, polledElsewhere: yield* setOf(others, ({ cache }) => cache) };
 }
 
 /** Noop polls send no request. */

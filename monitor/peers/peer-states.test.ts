@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { finish } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { DISTRIBUTED_PEERS, PEERS, type PeerKind, PeerStates } from './peer-states.ts';
 import { answered, answerOf, failed, opinion } from './testing/answers.ts';
@@ -31,6 +32,16 @@ describe('a peer', () => {
     assert.equal(peers.opinions(edge1)[0]?.isAvailable, true);
     assert.deepEqual(peers.opinions(cacheName('edge-9')), []);
     assert.deepEqual(told(), ['tm-b: Peer is reachable']);
+  });
+
+  it('reports all of its caches as changed if its last answer expired during the comparison', () => {
+    const { peers } = watched();
+    peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
+    const same = answered('tm-b', answerOf({ 'edge-1': 'up 4' }));
+    const compared = finish(peers.compare(same));
+    assert.deepEqual(compared.change.caches, []);
+    assert.deepEqual(peers.expire(same.steadyMs + STALE_MS, 0).caches, [edge1]);
+    assert.deepEqual(peers.record(same, compared).caches, [edge1]);
   });
 
   it('has an event when it comes and when it goes, not in between', () => {

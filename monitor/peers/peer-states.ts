@@ -1,4 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from '../parse/peer-answer.ts';
 
@@ -50,6 +51,15 @@ export interface PeerChange {
   readonly deliveryServices: readonly DeliveryServiceId[];
 }
 
+/** The part of taking in a result that goes through all caches. */
+export interface Comparison {
+  readonly before: PeerAnswer;
+  readonly now: PeerAnswer;
+  readonly change: PeerChange;
+  /** `traceOf` the new answer. */
+  readonly trace: number;
+}
+
 const NO_CHANGE: PeerChange = { caches: [], deliveryServices: [] };
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -97,18 +107,29 @@ export class PeerStates<Name extends string> {
     this.#countAvailable();
   }
 
+  /** Compares a result with the peer's last answer. Changes nothing. */
+  *compare({ peer, outcome }: PolledPeer<Name>): Work<Comparison> {
+    const before = this.#peers.get(peer)?.answer ?? NO_ANSWER;
+    const now = outcome.kind === 'answer' ? outcome.answer : NO_ANSWER;
+    return { before, now, change: yield* changeOf(before, now), trace: yield* traceOf(now) };
+  }
+
   /** Takes in a result. Ignores it if the config does not name the peer any more. */
-  record({ peer: name, endMs, steadyMs, outcome }: PolledPeer<Name>): PeerChange {
+  record(polled: PolledPeer<Name>, compared: Comparison = finish(this.compare(polled))): PeerChange {
+    const { peer: name, endMs, steadyMs, outcome } = polled;
     const peer = this.#peers.get(name);
     if (peer === undefined) return NO_CHANGE;
     const before = peer.answer;
     peer.lastMs = endMs;
     peer.steadyMs = steadyMs;
-    peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, outcome.answer);
+    peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, compared.trace);
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.heardMs = endMs;
     this.#settle(peer, endMs);
-    return this.#changed(before, peer.answer);
+    this.#revision++;
+    // The last answer may have expired or been replaced during the comparison, and the new one may not count.
+    const isValid = compared.before === before && compared.now === peer.answer;
+    return isValid ? compared.change : finish(changeOf(before, peer.answer));
   }
 
   /**
@@ -126,9 +147,8 @@ export class PeerStates<Name extends string> {
       peer.answer = NO_ANSWER;
       peer.error = `no result for ${Math.trunc(ageMs)} ms`;
       this.#settle(peer, nowMs);
-      const { caches, deliveryServices } = this.#changed(before, NO_ANSWER);
-      for (const name of caches) change.caches.add(name);
-      for (const id of deliveryServices) change.deliveryServices.add(id);
+      for (const name of before.caches.keys()) change.caches.add(name);
+      for (const id of before.deliveryServices.keys()) change.deliveryServices.add(id);
     }
     return { caches: [...change.caches], deliveryServices: [...change.deliveryServices] };
   }
@@ -172,8 +192,7 @@ export class PeerStates<Name extends string> {
    * Why an answer does not count although it came: a peer that has stopped polling would keep dead caches up
    * forever (D154). null: it counts.
    */
-  #idleReason(peer: KnownPeer<Name>, answer: PeerAnswer): string | null {
-    const trace = traceOf(answer);
+  #idleReason(peer: KnownPeer<Name>, trace: number): string | null {
     if (trace === 0 || trace !== peer.trace) {
       peer.trace = trace;
       peer.traceMs = peer.steadyMs;
@@ -181,14 +200,6 @@ export class PeerStates<Name extends string> {
     const idleMs = peer.steadyMs - peer.traceMs;
     if (idleMs < this.#idleAfterMs) return null;
     return `it has reported no new poll of a cache for ${Math.trunc(idleMs / 1000)} s`;
-  }
-
-  #changed(before: PeerAnswer, now: PeerAnswer): PeerChange {
-    this.#revision++;
-    return {
-      caches: differing(before.caches, now.caches, sameOpinion),
-      deliveryServices: differing(before.deliveryServices, now.deliveryServices, (a, b) => a === b),
-    };
   }
 
   /** A peer is available unless there is an error. */
@@ -230,11 +241,22 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
 });
 
 /** Changes with each poll that a peer reports; 0: it reports none, like old Traffic Monitors. */
-function traceOf({ caches }: PeerAnswer): number {
+function* traceOf({ caches }: PeerAnswer): Work<number> {
   let trace = 0;
-  // The sum of whole times would be too large to be exact.
-  for (const { lastPollMs } of caches.values()) trace += (lastPollMs ?? 0) % 2 ** 31;
+  let seen = 0;
+  for (const { lastPollMs } of caches.values()) {
+    // The sum of whole times would be too large to be exact.
+    trace += (lastPollMs ?? 0) % 2 ** 31;
+    if (++seen % STEP_ITEMS === 0) yield;
+  }
   return trace;
+}
+
+function* changeOf(before: PeerAnswer, now: PeerAnswer): Work<PeerChange> {
+  return {
+    caches: yield* differing(before.caches, now.caches, sameOpinion),
+    deliveryServices: yield* differing(before.deliveryServices, now.deliveryServices, (a, b) => a === b),
+  };
 }
 
 /** Whether two opinions have the same effect. The text counts only if the cache is down: see `combine`. */
@@ -245,17 +267,19 @@ const sameOpinion = (a: PeerOpinion, b: PeerOpinion): boolean =>
   (a.isAvailable || a.status === b.status);
 
 /** Keys whose values differ, or that only one of both has. */
-function differing<K, V>(
+function* differing<K, V>(
   before: ReadonlyMap<K, V>,
   now: ReadonlyMap<K, V>,
   same: (a: V, b: V) => boolean,
-): K[] {
+): Work<K[]> {
   const keys: K[] = [];
   let kept = 0;
+  let seen = 0;
   for (const [key, value] of now) {
     const was = before.get(key);
     if (was !== undefined) kept++;
     if (was === undefined || !same(was, value)) keys.push(key);
+    if (++seen % STEP_ITEMS === 0) yield;
   }
   if (kept < before.size) for (const key of before.keys()) if (!now.has(key)) keys.push(key);
   return keys;

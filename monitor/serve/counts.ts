@@ -1,3 +1,4 @@
+import { finish, inBatches, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { int64 } from '../stats/go-numbers.ts';
 import { newestVitals } from './newest-vitals.ts';
@@ -17,9 +18,23 @@ export const downCount = (caches: readonly CacheState[]): string =>
   );
 
 /** `/api/bandwidth-kbps`: outgoing traffic of the caches that answer, with six decimals. */
-export const bandwidthKbps = (caches: readonly CacheState[]): string =>
-  caches.reduce((sum, state) => sum + (newestVitals(state)?.kbpsOut ?? 0), 0).toFixed(6);
+export const bandwidthKbps = (caches: readonly CacheState[]): string => finish(bandwidthInSteps(caches));
+
+export function* bandwidthInSteps(caches: readonly CacheState[]): Work<string> {
+  return (yield* summed(caches, (state) => newestVitals(state)?.kbpsOut ?? 0)).toFixed(6);
+}
 
 /** `/api/bandwidth-capacity-kbps`. */
-export const capacityKbps = (caches: readonly CacheState[]): string =>
-  String(int64(caches.reduce((sum, state) => sum + state.capacityKbps, 0)));
+export const capacityKbps = (caches: readonly CacheState[]): string => finish(capacityInSteps(caches));
+
+export function* capacityInSteps(caches: readonly CacheState[]): Work<string> {
+  return String(int64(yield* summed(caches, (state) => state.capacityKbps)));
+}
+
+function* summed(caches: readonly CacheState[], amountOf: (state: CacheState) => number): Work<number> {
+  let total = 0;
+  yield* inBatches(caches, (batch) => {
+    total = batch.reduce((sum, state) => sum + amountOf(state), total);
+  });
+  return total;
+}

@@ -1,5 +1,5 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
-import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
+import { finish, mapped, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { Subject } from '../health/subject.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
@@ -76,7 +76,7 @@ export class CrStatesWriter {
     const isLaidOut = sorted === this.#sorted;
     // If this fails halfway, the next document is laid out again.
     this.#sorted = null;
-    const deliveryServices = this.#writeDeliveryServices();
+    const deliveryServices = yield* this.#writeDeliveryServices();
     if (isLaidOut) yield* this.#revise(yield* this.#changes(sorted, deliveryServices));
     else this.#document = yield* bytesOf(this.#layOut(sorted, deliveryServices));
     this.#sorted = sorted;
@@ -170,14 +170,14 @@ export class CrStatesWriter {
     this.#times[index] = lastPollMs ?? NEVER;
   }
 
-  #writeDeliveryServices(): string {
+  *#writeDeliveryServices(): Work<string> {
     const { deliveryServices } = this.#view;
-    return deliveryServices.sorted
-      .map(
-        (id) =>
-          `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
-      )
-      .join(',');
+    const entries = yield* mapped(
+      deliveryServices.sorted,
+      (id) =>
+        `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
+    );
+    return entries.join(',');
   }
 }
 

@@ -3,14 +3,14 @@ import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
 import { Slicer } from '../../common/slicer.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import type { Work } from '../../common/work.ts';
+import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { SIGHTING } from '../parse/sighting.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { int64 } from '../stats/go-numbers.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc } from './config-doc.ts';
-import { availableCount, bandwidthKbps, cacheCount, capacityKbps, downCount } from './counts.ts';
+import { availableCount, bandwidthInSteps, cacheCount, capacityInSteps, downCount } from './counts.ts';
 import { type CrStatesView, CrStatesWriter } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
 import { eventLog } from './event-log.ts';
@@ -63,10 +63,14 @@ export function routesOf(served: Served): readonly Route[] {
   // Stat polls measure the capacity better. Without them, the health polls have to do.
   const capacityOf = ({ subject, capacityKbps: byHealth }: CacheState): number =>
     countsStatistics() ? statistics.traffic.capacityKbps(subject.name) : byHealth;
-  const bandwidth = (): string =>
-    countsStatistics() ? statistics.traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted);
-  const capacity = (): string =>
-    countsStatistics() ? String(int64(statistics.traffic.totalCapacityKbps)) : capacityKbps(states.sorted);
+  const bandwidth = (): Work<string> =>
+    countsStatistics()
+      ? oneStep(() => statistics.traffic.totalKbps.toFixed(6))
+      : bandwidthInSteps(states.sorted);
+  const capacity = (): Work<string> =>
+    countsStatistics()
+      ? oneStep(() => String(int64(statistics.traffic.totalCapacityKbps)))
+      : capacityInSteps(states.sorted);
   // Its own, so that CrStates never waits for other answers.
   const crStatesSlicer = new Slicer();
   const crStatesBody = (view: CrStatesView): (() => Prepared) => {
@@ -147,8 +151,8 @@ export function routesOf(served: Served): readonly Route[] {
     number('/api/cache-count', () => cacheCount(states.sorted)),
     number('/api/cache-available-count', () => availableCount(states.sorted)),
     number('/api/cache-down-count', () => downCount(states.sorted)),
-    number('/api/bandwidth-kbps', bandwidth),
-    number('/api/bandwidth-capacity-kbps', capacity),
+    number('/api/bandwidth-kbps', () => finish(bandwidth())),
+    number('/api/bandwidth-capacity-kbps', () => finish(capacity())),
     text('/api/version', 'text/plain', () => versionText(identity)),
     text('/api/traffic-ops-uri', 'text/uri-list', () => withoutCredentials(served.settings().ops.url)),
     { path: '/api/monitor-config', answer: () => json(documents.monitoring(needed(served))) },

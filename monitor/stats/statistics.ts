@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../common/work.ts';
+import { filtered, finish, mapOf, setOf, type Work } from '../../common/work.ts';
 import { countersMsOf, resultTimeMs } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
@@ -97,12 +97,13 @@ export class Statistics {
       this.#hosts = hosts;
     }
     yield;
-    const limits = new Map(historyLimits(config));
-    for (const name of limits.keys()) if (!polled.has(name)) limits.delete(name);
-    yield;
+    const limits = yield* mapOf(
+      yield* filtered(historyLimits(config), ([name]) => polled.has(name)),
+      (entry) => entry,
+    );
     this.history.apply(limits);
     yield;
-    this.#watched = new Set([...polled, ...polledElsewhere]);
+    this.#watched = yield* setOf([...polled, ...polledElsewhere], (name) => name);
     yield* this.#share(polled, polledElsewhere, nowMs);
     this.traffic.apply(this.#watched);
     this.services.configure({ subjects, polled: this.#watched, services: serviceConfigs(config, hosts) });

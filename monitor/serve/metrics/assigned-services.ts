@@ -1,5 +1,5 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
-import type { Work } from '../../../common/work.ts';
+import { setOf, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 
 /** The states have a new list of caches for each snapshot. */
@@ -11,7 +11,7 @@ export function* assignedServices(caches: readonly CacheState[]): Work<ReadonlyS
   if (found !== undefined) return found;
   const assigned = new Set<DeliveryServiceId>();
   // Many caches share one list.
-  for (const list of new Set(caches.map(({ subject }) => subject.deliveryServices))) {
+  for (const list of yield* setOf(caches, ({ subject }) => subject.deliveryServices)) {
     for (const id of list) assigned.add(id);
     yield;
   }

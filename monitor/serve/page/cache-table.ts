@@ -1,3 +1,4 @@
+import { STEP_ITEMS } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import { statusText } from '../cache-statuses.ts';
@@ -49,12 +50,13 @@ export interface CacheTableSource {
 export function* cacheTableParts(source: CacheTableSource): Generator<string> {
   const { caches, isAvailable, sinceOf, capacityKbps, kbpsElsewhere } = source;
   const cachegroups = new Map<string, number>();
-  for (const {
-    subject: { server },
-  } of caches)
-    if (!cachegroups.has(server.cachegroup)) cachegroups.set(server.cachegroup, cachegroups.size);
   // A new snapshot may move a cache while the rows are made.
-  const places = caches.map(({ subject }) => cachegroups.get(subject.server.cachegroup));
+  const places: (number | undefined)[] = [];
+  for (const { subject } of caches) {
+    const { cachegroup } = subject.server;
+    if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
+    if (places.push(cachegroups.get(cachegroup)) % STEP_ITEMS === 0) yield '';
+  }
   yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
   yield* arrayParts(caches.entries(), ([index, state]) => {
     const { subject, health, verdict } = state;

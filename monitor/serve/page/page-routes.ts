@@ -18,8 +18,8 @@ const SETTLE_MS = 1000;
 export interface SharedFigures {
   readonly isAvailable: (state: CacheState) => boolean;
   readonly capacityOf: (state: CacheState) => number;
-  readonly bandwidthKbps: () => string;
-  readonly capacityKbps: () => string;
+  readonly bandwidthKbps: () => Work<string>;
+  readonly capacityKbps: () => Work<string>;
 }
 
 /** Routes for the page, in addition to those of the Go monitor; docs/page.md. Other programs may use them. */
@@ -60,11 +60,8 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     }),
   );
   function* tell(): Work<string> {
-    // Each of these walks over all caches.
-    const bandwidthKbps = Number(figures.bandwidthKbps());
-    yield;
-    const totalKbps = Number(figures.capacityKbps());
-    yield;
+    const bandwidthKbps = Number(yield* figures.bandwidthKbps());
+    const totalKbps = Number(yield* figures.capacityKbps());
     return yield* overviewInSteps({
       identity,
       monitor: served.monitorName(),
