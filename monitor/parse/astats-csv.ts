@@ -1,4 +1,4 @@
-import type { Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { readCsvLines } from './csv-lines.ts';
 import { floatFromText } from './number-text.ts';
 import type { StatValue } from './payload-stats.ts';
@@ -27,7 +27,7 @@ const NO_STATISTICS = [
 ] as const;
 
 /** Reads astats in CSV: the entries of `ats` and of `system` as lines of one table (reference 4.3). */
-export function* readAstatsCsv({ cache, body }: Payload): Work<Sample> {
+export function* readAstatsCsvInSteps({ cache, body }: Payload): Work<Sample> {
   const values = yield* readValues(body);
   const loadavg = required(values, 'proc.loadavg', `failed to parse loadavg line for cache '${cache}'`);
   const loadAverages = explaining(
@@ -51,6 +51,8 @@ export function* readAstatsCsv({ cache, body }: Payload): Work<Sample> {
     stats: values,
   };
 }
+
+export const readAstatsCsv = (payload: Payload): Sample => finish(readAstatsCsvInSteps(payload));
 
 function* readValues(body: Buffer): Work<Values> {
   const values: Values = new Map();

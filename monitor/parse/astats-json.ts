@@ -1,4 +1,4 @@
-import type { Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { AstatsStats, type AstatsSystem, addSystem, readAstatsSystem, systemNames } from './astats-system.ts';
 import { readCacheBody } from './cache-json.ts';
 import { objectField, statsField } from './json-fields.ts';
@@ -8,7 +8,7 @@ import type { PayloadStats } from './payload-stats.ts';
 import { readLoadavgLine } from './proc-loadavg.ts';
 import { interfaceOf, mustBeReported, readNetDevLine } from './proc-net-dev.ts';
 import type { Payload, Sample } from './sample.ts';
-import { readShaped, shapesFor } from './shaped-payload.ts';
+import { readShapedInSteps, shapesFor } from './shaped-payload.ts';
 import { timestampOf } from './timestamp.ts';
 import { explaining } from './unreadable.ts';
 
@@ -18,9 +18,9 @@ const ATS: FlatMember = { name: 'ats', hidden: new Set(), added: systemNames };
  * Reads astats in JSON: `{"ats":{…},"system":{…}}` (reference 4.2).
  * An `ats` that is missing or no object counts as empty: a cache may answer a health poll without it (D1).
  */
-export function* readAstatsJson(payload: Payload): Work<Sample> {
+export function* readAstatsJsonInSteps(payload: Payload): Work<Sample> {
   const shapes = shapesFor(payload);
-  const shaped = shapes === null ? null : yield* readShaped(payload, shapes, ATS.name);
+  const shaped = shapes === null ? null : yield* readShapedInSteps(payload, shapes, ATS.name);
   if (shaped !== null) {
     const system = readAstatsSystem(objectField(shaped.rest, 'system'));
     addSystem(shaped.table, system);
@@ -33,6 +33,8 @@ export function* readAstatsJson(payload: Payload): Work<Sample> {
   if (shapes !== null) yield* shapes.learn(payload.cache, payload.body, ATS, ats);
   return sample;
 }
+
+export const readAstatsJson = (payload: Payload): Sample => finish(readAstatsJsonInSteps(payload));
 
 function sampleOf({ cache }: Payload, system: AstatsSystem, stats: PayloadStats): Sample {
   const { procNetDev, procLoadavg } = system;

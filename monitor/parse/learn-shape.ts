@@ -1,5 +1,5 @@
 import { keysOf } from '../../common/large-json.ts';
-import { STEP_ITEMS, type Work } from '../../common/work.ts';
+import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import { FlatShape, LONGEST_SHAPED_TEXT, type ShapeParts } from './flat-shape.ts';
 import type { JsonObject } from './json-value.ts';
 import { StatNames } from './stat-table.ts';
@@ -29,7 +29,11 @@ export const isLarge = (object: JsonObject): boolean => keysOf(object).length >=
  *
  * @param object the member's value, from the JSON parser
  */
-export function* learnShape(body: Buffer, member: FlatMember, object: JsonObject): Work<FlatShape | null> {
+export function* learnShapeInSteps(
+  body: Buffer,
+  member: FlatMember,
+  object: JsonObject,
+): Work<FlatShape | null> {
   if (!isLarge(object)) return null;
   const found = keysOf(object);
   const hidden = [...member.hidden].filter((name) => Object.hasOwn(object, name));
@@ -50,6 +54,9 @@ export function* learnShape(body: Buffer, member: FlatMember, object: JsonObject
     names: new StatNames(shown.concat(member.added, hidden), shownCount),
   });
 }
+
+export const learnShape = (body: Buffer, member: FlatMember, object: JsonObject): FlatShape | null =>
+  finish(learnShapeInSteps(body, member, object));
 
 const isFlat = (value: unknown): boolean =>
   typeof value === 'string'

@@ -2,7 +2,7 @@ import type { CacheName } from '../../common/ids.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { FlatReading, FlatShape } from './flat-shape.ts';
 import type { JsonObject } from './json-value.ts';
-import { type FlatMember, isLarge, learnShape } from './learn-shape.ts';
+import { type FlatMember, isLarge, learnShapeInSteps } from './learn-shape.ts';
 
 /** Limit for all shapes together: enough for a thousand different ones. Caches may share shapes. */
 const MOST_BYTES = 96 * 2 ** 20;
@@ -58,7 +58,7 @@ export class ShapeMemory {
     if ((known.misses & (known.misses - 1)) !== 0) return;
     this.#hold(known, null);
     if (this.#bytes >= this.#mostBytes) return;
-    const shape = yield* learnShape(body, member, object);
+    const shape = yield* learnShapeInSteps(body, member, object);
     // A shape that cannot read its own body is useless.
     if (shape === null || (yield* shape.read(body)) === null) return;
     this.#hold(this.#knownOf(cache), shape);

@@ -1,5 +1,5 @@
 import { PART_BYTES } from '../../common/large-json.ts';
-import type { Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { FlatReading } from './flat-shape.ts';
 import { type JsonObject, readJsonObject } from './json-value.ts';
 import type { Payload } from './sample.ts';
@@ -26,7 +26,7 @@ export const shapesFor = ({ body, shapes }: Payload): ShapeMemory | null =>
  *
  * @param member name of the first member of the document, which holds the statistics
  */
-export function* readShaped(
+export function* readShapedInSteps(
   { cache, body }: Payload,
   shapes: ShapeMemory,
   member: string,
@@ -37,6 +37,9 @@ export function* readShaped(
   // If two members have the same name, the last one counts.
   return rest === null || Object.hasOwn(rest, member) ? null : { table: reading.table, rest };
 }
+
+export const readShaped = (payload: Payload, member: string): ShapedPayload | null =>
+  payload.shapes === undefined ? null : finish(readShapedInSteps(payload, payload.shapes, member));
 
 /** Matches the separator before the next member, or the position before the end of the document. */
 const NEXT_MEMBER = /^[ \t\r\n]*(?:,[ \t\r\n]*(?=")|(?=\}))/;

@@ -1,4 +1,4 @@
-import { STEP_ITEMS, type Work } from '../../common/work.ts';
+import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { PayloadStats, StatValue } from './payload-stats.ts';
 
 /** Kind of a value in a table: a number. */
@@ -115,7 +115,7 @@ export class StatTable implements PayloadStats {
  *
  * @param most longest table; further statistics are left out
  */
-export function* tabulated(stats: PayloadStats, most: number): Work<StatTable> {
+export function* tabulatedInSteps(stats: PayloadStats, most: number): Work<StatTable> {
   const names: string[] = [];
   const values: StatValue[] = [];
   let seen = 0;
@@ -135,3 +135,6 @@ export function* tabulated(stats: PayloadStats, most: number): Work<StatTable> {
   }
   return table;
 }
+
+export const tabulated = (stats: PayloadStats, most: number): StatTable =>
+  finish(tabulatedInSteps(stats, most));

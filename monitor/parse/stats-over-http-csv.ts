@@ -1,4 +1,4 @@
-import type { Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { readCsvLines } from './csv-lines.ts';
 import { digitsEnd, floatFromText } from './number-text.ts';
 import type { StatValue } from './payload-stats.ts';
@@ -11,7 +11,7 @@ import {
 import { Unreadable } from './unreadable.ts';
 
 /** Reads the lines of `global`; values are numbers, lines with anything else are left out (reference 4.4). */
-export function* readStatsOverHttpCsv(body: Buffer): Work<GlobalTable> {
+export function* readStatsOverHttpCsvInSteps(body: Buffer): Work<GlobalTable> {
   const stats = new Map<string, StatValue>();
   const system = new Map<string, StatValue>();
   const exact = new Map<string, string>();
@@ -35,3 +35,6 @@ export function* readStatsOverHttpCsv(body: Buffer): Work<GlobalTable> {
     stats,
   };
 }
+
+export const readStatsOverHttpCsv = (text: string): GlobalTable =>
+  finish(readStatsOverHttpCsvInSteps(Buffer.from(text)));

@@ -1,12 +1,12 @@
 import { keysOf, PART_BYTES } from '../../common/large-json.ts';
-import type { Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import { readCacheBody } from './cache-json.ts';
 import { objectField } from './json-fields.ts';
 import type { JsonObject } from './json-value.ts';
 import type { FlatMember } from './learn-shape.ts';
 import { ObjectStats } from './payload-stats.ts';
 import type { Payload } from './sample.ts';
-import { readShaped, shapesFor } from './shaped-payload.ts';
+import { readShapedInSteps, shapesFor } from './shaped-payload.ts';
 import type { StatNames, StatTable } from './stat-table.ts';
 import { type GlobalTable, interfaceCounterNames, SYSTEM_NAMES } from './stats-over-http-global.ts';
 import { Unreadable } from './unreadable.ts';
@@ -16,10 +16,10 @@ const GLOBAL: FlatMember = { name: 'global', hidden: SYSTEM_NAMES, added: [] };
 const INTERFACE_COUNTER = /"(plugin\.system_stats\.net\.[^"\\]*)"\s*:\s*(\d+)(?![\d.eE])/g;
 
 /** Reads `{"global":{…}}`; values may be numbers or texts (reference 4.4). */
-export function* readStatsOverHttpJson(payload: Payload): Work<GlobalTable> {
+export function* readStatsOverHttpJsonInSteps(payload: Payload): Work<GlobalTable> {
   const { body } = payload;
   const shapes = shapesFor(payload);
-  const shaped = shapes === null ? null : yield* readShaped(payload, shapes, GLOBAL.name);
+  const shaped = shapes === null ? null : yield* readShapedInSteps(payload, shapes, GLOBAL.name);
   const table = shaped === null ? yield* parsedGlobal(payload) : yield* shapedGlobal(shaped.table);
   const isRounded = (name: string): boolean => {
     const value = table.get(name);
@@ -29,6 +29,9 @@ export function* readStatsOverHttpJson(payload: Payload): Work<GlobalTable> {
   const exact = yield* digitsInSource(body, table);
   return { ...table, exactDigits: (name) => exact.get(name) };
 }
+
+export const readStatsOverHttpJson = (payload: Payload): GlobalTable =>
+  finish(readStatsOverHttpJsonInSteps(payload));
 
 function* parsedGlobal(payload: Payload): Work<GlobalTable> {
   const global: JsonObject = objectField(yield* readCacheBody(payload.body), GLOBAL.name);

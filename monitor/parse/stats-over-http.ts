@@ -2,9 +2,9 @@ import type { Work } from '../../common/work.ts';
 import { bodyKind } from './content-type.ts';
 import { payloadFormat } from './payload-format.ts';
 import type { Payload, Sample } from './sample.ts';
-import { readStatsOverHttpCsv } from './stats-over-http-csv.ts';
+import { readStatsOverHttpCsvInSteps } from './stats-over-http-csv.ts';
 import { readInterfaces } from './stats-over-http-interfaces.ts';
-import { readStatsOverHttpJson } from './stats-over-http-json.ts';
+import { readStatsOverHttpJsonInSteps } from './stats-over-http-json.ts';
 import { readLoadAverages } from './stats-over-http-load.ts';
 import { timestampOf } from './timestamp.ts';
 import { explaining, Unreadable } from './unreadable.ts';
@@ -18,7 +18,9 @@ const REFRESH_MS = 5000;
 function* readStatsOverHttp(payload: Payload): Work<Sample> {
   const { cache, body, contentType } = payload;
   const kind = bodyKind(contentType, 'statsOverHTTP');
-  const global = yield* kind === 'json' ? readStatsOverHttpJson(payload) : readStatsOverHttpCsv(body);
+  const global = yield* kind === 'json'
+    ? readStatsOverHttpJsonInSteps(payload)
+    : readStatsOverHttpCsvInSteps(body);
   const loadAverages = explaining(
     () => `Error parsing loadavg for cache '${cache}': `,
     () => readLoadAverages(global),

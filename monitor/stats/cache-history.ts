@@ -1,6 +1,6 @@
 import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { Sample } from '../parse/sample.ts';
-import { DIGITS, OTHER, type StatNames, StatTable, tabulated } from '../parse/stat-table.ts';
+import { DIGITS, OTHER, type StatNames, StatTable, tabulatedInSteps } from '../parse/stat-table.ts';
 import type { HistoryValue } from './history-value.ts';
 import { InterfaceHistory } from './interface-history.ts';
 import { isNarrow, NO_RING, OlderEntries } from './older-entries.ts';
@@ -79,7 +79,7 @@ export class CacheHistory {
    */
   *takeInSteps(sample: Sample, timeMs: number, roomBytes = Number.POSITIVE_INFINITY): Work {
     const { stats } = sample;
-    const table = stats instanceof StatTable ? stats : yield* tabulated(stats, MOST_STATS + 1);
+    const table = stats instanceof StatTable ? stats : yield* tabulatedInSteps(stats, MOST_STATS + 1);
     if (table.names !== this.#names?.deref()) yield* this.#follow(table.names, roomBytes);
     if (this.#shownLimit !== this.#limit || this.#older.capacity !== this.#limit - 1) yield* this.#resize();
     const count = this.#layout.names.length;

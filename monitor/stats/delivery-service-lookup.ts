@@ -1,5 +1,4 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
-import { finish } from '../../common/work.ts';
 import { detached } from './history-value.ts';
 import { classify, type HostRegexes, type RegexClasses } from './host-regexes.ts';
 
@@ -37,7 +36,7 @@ export class DeliveryServiceLookup {
   readonly #hosts = new Map<string, DeliveryServiceId | null>();
 
   /** @param classes the result of `classify(all)`, if the caller has it */
-  constructor(all: readonly HostRegexes[], classes: RegexClasses = finish(classify(all))) {
+  constructor(all: readonly HostRegexes[], classes: RegexClasses = classify(all)) {
     this.#classes = classes;
     this.#known = new Set(all.map(({ xmlId }) => xmlId));
   }

@@ -1,7 +1,7 @@
 import { RE2JS } from 're2js';
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/message-of.ts';
-import type { Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 
 /** The regexes for the host names of a delivery service. */
 export interface HostRegexes {
@@ -34,7 +34,7 @@ const LONGEST_REGEX = 1000;
  * Sorts regexes into classes. An invalid or duplicate regex is left out with a warning. The Go monitor would
  * stop updating everything that it derives from the config (D42).
  */
-export function* classify(all: readonly HostRegexes[]): Work<RegexClasses> {
+export function* classifyInSteps(all: readonly HostRegexes[]): Work<RegexClasses> {
   const dotFoo = new Map<string, DeliveryServiceId>();
   const exact = new Map<string, DeliveryServiceId>();
   const patterns: { regex: RE2JS; xmlId: DeliveryServiceId }[] = [];
@@ -65,6 +65,8 @@ export function* classify(all: readonly HostRegexes[]): Work<RegexClasses> {
   }
   return { dotFoo, exact, patterns, warnings };
 }
+
+export const classify = (all: readonly HostRegexes[]): RegexClasses => finish(classifyInSteps(all));
 
 /** Compiles a regex as Go does: matching takes linear time. Returns the reason if it cannot be used. */
 function compiled(source: string): RE2JS | string {

@@ -11,7 +11,7 @@ import type { CacheReport } from './cache-report.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';
 import { DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
-import { classify } from './host-regexes.ts';
+import { classifyInSteps } from './host-regexes.ts';
 import { ReceivedReports } from './received-reports.ts';
 import { frozen } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
@@ -93,7 +93,7 @@ export class Statistics {
     yield;
     // With a new lookup, every name of every cache has to be looked up again.
     if (!isDeepStrictEqual(hosts, this.#hosts)) {
-      this.#lookup = new DeliveryServiceLookup(hosts, yield* classify(hosts));
+      this.#lookup = new DeliveryServiceLookup(hosts, yield* classifyInSteps(hosts));
       this.#hosts = hosts;
     }
     yield;
