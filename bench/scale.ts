@@ -68,8 +68,12 @@ const start = (scenario: Scenario, settings: object, isProbed: boolean): Promise
   MonitorUnderTest.startOn(largeCdn(optionsOf(scenario)), scenario.port, {
     settings: { stat_polling: scenario.hasStatistics, ...settings },
     isProbed,
-    // As docs/sizing.md says for a monitor that needs more than 6 GB.
-    nodeFlags: scenario.hasStatistics && scenario.caches > 5000 ? ['--max-old-space-size=12288'] : [],
+    nodeFlags: [
+      // The image and the packages start Node.js with one helper thread; its own default is 4.
+      `--v8-pool-size=${process.env['BENCH_HELPER_THREADS'] ?? 1}`,
+      // As docs/sizing.md says for a monitor that needs more than 6 GB.
+      ...(scenario.hasStatistics && scenario.caches > 5000 ? ['--max-old-space-size=12288'] : []),
+    ],
   });
 
 /** Prints the longest block of the event loop, CPU time and memory for a snapshot, a scrape and each route. */

@@ -34,11 +34,16 @@ export class DocumentReader {
   }
 
   name(key: string): string {
-    return nameOf(this.raw(key), this.#pathOf(key));
+    const value = this.raw(key);
+    if (isName(value)) return value;
+    throw this.wrong(key, NAME_RULE);
   }
 
   names(key: string): string[] {
-    return this.#list(key).map((item, index) => nameOf(item, `${this.#pathOf(key)}[${index}]`));
+    return this.#list(key).map((item, index) => {
+      if (isName(item)) return item;
+      throw wrong(`${this.#pathOf(key)}[${index}]`, item, NAME_RULE);
+    });
   }
 
   whole(
@@ -72,10 +77,9 @@ export class DocumentReader {
   }
 }
 
-function nameOf(value: unknown, path: string): string {
-  if (typeof value === 'string' && value !== '') return value;
-  throw wrong(path, value, 'must be a text that is not empty');
-}
+const NAME_RULE = 'must be a text that is not empty';
+
+const isName = (value: unknown): value is string => typeof value === 'string' && value !== '';
 
 function wrong(path: string, value: unknown, rule: string): AssignmentError {
   return new AssignmentError(`${path} is ${describe(value)}: ${rule}`);

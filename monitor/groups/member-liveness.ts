@@ -1,4 +1,5 @@
 import type { MonitorName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 
 /** This many polls of a member in a row have to fail before others take over its share. */
 const DEAD_AFTER_FAILURES = 3;
@@ -43,7 +44,7 @@ export class MemberLiveness {
   follow(names: readonly MonitorName[], patience: LivenessPatience, nowMs: number): void {
     this.#patience = patience;
     const wanted = new Set(names);
-    for (const name of this.#members.keys()) if (!wanted.has(name)) this.#members.delete(name);
+    keepOnly(this.#members, wanted);
     for (const name of wanted) {
       if (!this.#members.has(name))
         this.#members.set(name, { isLive: true, sinceMs: nowMs, against: 0, againstMs: 0, lastSeenMs: null });

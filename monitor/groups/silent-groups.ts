@@ -1,4 +1,5 @@
 import type { GroupName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 
 /** `pass` runs every second. After a longer pause, this process was stopped, or its clock was set. */
 const LONGEST_PAUSE_MS = 5000;
@@ -16,7 +17,7 @@ export class SilentGroups {
   /** These groups are asked from now on. */
   follow(names: readonly GroupName[]): void {
     const wanted = new Set(names);
-    for (const name of this.#silentForMs.keys()) if (!wanted.has(name)) this.#silentForMs.delete(name);
+    keepOnly(this.#silentForMs, wanted);
     for (const name of wanted) if (!this.#silentForMs.has(name)) this.#silentForMs.set(name, null);
     this.#silent = new Set([...this.#silent].filter((name) => wanted.has(name)));
   }

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 
 export interface ContactConfig {
   /** How many other groups there are. */
@@ -111,7 +112,7 @@ export class Contact {
     this.#harmlessMs = Math.max(LEAST_HARMLESS_MS, HARMLESS * (timeoutMs ?? Number.POSITIVE_INFINITY));
     // Until now there was no cache to poll, so that silence does not count.
     if (hadNobody && this.applies) this.#heardMs = this.#configuredMs;
-    for (const name of this.#doubtedMs.keys()) if (!caches.has(name)) this.#doubtedMs.delete(name);
+    keepOnly(this.#doubtedMs, caches);
     // A monitor that was cut off polls the caches of all other groups, but only until these answer it.
     const unasked = this.#catchUp?.unasked ?? [];
     for (const name of unasked) if (!caches.has(name)) this.#catchUp?.unasked.delete(name);

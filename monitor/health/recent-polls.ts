@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 
 /** One health poll of a cache, as its recent history shows it. */
 export interface RecentPoll {
@@ -60,7 +61,7 @@ export class RecentPolls {
   /** Forgets all other caches, and makes room for these. */
   keepOnly(caches: ReadonlySet<CacheName>): void {
     const { size } = this.#rows;
-    for (const name of this.#rows.keys()) if (!caches.has(name)) this.#rows.delete(name);
+    keepOnly(this.#rows, caches);
     if (this.#rows.size === size && this.#table.rows === caches.size) return;
     this.#rebuild(caches.size, this.#table.room);
   }

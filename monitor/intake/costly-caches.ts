@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { PollerName } from '../health/cache-state.ts';
 
 /** Each poll may take this much CPU time, in ms: enough for 20,000 statistics. */
@@ -91,7 +92,7 @@ export class CostlyCaches {
 
   /** Forgets all other caches. */
   keepOnly(caches: ReadonlySet<CacheName>): void {
-    for (const known of [this.#accounts.health, this.#accounts.stat, this.#warnedMs])
-      for (const cache of known.keys()) if (!caches.has(cache)) known.delete(cache);
+    for (const accounts of Object.values(this.#accounts)) keepOnly(accounts, caches);
+    keepOnly(this.#warnedMs, caches);
   }
 }

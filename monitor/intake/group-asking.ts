@@ -1,6 +1,7 @@
 import type { AssignedGroup } from '../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import { keepOnly } from '../../common/maps.ts';
 import { Notices } from '../../common/notices.ts';
 import { steadyMs } from '../../common/steady-clock.ts';
 import { inBatches, type Work } from '../../common/work.ts';
@@ -67,7 +68,7 @@ export class GroupAsking {
       groups.flatMap(({ name, members }) => [name, ...members.map((one) => one.name)]),
     );
     for (const times of [this.#takenMs, this.#heardMs.groups, this.#heardMs.members] as Map<string, number>[])
-      for (const name of times.keys()) if (!names.has(name)) times.delete(name);
+      keepOnly(times, names);
     const view = this.#options.isDevelopers === true ? 'all' : 'local';
     const asked = groups.map(({ name, members }) => ({
       name,

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { FlatReading, FlatShape } from './flat-shape.ts';
 import type { JsonObject } from './json-value.ts';
@@ -67,11 +68,7 @@ export class ShapeMemory {
 
   /** Forgets all other caches. */
   keepOnly(caches: ReadonlySet<CacheName>): void {
-    for (const [cache, known] of this.#known) {
-      if (caches.has(cache)) continue;
-      this.#hold(known, null);
-      this.#known.delete(cache);
-    }
+    keepOnly(this.#known, caches, (known) => this.#hold(known, null));
   }
 
   /** Bytes that the shapes of all caches take. */

@@ -77,7 +77,7 @@ export const SMALL_BYTES = 16_384;
 
 /**
  * The results of all pollers, in the order of their arrival. All sockets are read first: then a burst of answers
- * cannot block the event loop, and handling them together costs less. A cache has one result here at most.
+ * cannot block the event loop, and handling them together costs less. A cache has one result here per poller.
  */
 const results = new Backlog();
 

@@ -1,4 +1,5 @@
 import type { CachegroupName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import { FAILURE_CLASSES, type FailureClass } from './fetch-failure.ts';
 import { HistogramTally } from './histogram-tally.ts';
 
@@ -62,7 +63,7 @@ export class PollTally implements TurnObserver {
 
   /** Removes cachegroups that are no longer polled, so that names from old snapshots do not pile up. */
   retain(cachegroups: ReadonlySet<CachegroupName>): void {
-    for (const name of this.#byCachegroup.keys()) if (!cachegroups.has(name)) this.#byCachegroup.delete(name);
+    keepOnly(this.#byCachegroup, cachegroups);
     // Each starts at 0, so that its first failure shows as an increase.
     for (const name of cachegroups) this.#of(name);
   }

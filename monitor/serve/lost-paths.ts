@@ -21,14 +21,14 @@ export interface LostPath {
 /** Counts only what this monitor has found itself, not what others report. */
 export function lostPathsOf(caches: readonly CacheState[]): readonly LostPath[] {
   const paths = new Map<string, LostPath>();
-  for (const { upFrom: groups, subject } of caches) {
+  caches.forEach(({ upFrom: groups, subject }) => {
     const upFrom = groups.ipv4 ?? groups.ipv6;
-    if (upFrom === null) continue;
+    if (upFrom === null) return;
     const { cachegroup } = subject.server;
     const key = JSON.stringify([cachegroup, upFrom]);
     const path = paths.get(key) ?? { cachegroup, upFrom, caches: 0 };
     paths.set(key, path);
     path.caches++;
-  }
+  });
   return [...paths.values()];
 }

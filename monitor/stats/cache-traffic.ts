@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { TrafficWindow } from '../health/traffic-window.ts';
 
 /** What the monitored interfaces of a cache have sent. */
@@ -38,7 +39,7 @@ export class CacheTraffic {
   /** Forgets caches that are not configured any more (D39). */
   apply(caches: ReadonlySet<CacheName>): void {
     for (const known of [this.#own, this.#received]) {
-      for (const name of known.keys()) if (!caches.has(name)) known.delete(name);
+      keepOnly(known, caches);
     }
   }
 

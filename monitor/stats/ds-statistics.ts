@@ -1,5 +1,6 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import { finish, type Work } from '../../common/work.ts';
+import { keepOnly } from '../../common/maps.ts';
+import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
@@ -61,7 +62,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     nowMs: number,
   ): Work {
     const { subjects, polled, services } = this.#config;
-    const configs = new Map(services.map((config) => [config.xmlId, config]));
+    const configs = yield* mapOf(services, (config) => [config.xmlId, config]);
     const wanted = new Set(ids);
     let hasNewService = false;
     this.#isApplying = true;
@@ -74,7 +75,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
       yield;
     }
     const assignments = new Assignments(wanted);
-    const gone = new Set(this.#caches.keys());
+    const gone = yield* setOf(this.#caches.keys(), (name) => name);
     for (const subject of subjects) {
       gone.delete(subject.name);
       const cache = this.#cacheOf(subject, polled.has(subject.name));
@@ -89,7 +90,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
       yield;
     }
     this.#isApplying = false;
-    for (const id of this.#services.keys()) if (!wanted.has(id)) this.#services.delete(id);
+    keepOnly(this.#services, wanted);
     this.#sorted = [...wanted].sort();
     this.#settleAll(ids, nowMs);
     this.#touch(nowMs);

@@ -1,4 +1,5 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
+import { finish, setOf, type Work } from '../../common/work.ts';
 import type { CacheReport } from './cache-report.ts';
 import { sameNames } from './stat-layout.ts';
 
@@ -108,6 +109,10 @@ export class ReceivedReports {
 
   /** Caches with own polls or a report. */
   get caches(): ReadonlySet<CacheName> {
-    return new Set([...this.#own.keys(), ...this.#held.keys()]);
+    return finish(this.cachesInSteps());
+  }
+
+  *cachesInSteps(): Work<ReadonlySet<CacheName>> {
+    return yield* setOf([...this.#own.keys(), ...this.#held.keys()], (name) => name);
   }
 }

@@ -1,3 +1,5 @@
+import { keepOnly } from '../../common/maps.ts';
+
 /** With fewer times, a clean-up is not worth the work. */
 const LEAST_TO_SWEEP = 160;
 
@@ -20,7 +22,7 @@ export class SampleTimes {
   }
 
   keepOnly(samples: ReadonlySet<number>): void {
-    for (const sample of this.#timesMs.keys()) if (!samples.has(sample)) this.#timesMs.delete(sample);
+    keepOnly(this.#timesMs, samples);
     this.#sweepAt = Math.max(LEAST_TO_SWEEP, 2 * this.#timesMs.size);
   }
 }

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { Sample } from '../parse/sample.ts';
@@ -12,10 +13,21 @@ const LONGEST_HISTORY = 1000;
 
 /** Caches → how many values of each statistic are kept: `history.count` of the profile, at least 1. Reference 6.3. */
 export function historyLimits(config: MonitoringConfig): ReadonlyMap<CacheName, number> {
+  return finish(historyLimitsInSteps(config, config.caches.keys()));
+}
+
+/** The same for some of the caches. */
+export function* historyLimitsInSteps(
+  config: MonitoringConfig,
+  caches: Iterable<CacheName>,
+): Work<ReadonlyMap<CacheName, number>> {
   const limits = new Map<CacheName, number>();
-  for (const { name, profile } of config.caches.values()) {
-    const count = Math.trunc(config.profiles.get(profile)?.historyCount ?? 1);
+  for (const name of caches) {
+    const cache = config.caches.get(name);
+    if (cache === undefined) continue;
+    const count = Math.trunc(config.profiles.get(cache.profile)?.historyCount ?? 1);
     limits.set(name, Math.min(Math.max(1, count), LONGEST_HISTORY));
+    yield;
   }
   return limits;
 }
@@ -42,12 +54,16 @@ export class StatHistory {
 
   /** Takes over a new config: caches that are gone are forgotten (D39), histories are cut to their new length (D32). */
   apply(limits: ReadonlyMap<CacheName, number>): void {
-    for (const [name, { stats }] of this.#pasts) {
-      if (limits.has(name)) continue;
+    finish(this.applyInSteps(limits));
+  }
+
+  /** Like `apply`. Polls may be added between the steps. */
+  *applyInSteps(limits: ReadonlyMap<CacheName, number>): Work {
+    keepOnly(this.#pasts, limits, ({ stats }) => {
       if (stats !== null) this.#memory.release(stats);
-      this.#pasts.delete(name);
-    }
+    });
     for (const [name, limit] of limits) {
+      yield;
       const past = this.#pasts.get(name);
       if (past === undefined) this.#pasts.set(name, { limit, stats: null, isTaking: false, infos: [] });
       else if (past.limit !== limit) {

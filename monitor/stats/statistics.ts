@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { filtered, finish, mapOf, setOf, type Work } from '../../common/work.ts';
+import { finish, setOf, type Work } from '../../common/work.ts';
 import { countersMsOf, resultTimeMs } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
@@ -16,7 +16,7 @@ import { ReceivedReports } from './received-reports.ts';
 import { frozen } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
 import { type DeliveryServiceHosts, deliveryServiceHosts } from './snapshot-regexes.ts';
-import { historyLimits, StatHistory } from './stat-history.ts';
+import { historyLimitsInSteps, StatHistory } from './stat-history.ts';
 import { statInfoOf } from './stat-info.ts';
 import { hasTraffic, TrafficReader } from './traffic-figures.ts';
 
@@ -97,15 +97,11 @@ export class Statistics {
       this.#hosts = hosts;
     }
     yield;
-    const limits = yield* mapOf(
-      yield* filtered(historyLimits(config), ([name]) => polled.has(name)),
-      (entry) => entry,
-    );
-    this.history.apply(limits);
-    yield;
+    yield* this.history.applyInSteps(yield* historyLimitsInSteps(config, polled));
     this.#watched = yield* setOf([...polled, ...polledElsewhere], (name) => name);
     yield* this.#share(polled, polledElsewhere, nowMs);
     this.traffic.apply(this.#watched);
+    yield;
     this.services.configure({ subjects, polled: this.#watched, services: serviceConfigs(config, hosts) });
     return this.#lookup.warnings;
   }
@@ -201,9 +197,9 @@ export class Statistics {
   }
 
   *#share(polled: ReadonlySet<CacheName>, polledElsewhere: ReadonlySet<CacheName>, nowMs: number): Work {
-    for (const cache of this.#received.caches) {
-      if (polled.has(cache)) continue;
+    for (const cache of yield* this.#received.cachesInSteps()) {
       yield;
+      if (polled.has(cache)) continue;
       const last = this.report(cache);
       this.#reports.delete(cache);
       if (!polledElsewhere.has(cache)) {

@@ -1,7 +1,7 @@
 import type { GroupName } from '../../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { finish, mapped, STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { GroupView } from '../../groups/groups-view.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
@@ -78,9 +78,16 @@ export interface MonitorFigures {
 
 export type MetricValues = Readonly<Record<MetricName, Iterable<MetricValue>>>;
 
-/** The values of all metrics except those of single caches. They can be read only once. */
-export const metricValues = (figures: MonitorFigures): MetricValues => finish(metricValuesInSteps(figures));
+/** The values of all metrics except those of single caches. */
+export function metricValues(figures: MonitorFigures): Readonly<Record<MetricName, readonly MetricValue[]>> {
+  const metrics = Object.entries(finish(metricValuesInSteps(figures)));
+  return Object.fromEntries(metrics.map(([name, values]) => [name, [...values]])) as Record<
+    MetricName,
+    MetricValue[]
+  >;
+}
 
+/** Like `metricValues`, but the values can be read only once. */
 export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues> {
   const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = figures;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
@@ -91,8 +98,8 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
   const cachegroups = [...sumsOf];
   // With many monitors for one CDN, most of the output would be about cachegroups that others poll.
   const isPolledHere = (cachegroup: string): boolean => (sumsOf.get(cachegroup)?.direct ?? 0) > 0;
-  const ofCachegroups = (value: (sums: CachegroupSums) => number): MetricValue[] =>
-    cachegroups.map(([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
+  const ofCachegroups = (value: (sums: CachegroupSums) => number): Work<MetricValue[]> =>
+    mapped(cachegroups, ([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
   const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
     one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
   const ofPollers = (values: (tally: PollTally, poller: PollerName) => MetricValue[]): MetricValue[] =>
@@ -116,15 +123,17 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
     tm_errors_total: one(figures.errors),
     tm_events_total: one(figures.events),
 
-    tm_cachegroup_caches: ofCachegroups(({ caches }) => caches),
-    tm_cachegroup_caches_available: ofCachegroups(({ available }) => available),
-    tm_cachegroup_caches_down: ofCachegroups(({ down }) => down),
+    tm_cachegroup_caches: yield* ofCachegroups(({ caches }) => caches),
+    tm_cachegroup_caches_available: yield* ofCachegroups(({ available }) => available),
+    tm_cachegroup_caches_down: yield* ofCachegroups(({ down }) => down),
     tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>
       one(caches, { cachegroup, up_from: upFrom }),
     ),
-    tm_cachegroup_bandwidth_kbps: ofCachegroups(({ kbps }) => kbps),
-    tm_cachegroup_bandwidth_capacity_kbps: ofCachegroups(({ capacityKbps }) => capacityKbps),
-    tm_cachegroup_measured_ratio: ofCachegroups(({ measured, polled }) => measured / Math.max(1, polled)),
+    tm_cachegroup_bandwidth_kbps: yield* ofCachegroups(({ kbps }) => kbps),
+    tm_cachegroup_bandwidth_capacity_kbps: yield* ofCachegroups(({ capacityKbps }) => capacityKbps),
+    tm_cachegroup_measured_ratio: yield* ofCachegroups(
+      ({ measured, polled }) => measured / Math.max(1, polled),
+    ),
     tm_caches_unpolled: total(({ unknown }) => unknown),
     tm_caches_polled_here: total(({ direct }) => direct),
 

@@ -18,8 +18,12 @@ const SETTLE_MS = 1000;
 export interface SharedFigures {
   readonly isAvailable: (state: CacheState) => boolean;
   readonly capacityOf: (state: CacheState) => number;
-  readonly bandwidthKbps: () => Work<string>;
-  readonly capacityKbps: () => Work<string>;
+  readonly bandwidthKbps: () => string | Work<string>;
+  readonly capacityKbps: () => string | Work<string>;
+}
+
+function* numberOf(figure: string | Work<string>): Work<number> {
+  return Number(typeof figure === 'string' ? figure : yield* figure);
 }
 
 /** Routes for the page, in addition to those of the Go monitor; docs/page.md. Other programs may use them. */
@@ -60,8 +64,8 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     }),
   );
   function* tell(): Work<string> {
-    const bandwidthKbps = Number(yield* figures.bandwidthKbps());
-    const totalKbps = Number(yield* figures.capacityKbps());
+    const bandwidthKbps = yield* numberOf(figures.bandwidthKbps());
+    const totalKbps = yield* numberOf(figures.capacityKbps());
     return yield* overviewInSteps({
       identity,
       monitor: served.monitorName(),

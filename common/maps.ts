@@ -1,0 +1,17 @@
+/**
+ * Removes the entries whose keys are not in `keys`.
+ *
+ * It uses no iterator. For 20,000 caches that would allocate megabytes, which block the event loop while the
+ * garbage collector is marking.
+ */
+export function keepOnly<Key, Value>(
+  map: Map<Key, Value>,
+  keys: { has(key: Key): boolean },
+  onRemove?: (value: Value) => void,
+): void {
+  map.forEach((value, key) => {
+    if (keys.has(key)) return;
+    map.delete(key);
+    onRemove?.(value);
+  });
+}
