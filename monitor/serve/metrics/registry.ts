@@ -1,10 +1,10 @@
-import { readdir, stat } from 'node:fs/promises';
-import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep, type Work } from '../../../common/work.ts';
 import type { Reply } from '../http/reply.ts';
 import { cacheValues } from './cache-values.ts';
 import { CACHE_METRICS, METRICS } from './declared.ts';
+import { processMetrics } from './process-metrics.ts';
 import { shownMetrics } from './shown.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText } from './text.ts';
 import { type MonitorFigures, metricValuesInSteps } from './values.ts';
@@ -19,16 +19,11 @@ export interface MetricsSource {
 /** The metrics of a monitor and of its process, collected for each request. */
 export class MetricsRegistry {
   readonly #source: MetricsSource;
-  /** Of the process. */
-  readonly #registry = new Registry();
   readonly #slicer = new Slicer();
+  readonly #registry = processMetrics(this.#slicer);
 
   constructor(source: MetricsSource) {
     this.#source = source;
-    collectDefaultMetrics({ register: this.#registry });
-    const openFiles = this.#registry.getSingleMetric('process_open_fds');
-    // The library lists the open files synchronously, and a monitor has one for each cache.
-    if (openFiles instanceof Gauge) Object.assign(openFiles, { collect: () => countOpenFiles(openFiles) });
   }
 
   /** The answer of `/metrics`: all metrics in Prometheus' text format. */
@@ -59,16 +54,6 @@ export class MetricsRegistry {
         ? shownMetrics(CACHE_METRICS, (name) => cacheValues(name, caches, isAvailable))
         : []),
     ];
-  }
-}
-
-async function countOpenFiles(gauge: Gauge): Promise<void> {
-  const folder = '/proc/self/fd';
-  try {
-    // Since Linux 6.2 the size of the folder is the number of its entries. Listing it opens one more file.
-    gauge.set((await stat(folder)).size || (await readdir(folder)).length - 1);
-  } catch {
-    // With too many open files the folder cannot be listed; the last value stays.
   }
 }
 

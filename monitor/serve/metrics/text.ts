@@ -3,6 +3,9 @@ import { TextPieces } from '../http/text-pieces.ts';
 /** The media type of `metricsText`. */
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
+/** After this many lines, an empty piece lets other work have its turn. */
+const STEP_LINES = 32;
+
 /** One value of a metric. */
 export interface MetricValue {
   readonly labels: Readonly<Record<string, string | number>>;
@@ -25,11 +28,13 @@ export interface CollectedMetric {
  */
 export function* metricsText(metrics: Iterable<CollectedMetric>): Generator<string> {
   const text = new TextPieces();
+  let lines = 0;
   for (const { name, type, help, values } of metrics) {
     text.add(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`);
     for (const { suffix = '', labels, value } of values) {
       text.add(`${name}${suffix}${labelsText(labels)} ${value}\n`);
       if (text.isFull) yield text.take();
+      else if (++lines % STEP_LINES === 0) yield '';
     }
   }
   yield text.take();
