@@ -82,6 +82,8 @@ async function main(names: readonly string[]): Promise<number> {
   printMissingPackages();
   const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-timings-'));
   const timings = path.join(scratch, 'times');
+  // Kubernetes and Helm then collect garbage less often, which saves a quarter of their CPU time.
+  process.env['GOGC'] ??= '400';
   const servers = await startSharedServers(chosen.map(({ name }) => name));
   const environment = {
     ...process.env,

@@ -1,5 +1,5 @@
 /**
- * Makes the pictures of the dashboards in docs/screenshots: `npm run dashboards`. Needs prometheus, chromium,
+ * Makes the pictures of the dashboards in docs/screenshots: `npm run dashboards`. Needs prometheus, Chromium,
  * fonts-inter, pngquant and the programs of `npm run tools`; with `--prometheus URL` it draws what that Prometheus has, of the last `--minutes`,
  * into `--folder`.
  *

@@ -1,13 +1,15 @@
 import { existsSync } from 'node:fs';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
-/** Where Debian's package puts it. */
-const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
+/** Debian's packages. The headless shell needs half of the CPU time of the whole browser. */
+const HEADLESS_SHELL = '/usr/bin/chromium-headless-shell';
+const CHROMIUM =
+  process.env['CHROMIUM'] ?? [HEADLESS_SHELL, '/usr/bin/chromium'].find(existsSync) ?? HEADLESS_SHELL;
 
 /** null: a browser is installed; otherwise the reason, and what to do. */
 export const missingBrowser: string | null = existsSync(CHROMIUM)
   ? null
-  : `there is no ${CHROMIUM}; on Debian, as root: apt-get install --no-install-recommends chromium fonts-inter fonts-dejavu-core`;
+  : `there is no ${CHROMIUM}; on Debian, as root: apt-get install --no-install-recommends chromium-headless-shell fonts-inter fonts-dejavu-core`;
 
 /** Chromium without its own background requests. */
 export function launchBrowser(): Promise<Browser> {

@@ -1,5 +1,5 @@
 /**
- * Makes the pictures in docs/screenshots: `npm run screenshots`. Needs chromium, fonts-inter and pngquant.
+ * Makes the pictures in docs/screenshots: `npm run screenshots`. Needs Chromium, fonts-inter and pngquant.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
