@@ -64,6 +64,7 @@ export class Reader {
   stop() {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    this.#again = false;
   }
 
   /** Shows the next answer even if it has not changed. */
