@@ -160,11 +160,14 @@ test('an error message that is different each time does not make the operator wr
   t.after(() => operator.stop());
   await operator.start();
   const startMs = performance.now();
-  await until('many different messages', () => id >= 22);
+  await until(
+    'many different messages, and a status of each group',
+    () => id >= 22 && statusesIn(server).length >= 2,
+  );
   const told = statusesIn(server).length;
   const seconds = (performance.now() - startMs) / 1000;
   // Each write would cause the next one within milliseconds. More time than this measures allows only more.
-  assert.ok(told >= 2 && told < 6 + 4 * seconds, `${told} times in ${seconds} seconds`);
+  assert.ok(told < 6 + 4 * seconds, `${told} times in ${seconds} seconds`);
 });
 
 test('an operator that has just started does not report that a dead monitor serves', async (t) => {
