@@ -29,6 +29,12 @@ export function combine(
   return sameVerdict(known, combined) ? local : combined;
 }
 
+/** Whether some of these monitors see the cache available, and others do not. */
+export function isDisputed(local: Verdict | null, opinions: readonly PeerOpinion[]): boolean {
+  const first = local ?? opinions[0];
+  return opinions.some(({ isAvailable }) => isAvailable !== first?.isAvailable);
+}
+
 function optimistic(local: Verdict, opinions: readonly PeerOpinion[]): Verdict {
   if (!opinions.some(({ isAvailable }) => isAvailable)) return local;
   return {

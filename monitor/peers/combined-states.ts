@@ -6,18 +6,19 @@ import type { DeliveryServiceAvailability } from '../health/delivery-service-sta
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
-import { combine } from './combine.ts';
+import { combine, isDisputed } from './combine.ts';
 import { CombinedServices } from './combined-services.ts';
 import { clearedText, detectedText } from './override.ts';
 import type { PeerChange, PeerStates } from './peer-states.ts';
+import type { Since } from './since.ts';
 
-/** Since when a cache is available, or is not. */
-export interface Since {
-  /** ms since the epoch. */
-  readonly timeMs: number;
-  /** It was already so when this monitor got its first verdict. */
-  readonly isLonger: boolean;
-}
+export type { Since } from './since.ts';
+
+/** `recentChanges` looks back this far, and counts up to this many. */
+const RECENT_MS = 15 * 60_000;
+const MOST_RECENT_CHANGES = 16;
+
+const NO_TIMES: readonly number[] = [];
 
 /** One cache, as this monitor and its peers together see it. */
 export class CombinedCache {
@@ -28,6 +29,11 @@ export class CombinedCache {
   since: Since | null = null;
   /** Whether the peers have overruled the local verdict. */
   isOverridden = false;
+  /** Whether some monitors, of this one and its peers, see it available and others do not. */
+  isDisputed = false;
+  /** How often its availability has changed. The first verdict is no change. */
+  changes = 0;
+  #changeTimes = NO_TIMES;
 
   constructor(state: CacheState) {
     this.state = state;
@@ -45,6 +51,20 @@ export class CombinedCache {
   get isAvailable(): boolean {
     return this.verdict?.isAvailable ?? false;
   }
+
+  /** How often its availability has changed in the last 15 minutes; 16 at most. */
+  recentChanges(nowMs: number): number {
+    if (this.changes === 0) return 0;
+    return this.#changeTimes.filter((timeMs) => nowMs - timeMs < RECENT_MS).length;
+  }
+
+  /** Records a change of its availability, or its first verdict. */
+  markChange(timeMs: number, isFirst: boolean): void {
+    this.since = { timeMs, isLonger: isFirst };
+    if (isFirst) return;
+    this.changes++;
+    this.#changeTimes = this.#changeTimes.slice(1 - MOST_RECENT_CHANGES).concat(timeMs);
+  }
 }
 
 export interface CombinedOptions {
@@ -54,6 +74,8 @@ export interface CombinedOptions {
   /** Whether the peers are members of a group, each of which polls a part of the CDN. */
   readonly isDistributed: boolean;
   readonly onEvent: (event: AvailabilityEvent) => void;
+  /** The combined verdict on a cache has changed, or its reason, or whether it is disputed. */
+  readonly onChange?: (cache: CombinedCache, timeMs: number) => void;
 }
 
 /**
@@ -67,15 +89,17 @@ export class CombinedStates {
   readonly localServices: DeliveryServiceAvailability;
   readonly #peers: PeerStates<string>;
   readonly #onEvent: (event: AvailabilityEvent) => void;
+  readonly #onChange: CombinedOptions['onChange'];
   #caches = new Map<CacheName, CombinedCache>();
   #sorted: readonly CombinedCache[] = [];
   #protocol: HealthProtocol = 'optimistic';
   #revision = 0;
 
-  constructor({ peers, deliveryServices, isDistributed, onEvent }: CombinedOptions) {
+  constructor({ peers, deliveryServices, isDistributed, onEvent, onChange }: CombinedOptions) {
     this.#peers = peers;
     this.localServices = deliveryServices;
     this.#onEvent = onEvent;
+    this.#onChange = onChange;
     this.deliveryServices = new CombinedServices(deliveryServices, peers, isDistributed);
   }
 
@@ -167,8 +191,11 @@ export class CombinedStates {
       this.#revision++;
     } else cache.verdict ??= verdict;
     if (cache.verdict !== null && cache.isAvailable !== before?.isAvailable)
-      cache.since = { timeMs, isLonger: before === null };
+      cache.markChange(timeMs, before === null);
     this.#setOverridden(cache, local !== null && cache.isAvailable !== local.isAvailable, timeMs);
+    const wasDisputed = cache.isDisputed;
+    cache.isDisputed = isDisputed(local, opinions);
+    if (cache.verdict !== before || cache.isDisputed !== wasDisputed) this.#onChange?.(cache, timeMs);
   }
 
   /** A cache that is available here anyway is not overridden (D49), nor one that has not been polled yet. */
