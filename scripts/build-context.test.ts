@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RUNBOOKS_FOLDER } from '../common/runbook-pages.ts';
 import { podPrograms } from './image-files.ts';
 import { readProjectFile } from './project-files.ts';
 
@@ -13,7 +14,14 @@ test('.dockerignore leaves all that the image is built from', () => {
     files.split(' '),
   );
   const folders = podPrograms.map((name) => name.split('/')[0] ?? '');
-  const needed = [...named.filter((name) => name !== '.'), ...folders, 'common', 'LICENSE', 'NOTICE'];
+  const needed = [
+    ...named.filter((name) => name !== '.'),
+    ...folders,
+    'common',
+    RUNBOOKS_FOLDER,
+    'LICENSE',
+    'NOTICE',
+  ];
   const ignored = needed.filter((file) => !kept.some((one) => file === one || file.startsWith(`${one}/`)));
   assert.deepEqual(ignored, []);
 });

@@ -48,6 +48,10 @@ describe('what the image holds', () => {
   });
   const isLink = (file: string): boolean => fs.lstatSync(path.join(image, file)).isSymbolicLink();
 
+  test('has the runbooks that monitors and operator serve', () => {
+    assert.match(read('app/docs/runbooks/TrafficMonitorsDown.md'), /^## What to do$/m);
+  });
+
   test('has no program except Node.js', () => {
     assert.deepEqual(listPrograms(image), ['usr/local/bin/node']);
   });

@@ -25,6 +25,7 @@ describe('the operator answers', () => {
     ['/readyz?verbose', 'HEAD', '200 '],
     ['/metrics', 'GET', '200 up 1\n'],
     ['/', 'GET', '404 Not Found\n'],
+    ['/runbooks/Unknown.md', 'GET', '404 Not Found\n'],
     ['/healthz', 'POST', '405 Method Not Allowed\n'],
   ];
   for (const [path, method, answer] of cases) {
@@ -36,6 +37,13 @@ describe('the operator answers', () => {
     const url = await serving(t, { notReadyBecause: () => 'Leases are not listed yet' });
     assert.equal(await ask(`${url}/readyz`), '503 not ready: Leases are not listed yet\n');
     assert.equal(await ask(`${url}/healthz`), '200 ok\n');
+  });
+
+  test('with a runbook, even while it is not ready', async (t) => {
+    const url = await serving(t, { notReadyBecause: () => 'Leases are not listed yet' });
+    const answer = await fetch(`${url}/runbooks/TrafficMonitorsDown.md`);
+    assert.equal(answer.headers.get('content-type'), 'text/html; charset=utf-8');
+    assert.match(await answer.text(), /<h1>TrafficMonitorsDown<\/h1>/);
   });
 
   test('that metrics could not be made', async (t) => {

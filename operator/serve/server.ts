@@ -1,6 +1,7 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { messageOf } from '../../common/message-of.ts';
+import { RUNBOOK_HEADERS, RUNBOOKS_ROUTE, readRunbookPages } from '../../common/runbook-pages.ts';
 
 export interface OperatorServerOptions {
   /** Why `/readyz` fails; null: it succeeds. A standby is ready too, because it can take over. */
@@ -12,7 +13,10 @@ export interface OperatorServerOptions {
 /** Longest time to receive a request and to send the answer. */
 const EXCHANGE_MS = 10_000;
 
-/** `/healthz`: the process answers. `/readyz`: it knows all watched objects. `/metrics`: for Prometheus. */
+/**
+ * `/healthz`: the process answers. `/readyz`: it knows all watched objects. `/metrics`: for Prometheus. `/runbooks/`: for
+ * people, when no monitor can serve them.
+ */
 export class OperatorServer {
   readonly #server: Server;
 
@@ -38,16 +42,32 @@ export class OperatorServer {
 }
 
 const PLAIN = 'text/plain; charset=utf-8';
+const HTML = 'text/html; charset=utf-8';
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8';
 
 function listenerOf({ notReadyBecause, metrics }: OperatorServerOptions): RequestListener {
+  let runbooks: ReturnType<typeof readRunbookPages> | null = null;
   return async (request, response) => {
-    const reply = (status: number, text: string, type = PLAIN): void => {
-      response.writeHead(status, { 'content-type': type });
+    const reply = (status: number, text: string, type = PLAIN, headers = {}): void => {
+      response.writeHead(status, { ...headers, 'content-type': type });
       response.end(request.method === 'HEAD' ? undefined : text);
     };
     if (request.method !== 'GET' && request.method !== 'HEAD') return reply(405, 'Method Not Allowed\n');
-    switch (request.url?.split('?', 1)[0]) {
+    const [path = ''] = request.url?.split('?', 1) ?? [];
+    if (path.startsWith(RUNBOOKS_ROUTE)) {
+      runbooks ??= readRunbookPages();
+      return runbooks.then(
+        (pages) => {
+          const page = pages.get(path);
+          return page === undefined ? reply(404, 'Not Found\n') : reply(200, page, HTML, RUNBOOK_HEADERS);
+        },
+        (error: unknown) => {
+          runbooks = null;
+          reply(500, `cannot read the runbooks: ${messageOf(error)}\n`);
+        },
+      );
+    }
+    switch (path) {
       case '/healthz':
         return reply(200, 'ok\n');
       case '/readyz': {

@@ -6,6 +6,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { rolldown } from 'rolldown';
 import { BUILD_FILE, readBuildInfo } from '../../common/build-info.ts';
+import { withoutOutsideLinks } from '../../common/runbook-html.ts';
+import { RUNBOOKS_FOLDER } from '../../common/runbook-pages.ts';
 import { projectRoot } from '../project-files.ts';
 import { licencesOf } from './licences.ts';
 import { commandFile, commands, type ProgramName, programs } from './programs.ts';
@@ -36,6 +38,11 @@ export async function build(
     filter: (page) => !page.endsWith('.ts'),
   });
   const write = (name: string, text: string): void => fs.writeFileSync(path.join(target, name), text);
+  fs.mkdirSync(path.join(target, RUNBOOKS_FOLDER), { recursive: true });
+  for (const name of fs.readdirSync(path.join(projectRoot, RUNBOOKS_FOLDER))) {
+    const runbook = path.join(RUNBOOKS_FOLDER, name);
+    write(runbook, withoutOutsideLinks(fs.readFileSync(path.join(projectRoot, runbook), 'utf8')));
+  }
   for (const [name, program] of Object.entries(commands))
     if (wanted.includes(program)) write(`${name}.js`, commandFile(name, program, engine));
   write('package.json', `${JSON.stringify({ type: 'module' })}\n`);

@@ -57,11 +57,24 @@ describe('the page that comes with the monitor', () => {
   it('has its parts beside it, each with its type, and nothing else of the folder', async (t) => {
     const { pages, get } = await serve(t, null);
     for (const [route, { contentType }] of pages) {
-      assert.match(route, /^\/($|script\.js$|style\.css$|page\/[a-z-]+\.(js|css|svg)$)/);
+      assert.match(
+        route,
+        /^\/($|script\.js$|style\.css$|page\/[a-z-]+\.(js|css|svg)$|runbooks\/(\w+\.md)?$)/,
+      );
       assert.notEqual(contentType, 'application/octet-stream');
     }
     assert.equal((await get('/page/../package.json')).status, 301);
     assert.equal((await get('/index.html')).status, 404);
+  });
+});
+
+describe('the runbooks', () => {
+  it('are served as HTML', async (t) => {
+    const { get } = await serve(t, null);
+    const { status, headers, text } = await get('/runbooks/TrafficMonitorCutOff.md');
+    assert.deepEqual([status, headers['content-type']], [200, 'text/html; charset=utf-8']);
+    assert.match(text, /<h1>TrafficMonitorCutOff<\/h1>/);
+    assert.equal((await get('/runbooks/Unknown.md')).status, 404);
   });
 });
 
@@ -87,6 +100,7 @@ describe('a page in static_file_dir', () => {
         assert.equal(headers[header], undefined, header);
     }
     assert.equal((await get('/more.js')).status, 404);
+    assert.equal((await get('/runbooks/')).status, 200);
   });
 
   it('that is incomplete is an error, and the built-in page is served instead', async (t) => {

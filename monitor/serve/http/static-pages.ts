@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../common/message-of.ts';
 import { projectFolder } from '../../../common/project.ts';
+import { RUNBOOK_HEADERS, readRunbookPages } from '../../../common/runbook-pages.ts';
 import { prepared } from './prepared-body.ts';
 import type { Reply } from './reply.ts';
 
@@ -42,12 +43,28 @@ const ownHeaders: Readonly<Record<string, string>> = {
 /**
  * Reads the page into memory: that of `static_file_dir`, or the built-in one if that is null or cannot be
  * read. The latter is reported as an error, but does not stop the monitor: routers need it even without a
- * page. Reference 9.16.
+ * page. Reference 9.16. The runbooks are served with either page.
  */
 export async function readStaticPages(
   directory: string | null,
   onError: (message: string) => void,
 ): Promise<StaticPages> {
+  return new Map([...(await webUi(directory, onError)), ...(await runbooks(onError))]);
+}
+
+async function runbooks(onError: (message: string) => void): Promise<StaticPages> {
+  try {
+    const pages = [...(await readRunbookPages())];
+    return new Map(
+      pages.map(([route, html]) => [route, cacheable('page.html', Buffer.from(html), RUNBOOK_HEADERS)]),
+    );
+  } catch (error) {
+    onError(`runbooks cannot be read: ${messageOf(error)}; /runbooks/ answers 404; reinstall the monitor`);
+    return new Map();
+  }
+}
+
+async function webUi(directory: string | null, onError: (message: string) => void): Promise<StaticPages> {
   if (directory === null) return ownPages();
   try {
     return await pagesOf(directory);
@@ -72,11 +89,15 @@ async function ownPages(): Promise<StaticPages> {
     .map((file) => ({ route: `/${PARTS}/${file}`, file: path.join(PARTS, file) }));
   const pages = [...files, ...parts].map(async ({ route, file }) => {
     const bytes = await readFile(path.join(OWN_PAGE, file));
-    const hash = createHash('sha256').update(bytes).digest('base64url').slice(0, 16);
-    const body = prepared(bytes, `W/"${hash}"`);
-    return [route, { status: 200, contentType: contentTypeOf(file), body, headers: ownHeaders }] as const;
+    return [route, cacheable(file, bytes, ownHeaders)] as const;
   });
   return new Map(await Promise.all(pages));
+}
+
+/** A reply with an ETag, and with the content type of this file name. */
+function cacheable(file: string, bytes: Buffer, headers: Readonly<Record<string, string>>): Reply {
+  const hash = createHash('sha256').update(bytes).digest('base64url').slice(0, 16);
+  return { status: 200, contentType: contentTypeOf(file), body: prepared(bytes, `W/"${hash}"`), headers };
 }
 
 const contentTypeOf = (file: string): string =>
