@@ -41,6 +41,7 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       { ...least, groups: { a: { replicas: 3 } } },
       /groups\.a has no location: set it/,
     ],
+    ['a web UI without a scheme', { ...least, metrics: { webUiUrl: 'tm.example.net' } }, /webUiUrl/],
     ['a CDN that cannot be one', { cdn: 'a b' }, /\/cdn/],
     ['a value that does not exist', { ...least, trafficops: {} }, /trafficops/],
     ['a slip within', { ...least, operator: { replica: 3 } }, /replica/],

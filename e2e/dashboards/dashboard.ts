@@ -24,7 +24,12 @@ const mapping = object({
     object({ text: Type.String(), color: optional(Type.String()), index: optional(Type.Integer()) }),
   ),
 });
+/** Pictures do not show them. */
+const links = optional(
+  Type.Array(object({ title: Type.String(), url: Type.String(), targetBlank: Type.Literal(true) })),
+);
 const field = {
+  links,
   unit: oneOf(...UNITS),
   decimals: optional(Type.Integer()),
   min: optional(Type.Number()),
@@ -50,6 +55,7 @@ const base = {
   datasource,
   gridPos: object({ x: Type.Integer(), y: Type.Integer(), w: Type.Integer(), h: Type.Integer() }),
   targets: Type.Array(target, { minItems: 1 }),
+  links,
 };
 const reduceOptions = object({ calcs: Type.Tuple([Type.Literal('lastNotNull')]) });
 const tooltip = object({ mode: oneOf('multi', 'single'), sort: oneOf('desc', 'none') });

@@ -10,6 +10,8 @@ const KEYWORDS = new Set([
   'without',
   'on',
   'ignoring',
+  'group_left',
+  'group_right',
   'bool',
   'offset',
   'inf',

@@ -91,6 +91,17 @@ it('the traffic of a cache counts once, even if several monitors poll it', { ski
   });
 });
 
+it('a cachegroup is as full as its available caches are, as in the alerts', { skip }, (t) => {
+  const half = (usable: number): Scraped => ({
+    tm_gate_open: 1,
+    'tm_cachegroup_bandwidth_kbps{cachegroup="paris"}': 1000,
+    'tm_cachegroup_bandwidth_capacity_kbps{cachegroup="paris"}': 4000,
+    'tm_cachegroup_demand_kbps{cachegroup="paris"}': 1000,
+    'tm_cachegroup_usable_capacity_kbps{cachegroup="paris"}': usable,
+  });
+  assertShown(t, [half(4000), half(0)], { 'Which cachegroups are full?': { '{cachegroup="paris"}': 0.5 } });
+});
+
 it('a lost path is between a group and a cachegroup, and counts once for all monitors', { skip }, (t) => {
   const lost = 'tm_cachegroup_caches_path_lost{cachegroup="paris",up_from="amer"}';
   const emea = 'tm_monitor_info{group="emea"}';

@@ -15,7 +15,13 @@ export interface Alert {
   readonly expr: string;
   readonly for?: string;
   readonly labels: { readonly severity: string };
-  readonly annotations: { readonly summary: string; readonly description: string; readonly runbook: string };
+  readonly annotations: {
+    readonly summary: string;
+    readonly description: string;
+    readonly runbook: string;
+    /** A fragment of the web UI's URL. */
+    readonly web_ui?: string;
+  };
 }
 
 /** One expectation of promtool's: at that time these alerts fire. */

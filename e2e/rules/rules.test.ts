@@ -4,6 +4,7 @@ import path from 'node:path';
 import { before, describe, it } from 'node:test';
 import { COMPARE_METRICS } from '../../monitor/compare/comparison-metrics.ts';
 import { CACHE_METRICS, METRICS } from '../../monitor/serve/metrics/declared.ts';
+import { MOST_NAMED_SERVICES } from '../../monitor/serve/metrics/named-failures.ts';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
 import { metricTable } from '../../monitor/serve/metrics/table.ts';
 import { checkTable } from '../../monitor/serve/testing/checked-table.ts';
@@ -107,6 +108,11 @@ describe('an alert', () => {
       });
     });
   }
+
+  it('about delivery services knows how many of them a monitor names', () => {
+    const { expr = '' } = alerts.find(({ alert }) => alert === 'TrafficMonitorDeliveryServicesDown') ?? {};
+    assert.ok(expr.includes(`) > ${MOST_NAMED_SERVICES}\n`), expr);
+  });
 
   it('has no runbook page without an alert', () => {
     const pages = filesIn(RUNBOOKS_DIRECTORY, '.md').map((file) => path.basename(file, '.md'));

@@ -155,6 +155,10 @@ networkPolicy:
   operatorSources: []
 
 metrics:
+  # -- URL at which people reach the web UI, e.g. `https://monitor.example.net`. Alerts and dashboards link to it, and
+  # to the runbooks below it. `{cdn}` is replaced by the name of the CDN. Empty: `http://localhost:8080`, and alerts have
+  # the command that forwards this port in the annotation `port_forward`.
+  webUiUrl: ""
   serviceMonitor:
     # -- Whether Prometheus scrapes the operator; needs the definitions of the Prometheus operator.
     enabled: false
@@ -190,8 +194,8 @@ metrics:
     # -- Additional labels of every alert, e.g. `team: cdn`, by which Alertmanager chooses whom to notify. Every alert
     # has `severity` and `namespace`. An AlertmanagerConfig handles only alerts with the `namespace` that it is in.
     alertLabels: {}
-    # -- URL of the runbook pages, e.g. of `docs/runbooks` in the web view of your Git server. Alerts get a
-    # `runbook_url` below it. Empty: they get none.
+    # -- URL of your own copy of the runbooks, e.g. of `docs/runbooks` in the web view of your Git server. Alerts get a
+    # `runbook_url` below it. Empty: they link to the runbooks that monitors and operator serve.
     runbookBaseUrl: ""
   dashboards:
     # -- Whether to install the Grafana dashboards, as ConfigMaps. They show all CDNs: install them with only one

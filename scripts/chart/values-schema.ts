@@ -144,6 +144,8 @@ export function valuesSchema(): Schema {
       }),
       networkPolicy: exactly({ enabled: flag, monitorSources: list(peer), operatorSources: list(peer) }),
       metrics: exactly({
+        // It becomes part of JSON strings and of templates for Prometheus: no quotes, and no braces except in {cdn}.
+        webUiUrl: { type: 'string', pattern: '^(https?://([-A-Za-z0-9._~:/%+=,;\\[\\]]|[{]cdn[}])+)?$' },
         serviceMonitor: monitoring,
         podMonitor: monitoring,
         prometheusRule: exactly({ enabled: flag, labels: texts, alertLabels: texts, runbookBaseUrl: text }),

@@ -41,6 +41,7 @@ tests:
               summary: Cachegroup paris has no available cache.
               description: No monitor of CDN cdn1 sees an available cache in cachegroup paris.
               runbook: docs/runbooks/TrafficMonitorCachegroupDown.md
+              web_ui: "#caches?cachegroup=paris&state=down"
       - { eval_time: 16m, alertname: TrafficMonitorCachegroupDown, exp_alerts: [] }
 
   - name: more than a quarter of a cachegroup is down for all monitors, and recovers
@@ -73,6 +74,7 @@ tests:
               summary: More than a quarter of cachegroup paris is down.
               description: 30% of the caches in service of cachegroup paris of CDN cdn1 are not available.
               runbook: docs/runbooks/TrafficMonitorCachegroupDegraded.md
+              web_ui: "#caches?cachegroup=paris&state=down"
       - { eval_time: 20m, alertname: TrafficMonitorCachegroupDegraded, exp_alerts: [] }
 
   - name: six of ten caches are in maintenance, and half of the others fail
@@ -94,6 +96,7 @@ tests:
               summary: More than a quarter of cachegroup paris is down.
               description: 50% of the caches in service of cachegroup paris of CDN cdn1 are not available.
               runbook: docs/runbooks/TrafficMonitorCachegroupDegraded.md
+              web_ui: "#caches?cachegroup=paris&state=down"
 
   - name: delivery services are down, and come back
     interval: 1m
@@ -119,6 +122,7 @@ tests:
               summary: 2 delivery services of CDN cdn1 are not available.
               description: Routers send their traffic to the bypass, or refuse it.
               runbook: docs/runbooks/TrafficMonitorDeliveryServicesDown.md
+              web_ui: "#services"
       - { eval_time: 12m, alertname: TrafficMonitorDeliveryServicesDown, exp_alerts: [] }
 
   - name: two monitors disagree, and agree again
@@ -146,4 +150,5 @@ tests:
               description: >-
                 For ten minutes the monitors of CDN cdn1 have told routers different things about cachegroup paris.
               runbook: docs/runbooks/TrafficMonitorsDisagree.md
+              web_ui: "#caches?cachegroup=paris"
       - { eval_time: 40m, alertname: TrafficMonitorsDisagree, exp_alerts: [] }

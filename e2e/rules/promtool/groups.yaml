@@ -18,6 +18,7 @@ tests:
                 No group of CDN cdn1 may or can poll some of its cachegroups. Routers get the last known states of their
                 caches.
               runbook: docs/runbooks/TrafficMonitorCoverageIncomplete.md
+              web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorCoverageIncomplete, exp_alerts: [] }
 
   - name: a handover takes too long, another does not
@@ -35,6 +36,7 @@ tests:
               summary: 3 cachegroups of CDN cdn1 do not arrive at their new group.
               description: The handover has not ended for ten minutes. Until it ends, both groups poll them.
               runbook: docs/runbooks/TrafficMonitorHandoverStuck.md
+              web_ui: "#groups"
       - { eval_time: 25m, alertname: TrafficMonitorHandoverStuck, exp_alerts: [] }
 
   - name: a group is down and comes back
@@ -51,6 +53,7 @@ tests:
               summary: Other groups poll 2 cachegroups of CDN cdn1, because their own is down.
               description: Whole groups of monitors are down. Their cachegroups are polled from farther away.
               runbook: docs/runbooks/TrafficMonitorGroupFailedOver.md
+              web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorGroupFailedOver, exp_alerts: [] }
 
   - name: a monitor of a group is gone, and comes back, but applies the assignment late
@@ -76,6 +79,7 @@ tests:
               summary: Group emea of CDN cdn1 is short of 1 monitors.
               description: Monitors of the group do not renew their Leases. The others do their share of the polls.
               runbook: docs/runbooks/TrafficMonitorGroupShortOfMonitors.md
+              web_ui: "#groups"
       - { eval_time: 20m, alertname: TrafficMonitorGroupShortOfMonitors, exp_alerts: [] }
       - eval_time: 23m
         alertname: TrafficMonitorAssignmentNotApplied
@@ -86,6 +90,7 @@ tests:
               description: >-
                 Monitors of group emea of CDN cdn1 live, but have not applied the revision in force.
               runbook: docs/runbooks/TrafficMonitorAssignmentNotApplied.md
+              web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorAssignmentNotApplied, exp_alerts: [] }
 
   - name: a group is degraded, then well
@@ -105,6 +110,7 @@ tests:
               summary: Group emea of CDN cdn1 is degraded.
               description: "The condition Degraded of the TrafficMonitorGroup says why: kubectl describe tmg emea"
               runbook: docs/runbooks/TrafficMonitorGroupDegraded.md
+              web_ui: "#groups"
       - { eval_time: 25m, alertname: TrafficMonitorGroupDegraded, exp_alerts: [] }
 
   - name: all monitors of a group are gone, which is told once
@@ -126,6 +132,7 @@ tests:
               summary: Group apac of CDN cdn1 is short of 3 monitors.
               description: Monitors of the group do not renew their Leases. The others do their share of the polls.
               runbook: docs/runbooks/TrafficMonitorGroupShortOfMonitors.md
+              web_ui: "#groups"
 
   - name: no assignment names a cachegroup, then the newest does, then all do
     interval: 1m
@@ -151,6 +158,7 @@ tests:
                 Monitors choose one group for each, which polls it, even one that excludes it. If that group does not
                 reach the caches, they stay in service only while another group does.
               runbook: docs/runbooks/TrafficMonitorCachegroupsUnassigned.md
+              web_ui: "#groups"
       - { eval_time: 22m, alertname: TrafficMonitorCachegroupsUnassigned, exp_alerts: [] }
       # They are polled: nobody has to be woken up.
       - { eval_time: 13m, alertname: TrafficMonitorCoverageIncomplete, exp_alerts: [] }
@@ -172,6 +180,7 @@ tests:
               summary: 2 monitors of CDN cdn1 do not reach group apac.
               description: They report old states of its caches, or poll these caches themselves.
               runbook: docs/runbooks/TrafficMonitorGroupUnreachable.md
+              web_ui: "#groups"
       - { eval_time: 18m, alertname: TrafficMonitorGroupUnreachable, exp_alerts: [] }
 
   - name: a group loses the path to a cachegroup that two others reach in turn
@@ -207,6 +216,7 @@ tests:
                 These caches of CDN cdn1 stay in service, because they are up from amer, apac. If these groups lose the
                 path too, monitors report the caches as down.
               runbook: docs/runbooks/TrafficMonitorPathLost.md
+              web_ui: "#caches?cachegroup=paris&state=path-lost"
       - { eval_time: 20m, alertname: TrafficMonitorPathLost, exp_alerts: [] }
 
   - name: a document is refused, then a good one comes
@@ -223,4 +233,5 @@ tests:
               summary: tm-1 refuses its assignment document.
               description: An older assignment stays in force at tm-1.
               runbook: docs/runbooks/TrafficMonitorAssignmentRefused.md
+              web_ui: "#groups"
       - { eval_time: 14m, alertname: TrafficMonitorAssignmentRefused, exp_alerts: [] }

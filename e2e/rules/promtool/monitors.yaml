@@ -130,6 +130,7 @@ tests:
               description: >-
                 Fewer peers answer than peer_optimistic_quorum_min asks for, so tm-1 answers 503 to CrStates.
               runbook: docs/runbooks/TrafficMonitorQuorumLost.md
+              web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorQuorumLost, exp_alerts: [] }
 
   - name: two peers are unreachable, then back
@@ -147,6 +148,7 @@ tests:
               summary: tm-1 does not reach 2 of its peers.
               description: tm-1 ignores the verdicts of these peers.
               runbook: docs/runbooks/TrafficMonitorPeersUnreachable.md
+              web_ui: "#groups"
       - { eval_time: 20m, alertname: TrafficMonitorPeersUnreachable, exp_alerts: [] }
 
   - name: a monitor does not get to know its caches, then does
@@ -165,6 +167,7 @@ tests:
               description: >-
                 Since its start tm-1 has not got to know all of its caches, so it answers 503 to data routes.
               runbook: docs/runbooks/TrafficMonitorGateClosed.md
+              web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorGateClosed, exp_alerts: [] }
 
   - name: one monitor is cut off from the caches, then both are, then neither
@@ -184,6 +187,7 @@ tests:
               summary: tm-1 does not reach the caches.
               description: No cache of CDN cdn1 answers tm-1, so it answers 503 to data routes.
               runbook: docs/runbooks/TrafficMonitorCutOff.md
+              web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorCutOff, exp_alerts: [] }
       # That alert is about the start.
       - { eval_time: 18m, alertname: TrafficMonitorGateClosed, exp_alerts: [] }
@@ -205,6 +209,7 @@ tests:
               summary: tm-1 has restarted 4 times within an hour.
               description: Each start costs two polling intervals in which this monitor answers 503.
               runbook: docs/runbooks/TrafficMonitorRestarting.md
+              web_ui: "#groups"
       - { eval_time: 80m, alertname: TrafficMonitorRestarting, exp_alerts: [] }
 
   - name: a monitor that ends after a minute waits for five until kubelet starts it again
@@ -227,6 +232,7 @@ tests:
               summary: tm-1 has restarted 8 times within an hour.
               description: Each start costs two polling intervals in which this monitor answers 503.
               runbook: docs/runbooks/TrafficMonitorRestarting.md
+              web_ui: "#groups"
 
   - name: a snapshot grows old, then a new one comes
     interval: 1m
@@ -244,6 +250,7 @@ tests:
                 Since then, or since tm-1 has started, Traffic Ops has given no snapshot that can be used. Polls go on with
                 the last one; changes in Traffic Ops do not arrive.
               runbook: &stale-page docs/runbooks/TrafficMonitorSnapshotStale.md
+              web_ui: "#caches"
       - { eval_time: 30m, alertname: TrafficMonitorSnapshotStale, exp_alerts: [] }
 
   - name: no monitor reaches Traffic Ops, which is told once; then only one does not
@@ -263,6 +270,7 @@ tests:
               summary: Traffic Ops has not confirmed the snapshot of tm-1 for 40m 5s.
               description: *stale
               runbook: *stale-page
+              web_ui: "#caches"
 
   - name: a monitor starts from its copies while Traffic Ops has only an older snapshot, which is mended then
     interval: 1m
@@ -282,6 +290,7 @@ tests:
               summary: Traffic Ops has not confirmed the snapshot of tm-1 for 7m 5s.
               description: *stale
               runbook: *stale-page
+              web_ui: "#caches"
       - { eval_time: 12m, alertname: TrafficMonitorSnapshotStale, exp_alerts: [] }
 
   - name: Traffic Ops loses half of the caches, and finds them again
@@ -307,11 +316,13 @@ tests:
                 which. If they name a time, routers lose these caches then. Until then only the statuses of caches
                 can be changed.
               runbook: &page docs/runbooks/TrafficMonitorSnapshotHeldBack.md
+              web_ui: "#caches"
           - exp_labels: { severity: critical, cdn: cdn2 }
             exp_annotations:
               summary: The new snapshot of CDN cdn2 would take 12 caches down and is held back.
               description: *held
               runbook: *page
+              web_ui: "#caches"
       - { eval_time: 12m, alertname: TrafficMonitorSnapshotHeldBack, exp_alerts: [] }
 
   - name: Traffic Ops is out of reach for all monitors, then not
@@ -329,4 +340,5 @@ tests:
               summary: No monitor of CDN cdn1 reaches Traffic Ops.
               description: Polls go on with the last snapshot; changes in Traffic Ops do not arrive.
               runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
+              web_ui: "#caches"
       - { eval_time: 25m, alertname: TrafficMonitorTrafficOpsUnreachable, exp_alerts: [] }

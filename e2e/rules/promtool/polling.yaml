@@ -51,4 +51,5 @@ tests:
                 The monitor skips stat polls because caches take longer than the polling interval to answer, or because
                 its process was blocked.
               runbook: docs/runbooks/TrafficMonitorPollsMissed.md
+              web_ui: "#caches?sort=healthMs&order=down"
       - { eval_time: 55m, alertname: TrafficMonitorPollsMissed, exp_alerts: [] }

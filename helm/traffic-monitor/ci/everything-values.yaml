@@ -70,6 +70,7 @@ networkPolicy:
   operatorSources:
     - namespaceSelector: { matchExpressions: [{ key: team, operator: In, values: [monitoring] }] }
 metrics:
+  webUiUrl: https://monitor.{cdn}.example.net/
   serviceMonitor: { enabled: true, labels: { release: prometheus } }
   podMonitor:
     enabled: true

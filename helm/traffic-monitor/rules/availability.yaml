@@ -20,6 +20,7 @@ groups:
           summary: Cachegroup {{ $labels.cachegroup }} has no available cache.
           description: No monitor of CDN {{ $labels.cdn }} sees an available cache in cachegroup {{ $labels.cachegroup }}.
           runbook: docs/runbooks/TrafficMonitorCachegroupDown.md
+          web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=down"
 
       # A share of the caches in service only: otherwise caches in maintenance would hide failures of the others.
       - alert: TrafficMonitorCachegroupDegraded
@@ -37,16 +38,78 @@ groups:
             {{ $value | humanizePercentage }} of the caches in service of cachegroup {{ $labels.cachegroup }} of CDN
             {{ $labels.cdn }} are not available.
           runbook: docs/runbooks/TrafficMonitorCachegroupDegraded.md
+          web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=down"
 
+      # For failures that are spread so evenly that no cachegroup stands out. The minimums keep small CDNs quiet.
+      - alert: TrafficMonitorManyCachesDown
+        expr: |
+          min by (namespace, cdn) (
+            sum by (namespace, cdn, instance) (tm_cachegroup_caches_down)
+              / sum by (namespace, cdn, instance) (tm_cachegroup_caches_available + tm_cachegroup_caches_down)
+              and on (namespace, instance) tm_gate_open == 1
+          ) > 0.1 and min by (namespace, cdn) (
+            sum by (namespace, cdn, instance) (tm_cachegroup_caches_down)
+              and on (namespace, instance) tm_gate_open == 1
+          ) >= 5 and min by (namespace, cdn) (
+            sum by (namespace, cdn, instance) (tm_cachegroup_caches_down > bool 0)
+              and on (namespace, instance) tm_gate_open == 1
+          ) >= 3
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the caches of CDN {{ $labels.cdn }} are down."
+          description: They are in three or more cachegroups. Look for a common cause, such as a rollout.
+          runbook: docs/runbooks/TrafficMonitorManyCachesDown.md
+          web_ui: "#caches?state=down"
+
+      # The worst value of all monitors, because one that has restarted has lost its history. Looks back five minutes,
+      # so that the alert does not flap with the cache.
+      - alert: TrafficMonitorCacheFlapping
+        expr: |
+          max by (namespace, cdn, cachegroup, cache) (
+            max_over_time(tm_flapping_cache_changes[5m]) and on (namespace, instance) tm_gate_open == 1
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: Cache {{ $labels.cache }} is flapping.
+          description: >-
+            Cache {{ $labels.cache }} in cachegroup {{ $labels.cachegroup }} of CDN {{ $labels.cdn }} has gone down or
+            come back at least {{ $value }} times in 15 minutes.
+          runbook: docs/runbooks/TrafficMonitorCacheFlapping.md
+          web_ui: "#caches?cache={{ $labels.cache | urlquery }}"
+
+      # One alert for each delivery service, so that each can be silenced. One more, without a name, fires if more are
+      # down than the 50 that a monitor names, or if a monitor reports no names (an older version). That monitor counts
+      # for longer than "for", so that the named alerts fire before the unnamed one ends.
       - alert: TrafficMonitorDeliveryServicesDown
-        expr: min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1) > 0
+        expr: |
+          (
+            count by (namespace, cdn, delivery_service) (
+              tm_delivery_service_down and on (namespace, instance) tm_gate_open == 1
+            ) >= on (namespace, cdn) group_left count by (namespace, cdn) (
+              group by (namespace, cdn, instance) (tm_delivery_service_down) and on (namespace, instance) tm_gate_open == 1
+            )
+            or min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1) > 50
+            or min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1)
+              and on (namespace, cdn) count_over_time((
+                tm_delivery_services_down > 0 and on (namespace, instance) tm_gate_open == 1
+                  unless on (namespace, instance) tm_delivery_service_down
+              )[3m:15s])
+          ) and on (namespace, cdn)
+            min by (namespace, cdn) (tm_delivery_services_down and on (namespace, instance) tm_gate_open == 1) > 0
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} delivery services of CDN {{ $labels.cdn }} are not available."
-          description: Routers send their traffic to the bypass, or refuse it.
+          summary: >-
+            {{ with $labels.delivery_service }}Delivery service {{ . }} of CDN {{ $labels.cdn }} is{{ else }}{{ $value }}
+            delivery services of CDN {{ $labels.cdn }} are{{ end }} not available.
+          description: >-
+            Routers send {{ if $labels.delivery_service }}its{{ else }}their{{ end }} traffic to the bypass, or refuse it.
           runbook: docs/runbooks/TrafficMonitorDeliveryServicesDown.md
+          web_ui: "{{ with $labels.delivery_service }}#caches?ds={{ . | urlquery }}{{ else }}#services{{ end }}"
 
       - alert: TrafficMonitorsDisagree
         expr: |
@@ -64,3 +127,4 @@ groups:
             For ten minutes the monitors of CDN {{ $labels.cdn }} have told routers different things about cachegroup
             {{ $labels.cachegroup }}.
           runbook: docs/runbooks/TrafficMonitorsDisagree.md
+          web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}"

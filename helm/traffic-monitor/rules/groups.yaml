@@ -13,6 +13,7 @@ groups:
             No group of CDN {{ $labels.cdn }} may or can poll some of its cachegroups. Routers get the last
             known states of their caches.
           runbook: docs/runbooks/TrafficMonitorCoverageIncomplete.md
+          web_ui: "#groups"
 
       # Monitors of a paused group have an older assignment. One assignment that names the cachegroup is enough.
       - alert: TrafficMonitorCachegroupsUnassigned
@@ -26,6 +27,7 @@ groups:
             Monitors choose one group for each, which polls it, even one that excludes it. If that group does not reach
             the caches, they stay in service only while another group does.
           runbook: docs/runbooks/TrafficMonitorCachegroupsUnassigned.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorHandoverStuck
         expr: max by (namespace, cdn) (tm_operator_handovers) > 0
@@ -37,6 +39,7 @@ groups:
           description: >-
             The handover has not ended for ten minutes. Until it ends, both groups poll them.
           runbook: docs/runbooks/TrafficMonitorHandoverStuck.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorGroupFailedOver
         expr: max by (namespace, cdn) (tm_operator_failovers) > 0
@@ -47,6 +50,7 @@ groups:
           summary: Other groups poll {{ $value }} cachegroups of CDN {{ $labels.cdn }}, because their own is down.
           description: Whole groups of monitors are down. Their cachegroups are polled from farther away.
           runbook: docs/runbooks/TrafficMonitorGroupFailedOver.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorGroupShortOfMonitors
         expr: |
@@ -59,6 +63,7 @@ groups:
           summary: Group {{ $labels.group }} of CDN {{ $labels.cdn }} is short of {{ $value }} monitors.
           description: Monitors of the group do not renew their Leases. The others do their share of the polls.
           runbook: docs/runbooks/TrafficMonitorGroupShortOfMonitors.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorAssignmentNotApplied
         expr: |
@@ -73,6 +78,7 @@ groups:
             Monitors of group {{ $labels.group }} of CDN {{ $labels.cdn }} live, but have not applied the revision in
             force.
           runbook: docs/runbooks/TrafficMonitorAssignmentNotApplied.md
+          web_ui: "#groups"
 
       # If monitors are down, TrafficMonitorGroupShortOfMonitors fires instead.
       - alert: TrafficMonitorGroupDegraded
@@ -87,6 +93,7 @@ groups:
           summary: Group {{ $labels.group }} of CDN {{ $labels.cdn }} is degraded.
           description: "The condition Degraded of the TrafficMonitorGroup says why: kubectl describe tmg {{ $labels.group }}"
           runbook: docs/runbooks/TrafficMonitorGroupDegraded.md
+          web_ui: "#groups"
 
       # No monitor can reach a group without a live monitor, and other alerts report that group.
       - alert: TrafficMonitorGroupUnreachable
@@ -100,6 +107,7 @@ groups:
           summary: "{{ $value }} monitors of CDN {{ $labels.cdn }} do not reach group {{ $labels.group }}."
           description: They report old states of its caches, or poll these caches themselves.
           runbook: docs/runbooks/TrafficMonitorGroupUnreachable.md
+          web_ui: "#groups"
 
       # Not by up_from: it may change from poll to poll, and the alert would never fire.
       - alert: TrafficMonitorPathLost
@@ -121,6 +129,7 @@ groups:
             }}{{ if $i }}, {{ end }}{{ $other.Labels.up_from }}{{ end }}.
             If these groups lose the path too, monitors report the caches as down.
           runbook: docs/runbooks/TrafficMonitorPathLost.md
+          web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=path-lost"
 
       - alert: TrafficMonitorAssignmentRefused
         expr: tm_assignment_refused == 1
@@ -131,3 +140,4 @@ groups:
           summary: "{{ $labels.instance }} refuses its assignment document."
           description: An older assignment stays in force at {{ $labels.instance }}.
           runbook: docs/runbooks/TrafficMonitorAssignmentRefused.md
+          web_ui: "#groups"

@@ -45,6 +45,7 @@ groups:
           description: >-
             Fewer peers answer than peer_optimistic_quorum_min asks for, so {{ $labels.instance }} answers 503 to CrStates.
           runbook: docs/runbooks/TrafficMonitorQuorumLost.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorPeersUnreachable
         expr: tm_peers - tm_peers_available > 0
@@ -55,6 +56,7 @@ groups:
           summary: "{{ $labels.instance }} does not reach {{ $value }} of its peers."
           description: "{{ $labels.instance }} ignores the verdicts of these peers."
           runbook: docs/runbooks/TrafficMonitorPeersUnreachable.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorGateClosed
         expr: tm_gate_open == 0 unless on (namespace, instance) tm_cut_off == 1
@@ -67,6 +69,7 @@ groups:
             Since its start {{ $labels.instance }} has not got to know all of its caches, so it answers 503 to data
             routes.
           runbook: docs/runbooks/TrafficMonitorGateClosed.md
+          web_ui: "#groups"
 
       - alert: TrafficMonitorCutOff
         expr: tm_cut_off == 1
@@ -78,6 +81,7 @@ groups:
           description: >-
             No cache of CDN {{ $labels.cdn }} answers {{ $labels.instance }}, so it answers 503 to data routes.
           runbook: docs/runbooks/TrafficMonitorCutOff.md
+          web_ui: "#groups"
 
       # Also fires while the monitor is down: after some restarts kubelet waits five minutes before the next one.
       - alert: TrafficMonitorRestarting
@@ -91,6 +95,7 @@ groups:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour."
           description: Each start costs two polling intervals in which this monitor answers 503.
           runbook: docs/runbooks/TrafficMonitorRestarting.md
+          web_ui: "#groups"
 
       # The real age of a backup copy is unknown: the metric counts from the monitor's start until Traffic Ops confirms
       # the copy. If no monitor reaches Traffic Ops, TrafficMonitorTrafficOpsUnreachable fires instead.
@@ -109,6 +114,7 @@ groups:
             Since then, or since {{ $labels.instance }} has started, Traffic Ops has given no snapshot that can be used.
             Polls go on with the last one; changes in Traffic Ops do not arrive.
           runbook: docs/runbooks/TrafficMonitorSnapshotStale.md
+          web_ui: "#caches"
 
       # Fires at once: if caches are missing, the snapshot is applied after five minutes, and somebody has to check it
       # before.
@@ -124,6 +130,7 @@ groups:
             Traffic Ops has lost many caches at once, or what monitors need to poll them. Logs and pages say which. If
             they name a time, routers lose these caches then. Until then only the statuses of caches can be changed.
           runbook: docs/runbooks/TrafficMonitorSnapshotHeldBack.md
+          web_ui: "#caches"
 
       - alert: TrafficMonitorTrafficOpsUnreachable
         expr: max by (namespace, cdn) (tm_traffic_ops_reachable) == 0
@@ -134,3 +141,4 @@ groups:
           summary: No monitor of CDN {{ $labels.cdn }} reaches Traffic Ops.
           description: Polls go on with the last snapshot; changes in Traffic Ops do not arrive.
           runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
+          web_ui: "#caches"

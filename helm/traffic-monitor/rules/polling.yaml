@@ -31,3 +31,4 @@ groups:
             The monitor skips {{ $labels.poller }} polls because caches take longer than the polling interval to answer,
             or because its process was blocked.
           runbook: docs/runbooks/TrafficMonitorPollsMissed.md
+          web_ui: "#caches?sort=healthMs&order=down"

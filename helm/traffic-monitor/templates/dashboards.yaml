@@ -2,6 +2,9 @@
 {{- with .Values.metrics.dashboards }}
 {{- if .enabled }}
 {{- range $path, $_ := $.Files.Glob "dashboards/*.json" }}
+{{- /* The dashboard of the operator has no variable cdn, but its series have the label. */}}
+{{- $cdn := ternary "${__field.labels.cdn:percentencode}" "${cdn:percentencode}" (eq (base $path) "operator.json") }}
+{{- $webUi := include "tm.webUiUrl" (dict "root" $ "cdn" $cdn) }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -15,7 +18,7 @@ metadata:
   {{- end }}
 data:
   {{ base $path }}: |
-    {{- $.Files.Get $path | nindent 4 }}
+    {{- $.Files.Get $path | replace (include "tm.forwardedUrl" $) $webUi | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

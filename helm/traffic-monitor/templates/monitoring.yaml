@@ -99,9 +99,7 @@ spec:
     {{- range $group := ($.Files.Get $path | fromYaml).groups }}
     {{- range $rule := $group.rules }}
     {{- $_ := mergeOverwrite $rule.labels $.Values.metrics.prometheusRule.alertLabels }}
-    {{- with $.Values.metrics.prometheusRule.runbookBaseUrl }}
-    {{- $_ := set $rule.annotations "runbook_url" (printf "%s/%s.md" (trimSuffix "/" .) $rule.alert) }}
-    {{- end }}
+    {{- include "tm.addLinks" (dict "root" $ "group" $group.name "rule" $rule) }}
     {{- end }}
     {{- list $group | toYaml | nindent 4 }}
     {{- end }}

@@ -1,3 +1,5 @@
+import { FLAPPING_CHANGES, MOST_NAMED_CACHES, MOST_NAMED_SERVICES } from './named-failures.ts';
+
 /** One metric, as shown in `/metrics`, statsd and docs/metrics.md. */
 export interface DeclaredMetric {
   readonly type: 'gauge' | 'counter' | 'histogram';
@@ -48,6 +50,22 @@ export const METRICS = {
   ),
   tm_cachegroup_measured_ratio: gauge(
     'Share of the polled caches whose bandwidth this monitor has measured itself. The sum over all monitors says how often the bandwidth is counted.',
+    'cachegroup',
+  ),
+  tm_cachegroup_demand_kbps: gauge(
+    'Outgoing traffic of the REPORTED caches that answer this monitor, available or not, on interfaces with a known speed. Absent if there are none.',
+    'cachegroup',
+  ),
+  tm_cachegroup_usable_capacity_kbps: gauge(
+    'Speed of the interfaces in `tm_cachegroup_demand_kbps`, of available caches only.',
+    'cachegroup',
+  ),
+  tm_caches_flapping: gauge(
+    `REPORTED caches whose availability in CrStates has changed ${FLAPPING_CHANGES} times or more in the last 15 minutes.`,
+  ),
+  tm_flapping_cache_changes: gauge(
+    `Changes of a flapping cache in the last 15 minutes, up to 16. Only for the first ${MOST_NAMED_CACHES} such caches by name.`,
+    'cache',
     'cachegroup',
   ),
   tm_caches_unpolled: gauge('Caches without a verdict yet, neither from own polls nor from other monitors.'),
@@ -107,6 +125,10 @@ export const METRICS = {
   tm_delivery_services_available: gauge('Delivery services that are available in CrStates.'),
   tm_delivery_services_down: gauge(
     'Delivery services that are not available in CrStates although caches are assigned to them.',
+  ),
+  tm_delivery_service_down: gauge(
+    `Always 1. Names the delivery services in \`tm_delivery_services_down\`: the first ${MOST_NAMED_SERVICES} by name.`,
+    'delivery_service',
   ),
   tm_bandwidth_kbps: gauge('Outgoing traffic of all caches, as in /api/bandwidth-kbps.'),
   tm_bandwidth_capacity_kbps: gauge('Outgoing capacity of all caches, as in /api/bandwidth-capacity-kbps.'),

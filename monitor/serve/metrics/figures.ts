@@ -30,6 +30,7 @@ export function monitorFigures(
     caches: states.sorted,
     isAvailable: ({ subject }) => combined.get(subject.name)?.isAvailable ?? false,
     isOverridden: ({ subject }) => combined.get(subject.name)?.isOverridden ?? false,
+    recentChanges: ({ subject }) => combined.get(subject.name)?.recentChanges(nowMs) ?? 0,
     peers: peering.states.sorted,
     groups: groupFigures(served, nowMs),
     quorum: peering.quorumProblem() === null,

@@ -31,7 +31,7 @@ async function told(name: string, figures: () => MonitorFigures, perCache = fals
 function twoCachegroups() {
   const monitor = monitorOf([
     cacheServer('edge-1', { cachegroup: london }),
-    cacheServer('edge-2', { cachegroup: london }),
+    cacheServer('edge-2', { cachegroup: london, deliveryServices: [deliveryServiceId('ds-1')] }),
     cacheServer('edge-3', { cachegroup: paris, status: 'ADMIN_DOWN' }),
     cacheServer('edge-4', { cachegroup: paris }),
     cacheServer('edge-5', { cachegroup: paris, status: 'OFFLINE' }),
@@ -98,7 +98,8 @@ function wholeMonitor(): MonitorFigures {
   const peers = [
     { name: 'tm-2', isAvailable: true, lastMs: NOW_MS, heardMs: null, answer: NO_ANSWER, error: null },
   ];
-  return { ...figures(), peers, groups: threeGroups };
+  const deliveryServices = { sorted: [deliveryServiceId('ds-1')], isAvailable: () => false };
+  return { ...figures(), peers, groups: threeGroups, deliveryServices, recentChanges: () => 6 };
 }
 
 describe('metrics of cachegroups', () => {
@@ -154,20 +155,6 @@ describe('metrics of cachegroups', () => {
     await textOfAll(registry);
     recordError(states, 'edge-1', NOW_MS, 'gone');
     assert.match((await available())[0] ?? '', / 0$/);
-  });
-});
-
-describe('metrics of delivery services', () => {
-  const web = deliveryServiceId('ds-1');
-  const { states, figures } = monitorOf([cacheServer('edge-1', { deliveryServices: [web] })]);
-
-  it('count one as down when its caches are, but not one without caches, as with steering', async () => {
-    recordGood(states, 'edge-1', NOW_MS);
-    assert.deepEqual(await told('tm_delivery_services', figures), [' 2']);
-    assert.deepEqual(await told('tm_delivery_services_available', figures), [' 1']);
-    assert.deepEqual(await told('tm_delivery_services_down', figures), [' 0']);
-    recordError(states, 'edge-1', NOW_MS, 'gone');
-    assert.deepEqual(await told('tm_delivery_services_down', figures), [' 1']);
   });
 });
 

@@ -12,7 +12,9 @@ import type { Identity } from '../identity.ts';
 import { lostPathsOf } from '../lost-paths.ts';
 import { newestVitals } from '../newest-vitals.ts';
 import { assignedServices } from './assigned-services.ts';
+import { cachegroupLoads } from './cachegroup-load.ts';
 import type { MetricName } from './declared.ts';
+import { FLAPPING_CHANGES, failuresOf, MOST_NAMED_CACHES, MOST_NAMED_SERVICES } from './named-failures.ts';
 import { histogramValues, tallyValues } from './poll-values.ts';
 import { flag, one } from './shown.ts';
 import type { MetricValue } from './text.ts';
@@ -53,6 +55,8 @@ export interface MonitorFigures {
   /** As in CrStates. */
   readonly isAvailable: (cache: CacheState) => boolean;
   readonly isOverridden: (cache: CacheState) => boolean;
+  /** How often its availability in CrStates has changed in the last 15 minutes; absent: never. */
+  readonly recentChanges?: (cache: CacheState) => number;
   readonly peers: readonly PeerState<string>[];
   /** null: legacy mode, or no assignment yet. */
   readonly groups: GroupFigures | null;
@@ -107,6 +111,19 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
   const { acceptedAt } = trafficOps;
   const created = snapshot?.crConfig.stats.date;
   const services = figures.deliveryServices;
+  // Steering delivery services have no caches: they are never available, but do not count as down.
+  const servicesDown = yield* failuresOf(
+    services.sorted,
+    (id) => assigned.has(id) && !services.isAvailable(id),
+    MOST_NAMED_SERVICES,
+  );
+  const changesOf = (cache: CacheState): number => figures.recentChanges?.(cache) ?? 0;
+  const flapping = yield* failuresOf(
+    figures.caches,
+    (cache) => cache.subject.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
+    MOST_NAMED_CACHES,
+  );
+  const loads = yield* cachegroupLoads(figures.caches, figures.isAvailable);
   return {
     tm_build_info: one(1, {
       version: identity.version,
@@ -133,6 +150,18 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
     tm_cachegroup_bandwidth_capacity_kbps: yield* ofCachegroups(({ capacityKbps }) => capacityKbps),
     tm_cachegroup_measured_ratio: yield* ofCachegroups(
       ({ measured, polled }) => measured / Math.max(1, polled),
+    ),
+    tm_cachegroup_demand_kbps: yield* mapped(loads, ([cachegroup, { demandKbps }]) => ({
+      labels: { cachegroup },
+      value: demandKbps,
+    })),
+    tm_cachegroup_usable_capacity_kbps: yield* mapped(loads, ([cachegroup, { usableKbps }]) => ({
+      labels: { cachegroup },
+      value: usableKbps,
+    })),
+    tm_caches_flapping: one(flapping.count),
+    tm_flapping_cache_changes: flapping.named.flatMap((cache) =>
+      one(changesOf(cache), { cache: cache.subject.name, cachegroup: cache.subject.server.cachegroup }),
     ),
     tm_caches_unpolled: total(({ unknown }) => unknown),
     tm_caches_polled_here: total(({ direct }) => direct),
@@ -174,7 +203,8 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
 
     tm_delivery_services: one(services.sorted.length),
     tm_delivery_services_available: one(services.sorted.filter((id) => services.isAvailable(id)).length),
-    tm_delivery_services_down: one(servicesDown(figures, assigned)),
+    tm_delivery_services_down: one(servicesDown.count),
+    tm_delivery_service_down: servicesDown.named.flatMap((id) => one(1, { delivery_service: id })),
     tm_bandwidth_kbps: one(figures.bandwidthKbps),
     tm_bandwidth_capacity_kbps: one(figures.capacityKbps),
 
@@ -230,11 +260,6 @@ function unassigned({ groups }: GroupFigures, cachegroups: readonly (readonly [s
   const left = new Set(cachegroups.map(([name]) => name));
   for (const group of groups) for (const name of group.cachegroups) left.delete(name);
   return left.size;
-}
-
-/** Steering delivery services have no caches: they are never available, but do not count as down. */
-function servicesDown({ deliveryServices }: MonitorFigures, assigned: ReadonlySet<string>): number {
-  return deliveryServices.sorted.filter((id) => assigned.has(id) && !deliveryServices.isAvailable(id)).length;
 }
 
 /** Computes all sums in one loop over the caches. */

@@ -1,0 +1,152 @@
+rule_files: [../../../helm/traffic-monitor/rules/capacity.yaml]
+evaluation_interval: 30s
+
+tests:
+  - name: a cachegroup fills up and empties; two monitors poll all of its caches
+    interval: 1m
+    input_series:
+      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "790x9 800x9 900x9 500x10"
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "1000x40"
+      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "790x9 800x9 900x9 500x10"
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "1000x40"
+      # Cut off, with old values: it must neither hide the alert for paris nor raise one for rome.
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-3", cachegroup="paris"}',
+          values: "0x40",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-3", cachegroup="paris"}
+        values: "1000x40"
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}',
+          values: "999x40",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}
+        values: "1000x40"
+      # Of another group: it measures no cache of paris.
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}',
+          values: "100x40",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}
+        values: "1000x40"
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x40" }
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x40" }
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-3"}', values: "0x40" }
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-4"}', values: "1x40" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
+      - eval_time: 19m
+        alertname: TrafficMonitorCachegroupNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: Cachegroup paris is at 80% of its capacity.
+              description: The available caches of cachegroup paris of CDN cdn1 have little bandwidth left.
+              runbook: docs/runbooks/TrafficMonitorCachegroupNearlyFull.md
+              web_ui: "#caches?cachegroup=paris&sort=use&order=down"
+      - { eval_time: 19m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
+      - eval_time: 26m
+        alertname: TrafficMonitorCachegroupFull
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: Cachegroup paris is at 90% of its capacity.
+              description: The available caches of cachegroup paris of CDN cdn1 have almost no bandwidth left.
+              runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
+              web_ui: "#caches?cachegroup=paris&sort=use&order=down"
+      - { eval_time: 33m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
+      - { eval_time: 33m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
+
+  - name: two members poll a share each, and only the sum counts
+    interval: 1m
+    input_series:
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="a&b c"}',
+          values: "95x20",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="a&b c"}
+        values: "100x20"
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}',
+          values: "100x9 855x10",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="a&b c"}
+        values: "900x20"
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x20" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
+      - { eval_time: 9m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: TrafficMonitorCachegroupFull
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1, cachegroup: a&b c }
+            exp_annotations:
+              summary: Cachegroup a&b c is at 95% of its capacity.
+              description: The available caches of cachegroup a&b c of CDN cdn1 have almost no bandwidth left.
+              runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
+              web_ui: "#caches?cachegroup=a%26b+c&sort=use&order=down"
+
+  - name: half of the caches fail, and a monitor restarts meanwhile
+    interval: 1m
+    input_series:
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
+          values: "600x20",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "1000x4 500x15"
+      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "600x7 stale _ 0 600x9"
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-2", cachegroup="paris"}
+        values: "1000x4 500x2 stale _ 500x10"
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-2"}', values: "1x7 0x2 1x9" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: TrafficMonitorCachegroupFull
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: Cachegroup paris is at 120% of its capacity.
+              description: The available caches of cachegroup paris of CDN cdn1 have almost no bandwidth left.
+              runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
+              web_ui: "#caches?cachegroup=paris&sort=use&order=down"
+
+  - name: overloaded caches go down and come back in turn
+    interval: 1m
+    input_series:
+      - series: tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "700 700 700 700 700 700 700 700 700"
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "1000 0 1000 0 1000 0 1000 0 1000"
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x8" }
+    alert_rule_test:
+      - eval_time: 7m30s
+        alertname: TrafficMonitorCachegroupFull
+        exp_alerts:
+          - exp_labels: { severity: critical, cdn: cdn1, cachegroup: paris }
+            exp_annotations:
+              summary: Cachegroup paris is at 140% of its capacity.
+              description: The available caches of cachegroup paris of CDN cdn1 have almost no bandwidth left.
+              runbook: docs/runbooks/TrafficMonitorCachegroupFull.md
+              web_ui: "#caches?cachegroup=paris&sort=use&order=down"
+
+  - name: no cache is available, which is another alert
+    interval: 1m
+    input_series:
+      - {
+          series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}',
+          values: "600x20",
+        }
+      - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-1", cachegroup="paris"}
+        values: "0x20"
+      - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x20" }
+    alert_rule_test:
+      - { eval_time: 15m, alertname: TrafficMonitorCachegroupNearlyFull, exp_alerts: [] }
+      - { eval_time: 15m, alertname: TrafficMonitorCachegroupFull, exp_alerts: [] }

@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
+import { monitorOf, NOW_MS } from '../testing/figures.ts';
+import type { MetricName } from './declared.ts';
+import { type MonitorFigures, metricValues } from './values.ts';
+
+/** The series of a metric, each as its label values and its value. */
+const seriesOf = (name: MetricName, figures: MonitorFigures): string[] =>
+  metricValues(figures)[name].map(({ labels, value }) => [...Object.values(labels), value].join(' '));
+
+const numbered = (prefix: string, count: number): string[] =>
+  Array.from({ length: count }, (_, index) => `${prefix}-${String(index).padStart(4, '0')}`);
+
+describe('demand and usable capacity of a cachegroup', () => {
+  /** Each cache sends 8000 kbps over a link of 10 Gbit/s. */
+  function twoCaches(second: Parameters<typeof cacheServer>[1] = {}) {
+    const monitor = monitorOf([cacheServer('edge-1'), cacheServer('edge-2', second)]);
+    for (const name of ['edge-1', 'edge-2']) {
+      recordGood(monitor.states, name, NOW_MS - 4000);
+      recordGood(monitor.states, name, NOW_MS - 2000, 2_000_000n);
+    }
+    return monitor;
+  }
+  const loadOf = (figures: MonitorFigures): string[] => [
+    ...seriesOf('tm_cachegroup_demand_kbps', figures),
+    ...seriesOf('tm_cachegroup_usable_capacity_kbps', figures),
+  ];
+  const OF_ONE = ['cg-1 8000', 'cg-1 10000000'];
+
+  it('are sums over its caches', () =>
+    assert.deepEqual(loadOf(twoCaches().figures()), ['cg-1 16000', 'cg-1 20000000']));
+
+  it('count the traffic, but not the capacity, of a cache that is down and still answers', () => {
+    const figures = twoCaches().figures();
+    assert.deepEqual(loadOf({ ...figures, isAvailable: ({ subject }) => subject.name === 'edge-1' }), [
+      'cg-1 16000',
+      'cg-1 10000000',
+    ]);
+  });
+
+  it('leave out a cache that does not answer, even if a peer reaches it', () => {
+    const { states, figures } = twoCaches();
+    recordError(states, 'edge-2', NOW_MS, 'gone');
+    assert.deepEqual(loadOf({ ...figures(), isAvailable: () => true }), OF_ONE);
+  });
+
+  it('leave out a cache that another monitor has taken over', () => {
+    const { states, figures } = twoCaches();
+    states.setPolledElsewhere(new Set([cacheName('edge-2')]));
+    assert.deepEqual(loadOf(figures()), OF_ONE);
+  });
+
+  for (const status of ['ADMIN_DOWN', 'ONLINE'] as const)
+    it(`leave out a cache that is ${status}`, () =>
+      assert.deepEqual(loadOf(twoCaches({ status }).figures()), OF_ONE));
+
+  it('count every monitored interface that knows its speed', () => {
+    const { states, figures } = twoCaches();
+    const { health } = states.sorted[1] ?? assert.fail();
+    const interfaces = [-1000, 0, 500, 500].map((maxKbps) => ({
+      name: 'eth',
+      kbpsOut: 1,
+      maxKbps,
+      hasSent: true,
+    }));
+    health.vitals = { ...(health.vitals ?? assert.fail()), interfaces };
+    assert.deepEqual(loadOf(figures()), ['cg-1 8002', 'cg-1 10001000']);
+  });
+
+  it('are absent until there is a rate', () => {
+    const { states, figures } = monitorOf();
+    recordGood(states, 'edge-1', NOW_MS);
+    assert.deepEqual(loadOf(figures()), []);
+  });
+});
+
+describe('metrics of flapping', () => {
+  it('name REPORTED caches with six changes or more', () => {
+    const caches = [cacheServer('a'), cacheServer('b'), cacheServer('c', { status: 'ADMIN_DOWN' })];
+    const { figures } = monitorOf(caches, { recentChanges: ({ subject }) => (subject.name === 'a' ? 5 : 6) });
+    assert.deepEqual(seriesOf('tm_flapping_cache_changes', figures()), ['b cg-1 6']);
+    assert.deepEqual(seriesOf('tm_caches_flapping', figures()), ['1']);
+  });
+
+  it('count all caches, and name the first 20', () => {
+    const names = numbered('edge', 300);
+    const caches = names.toReversed().map((name) => cacheServer(name));
+    const { figures } = monitorOf(caches, { recentChanges: () => 9 });
+    assert.deepEqual(seriesOf('tm_caches_flapping', figures()), ['300']);
+    assert.deepEqual(
+      seriesOf('tm_flapping_cache_changes', figures()),
+      names.slice(0, 20).map((name) => `${name} cg-1 9`),
+    );
+  });
+});
+
+describe('metrics of delivery services', () => {
+  it('count and name one as down when its caches are, but not one without caches, as with steering', () => {
+    const { states, figures } = monitorOf([
+      cacheServer('edge-1', { deliveryServices: [deliveryServiceId('ds-1')] }),
+    ]);
+    recordGood(states, 'edge-1', NOW_MS);
+    assert.deepEqual(seriesOf('tm_delivery_services', figures()), ['2']);
+    assert.deepEqual(seriesOf('tm_delivery_services_available', figures()), ['1']);
+    assert.deepEqual(seriesOf('tm_delivery_services_down', figures()), ['0']);
+    assert.deepEqual(seriesOf('tm_delivery_service_down', figures()), []);
+    recordError(states, 'edge-1', NOW_MS, 'gone');
+    assert.deepEqual(seriesOf('tm_delivery_services_down', figures()), ['1']);
+    assert.deepEqual(seriesOf('tm_delivery_service_down', figures()), ['ds-1 1']);
+  });
+
+  it('count all that are down, and name the first 50', () => {
+    const sorted = numbered('ds', 5000).map(deliveryServiceId);
+    const caches = [cacheServer('edge-1', { deliveryServices: sorted })];
+    const { figures } = monitorOf(caches, {
+      caches: statesOf({ caches, deliveryServices: sorted }).sorted,
+      deliveryServices: { sorted, isAvailable: () => false },
+    });
+    assert.deepEqual(seriesOf('tm_delivery_services_down', figures()), ['5000']);
+    assert.deepEqual(
+      seriesOf('tm_delivery_service_down', figures()),
+      sorted.slice(0, 50).map((id) => `${id} 1`),
+    );
+  });
+});
