@@ -89,6 +89,15 @@ test('if both fail for the same reason, the error has it once', async (t) => {
   });
 });
 
+test('the error has the reason once, also if one version fails at its login', async (t) => {
+  const { trafficOps, client } = await setUp(t);
+  await client.login(never);
+  trafficOps.faults = { cdns: { status: 503 }, 'user/login': { status: 503 } };
+  await assert.rejects(client.fetchSnapshot(cdn, asText, never), {
+    message: `GET ${trafficOps.url}/api/5.0/cdns/${CDN}/snapshot: status 503`,
+  });
+});
+
 test('the name of the CDN is escaped in both paths', async (t) => {
   const { trafficOps, client } = await setUp(t);
   const odd = cdnName('a/b c?d');

@@ -133,12 +133,16 @@ function bothFailed(first: TrafficOpsError, second: TrafficOpsError): TrafficOps
   const telling = first.status === 501 || second.kind === 'too-large' ? second : first;
   const both = `with API 5.0: ${first.message}; with API 4.x: ${second.message}`;
   // If Traffic Ops is down, both errors are the same. Say it once: people read this on a phone at night.
-  const isSame = second.message.replace(/\/api\/4\.\d\//, '/api/5.0/') === first.message;
+  const isSame = causeOf(second) === causeOf(first);
   return new TrafficOpsError(telling.kind, isSame ? first.message : both, {
     ...(telling.status === undefined ? {} : { status: telling.status }),
     remoteAddress: second.remoteAddress || first.remoteAddress,
   });
 }
+
+/** The message without the request: one version may fail at the login, and the other at a document. */
+const causeOf = ({ message }: TrafficOpsError): string =>
+  message.replace(/^[A-Z]+ \S+: /, '').replaceAll(/\/api\/\d\.\d\/[^\s"<]*/g, '');
 
 function asTrafficOpsError(error: unknown): TrafficOpsError {
   if (error instanceof TrafficOpsError) return error;
