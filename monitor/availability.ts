@@ -10,6 +10,7 @@ import { Contact } from './health/contact.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { Gate, type GateScope } from './health/gate.ts';
+import { CdnHistory } from './history/cdn-history.ts';
 import { DistributedPolling } from './intake/distributed-polling.ts';
 import type { AppliedConfig } from './intake/health-config.ts';
 import { Peering } from './intake/peering.ts';
@@ -61,6 +62,7 @@ export class Availability {
   readonly contact = new Contact();
   readonly peering: Peering;
   readonly combined: CombinedStates;
+  readonly history = new CdnHistory();
   /** null: legacy mode. */
   readonly distributed: DistributedPolling | null;
   /** null: legacy mode, no statistics, or a developer's monitor. */
@@ -96,6 +98,7 @@ export class Availability {
       deliveryServices: statPolling ? statistics.services : new DeliveryServiceStates(onEvent),
       isDistributed: distributedPolling,
       onEvent,
+      onChange: (cache, timeMs) => this.history.cacheChanged(cache, this.peering.states.available, timeMs),
     });
     this.distributed = distributedPolling ? this.#newDistributed() : null;
     const exchanges = statPolling && developerCaches.length === 0;

@@ -1,3 +1,4 @@
+import { stackOf } from '../common/message-of.ts';
 import type { Settings } from './config/settings.ts';
 import { shortHostname } from './config/short-hostname.ts';
 import type { GateScope } from './health/gate.ts';
@@ -13,6 +14,7 @@ import { monitorFigures } from './serve/metrics/figures.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
 import { MetricsRegistry } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
+import { HistoryRecorder } from './serve/page/history-recorder.ts';
 import { routesOf } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
 import type { VerdictNews } from './serve/verdict-news.ts';
@@ -39,6 +41,7 @@ export class Serving {
   readonly #mdm: MdmSender;
   readonly #listeners: Listeners;
   readonly #certificates: CertificateWatch;
+  readonly #recorder: HistoryRecorder;
   #pages: StaticPages = new Map();
 
   constructor(options: ServingOptions) {
@@ -58,6 +61,11 @@ export class Serving {
     this.#mdm = new MdmSender(statsd);
     this.#listeners = new Listeners(this.#createApp(metrics, answers));
     this.#certificates = new CertificateWatch(this.#listeners, logs.for('serve'));
+    this.#recorder = new HistoryRecorder(served, (error) =>
+      options.onError(
+        `recording the history for the web UI failed, polls and verdicts are not affected: ${stackOf(error)}`,
+      ),
+    );
   }
 
   /** Listens as the settings say. Throws if that fails; then everything is as before. */
@@ -77,6 +85,7 @@ export class Serving {
     this.#options.events.close();
     this.#options.news.close();
     this.#certificates.stop();
+    this.#recorder.stop();
     await this.#listeners.close(CLOSE_GRACE_MS);
     this.#statsd.stop();
     this.#mdm.stop();

@@ -229,6 +229,7 @@ export class TrafficMonitor {
       groupsView: (nowMs) => availability.groupsView(this.#snapshot, nowMs),
       statistics: this.#statistics,
       events: this.#events,
+      cdnHistory: availability.history,
       settings: () => this.#settings,
       snapshot: () => this.#snapshot,
       trafficOps: () => this.#feed.status,
@@ -336,6 +337,7 @@ export class TrafficMonitor {
 
   #tell(event: AvailabilityEvent): void {
     this.#eventStream.publish(this.#events.add(event));
+    this.#availability.history.takeEvent(event);
     if (this.#logs.eventEnabled) this.#logs.event(eventLine(event));
   }
 

@@ -23,6 +23,7 @@ const mayNotImport: Readonly<Record<string, readonly string[]>> = {
   'monitor/stats': ['poll', 'peers', 'groups', 'intake', 'serve', 'ui'],
   'monitor/peers': ['poll', 'groups', 'intake', 'serve', 'ui'],
   'monitor/groups': ['poll', 'intake', 'serve', 'ui'],
+  'monitor/history': ['poll', 'groups', 'intake', 'serve', 'ui'],
   'monitor/intake': ['serve', 'ui'],
 };
 
@@ -38,6 +39,7 @@ const pureFolders: readonly string[] = [
   'monitor/peers',
   'monitor/groups',
   'monitor/stats',
+  'monitor/history',
   'common/assignment',
   'operator/planning',
   'operator/resources',

@@ -16,6 +16,7 @@ import { MONITOR_RULE, type MonitorAddress, monitorAddress } from './monitor-add
 import type { StatsdAddress } from './settings.ts';
 import { STATSD_RULE, statsdAddress } from './statsd-address.ts';
 import { typedNames } from './typed-names.ts';
+import { WEB_ADDRESS_RULE, webAddress } from './web-address.ts';
 
 /** The default in the config file of the Go monitor's package, so it does not mean that a user chose it. */
 const GO_PAGE = '/opt/traffic_monitor/static';
@@ -27,6 +28,15 @@ const anyIfEmpty = (name: string): string => (name === '' ? '*' : name);
  * `meaning` texts; a test compares them.
  */
 export const MONITOR_KEYS = {
+  alertmanager_url: textAs<string | null>('', null, {
+    type: 'URL',
+    rule: WEB_ADDRESS_RULE,
+    secret: true,
+    as: webAddress,
+    meaning:
+      'Address at which people open Alertmanager in their browser. The web UI then links a failed cache, cachegroup or delivery service to a new silence: [page.md](page.md#silences). The monitor itself never connects to it.',
+    differs: 'Not in Go.',
+  }),
   assignment_config_map: textAs<string | null>('', null, {
     as: (name) => (name === '' ? null : name),
     meaning:

@@ -29,6 +29,7 @@ const hasDocument = ({ assignment_file, assignment_config_map }: MonitorValues):
   assignment_file !== null || assignment_config_map !== null;
 
 const settingsOf = (values: MonitorValues): MonitorSettings => ({
+  alertmanagerUrl: values.alertmanager_url,
   assignmentConfigMap: values.assignment_config_map,
   assignmentFile: values.assignment_file,
   bandwidthHistoryPolls: values.bandwidth_history_polls,

@@ -80,6 +80,8 @@ export interface MonitorSettings {
   readonly drainMs: number;
   /** Ours: the operator treats this monitor as dead after this long without a renewal of its Lease. */
   readonly leaseDurationMs: number;
+  /** Ours: for links in the web UI, without a slash at its end; null: there are no links. */
+  readonly alertmanagerUrl: string | null;
   /** Ours: report single caches in metrics. */
   readonly metricsPerCache: boolean;
   /** Ours; null: nothing is sent. */

@@ -17,6 +17,7 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import type { Subject } from '../health/subject.ts';
 import type { MemberReport } from '../kube/member-report.ts';
 import type { PeerStates, PolledPeer } from '../peers/peer-states.ts';
+import type { PeerContact } from '../peers/since.ts';
 import type { PeerManner } from '../poll/peer-loop.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
@@ -197,6 +198,11 @@ export class DistributedPolling {
   /** The other groups, and what they say. */
   get states(): PeerStates<GroupName> {
     return this.#groups.states;
+  }
+
+  /** How the last requests to a member of another group went; undefined: it was not asked yet. */
+  memberContact(member: MonitorName): PeerContact | undefined {
+    return this.#groups.memberContact(member);
   }
 
   /** What other groups see of the caches that this monitor cannot reach. */

@@ -8,6 +8,7 @@ import { inBatches, type Work } from '../../common/work.ts';
 import type { Contact } from '../health/contact.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { DISTRIBUTED_PEERS, PeerStates } from '../peers/peer-states.ts';
+import { type PeerContact, sinceAfter } from '../peers/since.ts';
 import { type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
 import { newsLines } from '../poll/news-line.ts';
 import type { PeerManner } from '../poll/peer-loop.ts';
@@ -43,6 +44,7 @@ export class GroupAsking {
   readonly #notices = new Notices(Number.POSITIVE_INFINITY);
   /** When groups and their members answered last, ms since the epoch. */
   readonly #heardMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
+  readonly #contacts = new Map<MonitorName, PeerContact>();
   /** When the result arrived that was taken in last, by the steady clock. */
   readonly #takenMs = new Map<GroupName, number>();
 
@@ -69,6 +71,7 @@ export class GroupAsking {
     );
     for (const times of [this.#takenMs, this.#heardMs.groups, this.#heardMs.members] as Map<string, number>[])
       keepOnly(times, names);
+    keepOnly(this.#contacts, names);
     const view = this.#options.isDevelopers === true ? 'all' : 'local';
     const asked = groups.map(({ name, members }) => ({
       name,
@@ -90,6 +93,11 @@ export class GroupAsking {
     return this.#heardMs.members.get(member) ?? null;
   }
 
+  /** How the last requests to a member went; undefined: it was not asked yet. */
+  memberContact(member: MonitorName): PeerContact | undefined {
+    return this.#contacts.get(member);
+  }
+
   /** When any member of a group answered last: ms since the epoch; null: none has. */
   heardMs(group: GroupName): number | null {
     return this.#heardMs.groups.get(group) ?? null;
@@ -109,6 +117,7 @@ export class GroupAsking {
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { contact, onAnswer } = this.#options;
     contact.groupAsked({ group, durationMs, isAnswered: caches !== null });
+    this.#noteContact(member, polled.outcome.kind === 'error' ? polled.outcome.reason : null, endMs);
     // While another member can be asked, one that fails says nothing about its group.
     if (outcome.kind === 'failure' && !isGroupSilent) return;
     // Nor does one whose answer cannot be read: the last answer of another member counts until it is too old.
@@ -127,6 +136,12 @@ export class GroupAsking {
     this.#heardMs.members.set(member, endMs);
     this.#heardMs.groups.set(group, endMs);
     yield* inBatches(caches.keys(), (names) => onAnswer(group, names, endMs));
+  }
+
+  #noteContact(member: MonitorName, error: string | null, timeMs: number): void {
+    const before = this.#contacts.get(member);
+    const hasChanged = (before?.error === null) !== (error === null);
+    this.#contacts.set(member, { error, since: sinceAfter(before?.since ?? null, hasChanged, timeMs) });
   }
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {

@@ -2,6 +2,7 @@ import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from '../parse/peer-answer.ts';
+import { type Since, sinceAfter } from './since.ts';
 
 /** A poll of a peer that ended, its answer parsed. */
 export interface PolledPeer<Name extends string> {
@@ -33,6 +34,8 @@ export interface PeerState<Name extends string> {
   readonly heardMs: number | null;
   /** Of the last poll; null: it was good, or there was none. */
   readonly error: string | null;
+  /** Since when it has been available, or not; absent: no poll has ended yet. */
+  readonly since?: Since;
 }
 
 /** What kind of peers these are, and how events name them. */
@@ -205,6 +208,7 @@ export class PeerStates<Name extends string> {
   /** A peer is available unless there is an error. */
   #settle(peer: KnownPeer<Name>, timeMs: number): void {
     const isAvailable = peer.error === null;
+    peer.since = sinceAfter(peer.since ?? null, peer.isAvailable !== isAvailable, timeMs);
     if (peer.isAvailable === isAvailable) return;
     peer.isAvailable = isAvailable;
     this.#countAvailable();

@@ -10,3 +10,11 @@ export interface Since {
 export function sinceAfter(before: Since | null, hasChanged: boolean, timeMs: number): Since {
   return before === null || hasChanged ? { timeMs, isLonger: before === null } : before;
 }
+
+/** How the last requests to another monitor or group went. */
+export interface PeerContact {
+  /** Since when it has answered, or failed; null: it was not asked yet. */
+  readonly since: Since | null;
+  /** Why its last answer does not count; null: it counts, or it was not asked yet. */
+  readonly error: string | null;
+}

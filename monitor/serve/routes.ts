@@ -3,17 +3,17 @@ import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
 import { Slicer } from '../../common/slicer.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { finish, oneStep, type Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { SIGHTING } from '../parse/sighting.ts';
 import type { PeerState } from '../peers/peer-states.ts';
-import { int64 } from '../stats/go-numbers.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc } from './config-doc.ts';
-import { availableCount, bandwidthInSteps, cacheCount, capacityInSteps, downCount } from './counts.ts';
+import { availableCount, cacheCount, downCount } from './counts.ts';
 import { type CrStatesView, CrStatesWriter } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
 import { eventLog } from './event-log.ts';
+import { withContacts } from './group-contacts.ts';
 import type { Route } from './http/app.ts';
 import {
   type Prepared,
@@ -30,6 +30,7 @@ import { versionText } from './identity.ts';
 import { monitorConfigParts } from './monitor-config.ts';
 import { monitorGroupParts } from './monitor-groups.ts';
 import { pageRoutes } from './page/page-routes.ts';
+import { sharedFigures } from './page/shared-figures.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
 import type { Served } from './served.ts';
@@ -56,21 +57,9 @@ export function routesOf(served: Served): readonly Route[] {
     return () => body.current(performance.now());
   };
   const { statistics } = served;
-  const isAvailable = ({ subject }: CacheState): boolean => combined.get(subject.name)?.isAvailable ?? false;
+  const figures = sharedFigures(served);
   const caches = (): ServedCache[] =>
     combined.sorted.map((cache) => servedCache(cache.state, cache.isAvailable));
-  const countsStatistics = (): boolean => served.settings().monitor.statPolling;
-  // Stat polls measure the capacity better. Without them, the health polls have to do.
-  const capacityOf = ({ subject, capacityKbps: byHealth }: CacheState): number =>
-    countsStatistics() ? statistics.traffic.capacityKbps(subject.name) : byHealth;
-  const bandwidth = (): Work<string> =>
-    countsStatistics()
-      ? oneStep(() => statistics.traffic.totalKbps.toFixed(6))
-      : bandwidthInSteps(states.sorted);
-  const capacity = (): Work<string> =>
-    countsStatistics()
-      ? oneStep(() => String(int64(statistics.traffic.totalCapacityKbps)))
-      : capacityInSteps(states.sorted);
   // Its own, so that CrStates never waits for other answers.
   const crStatesSlicer = new Slicer();
   const crStatesBody = (view: CrStatesView): (() => Prepared) => {
@@ -81,7 +70,7 @@ export function routesOf(served: Served): readonly Route[] {
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
   const crStates = (query: Query): Prepared =>
     query.has('raw') ? raw() : query.has('local') && served.groups !== null ? local() : all();
-  const statusesBody = ofStates(() => bytesOf(cacheStatusParts(states.configured, capacityOf)));
+  const statusesBody = ofStates(() => bytesOf(cacheStatusParts(states.configured, figures.capacityOf)));
   const events = new PreparedBody({
     urgent: () => served.events.revision,
     revision: () => served.events.revision,
@@ -89,18 +78,22 @@ export function routesOf(served: Served): readonly Route[] {
     settleMs,
     boot,
   });
-  const groupsBody = new PreparedBody({
-    urgent: () => states.pollersRevision,
-    // Ages grow all the time, so the document is made again once a second, however many clients request it.
-    revision: () => Date.now(),
-    build: () => {
-      const nowMs = Date.now();
-      const { view, groupOf } = served.groupsView(nowMs);
-      return bytesOf(monitorGroupParts(view, states.sorted, groupOf, served.monitorName(), nowMs));
-    },
-    settleMs: () => GROUPS_SETTLE_MS,
-    boot,
-  });
+  const groupsBody = (caches: () => readonly CacheState[]): PreparedBody =>
+    new PreparedBody({
+      urgent: () => states.pollersRevision,
+      // Ages grow all the time, so the document is made again once a second, however many clients request it.
+      revision: () => Date.now(),
+      build: () => {
+        const nowMs = Date.now();
+        const { view, groupOf } = served.groupsView(nowMs);
+        return bytesOf(
+          monitorGroupParts(withContacts(view, served), caches(), groupOf, served.monitorName(), nowMs),
+        );
+      },
+      settleMs: () => GROUPS_SETTLE_MS,
+      boot,
+    });
+  const groups = { whole: groupsBody(() => states.sorted), brief: groupsBody(() => []) };
   const documents = snapshotBodies(boot);
 
   const text = (path: string, contentType: string, body: () => string): Route => ({
@@ -151,8 +144,8 @@ export function routesOf(served: Served): readonly Route[] {
     number('/api/cache-count', () => cacheCount(states.sorted)),
     number('/api/cache-available-count', () => availableCount(states.sorted)),
     number('/api/cache-down-count', () => downCount(states.sorted)),
-    number('/api/bandwidth-kbps', () => finish(bandwidth())),
-    number('/api/bandwidth-capacity-kbps', () => finish(capacity())),
+    number('/api/bandwidth-kbps', () => finish(figures.bandwidthKbps())),
+    number('/api/bandwidth-capacity-kbps', () => finish(figures.capacityKbps())),
     text('/api/version', 'text/plain', () => versionText(identity)),
     text('/api/traffic-ops-uri', 'text/uri-list', () => withoutCredentials(served.settings().ops.url)),
     { path: '/api/monitor-config', answer: () => json(documents.monitoring(needed(served))) },
@@ -160,7 +153,8 @@ export function routesOf(served: Served): readonly Route[] {
     {
       path: '/api/monitor-groups',
       isUngated: true,
-      answer: () => json(groupsBody.current(performance.now())),
+      answer: ({ query }) =>
+        json((query.has('brief') ? groups.brief : groups.whole).current(performance.now())),
     },
     {
       path: SIGHTING,
@@ -168,7 +162,7 @@ export function routesOf(served: Served): readonly Route[] {
       isUngated: true,
       answer: ({ query }) => sighting(query, served.guests),
     },
-    ...pageRoutes(served, { isAvailable, capacityOf, bandwidthKbps: bandwidth, capacityKbps: capacity }),
+    ...pageRoutes(served, figures),
   ];
 }
 

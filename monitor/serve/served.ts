@@ -8,9 +8,11 @@ import type { CacheState, PollerName } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
 import type { RecentPolls } from '../health/recent-polls.ts';
+import type { CdnHistory } from '../history/cdn-history.ts';
 import type { Sighting } from '../parse/sighting.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { PeerStates } from '../peers/peer-states.ts';
+import type { PeerContact } from '../peers/since.ts';
 import type { OtherMonitors } from '../stats/other-monitors.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { GroupWords } from './cr-states-views.ts';
@@ -27,6 +29,8 @@ export interface ServedPeers {
 /** What the routes need from the other groups, in distributed mode. */
 export interface ServedGroups extends GroupWords {
   readonly states: PeerStates<GroupName>;
+  /** How the last requests to a member of another group went; undefined: it was not asked yet. */
+  memberContact(member: MonitorName): PeerContact | undefined;
   /** Assignment documents refused so far. */
   readonly refusals: number;
   /** Caches that have a new owner, but are still polled here. */
@@ -66,6 +70,7 @@ export interface Served {
   readonly groupsView: (nowMs: number) => ServedGroupsView;
   readonly statistics: Statistics;
   readonly events: EventRing;
+  readonly cdnHistory: CdnHistory;
   readonly settings: () => Settings;
   readonly snapshot: () => Snapshot | null;
   readonly trafficOps: () => TrafficOpsStatus;

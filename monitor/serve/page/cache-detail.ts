@@ -3,11 +3,13 @@ import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts
 import type { CacheState, PollerState } from '../../health/cache-state.ts';
 import type { RecentPolls } from '../../health/recent-polls.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
+import { CACHE_STEP_MS, type Trends } from '../../history/trends.ts';
 import { interfaceStatus, statusText } from '../cache-statuses.ts';
 import type { Query } from '../http/query.ts';
 import { json, type Reply } from '../http/reply.ts';
 import { newestVitals } from '../newest-vitals.ts';
 import type { CacheTableSource } from './cache-table.ts';
+import { refusal } from './refusal.ts';
 
 /** `/api/cache?name=NAME`: all that is known about one cache. Not in Go, never gated. */
 export function cacheDetail(query: Query, source: CacheTableSource): Reply {
@@ -61,18 +63,16 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
   );
 }
 
-/** `/api/cache-history?cache=NAME`: latest health polls of a cache, oldest first. Not in Go, never gated. */
-export function cacheHistory(query: Query, recent: RecentPolls): Reply {
+/**
+ * `/api/cache-history?cache=NAME`: the latest health polls of a cache, and its trend of the last hours. Both
+ * have the oldest first. Not in Go, never gated.
+ */
+export function cacheHistory(query: Query, recent: RecentPolls, trends?: Trends): Reply {
   const name = query.get('cache')?.[0];
   if (name === undefined) return refusal(400, 'name the cache: /api/cache-history?cache=NAME');
-  return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)) }));
+  const trend = trends === undefined ? undefined : { stepMs: CACHE_STEP_MS, points: trends.ofCache(name) };
+  return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), trend }));
 }
-
-const refusal = (status: number, text: string): Reply => ({
-  status,
-  contentType: 'text/plain; charset=utf-8',
-  body: `${text}\n`,
-});
 
 const pollerDetail = ({ last, spanMs, goodDurationMs, goodPolls }: PollerState) => ({
   lastMs: last?.endMs ?? null,

@@ -37,6 +37,8 @@ export interface CacheTableSource {
   readonly isAvailable: (state: CacheState) => boolean;
   /** Since when routers get this verdict; null: there is none yet. */
   readonly sinceOf: (state: CacheState) => Since | null;
+  /** Whether this monitor and its peers disagree about the cache; absent: never. */
+  readonly isDisputed?: (state: CacheState) => boolean;
   readonly capacityKbps: (state: CacheState) => number;
   /** Outgoing traffic that other monitors report for the cache; null: they report none. */
   readonly kbpsElsewhere: (state: CacheState) => number | null;
@@ -48,7 +50,8 @@ export interface CacheTableSource {
  * reads them in milliseconds.
  */
 export function* cacheTableParts(source: CacheTableSource): Generator<string> {
-  const { caches, isAvailable, sinceOf, capacityKbps, kbpsElsewhere } = source;
+  const { caches, isAvailable, sinceOf, isDisputed, capacityKbps, kbpsElsewhere } = source;
+  const disputed: string[] = [];
   const cachegroups = new Map<string, number>();
   // A new snapshot may move a cache while the rows are made.
   const places: (number | undefined)[] = [];
@@ -62,6 +65,7 @@ export function* cacheTableParts(source: CacheTableSource): Generator<string> {
     const { subject, health, verdict } = state;
     const vitals = newestVitals(state);
     const since = sinceOf(state);
+    if (isDisputed?.(state)) disputed.push(subject.name);
     return [
       subject.name,
       places[index],
@@ -86,7 +90,7 @@ export function* cacheTableParts(source: CacheTableSource): Generator<string> {
       upFromOf(state),
     ];
   });
-  yield '}';
+  yield `,"disputed":${JSON.stringify(disputed)}}`;
 }
 
 export const cacheTable = (source: CacheTableSource): string => [...cacheTableParts(source)].join('');

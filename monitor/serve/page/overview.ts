@@ -19,6 +19,8 @@ export interface Overview {
   readonly healthIntervalMs: number;
   readonly caches: readonly CacheState[];
   readonly isAvailable: (state: CacheState) => boolean;
+  /** Whether this monitor and its peers disagree about a cache; absent: never. */
+  readonly isDisputed?: (state: CacheState) => boolean;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
   readonly nowMs: number;
@@ -29,6 +31,7 @@ export const overview = (told: Overview): string => finish(overviewInSteps(told)
 
 export function* overviewInSteps(told: Overview): Work<string> {
   const { identity, settings, snapshot, trafficOps } = told;
+  const { disputed, lastResultMs, ...caches } = yield* counts(told);
   return JSON.stringify({
     monitor: told.monitor,
     version: versionText(identity),
@@ -52,7 +55,11 @@ export function* overviewInSteps(told: Overview): Work<string> {
             dateMs: dateMs(snapshot.crConfig.stats.date),
             acceptedMs: trafficOps.acceptedAt,
           },
-    caches: yield* counts(told),
+    caches,
+    disputed,
+    lastResultMs: lastResultMs || null,
+    pollTimeoutMs: settings.monitor.httpTimeoutMs,
+    alertmanagerUrl: settings.monitor.alertmanagerUrl,
     bandwidthKbps: told.bandwidthKbps,
     capacityKbps: told.capacityKbps,
   });
@@ -63,10 +70,20 @@ function dateMs(date: unknown): number | null {
 }
 
 /** `down`: REPORTED but not available, as in `/api/cache-down-count`. */
-function* counts({ caches, isAvailable }: Overview) {
-  const count = { all: caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
+function* counts({ caches, isAvailable, isDisputed }: Overview) {
+  const count = {
+    all: caches.length,
+    available: 0,
+    down: 0,
+    outOfService: 0,
+    unpolled: 0,
+    disputed: 0,
+    lastResultMs: 0,
+  };
   for (const [index, state] of caches.entries()) {
     if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
+    if (isDisputed?.(state)) count.disputed++;
+    count.lastResultMs = Math.max(count.lastResultMs, lastResultOf(state));
     if (isAvailable(state)) count.available++;
     else if (state.verdict === null) count.unpolled++;
     else if (state.subject.status === 'REPORTED') count.down++;
@@ -74,3 +91,7 @@ function* counts({ caches, isAvailable }: Overview) {
   }
   return count;
 }
+
+/** When a poll ended or a verdict of another monitor arrived, by this monitor's clock; 0: never. */
+const lastResultOf = ({ source, health }: CacheState): number =>
+  Math.max(source?.kind === 'received' ? source.receivedMs : 0, health.last?.endMs ?? 0);

@@ -1,57 +1,58 @@
 import type { Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
-import { PreparedBody } from '../http/prepared-body.ts';
+import { type Prepared, PreparedBody } from '../http/prepared-body.ts';
 import { json } from '../http/reply.ts';
 import { answerSlicer } from '../http/stream-pieces.ts';
 import { bytesOf } from '../http/text-pieces.ts';
 import type { Served } from '../served.ts';
 import { cacheDetail, cacheHistory } from './cache-detail.ts';
+import { cacheIndexParts } from './cache-index.ts';
 import { type CacheTableSource, cacheTableParts } from './cache-table.ts';
+import { changesReply, incidentsReply, trendsText } from './history-routes.ts';
 import { overviewInSteps } from './overview.ts';
 import { serviceTableParts } from './service-table.ts';
+import { kbpsElsewhere, type SharedFigures, totalsOf } from './shared-figures.ts';
 
-/** The tables are made at most once a second, however many pages are open. */
-const SETTLE_MS = 1000;
+export type { SharedFigures } from './shared-figures.ts';
 
-/** Values that the routes of the Go monitor and those of the page share, so that both show the same. */
-export interface SharedFigures {
-  readonly isAvailable: (state: CacheState) => boolean;
-  readonly capacityOf: (state: CacheState) => number;
-  readonly bandwidthKbps: () => string | Work<string>;
-  readonly capacityKbps: () => string | Work<string>;
-}
+/**
+ * How long a table may lag behind, for each cache in it, so that open pages take about the same share of the CPU
+ * in any CDN. With 10,000 caches, measured values lag by up to 6 s, and verdicts by up to 3 s.
+ */
+const LAG_MS_PER_CACHE = { values: 0.6, verdicts: 0.3 };
+const LEAST_VALUE_LAG_MS = 1000;
 
-function* numberOf(figure: string | Work<string>): Work<number> {
-  return Number(typeof figure === 'string' ? figure : yield* figure);
-}
-
-/** Routes for the page, in addition to those of the Go monitor; docs/page.md. Other programs may use them. */
+/** Routes for the web UI, in addition to those of the Go monitor; docs/page.md. Other programs may use them. */
 export function pageRoutes(served: Served, figures: SharedFigures): readonly Route[] {
-  const { identity, states, combined, statistics } = served;
+  const { identity, states, combined, statistics, cdnHistory } = served;
   const { isAvailable, capacityOf: capacityKbps } = figures;
   const boot = `p${identity.startedMs.toString(36)}`;
-  const ofStates = (parts: () => Iterable<string>): (() => ReturnType<PreparedBody['current']>) => {
-    const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
+  const isDisputed = ({ subject }: CacheState): boolean => combined.get(subject.name)?.isDisputed ?? false;
+  const ofStates = (parts: () => Iterable<string>): (() => Prepared) => {
     const body = new PreparedBody({
-      urgent,
+      urgent: () =>
+        states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision,
+      urgentSpacingMs: () => states.sorted.length * LAG_MS_PER_CACHE.verdicts,
       revision: () => states.revision,
       build: () => bytesOf(parts()),
-      settleMs: () => SETTLE_MS,
+      settleMs: () => Math.max(LEAST_VALUE_LAG_MS, states.sorted.length * LAG_MS_PER_CACHE.values),
       boot,
     });
     return () => body.current(performance.now());
   };
-  const kbpsElsewhere = ({ subject }: CacheState): number | null => {
-    const { isReporting, outBytesPerSecond } = statistics.traffic.of(subject.name);
-    return isReporting ? outBytesPerSecond / 125 : null;
+  /** A body that is built again only when `revision` changes. */
+  const kept = (revision: () => number, build: () => string | Work<Buffer>): (() => Prepared) => {
+    const body = new PreparedBody({ urgent: revision, revision, build, settleMs: () => 0, boot });
+    return () => body.current(performance.now());
   };
   const tableSource = (): CacheTableSource => ({
     caches: states.configured,
     isAvailable,
+    isDisputed,
     sinceOf: ({ subject }) => combined.get(subject.name)?.since ?? null,
     capacityKbps,
-    kbpsElsewhere,
+    kbpsElsewhere: (state) => kbpsElsewhere(served, state),
   });
   const caches = ofStates(() => cacheTableParts(tableSource()));
   const services = ofStates(() =>
@@ -60,12 +61,20 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
       caches: states.sorted,
       isCacheAvailable: isAvailable,
       isAvailable: (id) => combined.deliveryServices.isAvailable(id),
+      sinceOf: (id) => cdnHistory.serviceSince(id, combined.deliveryServices.isAvailable(id), Date.now()),
       statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
     }),
   );
+  const index = kept(
+    () => states.pollersRevision,
+    () => bytesOf(cacheIndexParts(states.configured)),
+  );
+  const trends = kept(
+    () => cdnHistory.trends.points.at(-1)?.timeMs ?? 0,
+    () => trendsText(cdnHistory.trends),
+  );
   function* tell(): Work<string> {
-    const bandwidthKbps = yield* numberOf(figures.bandwidthKbps());
-    const totalKbps = yield* numberOf(figures.capacityKbps());
+    const totals = yield* totalsOf(figures);
     return yield* overviewInSteps({
       identity,
       monitor: served.monitorName(),
@@ -77,8 +86,9 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
       healthIntervalMs: served.healthIntervalMs(),
       caches: states.sorted,
       isAvailable,
-      bandwidthKbps,
-      capacityKbps: totalKbps,
+      isDisputed,
+      bandwidthKbps: totals.kbps,
+      capacityKbps: totals.capacityKbps,
       nowMs: Date.now(),
     });
   }
@@ -87,7 +97,11 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     open('/api/overview', async () => json(await answerSlicer.run(tell()))),
     open('/api/caches', () => json(caches())),
     open('/api/cache', ({ query }) => cacheDetail(query, tableSource())),
-    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent)),
+    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),
+    open('/api/cache-index', () => json(index())),
     open('/api/delivery-services', () => json(services())),
+    open('/api/incidents', ({ query }) => incidentsReply(query, cdnHistory.log)),
+    open('/api/changes', ({ query }) => changesReply(query, cdnHistory.log)),
+    open('/api/trends', () => json(trends())),
   ];
 }

@@ -1,5 +1,6 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import type { Since } from '../../peers/since.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
 import { arrayParts } from '../http/text-pieces.ts';
 
@@ -8,6 +9,8 @@ export interface ServiceTableSource {
   readonly caches: readonly CacheState[];
   readonly isCacheAvailable: (state: CacheState) => boolean;
   readonly isAvailable: (id: DeliveryServiceId) => boolean;
+  /** Since when routers get this state; null: not known yet. */
+  readonly sinceOf?: (id: DeliveryServiceId) => Since | null;
   /** undefined: there are no statistics of it. */
   readonly statistics: (id: DeliveryServiceId) => ServiceStatistics | undefined;
 }
@@ -62,6 +65,7 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
       xmlId: id,
       type: known?.config.type ?? null,
       isAvailable: isAvailable(id),
+      since: source.sinceOf?.(id),
       reason: known?.error ?? '',
       caches: total.configured,
       cachesAvailable: total.available,

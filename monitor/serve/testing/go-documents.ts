@@ -281,4 +281,8 @@ export const otherRoutes: Readonly<Record<string, string>> = {
   '/api/cache': 'not in Go',
   '/api/cache-history': 'not in Go',
   '/api/delivery-services': 'not in Go',
+  '/api/cache-index': 'not in Go',
+  '/api/incidents': 'not in Go',
+  '/api/changes': 'not in Go',
+  '/api/trends': 'not in Go',
 };

@@ -1,0 +1,118 @@
+import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
+import { inBatches, type Work } from '../../common/work.ts';
+import type { AvailabilityEvent } from '../health/events.ts';
+import { upFromOf } from '../health/up-from.ts';
+import type { CombinedCache } from '../peers/combined-states.ts';
+import type { PeerState } from '../peers/peer-states.ts';
+import { type Since, sinceAfter } from '../peers/since.ts';
+import type { ChangeKind } from './change.ts';
+import { ChangeLog } from './change-log.ts';
+import { Trends } from './trends.ts';
+
+/** The delivery services, as routers get them. */
+export interface FollowedServices {
+  readonly sorted: readonly DeliveryServiceId[];
+  isAvailable(id: DeliveryServiceId): boolean;
+}
+
+/** What happened in the CDN while this monitor ran. Memory is bounded: see `ChangeLog` and `Trends`. */
+export class CdnHistory {
+  readonly log = new ChangeLog();
+  readonly trends = new Trends();
+  /** The last state of the caches that are not simply up. */
+  readonly #troubled = new Map<CacheName, ChangeKind>();
+  readonly #disputed = new Set<CacheName>();
+  readonly #services = new Map<DeliveryServiceId, { readonly isAvailable: boolean; readonly since: Since }>();
+
+  /** Logs what is new in the combined state of a cache. @param peers those whose answers count */
+  cacheChanged(cache: CombinedCache, peers: readonly PeerState<string>[], timeMs: number): void {
+    const { name, server } = cache.subject;
+    const log = (kind: ChangeKind, reason: string): void =>
+      this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
+    const kind = kindOf(cache);
+    if (kind !== null && kind !== (this.#troubled.get(name) ?? 'up')) {
+      const isFirst = cache.changes === 0 && !this.#troubled.has(name);
+      if (kind === 'up') this.#troubled.delete(name);
+      else this.#troubled.set(name, kind);
+      if (!isFirst || kind !== 'out')
+        log(isFirst && kind === 'down' ? 'already-down' : kind, reasonOf(cache));
+    }
+    if (cache.isDisputed === this.#disputed.has(name)) return;
+    if (cache.isDisputed) {
+      this.#disputed.add(name);
+      log('disputed', disputeText(cache, peers));
+    } else {
+      this.#disputed.delete(name);
+      log('agreed', cache.isAvailable ? 'all monitors see it available' : 'all monitors see it down');
+    }
+  }
+
+  /** Logs the events of peers and groups. Those of caches and delivery services are only one monitor's view. */
+  takeEvent({ timeMs, type, name, isAvailable, description }: AvailabilityEvent): void {
+    if (type !== 'PEER' && type !== 'DISTRIBUTED_PEER') return;
+    const subject = type === 'PEER' ? 'peer' : 'group';
+    const kind = isAvailable ? 'up' : 'down';
+    this.log.add({ timeMs, subject, name, cachegroup: null, kind, reason: description });
+  }
+
+  /** Logs the delivery services that have changed since the last call. */
+  *followServices(
+    services: FollowedServices,
+    whyDown: (id: DeliveryServiceId) => string,
+    timeMs: number,
+  ): Work {
+    const { sorted } = services;
+    yield* inBatches(sorted, (ids) => {
+      for (const id of ids) {
+        const isAvailable = services.isAvailable(id);
+        const known = this.#services.get(id);
+        if (known?.isAvailable === isAvailable) continue;
+        this.#services.set(id, { isAvailable, since: sinceAfter(known?.since ?? null, true, timeMs) });
+        if (known === undefined) continue;
+        const [kind, reason] = isAvailable
+          ? (['up', 'available'] as const)
+          : (['down', whyDown(id)] as const);
+        this.log.add({ timeMs, subject: 'service', name: id, cachegroup: null, kind, reason });
+      }
+    });
+    if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
+  }
+
+  /** Since when a delivery service has been in the given state; null: it is not followed yet. */
+  serviceSince(id: DeliveryServiceId, isAvailable: boolean, nowMs: number): Since | null {
+    const known = this.#services.get(id);
+    return known === undefined ? null : sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
+  }
+
+  /** Forgets all other caches. Their changes stay in the log of the CDN. */
+  keepOnly(caches: { has(name: string): boolean }): void {
+    keepOnly(this.#troubled, caches);
+    for (const name of this.#disputed) if (!caches.has(name)) this.#disputed.delete(name);
+    this.log.keepOnly(caches);
+  }
+}
+
+/** null: there is no verdict. */
+function kindOf({ verdict, subject, state }: CombinedCache): ChangeKind | null {
+  if (verdict === null) return null;
+  if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';
+  return subject.status === 'REPORTED' ? 'down' : 'out';
+}
+
+/** If peers overrule this monitor, the verdict still has this monitor's reason. */
+function reasonOf({ verdict, isAvailable, state }: CombinedCache): string {
+  const isPeersVerdict = isAvailable && state.verdict?.isAvailable !== true;
+  return isPeersVerdict ? 'a peer sees it available' : (verdict?.status ?? '');
+}
+
+function disputeText({ subject, state }: CombinedCache, peers: readonly PeerState<string>[]): string {
+  const seeing = (isAvailable: boolean): string =>
+    [
+      ...(state.verdict?.isAvailable === isAvailable ? ['this monitor'] : []),
+      ...peers
+        .filter(({ answer }) => answer.caches.get(subject.name)?.isAvailable === isAvailable)
+        .map(({ name }) => name),
+    ].join(', ');
+  return `down for ${seeing(false)}; available for ${seeing(true)}`;
+}

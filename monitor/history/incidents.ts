@@ -1,0 +1,95 @@
+import { inBatches, type Work } from '../../common/work.ts';
+import { type Change, type ChangeKind, isDispute, type SubjectKind } from './change.ts';
+import type { ChangeLog } from './change-log.ts';
+
+/** Which changes to show. An empty string matches all. */
+export interface ChangeFilter {
+  /** `disputes`: only those. `all`: disputes too. Otherwise they are left out. */
+  readonly only: '' | 'down' | 'disputes' | 'all';
+  readonly cache: string;
+  readonly cachegroup: string;
+  readonly incident: string;
+  /** In lower case. Each must occur in the name, the cachegroup, the kind or the reason. */
+  readonly words: readonly string[];
+}
+
+/** Changes of the same kind that happened together. */
+export interface Incident {
+  readonly id: string;
+  readonly subject: SubjectKind;
+  readonly kind: ChangeKind;
+  /** Times of the first and the last change: ms since the epoch. */
+  readonly timeMs: number;
+  readonly lastMs: number;
+  readonly count: number;
+  readonly cachegroups: { readonly count: number; readonly first: readonly string[] };
+  /** The first changes. */
+  readonly first: readonly Change[];
+}
+
+/** How many changes and cachegroups an incident names. */
+const NAMED = 5;
+
+/** The changes that pass the filter, newest first. */
+export function* findChanges(log: ChangeLog, filter: ChangeFilter): Work<Change[]> {
+  const { only, cache } = filter;
+  // A copy, because the log may change between the steps.
+  const candidates = [
+    ...(only === 'disputes' ? [] : log.changes),
+    ...(only === 'disputes' || only === 'all' ? log.disputes : []),
+  ];
+  const own = cache === '' ? [] : log.ofCache(cache).filter((change) => passes(change, filter));
+  const found: Change[] = [];
+  yield* inBatches(candidates, (batch) => {
+    found.push(...batch.filter((change) => passes(change, filter) && !own.includes(change)));
+  });
+  // The list is nearly in order already, so sorting it is quick.
+  return [...found, ...own].sort((a, b) => a.timeMs - b.timeMs).reverse();
+}
+
+function passes(change: Change, { only, cache, cachegroup, incident, words }: ChangeFilter): boolean {
+  const { subject, name, kind, reason } = change;
+  if (only === 'down' && kind !== 'down' && kind !== 'already-down') return false;
+  if (only !== 'all' && isDispute(kind) !== (only === 'disputes')) return false;
+  if (cache !== '' && (subject !== 'cache' || name !== cache)) return false;
+  if (cachegroup !== '' && change.cachegroup !== cachegroup) return false;
+  if (incident !== '' && change.incident !== incident) return false;
+  if (words.length === 0) return true;
+  const text = `${name} ${change.cachegroup ?? subject} ${kind} ${reason}`.toLowerCase();
+  return words.every((word) => text.includes(word));
+}
+
+/** The latest `limit` incidents by their last change, and how many there are. @param changes newest first */
+export function* incidentsOf(
+  changes: readonly Change[],
+  limit: number,
+): Work<{ readonly count: number; readonly incidents: readonly Incident[] }> {
+  const ids = new Set<string>();
+  const members = new Map<string, Change[]>();
+  yield* inBatches(changes, (batch) => {
+    for (const change of batch) {
+      ids.add(change.incident);
+      const known = members.get(change.incident);
+      if (known !== undefined) known.push(change);
+      else if (members.size < limit) members.set(change.incident, [change]);
+    }
+  });
+  const incidents: Incident[] = [];
+  for (const list of members.values()) {
+    incidents.push(...summaryOf(list.reverse()));
+    yield;
+  }
+  return { count: ids.size, incidents: incidents.sort((a, b) => b.timeMs - a.timeMs) };
+}
+
+function summaryOf(changes: readonly Change[]): Incident[] {
+  const [first, last] = [changes[0], changes.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  const { incident: id, subject, kind, timeMs } = first;
+  const names = [...new Set(changes.map(({ cachegroup }) => cachegroup))].filter((name) => name !== null);
+  const cachegroups = { count: names.length, first: names.slice(0, NAMED) };
+  const count = changes.length;
+  return [
+    { id, subject, kind, timeMs, lastMs: last.timeMs, count, cachegroups, first: changes.slice(0, NAMED) },
+  ];
+}

@@ -1,0 +1,145 @@
+import { inBatches, type Work } from '../../common/work.ts';
+import type { CombinedCache } from '../peers/combined-states.ts';
+
+export const TREND_SPAN_MS = 6 * 3_600_000;
+
+/** Time between two points of the CDN, and of a cache. A cache takes 7 bytes a point, 1.3 KB in all. */
+export const CDN_STEP_MS = 15_000;
+export const CACHE_STEP_MS = 120_000;
+
+/** The whole CDN at one time. A cache that was down at any time since the previous point counts as down. */
+export interface CdnPoint {
+  /** ms since the epoch. */
+  readonly timeMs: number;
+  readonly kbps: number;
+  readonly capacityKbps: number;
+  readonly available: number;
+  readonly down: number;
+}
+
+/** What is measured of a cache; null: this monitor does not know it. */
+export interface CacheValues {
+  readonly kbps: number | null;
+  readonly loadAverage: number | null;
+}
+
+export interface CachePoint extends CacheValues {
+  readonly timeMs: number;
+  /** false: it was unavailable at some time since the previous point. */
+  readonly isAvailable: boolean;
+}
+
+/** All caches at one time. The arrays are in the order of `names`. */
+interface CacheSample {
+  readonly timeMs: number;
+  /** Sorted. Samples share this list while the CDN has the same caches. */
+  readonly names: readonly string[];
+  readonly states: Uint8Array;
+  readonly kbps: Float32Array;
+  /** In hundredths. */
+  readonly loads: Uint16Array;
+}
+
+const [NO_VERDICT, UNAVAILABLE, AVAILABLE] = [0, 1, 2];
+const NO_LOAD = 0xffff;
+
+/** Bandwidth and availability of the last six hours, for the CDN and for each cache. Oldest first. */
+export class Trends {
+  #points: readonly CdnPoint[] = [];
+  #samples: readonly CacheSample[] = [];
+
+  /** Adds a point of the CDN. @param caches sorted by name */
+  *sampleCdn(
+    caches: readonly CombinedCache[],
+    { kbps, capacityKbps }: Pick<CdnPoint, 'kbps' | 'capacityKbps'>,
+    timeMs: number,
+  ): Work {
+    const previousMs = this.#points.at(-1)?.timeMs ?? timeMs;
+    let [available, down] = [0, 0];
+    yield* inBatches(caches, (batch) => {
+      for (const cache of batch) {
+        const state = stateSince(cache, previousMs);
+        if (state === AVAILABLE) available++;
+        else if (state === UNAVAILABLE && cache.subject.status === 'REPORTED') down++;
+      }
+    });
+    const point = { timeMs, kbps: Math.round(kbps), capacityKbps, available, down };
+    this.#points = withNewest(this.#points, point, CDN_STEP_MS);
+  }
+
+  /** Adds a point of each cache. @param caches sorted by name */
+  *sampleCaches(
+    caches: readonly CombinedCache[],
+    valuesOf: (cache: CombinedCache) => CacheValues,
+    timeMs: number,
+  ): Work {
+    const previous = this.#samples.at(-1);
+    const { length } = caches;
+    const names: string[] = [];
+    const [states, kbps, loads] = [new Uint8Array(length), new Float32Array(length), new Uint16Array(length)];
+    yield* inBatches(caches, (batch) => {
+      for (const cache of batch) {
+        const at = names.push(cache.subject.name) - 1;
+        const values = valuesOf(cache);
+        states[at] = stateSince(cache, previous?.timeMs ?? timeMs);
+        kbps[at] = values.kbps ?? Number.NaN;
+        loads[at] = values.loadAverage === null ? NO_LOAD : hundredths(values.loadAverage);
+      }
+    });
+    const isSame =
+      previous?.names.length === length && previous.names.every((name, at) => name === names[at]);
+    const sample = { timeMs, names: isSame ? previous.names : names, states, kbps, loads };
+    this.#samples = withNewest(this.#samples, sample, CACHE_STEP_MS);
+  }
+
+  get points(): readonly CdnPoint[] {
+    return this.#points;
+  }
+
+  /** There is no point for times at which the cache had no verdict. */
+  ofCache(name: string): readonly CachePoint[] {
+    return this.#samples.flatMap(({ timeMs, names, states, kbps, loads }) => {
+      const at = indexOf(names, name);
+      const [state = NO_VERDICT, sent = Number.NaN, load = NO_LOAD] = [states[at], kbps[at], loads[at]];
+      if (state === NO_VERDICT) return [];
+      return {
+        timeMs,
+        isAvailable: state === AVAILABLE,
+        kbps: Number.isNaN(sent) ? null : Math.round(sent),
+        loadAverage: load === NO_LOAD ? null : load / 100,
+      };
+    });
+  }
+}
+
+const hundredths = (value: number): number => Math.max(0, Math.min(NO_LOAD - 1, Math.round(value * 100)));
+
+/** The worst state since `sinceMs`, so that a short outage between two points shows. */
+function stateSince({ verdict, since }: CombinedCache, sinceMs: number): number {
+  if (verdict === null) return NO_VERDICT;
+  const hasRecovered = since !== null && !since.isLonger && since.timeMs > sinceMs;
+  return verdict.isAvailable && !hasRecovered ? AVAILABLE : UNAVAILABLE;
+}
+
+/** Drops points that are too old, and those that lie in the future because the clock was set back. */
+function withNewest<Point extends { readonly timeMs: number }>(
+  points: readonly Point[],
+  newest: Point,
+  stepMs: number,
+): readonly Point[] {
+  return points
+    .filter(({ timeMs }) => timeMs < newest.timeMs && timeMs > newest.timeMs - TREND_SPAN_MS)
+    .concat(newest)
+    .slice(-TREND_SPAN_MS / stepMs);
+}
+
+/** Binary search; -1: not found. */
+function indexOf(names: readonly string[], name: string): number {
+  let [low, high] = [0, names.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((names[middle] ?? name) < name) low = middle + 1;
+    else high = middle;
+  }
+  return names[low] === name ? low : -1;
+}
