@@ -77,6 +77,7 @@ describe('the definition of TrafficMonitorGroup, on a real API server,', { skip:
         groupFailoverMs: 0,
         secondOpinionMs: 0,
         statsdAddress: '[2001:db8::1]:8125',
+        alertmanagerUrl: 'https://alerts.example.net/cdn',
         trafficOps: {
           url: 'https://ops.example.net:8443/',
           secretRef: { name: 'ops' },

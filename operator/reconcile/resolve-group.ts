@@ -56,6 +56,7 @@ export function resolveGroup(
         groupFailoverMs: spec.groupFailoverMs ?? null,
         secondOpinionMs: spec.secondOpinionMs ?? null,
         statsdAddress: spec.statsdAddress ?? null,
+        alertmanagerUrl: spec.alertmanagerUrl,
         snapshotShrinkHoldMs: settings.snapshotShrinkHoldMs,
         trafficOpsMaxBytes: settings.trafficOpsMaxBytes,
         // The default is left out: a new key would replace all pods.

@@ -56,6 +56,8 @@ export interface MonitorParameters {
   readonly secondOpinionMs: number | null;
   /** `host:port`. */
   readonly statsdAddress: string | null;
+  /** undefined: the web UI has no links to silences. */
+  readonly alertmanagerUrl?: string | undefined;
   readonly snapshotShrinkHoldMs: number;
   /** undefined: the default. */
   readonly trafficOpsMaxBytes?: number | undefined;

@@ -10,7 +10,7 @@ const { monitor } = groupPlan();
 test('a setting that a group leaves out is not in the file', () => {
   assert.doesNotMatch(
     monitorCfg(groupPlan()),
-    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms/,
+    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|alertmanager_url/,
   );
 });
 
@@ -24,8 +24,10 @@ test('a monitor knows every key that a group can set', () => {
     groupFailoverMs: 0,
     secondOpinionMs: 0,
     statsdAddress: 'statsd:8125',
+    alertmanagerUrl: 'https://alerts.example.net',
   };
   const text = monitorCfg(groupPlan({ monitor: all }));
+  assert.match(text, /"alertmanager_url": "https:\/\/alerts\.example\.net"/);
   for (const key of Object.keys(JSON.parse(text))) assert.ok(key in MONITOR_KEYS, key);
   const settings = parseMonitorSettings(text, 'traffic_monitor.cfg');
   assert.equal(settings.bandwidthHistoryPolls, 10);

@@ -33,6 +33,7 @@ export function monitorCfg(plan: GroupPlan): string {
     group_failover_ms: monitor.groupFailoverMs,
     second_opinion_ms: monitor.secondOpinionMs,
     statsd_address: monitor.statsdAddress,
+    alertmanager_url: monitor.alertmanagerUrl ?? null,
     snapshot_shrink_hold_ms: monitor.snapshotShrinkHoldMs,
     traffic_ops_max_bytes: monitor.trafficOpsMaxBytes ?? null,
     lease_duration_ms: monitor.leaseDurationMs,

@@ -374,6 +374,16 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^(\[[0-9A-Fa-f:.]+\]|[0-9A-Za-z_]([-0-9A-Za-z_.]*[0-9A-Za-z_.])?):[0-9]{1,5}$')
                       message: must be host:port; an IPv6 address in brackets
+                alertmanagerUrl:
+                  type: string
+                  minLength: 1
+                  description: >-
+                    URL at which browsers reach Alertmanager. The web UI then links failed caches, cachegroups
+                    and delivery services to a new silence. Monitors never connect to it.
+                  maxLength: 1024
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
+                      message: must be an http or https URL without user, query or fragment
                 metricsPerCache:
                   type: boolean
                   description: Whether there are metrics of each single cache too, not only of cachegroups.

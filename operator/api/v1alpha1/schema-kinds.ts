@@ -28,6 +28,11 @@ export interface Form {
   readonly message: string;
 }
 
+export const HTTP_URL: Form = {
+  pattern: '^https?://[^\\s/?#@]+(/[^\\s?#]*)?$',
+  message: 'must be an http or https URL without user, query or fragment',
+};
+
 export function text<Kind extends string = string>({ rules = [], form, ...options }: TextOptions) {
   const all =
     form === undefined

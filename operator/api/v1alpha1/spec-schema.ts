@@ -1,7 +1,7 @@
 import Type from 'typebox';
 import type { CachegroupName, CdnName } from '../../../common/ids.ts';
 import { podTemplateSchema, resourcesSchema, serviceSchema } from './pod-schema.ts';
-import { fields, flag, MAX_NAME, names, oneOf, type Rule, text, whole } from './schema-kinds.ts';
+import { fields, flag, HTTP_URL, MAX_NAME, names, oneOf, type Rule, text, whole } from './schema-kinds.ts';
 import { trafficOpsSchema } from './traffic-ops-schema.ts';
 
 const MAX_REPLICAS = 64;
@@ -167,6 +167,14 @@ const polling = {
         pattern: '^(\\[[0-9A-Fa-f:.]+\\]|[0-9A-Za-z_]([-0-9A-Za-z_.]*[0-9A-Za-z_.])?):[0-9]{1,5}$',
         message: 'must be host:port; an IPv6 address in brackets',
       },
+    }),
+  ),
+  alertmanagerUrl: Type.Optional(
+    text({
+      description:
+        'URL at which browsers reach Alertmanager. The web UI then links failed caches, cachegroups and delivery services to a new silence. Monitors never connect to it.',
+      maxLength: 1024,
+      form: HTTP_URL,
     }),
   ),
   metricsPerCache: flag({

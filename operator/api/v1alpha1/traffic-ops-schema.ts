@@ -1,5 +1,5 @@
 import Type from 'typebox';
-import { fields, flag, text } from './schema-kinds.ts';
+import { fields, flag, HTTP_URL, text } from './schema-kinds.ts';
 
 const objectName = (kind: string) =>
   text({
@@ -17,10 +17,7 @@ export const trafficOpsSchema = fields(
       text({
         description: 'URL of Traffic Ops. The default is the URL that the operator uses.',
         maxLength: 1024,
-        form: {
-          pattern: '^https?://[^\\s/?#@]+(/[^\\s?#]*)?$',
-          message: 'must be an http or https URL without user, query or fragment',
-        },
+        form: HTTP_URL,
       }),
     ),
     secretRef: Type.Optional(
