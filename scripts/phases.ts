@@ -16,6 +16,8 @@ export interface Phase {
 const inProject = (...names: readonly string[]): string => path.join(projectRoot, ...names);
 const bin = (name: string): string => inProject('node_modules', '.bin', name);
 
+const SLOW_BROWSER_TESTS = path.join('e2e', 'ui', 'slow');
+
 const clusterLimitMs = 3_600_000;
 
 /** The longest come first, so that no processor is idle at the end. */
@@ -47,7 +49,7 @@ export const phases: readonly Phase[] = [
   {
     name: 'browser',
     about: 'the web UI and the demo in Chromium',
-    jobs: () => filesIn('e2e/ui'),
+    jobs: () => filesIn('e2e/ui').filter(({ name }) => !name.startsWith(SLOW_BROWSER_TESTS)),
   },
   {
     name: 'programs',
@@ -75,6 +77,12 @@ export const phases: readonly Phase[] = [
     name: 'quick',
     about: '*.test.ts: functions, and servers within the process',
     jobs: quickJobs,
+  },
+  {
+    name: 'browser-slow',
+    about: 'tests of the web UI that wait for timeouts, or need thousands of caches',
+    isOnRequest: true,
+    jobs: () => filesIn(SLOW_BROWSER_TESTS),
   },
   {
     name: 'cluster',

@@ -36,6 +36,8 @@ export interface Screen {
 export const desktop: Screen = { width: 1440, height: 900 };
 export const phone: Screen = { width: 390, height: 844 };
 
+export const screens = Object.entries({ desktop, phone });
+
 /** A page, and the errors in it so far. */
 export interface OpenPage {
   readonly page: Page;

@@ -5,6 +5,7 @@ import { ask } from '../../monitor/testing/asking.ts';
 import { freePort } from '../../sim/listening.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
 import { RunningDemo } from './running-demo.ts';
+import { axeFindings } from './testing/page-checks.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: the demo in a browser: ${missingBrowser}`);
 
@@ -82,6 +83,17 @@ test('the demo shows three groups, one of which dies and comes back', {
     await page.keyboard.press('Escape');
   });
 
+  await t.test('the events have the caches of other groups too', async () => {
+    await page.keyboard.press('4');
+    await page.locator('#events-group').selectOption('frankfurt');
+    // The scenario of the demo begins with a crash in this cachegroup, which group emea polls.
+    await page
+      .locator('#events-all .event[data-condition="down"]', { hasText: 'edge-frankfurt' })
+      .first()
+      .waitFor();
+    await page.locator('#events-group').selectOption('');
+  });
+
   await t.test('every monitor has a page', async () => {
     for (const other of urls) {
       const opened = await openPage(browser, other);
@@ -99,6 +111,15 @@ test('the demo shows three groups, one of which dies and comes back', {
       assert.match(await demo.ask('kill'), /group apac is killed/);
       await card('apac').and(page.locator('[data-health="dead"]')).waitFor();
       await page.locator('#tile-groups[data-level="bad"]').waitFor();
+      await card('apac')
+        .locator('> .quiet', { hasText: /^lost for \d+ s/ })
+        .waitFor();
+      await card('apac')
+        .locator('li', { hasText: /apac-0lost for \d+ s.*refused/ })
+        .waitFor();
+      await page.locator('#groups-sort').selectOption('condition');
+      assert.equal(await page.locator('.card h3').first().textContent(), 'apac');
+      assert.deepEqual(await axeFindings(page), []);
       await until('it has nothing to poll', async () => (await card('apac').locator('.chip').count()) === 0);
       assert.equal(await page.locator('.card .chip').count(), 15);
       const { text } = await ask({ port: Number(new URL(url).port), path: '/publish/CrStates' });

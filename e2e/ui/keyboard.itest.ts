@@ -90,8 +90,9 @@ test('the page with the keyboard', { skip: missingBrowser ?? false }, async (t) 
         await press('Home', (top) => top === 0);
       }
     };
+    await page.goto(`${url}#events?only=log`);
     await page.keyboard.press('4');
-    await scrolls('#events-all');
+    await scrolls('#events-scroller');
     await page.locator('#tab-routes').click();
     await scrolls('#view-routes .scrolls');
     await page.keyboard.press('1');

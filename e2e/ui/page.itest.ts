@@ -3,10 +3,12 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
+import { views } from '../../monitor/ui/page/page-state.js';
 import { type Behaviour, healthy } from '../../sim/behaviours.ts';
 import { withoutHalf } from '../../sim/without-half.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
 import { faintTexts, namelessControls } from './contrast.ts';
+import { namesInOrder, rows } from './testing/page-checks.ts';
 import { replaceCells } from './testing/replaced-cells.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
@@ -15,9 +17,7 @@ if (missingBrowser !== null) console.log(`SKIPPED: the page in a browser: ${miss
 const EDGES = 24;
 const MIDS = 3;
 const ALL = EDGES + MIDS;
-const views = ['caches', 'services', 'groups', 'events', 'routes'];
 
-const rows = (page: Page) => page.locator('#caches-grid .rows .row:not([hidden])');
 /** The row of a cache, once it is in this condition. */
 const rowOf = (page: Page, name: string, condition: string) =>
   rows(page)
@@ -25,17 +25,6 @@ const rowOf = (page: Page, name: string, condition: string) =>
     .filter({ hasText: name });
 const eventOf = (page: Page, name: string) =>
   page.locator('#events-beside .event[data-condition="down"]', { hasText: name });
-/** The visible order of the rows differs from the order of their elements. */
-const namesInOrder = (page: Page): Promise<string[]> =>
-  rows(page).evaluateAll((nodes) =>
-    nodes
-      .map((node) => ({
-        top: node.getBoundingClientRect().top,
-        name: node.querySelector('.c-name')?.textContent,
-      }))
-      .sort((a, b) => a.top - b.top)
-      .map(({ name }) => name ?? ''),
-  );
 
 test('the page', { skip: missingBrowser ?? false }, async (t) => {
   const { cdn, folder, monitor, url } = await watchCdn(
@@ -123,8 +112,8 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     const { page, errors } = await open(`#caches?cache=${first.name}`);
     const body = page.locator('#drawer-body');
     await body.locator('.band i').nth(3).waitFor();
-    assert.equal(await body.locator('.spark').count(), 3);
-    await until('history is drawn', async () => (await body.locator('.spark-line').count()) === 3);
+    assert.equal(await body.locator('.figure .spark').count(), 3);
+    await until('history is drawn', async () => (await body.locator('.figure .spark-line').count()) === 3);
     const text = (await body.textContent()) ?? '';
     for (const part of [first.fqdn, first.cachegroup, first.interfaceName, first.address, 'loadavg < 25'])
       assert.ok(text.includes(part), part);
@@ -366,8 +355,8 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     const json = JSON.parse((await folder.get('/api/monitor-groups')).text);
     const [self] = json.groups[0].members;
     json.groups[0].members.push({ ...self, self: false, name: 'tm-02', host: 'tm-02.example.net', port: 81 });
-    await page.route('**/api/monitor-groups', (route) => route.fulfill({ json }));
-    await page.locator('#groups-list', { hasText: 'tm-02' }).waitFor({ state: 'attached' });
+    await page.route('**/api/monitor-groups?brief', (route) => route.fulfill({ json }));
+    await page.locator('#peers-text', { hasText: '1 peer' }).waitFor();
     monitor.signal('SIGKILL');
     await monitor.ended;
     await page.locator('#notice-silent').waitFor();

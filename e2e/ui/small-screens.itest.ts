@@ -4,11 +4,11 @@ import type { Page } from 'playwright-core';
 import { until } from '../../common/testing/waiting.ts';
 import { views } from '../../monitor/ui/page/page-state.js';
 import { desktop, launchBrowser, missingBrowser, openPage, phone } from './browser.ts';
+import { rows } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: the page on small screens: ${missingBrowser}`);
 
-const rows = (page: Page) => page.locator('#caches-grid .rows .row:not([hidden])');
 const scrollsSideways = (page: Page): Promise<boolean> =>
   page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 

@@ -11,8 +11,11 @@ export const KEPT_DISPUTES_OF_CACHE = 2;
 
 const LONGEST_REASON = 250;
 
-/** Caches that fail together are noticed one after the other, within a poll interval. */
-const INCIDENT_GAP_MS = 10_000;
+/**
+ * Caches that fail together are noticed one after the other, within a poll interval. So a change joins an incident
+ * after a longer gap if it has the same cause.
+ */
+const INCIDENT_GAP_MS = { anyCause: 1500, sameCause: 10_000 };
 const LONGEST_INCIDENT_MS = 60_000;
 
 interface OpenIncident {
@@ -20,6 +23,7 @@ interface OpenIncident {
   readonly firstMs: number;
   lastMs: number;
   readonly names: Set<string>;
+  readonly cause: string;
 }
 
 const NONE: readonly Change[] = [];
@@ -36,7 +40,8 @@ export class ChangeLog {
     const { timeMs, subject, name, cachegroup, kind } = change;
     const own = subject === 'cache' ? this.ofCache(name) : NONE;
     const reason = storedReason(change.reason, own);
-    const stored = { timeMs, subject, name, cachegroup, kind, reason, incident: this.#incidentOf(change) };
+    const incident = this.#incidentOf(change, causeOf({ kind, reason }, own));
+    const stored = { timeMs, subject, name, cachegroup, kind, reason, incident };
     const [list, limit] = isDispute(kind)
       ? [this.#all.disputes, KEPT_DISPUTES]
       : [this.#all.changes, KEPT_CHANGES];
@@ -70,23 +75,29 @@ export class ChangeLog {
     return this.#revision;
   }
 
-  #incidentOf({ subject, kind, name, timeMs }: NewChange): string {
+  #incidentOf({ subject, kind, name, timeMs }: NewChange, cause: string): string {
     const key = `${subject} ${kind}`;
     let open = this.#open.get(key);
     if (
       open === undefined ||
       open.names.has(name) ||
-      Math.abs(timeMs - open.lastMs) > INCIDENT_GAP_MS ||
+      Math.abs(timeMs - open.lastMs) > INCIDENT_GAP_MS[open.cause === cause ? 'sameCause' : 'anyCause'] ||
       timeMs - open.firstMs > LONGEST_INCIDENT_MS
     ) {
       const id = `${Math.trunc(timeMs).toString(36)}-${this.#revision.toString(36)}`;
-      open = { id, firstMs: timeMs, lastMs: timeMs, names: new Set() };
+      open = { id, firstMs: timeMs, lastMs: timeMs, names: new Set(), cause };
       this.#open.set(key, open);
     }
     open.lastMs = timeMs;
     open.names.add(name);
     return open.id;
   }
+}
+
+/** The reason without what differs between caches. For a recovery, it is the incident that took the cache down. */
+function causeOf({ kind, reason }: Pick<Change, 'kind' | 'reason'>, earlier: readonly Change[]): string {
+  if (kind === 'up') return earlier.findLast((change) => !isDispute(change.kind))?.incident ?? '';
+  return reason.replace(/id \S+ url \S+|dial tcp \S+|"[^"]*"|[\d.]+/g, '');
 }
 
 /** A cache that flaps repeats its reasons, so they share one string. */

@@ -1,10 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { initialState, pickables, readState, sortKeys, views, writeState } from './page/page-state.js';
+import {
+  eventChoices,
+  groupSortKeys,
+  initialState,
+  pickables,
+  readState,
+  serviceSortKeys,
+  sortKeys,
+  trendRanges,
+  views,
+  writeState,
+} from './page/page-state.js';
 
 describe('the fragment of the URL', () => {
-  it('has all that the page shows', () => {
+  it('has all that the page shows', async () => {
     const state = fc.record({
       view: fc.constantFrom(...views),
       text: fc.string(),
@@ -16,8 +27,17 @@ describe('the fragment of the URL', () => {
       service: fc.string(),
       event: fc.string(),
       cache: fc.string(),
+      ds: fc.string(),
+      serviceSort: fc.constantFrom(...serviceSortKeys),
+      serviceDescending: fc.boolean(),
+      groupSort: fc.constantFrom(...groupSortKeys),
+      only: fc.constantFrom(...eventChoices),
+      eventCache: fc.string(),
+      incident: fc.string(),
+      range: fc.constantFrom(...trendRanges),
+      help: fc.boolean(),
     });
-    fc.assert(fc.property(state, (each) => assert.deepEqual(readState(writeState(each)), { ...each })));
+    await fc.assert(fc.property(state, (each) => assert.deepEqual(readState(writeState(each)), { ...each })));
   });
 
   it('is short while nothing is chosen', () => {

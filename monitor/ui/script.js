@@ -1,322 +1,329 @@
 /**
- * The page: reads this monitor's routes, and connects the parts that show them. No framework, no build,
- * nothing from other hosts; see docs/page.md.
- * @import { MonitorGroups, PageState, Pickable, SortKey, ViewName } from './types.ts'
+ * The web UI: reads this monitor's routes, and connects the parts that show them. It has no framework and no
+ * build, and loads nothing from other hosts; see docs/page.md.
+ * @import { CdnPoint, MonitorGroups, PageState, ServiceSortKey, SortKey, Trend } from './types.ts'
  */
 import { CacheDrawer } from './page/cache-drawer.js';
-import { CacheTable, pick, tally } from './page/cache-table.js';
-import { CachesView } from './page/caches-view.js';
+import { CachesPanel } from './page/caches-panel.js';
 import { monitorNow } from './page/clock.js';
-import { byId, element, setAttribute, setText } from './page/dom.js';
+import { fillOptions, listenToControls, showControls } from './page/controls.js';
+import { startCopyButtons } from './page/copy-link.js';
+import { csvText, saveCsv } from './page/csv.js';
+import {
+  cacheColumns,
+  changeColumns,
+  memberColumns,
+  serviceColumns,
+  trendColumns,
+} from './page/csv-columns.js';
+import { byId, setText } from './page/dom.js';
 import { EventsView } from './page/events-view.js';
 import { timeOfDay } from './page/format.js';
-import { membersOf, othersOf, pollersOf } from './page/groups.js';
+import { membersOf, othersOf, pollersOf, sortedGroups } from './page/groups.js';
 import { showGroups } from './page/groups-view.js';
 import { listenToKeys } from './page/keyboard.js';
 import { LiveEvents } from './page/live-events.js';
-import { lostPathText } from './page/lost-paths.js';
-import { initialState, readState, views, writeState } from './page/page-state.js';
+import { Navigation } from './page/navigation.js';
+import { writeState } from './page/page-state.js';
 import { Failures, Reader } from './page/reader.js';
+import { countServices } from './page/service-table.js';
 import { ServicesView } from './page/services-view.js';
+import { setAlertmanager } from './page/silence.js';
+import { StatusSigns } from './page/status-signs.js';
 import { Summary } from './page/summary.js';
 import { nextTheme, startTheme } from './page/theme.js';
-import { TroubledGroups } from './page/troubled-groups.js';
+import { pointsIn, showRecentTraffic, showTrends } from './page/trends-view.js';
 
-/** After an event the table is read soon, but only once for a burst of events. */
+/** After an event the tables are read soon, but only once for a burst of events. */
 const HURRY_MS = 400;
 
-let state = readState(location.hash);
-const table = new CacheTable();
+/** How often a background tab reads what its title and icon need. */
+const HIDDEN_MS = 30_000;
+
+const SUGGESTED_CACHES = 20;
+
+const navigation = new Navigation(show);
+const navigate = (/** @type {Partial<PageState>} */ change) => navigation.change(change);
 const summary = new Summary();
+const signs = new StatusSigns();
 /** @type {MonitorGroups | null} */
 let groups = null;
+/** @type {Trend<CdnPoint>} */
+let trend = { stepMs: 0, points: [] };
 let pollers = pollersOf(null);
-let counts = tally([]);
 const pollerOf = (/** @type {string} */ cachegroup) => pollers.get(cachegroup) ?? '';
 
-const searchField = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id));
-/** For each view that can be searched: its field, and the key of its text in the state. */
-const searches = /** @type {const} */ ({
-  caches: { field: searchField('search'), key: 'text' },
-  services: { field: searchField('services-filter'), key: 'service' },
-  events: { field: searchField('events-filter'), key: 'event' },
-});
-/** @param {ViewName} view */
-const hasSearch = (view) => view === 'caches' || view === 'services' || view === 'events';
-
-const groupSelect = /** @type {HTMLSelectElement} */ (byId('filter-group'));
-const typeSelect = /** @type {HTMLSelectElement} */ (byId('filter-type'));
-
-/** Marks a step in the browser's history that opened details. Closing them goes back. */
-const detailsStep = 'details';
-let isUndoing = false;
-
-/** Back undoes a change of the view, and closes the details of a cache. It does not undo typing in a search.
- * @param {Partial<PageState>} change */
-function change(change) {
-  const before = state;
-  state = { ...state, ...change };
-  const isElsewhere = state.view !== before.view;
-  if (isElsewhere || (before.cache === '' && state.cache !== '')) {
-    history.pushState(isElsewhere ? null : detailsStep, '', writeState(state));
-  } else if (state.cache === '' && before.cache !== '' && history.state === detailsStep) {
-    isUndoing = true;
-    history.back();
-  } else history.replaceState(history.state, '', writeState(state));
-  show();
-}
-
-addEventListener('popstate', () => {
-  if (isUndoing) {
-    isUndoing = false;
-    // Filters may have changed while the details were open.
-    history.replaceState(history.state, '', writeState(state));
-    return;
-  }
-  state = readState(location.hash);
-  show();
-});
+/** For these columns, the largest values are mostly the interesting ones. */
+const largestFirst = ['loadAverage', 'kbps', 'use', 'connections', 'healthMs', 'tps'];
 
 /** @param {SortKey} sort the one in use: reverses the order */
 function sortBy(sort) {
-  // For figures, the largest values are mostly the interesting ones.
-  const isFigure = ['loadAverage', 'kbps', 'use', 'connections', 'healthMs'].includes(sort);
-  change({ sort, descending: state.sort === sort ? !state.descending : isFigure });
+  const { state } = navigation;
+  navigate({ sort, descending: state.sort === sort ? !state.descending : largestFirst.includes(sort) });
 }
 
-const cachesView = new CachesView({
-  pollerOf,
+/** @param {ServiceSortKey} sort the one in use: reverses the order */
+function sortServicesBy(sort) {
+  const { serviceSort, serviceDescending } = navigation.state;
+  navigate({
+    serviceSort: sort,
+    serviceDescending: serviceSort === sort ? !serviceDescending : largestFirst.includes(sort),
+  });
+}
+
+const noCacheFilters = /** @type {const} */ ({ text: '', cachegroup: '', type: '', ds: '', condition: '' });
+
+const services = new ServicesView(sortServicesBy);
+const caches = new CachesPanel({
+  navigate,
   onSort: sortBy,
-  onOpen: (cache, index) => {
-    cachesView.list.select(index, { scroll: false });
-    change({ cache: cache.name === state.cache ? '' : cache.name });
+  pollerOf,
+  serviceOf: (id) => services.all.find(({ xmlId }) => xmlId === id),
+});
+const events = new EventsView({
+  navigate,
+  cachegroupOf: (name) => caches.table.get(name)?.cachegroup ?? null,
+  onOpen: ({ subject, name }) => {
+    if (subject === 'cache') navigate({ cache: name });
+    else
+      navigate(subject === 'service' ? { ...noCacheFilters, view: 'caches', ds: name } : { view: 'groups' });
   },
 });
-const troubledGroups = new TroubledGroups((cachegroup) => change({ cachegroup }));
-const services = new ServicesView();
-const events = new EventsView((event) => {
-  if (table.get(event.name) !== undefined) change({ view: 'caches', cache: event.name });
-  else if (event.type === 'DELIVERYSERVICE') change({ view: 'services', service: event.name });
-});
 const drawer = new CacheDrawer({
-  cacheOf: (name) => table.get(name),
+  cacheOf: (name) => caches.table.get(name),
   pollerOf,
   membersOf: (cachegroup) => membersOf(groups, cachegroup),
   peerRoutes: () =>
     groups?.mode === 'distributed'
       ? ['publish/PeerStates', 'publish/DistributedPeerStates']
       : ['publish/PeerStates'],
-  eventsOf: (name) => events.of(name),
-  onClose: () => change({ cache: '' }),
+  onClose: () => navigate({ cache: '' }),
   onLeave: enterView,
 });
+const help = /** @type {HTMLDialogElement} */ (byId('help'));
 
-/** Shows the state: which view, which caches, which details. */
+/** Shows the state: which view, which filters, which details. */
 function show() {
-  for (const view of views) {
-    byId(`view-${view}`).hidden = view !== state.view;
-    const tab = byId(`tab-${view}`);
-    if (view === state.view) tab.setAttribute('aria-current', 'page');
-    else tab.removeAttribute('aria-current');
-  }
-  document.body.dataset['view'] = state.view;
-  for (const { field, key } of Object.values(searches)) {
-    if (field.value !== state[key]) field.value = state[key];
-  }
-  groupSelect.value = state.cachegroup;
-  typeSelect.value = state.type;
-  for (const button of document.querySelectorAll('[data-show]')) {
-    setAttribute(button, 'aria-pressed', String(button.getAttribute('data-show') === state.condition));
-  }
-  showCaches();
+  const { state } = navigation;
+  showLists();
   for (const link of document.querySelectorAll('#notice-silent a')) {
     if (link instanceof HTMLAnchorElement) link.hash = writeState(state);
   }
-  services.filter(state.service);
-  events.filter(state.event);
+  caches.filter(state);
+  services.filter(state);
+  events.filter(state);
+  drawGroups();
+  drawTrends();
   drawer.show(state.cache);
+  if (state.help && !help.open) help.showModal();
+  else if (!state.help) help.close();
 }
 
-function showCaches() {
-  const selected = cachesView.list.items[cachesView.list.selected]?.name;
-  const picked = pick(table.all, state, pollerOf);
-  cachesView.show(picked, state.sort, state.descending);
-  // The selection stays with its cache when rows move.
-  const name = state.cache || selected;
-  cachesView.list.select(name === undefined ? -1 : picked.findIndex((cache) => cache.name === name), {
-    scroll: false,
-  });
-  const isFiltered = picked.length !== counts.all;
-  setText(byId('caches-count'), isFiltered ? `${picked.length} of ${counts.all}` : `${counts.all} caches`);
-  byId('clear-filters').hidden = !isFiltered;
-  // It is rare, so its filter takes no room until there is such a cache.
-  byId('show-path-lost').hidden = counts.numbers['path-lost'] === 0 && state.condition !== 'path-lost';
-  troubledGroups.show(counts.cachegroups, state.cachegroup);
+/** The filters, with the names that the CDN has now. A chosen name stays, even if the CDN does not have it. */
+function showLists() {
+  const { state } = navigation;
+  /** @type {(names: Iterable<string>, chosen: string) => string[]} */
+  const offered = (names, chosen) => [...new Set([...names, chosen])].filter(Boolean).sort();
+  const cachegroups = offered(caches.counts.cachegroups.keys(), state.cachegroup);
+  fillOptions('filter-group', cachegroups);
+  fillOptions('filter-type', offered(caches.counts.types, state.type));
+  if (state.view === 'events') {
+    fillOptions('events-group', cachegroups);
+    const like = caches.table.all.filter(({ name }) => name.includes(state.eventCache));
+    fillOptions(
+      'cache-names',
+      like.slice(0, SUGGESTED_CACHES).map(({ name }) => name),
+    );
+  }
+  showControls(state);
 }
 
-function showLostPaths() {
-  byId('notice-path-lost').hidden = counts.numbers['path-lost'] === 0;
-  setText(byId('lost-paths'), lostPathText(table.all, pollerOf));
+function drawGroups() {
+  const { view, groupSort } = navigation.state;
+  if (view === 'groups') showGroups(groups, caches.counts.cachegroups, groupSort);
 }
 
-/** @param {HTMLSelectElement} select @param {readonly string[]} names @param {string} all */
-function fillSelect(select, names, all) {
-  const key = names.join('\n');
-  if (select.dataset['names'] === key) return;
-  select.dataset['names'] = key;
-  select.replaceChildren(
-    element('option', { value: '' }, all),
-    ...names.map((name) => element('option', { value: name }, name)),
-  );
+function drawTrends() {
+  if (navigation.state.view === 'trends') showTrends(trend, navigation.state.range);
 }
 
-const failures = new Failures((routes, sinceMs) => summary.showFailures(routes, sinceMs, othersOf(groups)));
+const failures = new Failures((routes, sinceMs) => {
+  summary.showFailures(routes, sinceMs, othersOf(groups));
+  signs.takeFailures(routes);
+});
 
 const cachesReader = new Reader({
   route: 'api/caches',
   everyMs: 3000,
   failures,
   show: (document) => {
-    table.update(document, Date.now());
-    counts = tally(table.all);
-    fillSelect(groupSelect, [...counts.cachegroups.keys()].sort(), 'All cachegroups');
-    fillSelect(typeSelect, counts.types, 'All types');
-    groupSelect.value = state.cachegroup;
-    typeSelect.value = state.type;
-    for (const [picked, number] of Object.entries(counts.numbers)) {
-      setText(byId(`count-${picked}`), String(number));
-    }
-    showLostPaths();
-    showCaches();
-    if (state.view === 'groups') showGroups(groups, counts.cachegroups);
+    caches.take(document);
+    showLists();
+    drawGroups();
   },
 });
 const overviewReader = new Reader({
   route: 'api/overview',
   everyMs: 2500,
+  hiddenMs: HIDDEN_MS,
   failures,
   show: (overview) => {
     summary.show(overview);
-    events.refresh();
+    setAlertmanager(overview);
+    signs.take({ overview });
+    // Times in a state grow, even if no table changes.
+    caches.view.list.refresh();
+    services.filter(navigation.state);
+    drawTrends();
   },
 });
 const servicesReader = new Reader({
   route: 'api/delivery-services',
   everyMs: 5000,
+  hiddenMs: HIDDEN_MS,
   failures,
   show: (document) => {
     services.show(document);
-    summary.showServices(services);
+    const counts = countServices(services.all);
+    summary.showServices(counts);
+    signs.take({ servicesDown: counts.down });
+    if (navigation.state.ds !== '') caches.draw();
   },
 });
 const groupsReader = new Reader({
-  route: 'api/monitor-groups',
+  route: 'api/monitor-groups?brief',
   everyMs: 3000,
+  hiddenMs: HIDDEN_MS,
   show: (document) => {
+    const before = JSON.stringify([...pollers]);
     groups = document;
     pollers = pollersOf(groups);
     summary.showGroups(groups);
-    showLostPaths();
-    showGroups(groups, counts.cachegroups);
-    cachesView.list.refresh();
+    signs.take({ groups: document });
+    drawGroups();
+    if (JSON.stringify([...pollers]) !== before) caches.draw();
   },
-  onFailure: () => {
-    if (groups === null) showGroups(null, counts.cachegroups);
+});
+const trendsReader = new Reader({
+  route: 'api/trends',
+  everyMs: 5000,
+  show: (document) => {
+    trend = document;
+    showRecentTraffic(trend);
+    drawTrends();
   },
 });
 
 let hurried = false;
 const live = new LiveEvents({
-  onState: (isLive) => {
-    setAttribute(byId('live'), 'data-live', String(isLive));
-    setText(byId('live'), isLive ? 'live' : 'not live');
-  },
+  // The monitor may have ended or come back. The next answer shows which.
+  onState: () => overviewReader.hurry(),
   onEvents: (news, isOtherProcess) => {
     events.add(news, isOtherProcess);
     if (hurried) return;
     hurried = true;
     setTimeout(() => {
       hurried = false;
-      for (const reader of [cachesReader, overviewReader, servicesReader]) reader.refresh();
+      for (const reader of [cachesReader, overviewReader, servicesReader]) reader.hurry();
+      events.refresh();
       drawer.refresh();
     }, HURRY_MS);
   },
 });
 
+/** The CSV text of each table: all rows that pass its filters, in its order. */
+const tables = {
+  caches: () => csvText(cacheColumns(pollerOf), caches.view.list.items),
+  services: () => csvText(serviceColumns, services.picked),
+  groups: () =>
+    csvText(
+      memberColumns,
+      sortedGroups(groups?.groups ?? [], navigation.state.groupSort).flatMap((group) =>
+        group.members.map((member) => ({ group, member })),
+      ),
+    ),
+  events: async () => csvText(changeColumns, await events.changes()),
+  trends: () => csvText(trendColumns, pointsIn(trend, navigation.state.range)),
+};
+for (const [name, textOf] of Object.entries(tables)) {
+  const button = byId(`csv-${name}`);
+  button.addEventListener('click', async () => {
+    try {
+      saveCsv(name, await textOf());
+      setText(button, 'CSV');
+    } catch {
+      setText(button, 'No answer; try CSV again');
+    }
+  });
+}
+
 /** Moves the focus to the rows of the view, or to another part that scrolls. */
 function enterView() {
-  const rows = document.querySelector(`#view-${state.view} [tabindex="0"]`);
+  const rows = document.querySelector(`#view-${navigation.state.view} [tabindex="0"]`);
   if (rows instanceof HTMLElement) rows.focus();
 }
+
+const { list } = caches.view;
 
 /** @param {number} index */
 function select(index) {
   enterView();
-  const { list } = cachesView;
+  const { state } = navigation;
   if (state.view !== 'caches' || list.items.length === 0) return;
   const at = Math.min(list.items.length - 1, Math.max(0, index));
   list.select(at, { scroll: true });
   const cache = list.items[at];
   // While details are open, the arrow keys show those of the next cache.
-  if (state.cache !== '' && cache !== undefined) change({ cache: cache.name });
+  if (state.cache !== '' && cache !== undefined) navigate({ cache: cache.name });
 }
 
 listenToKeys({
   goTo: (view) => {
-    change({ view });
+    navigate({ view });
     enterView();
   },
-  move: (rows) => {
-    const { selected } = cachesView.list;
-    select(selected < 0 ? (rows > 0 ? 0 : cachesView.list.items.length - 1) : selected + rows);
-  },
-  jump: (end) => select(end === 'first' ? 0 : cachesView.list.items.length - 1),
+  move: (rows) => select(list.selected < 0 ? (rows > 0 ? 0 : list.items.length - 1) : list.selected + rows),
+  jump: (end) => select(end === 'first' ? 0 : list.items.length - 1),
   open: () => {
-    const cache = cachesView.list.items[cachesView.list.selected];
-    if (state.view === 'caches' && cache !== undefined) change({ cache: cache.name });
+    const cache = list.items[list.selected];
+    if (navigation.state.view === 'caches' && cache !== undefined) navigate({ cache: cache.name });
   },
   back: () => {
-    if (state.cache !== '') change({ cache: '' });
-    else if (state.view === 'services') change({ service: '' });
-    else if (state.view === 'events') change({ event: '' });
-    else clearFilters();
+    const { cache, view, incident } = navigation.state;
+    if (cache !== '') navigate({ cache: '' });
+    else if (view === 'services') navigate({ service: '' });
+    else if (view !== 'events') navigate(noCacheFilters);
+    else
+      navigate(incident === '' ? { event: '', only: '', eventCache: '', cachegroup: '' } : { incident: '' });
   },
   find: () => {
-    const view = hasSearch(state.view) ? state.view : 'caches';
-    change({ view });
-    searches[view].field.focus();
-    searches[view].field.select();
+    const fieldOf = () => document.querySelector(`#view-${navigation.state.view} input[type="search"]`);
+    if (fieldOf() === null) navigate({ view: 'caches' });
+    const field = fieldOf();
+    if (!(field instanceof HTMLInputElement)) return;
+    field.focus();
+    field.select();
   },
-  troubled: () => change({ view: 'caches', condition: state.condition === 'down' ? '' : 'down' }),
-  sort: (by) => sortBy(by === 'next column' ? cachesView.columnAfter(state.sort) : state.sort),
+  troubled: () => {
+    const { view, only, condition } = navigation.state;
+    if (view === 'events') navigate({ only: only === 'down' ? '' : 'down' });
+    else navigate({ view: 'caches', condition: condition === 'down' ? '' : 'down' });
+  },
+  sort: (by) => {
+    const { sort } = navigation.state;
+    sortBy(by === 'next column' ? caches.view.columnAfter(sort) : sort);
+  },
   theme: nextTheme,
-  page: () => cachesView.list.page,
+  help: (isOpen) => navigate({ help: isOpen }),
+  page: () => list.page,
 });
 
-function clearFilters() {
-  const { text, cachegroup, type, condition } = initialState;
-  change({ text, cachegroup, type, condition });
-}
-
-for (const { field, key } of Object.values(searches)) {
-  field.addEventListener('input', () => change({ [key]: field.value }));
-}
-groupSelect.addEventListener('change', () => change({ cachegroup: groupSelect.value }));
-typeSelect.addEventListener('change', () => change({ type: typeSelect.value }));
-byId('clear-filters').addEventListener('click', clearFilters);
-for (const button of document.querySelectorAll('[data-show]')) {
-  const condition = /** @type {Pickable | ''} */ (button.getAttribute('data-show') ?? '');
-  button.addEventListener('click', () => change({ condition }));
-}
-for (const view of views) {
-  byId(`tab-${view}`).addEventListener('click', (event) => {
-    event.preventDefault();
-    change({ view: /** @type {ViewName} */ (view) });
-  });
-}
+listenToControls(navigate);
+byId('clear-filters').addEventListener('click', () => navigate(noCacheFilters));
+startCopyButtons();
 startTheme();
 show();
-showGroups(null, counts.cachegroups);
-for (const reader of [overviewReader, cachesReader, servicesReader, groupsReader]) reader.start();
+for (const reader of [overviewReader, cachesReader, servicesReader, groupsReader, trendsReader, events])
+  reader.start();
 live.open();
 setInterval(() => setText(byId('clock'), `${timeOfDay(monitorNow())} UTC`), 1000);

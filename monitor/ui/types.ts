@@ -1,13 +1,25 @@
 /** What the page's modules pass to each other; nothing of this reaches the browser. */
 
+import type { CachePoint } from '../history/trends.ts';
+
+export type { Change, ChangeKind, SubjectKind } from '../history/change.ts';
+export type { Incident } from '../history/incidents.ts';
+export type { CachePoint, CdnPoint } from '../history/trends.ts';
+
 /** `available`, `down`: as routers see it; `waiting`: not polled yet; `out`: not in use, by its status. */
 export type Condition = 'available' | 'down' | 'waiting' | 'out';
 
 /**
- * Filters for caches. `disputed`: this monitor's verdict differs from that of its peers. `path-lost`: only
+ * Filters for caches. `disputed`: this monitor and its peers do not all have the same verdict. `path-lost`: only
  * another group reaches the cache.
  */
 export type Pickable = Condition | 'disputed' | 'path-lost';
+
+/** Since when something has been in its state. `isLonger`: it already was when the monitor first saw it. */
+export interface Since {
+  timeMs: number;
+  isLonger: boolean;
+}
 
 /** One cache, as a row shows it. */
 export interface Cache {
@@ -16,7 +28,9 @@ export interface Cache {
   type: string;
   status: string;
   condition: Condition;
-  /** This monitor's verdict differs from that of its peers, which counts. */
+  /** The verdict of this monitor alone; null: it has none. */
+  own: boolean | null;
+  /** This monitor and its peers do not all have the same verdict. */
   isDisputed: boolean;
   /** The group that reaches this available cache while its own group cannot; null: its own group can. */
   upFrom: string | null;
@@ -45,6 +59,13 @@ export interface CacheTableDocument {
   fields: string[];
   cachegroups: string[];
   rows: unknown[][];
+  disputed?: string[];
+}
+
+/** `/api/cache-index`. `services` is an index into `serviceLists`. */
+export interface CacheIndexDocument {
+  caches: { name: string; fqdn: string; addresses: string[]; services: number }[];
+  serviceLists: string[][];
 }
 
 export type SortKey =
@@ -61,13 +82,25 @@ export type SortKey =
   | 'healthMs'
   | 'polledBy';
 
-export type ViewName = 'caches' | 'services' | 'groups' | 'events' | 'routes';
+export type ViewName = 'caches' | 'services' | 'groups' | 'events' | 'trends' | 'routes';
+
+export type ServiceSortKey = 'condition' | 'since' | 'name' | 'type' | 'caches' | 'kbps' | 'tps';
+
+/** `since`: the latest change first. `longest`: the other way round. */
+export type GroupSortKey = 'name' | 'condition' | 'since' | 'longest';
+
+/** Which events are shown. Empty: all changes except disputes. `log`: this monitor's own event log. */
+export type EventChoice = '' | 'down' | 'disputes' | 'log';
+
+export type TrendRange = '15m' | '1h' | '6h';
 
 /** Which part of the caches is shown, and in which order. */
 export interface CacheFilter {
   text: string;
   cachegroup: string;
   type: string;
+  /** Only the caches of this delivery service; empty: all. */
+  ds: string;
   condition: Pickable | '';
   sort: SortKey;
   descending: boolean;
@@ -78,8 +111,18 @@ export interface PageState extends CacheFilter {
   view: ViewName;
   /** What is searched for among delivery services. */
   service: string;
+  serviceSort: ServiceSortKey;
+  serviceDescending: boolean;
+  groupSort: GroupSortKey;
   /** What is searched for among events. */
   event: string;
+  only: EventChoice;
+  /** Only the events of this cache; empty: all. */
+  eventCache: string;
+  /** Id of the incident that is open; empty: none. */
+  incident: string;
+  range: TrendRange;
+  help: boolean;
   /** Name of the cache whose details are open; empty: none. */
   cache: string;
 }
@@ -101,6 +144,11 @@ export interface Overview {
   healthIntervalMs: number;
   snapshot: { source: string; dateMs: number | null; acceptedMs: number | null } | null;
   caches: { all: number; available: number; down: number; outOfService: number; unpolled: number };
+  disputed: number;
+  /** When the latest poll ended or verdict arrived; null: there was none. */
+  lastResultMs: number | null;
+  pollTimeoutMs: number;
+  alertmanagerUrl: string | null;
   bandwidthKbps: number;
   capacityKbps: number;
 }
@@ -110,6 +158,7 @@ export interface DeliveryService {
   xmlId: string;
   type: string | null;
   isAvailable: boolean;
+  since: Since | null;
   reason: string;
   caches: number;
   cachesAvailable: number;
@@ -140,6 +189,18 @@ export interface HistoryPoll {
   durationMs: number;
 }
 
+/** `/api/trends`, and the `trend` of a cache. Points are `stepMs` apart, oldest first. */
+export interface Trend<Point> {
+  stepMs: number;
+  points: readonly Point[];
+}
+
+/** `/api/cache-history`. */
+export interface CacheHistory {
+  polls: HistoryPoll[];
+  trend: Trend<CachePoint>;
+}
+
 export interface PollerDetail {
   lastMs: number | null;
   error: string | null;
@@ -159,7 +220,7 @@ export interface CacheDetail {
   status: string;
   deliveryServices: string[];
   isAvailable: boolean | null;
-  since: { timeMs: number; isLonger: boolean } | null;
+  since: Since | null;
   own: {
     isAvailable: boolean;
     ipv4Available: boolean;
@@ -210,6 +271,10 @@ export interface GroupMember {
   self: boolean;
   live: boolean;
   lastSeenMs: number | null;
+  /** null: it was not asked yet. */
+  since?: Since | null;
+  /** Why its last answer does not count. */
+  error?: string | null;
 }
 
 export interface MonitorGroup {
@@ -218,6 +283,7 @@ export interface MonitorGroup {
   cachegroups: string[];
   members: GroupMember[];
   reachable: boolean;
+  since?: Since | null;
   ageMs: number | null;
 }
 

@@ -1,6 +1,6 @@
 /**
  * All that is known of one cache, beside the table.
- * @import { Cache, CacheDetail, GroupMember, HistoryPoll, MonitorEvent, PeerStates } from '../types.ts'
+ * @import { Cache, CacheDetail, CacheHistory, Change, GroupMember, HistoryPoll, PeerStates } from '../types.ts'
  */
 import { wordsOf } from './caches-view.js';
 import { monitorNow } from './clock.js';
@@ -9,19 +9,25 @@ import {
   ago,
   bitRate,
   count,
+  dayAndTime,
   decimal,
   duration,
-  eventSign,
+  interval,
   moment,
   percent,
   shareOf,
   shortReason,
 } from './format.js';
 import { pageOf } from './groups.js';
-import { historyOf } from './history.js';
+import { historyOf, trendOf } from './history.js';
+import { changeWords, incidentOf, incidentTexts } from './incidents.js';
 import { opinionsOf, opinionTable } from './opinions.js';
-import { initialState, writeState } from './page-state.js';
+import { writeState } from './page-state.js';
 import { Reader, read } from './reader.js';
+import { silenceLinks } from './silence.js';
+
+/** A link leads to the others. */
+const MOST_EVENTS = 12;
 
 export class CacheDrawer {
   #drawer = byId('drawer');
@@ -35,7 +41,6 @@ export class CacheDrawer {
    * @param {(cachegroup: string) => string} options.pollerOf
    * @param {(cachegroup: string) => readonly GroupMember[]} options.membersOf live ones that poll a cachegroup
    * @param {() => readonly string[]} options.peerRoutes where to ask for opinions of others, for `name`
-   * @param {(name: string) => readonly MonitorEvent[]} options.eventsOf newest first
    * @param {() => void} options.onClose
    * @param {() => void} options.onLeave closed while the focus was in it
    */
@@ -70,13 +75,11 @@ export class CacheDrawer {
     setText(byId('drawer-title'), name);
     byId('drawer-body').replaceChildren(element('p', { class: 'quiet' }, 'Asking the monitor…'));
     this.#drawer.scrollTop = 0;
-    this.#reader.stop();
-    this.#reader.forget();
-    this.#reader.start();
+    this.#reader.follow(true, true);
   }
 
   refresh() {
-    if (this.#name !== '') this.#reader.refresh();
+    this.#reader.hurry();
   }
 
   #fail() {
@@ -93,10 +96,14 @@ export class CacheDrawer {
   /** @param {CacheDetail} detail */
   async #fill(detail) {
     const { name } = detail;
-    const [history, ...opinions] = await Promise.all([
+    const [history, changes, ...opinions] = await Promise.all([
       read(`api/cache-history?cache=${encodeURIComponent(name)}`).then(
-        ({ document }) => /** @type {HistoryPoll[]} */ (document.polls),
-        () => [],
+        ({ document }) => /** @type {CacheHistory} */ (document),
+        () => null,
+      ),
+      read(`api/changes?only=all&limit=${MOST_EVENTS}&cache=${encodeURIComponent(name)}`).then(
+        ({ document }) => /** @type {Change[]} */ (document.changes),
+        () => null,
       ),
       ...this.#options.peerRoutes().map((route) =>
         read(`${route}?stats=${encodeURIComponent(name)}`).then(
@@ -112,12 +119,13 @@ export class CacheDrawer {
     const asked = opinions.map((states, index) => ({ kind: kinds[index] ?? '', states }));
     replaceChanged(byId('drawer-body'), [
       ...summaryOf(detail, this.#options.cacheOf(name)),
-      section('Recent polls', ...this.#historyOf(detail, history)),
+      section('Recent polls', ...(history === null ? unanswered() : this.#historyOf(detail, history.polls))),
       section('Who says what', opinionTable(opinionsOf(detail, asked))),
+      section('Events', ...(changes === null ? unanswered() : eventsOf(name, changes))),
+      section('Last hours', ...(history === null ? unanswered() : trendOf(history.trend))),
       section('Interfaces', ...interfacesOf(detail)),
       section('Facts', factsOf(detail, poller)),
       section('Polls', pollsOf(detail)),
-      section('Events', ...eventsOf(this.#options.eventsOf(name))),
     ]);
   }
 
@@ -133,7 +141,7 @@ export class CacheDrawer {
       .map((member) =>
         element(
           'a',
-          { href: `${pageOf(member, location.protocol)}${writeState({ ...initialState, cache: name })}` },
+          { href: `${pageOf(member, location.protocol)}${writeState({ cache: name })}` },
           member.name,
         ),
       );
@@ -151,6 +159,8 @@ export class CacheDrawer {
 /** @param {string} title @param {Node[]} content */
 const section = (title, ...content) => element('section', {}, element('h3', {}, title), ...content);
 
+const unanswered = () => [element('p', { class: 'quiet' }, 'The monitor did not answer.')];
+
 /** @param {CacheDetail} detail @param {Cache | undefined} row */
 function summaryOf(detail, row) {
   const condition = row?.condition ?? 'waiting';
@@ -158,6 +168,10 @@ function summaryOf(detail, row) {
   const { sign, word } = wordsOf({ condition, upFrom });
   const reason = detail.own === null ? 'not polled by this monitor' : shortReason(detail.own.reason);
   const share = shareOf(detail.kbps, detail.capacityKbps);
+  const silences =
+    condition === 'down'
+      ? [...silenceLinks('cache', detail.name), ...silenceLinks('cachegroup', detail.cachegroup)]
+      : [];
   return [
     element(
       'p',
@@ -167,6 +181,7 @@ function summaryOf(detail, row) {
     ),
     element('p', { class: 'reason' }, row?.reason ? shortReason(row.reason) : reason),
     ...(upFrom === null ? [] : [element('p', { class: 'path-lost' }, pathLostText(upFrom))]),
+    ...(silences.length === 0 ? [] : [element('p', { class: 'links' }, ...silences)]),
     element(
       'dl',
       { class: 'now' },
@@ -187,7 +202,8 @@ function sinceText({ since }) {
   if (since === null) return '';
   const now = monitorNow();
   const at = `${moment(since.timeMs, now)} UTC`;
-  return since.isLonger ? `since before ${at} · ` : `since ${at}, for ${duration(now - since.timeMs)} · `;
+  const lasted = duration(now - since.timeMs);
+  return since.isLonger ? `since before ${at}, for more than ${lasted} · ` : `since ${at}, for ${lasted} · `;
 }
 
 /** @param {string} name @param {string | Node} value */
@@ -242,31 +258,26 @@ function pollsOf({ health, stat }) {
 /** @param {CacheDetail['health']} poller @param {number} nowMs */
 function pollText({ lastMs, error, spanMs, goodDurationMs }, nowMs) {
   if (lastMs === null) return 'none by this monitor';
-  const every = spanMs === 0 ? '' : `, every ${duration(spanMs)}`;
-  return `${ago(lastMs, nowMs)}${every}: ${error ?? `answered in ${duration(goodDurationMs)}`}`;
+  const every = spanMs === 0 ? '' : `, every ${interval(spanMs)}`;
+  return `${ago(lastMs, nowMs)}${every}: ${error ?? `answered in ${interval(goodDurationMs)}`}`;
 }
 
-/** @param {readonly MonitorEvent[]} events */
-function eventsOf(events) {
-  if (events.length === 0) return [element('p', { class: 'quiet' }, 'This monitor has no events of it.')];
+/** @param {string} name @param {readonly Change[]} changes newest first */
+function eventsOf(name, changes) {
+  if (changes.length === 0)
+    return [element('p', { class: 'quiet' }, 'It has not changed since this monitor started.')];
+  const lines = changes.map((change) => {
+    const { sign, condition } = changeWords[change.kind];
+    return element(
+      'li',
+      { 'data-condition': condition },
+      element('time', {}, dayAndTime(change.timeMs)),
+      element('span', { class: 'event-sign', 'aria-hidden': 'true' }, sign),
+      element('span', {}, incidentTexts(incidentOf(change)).what),
+    );
+  });
   return [
-    element(
-      'ul',
-      { class: 'events-short' },
-      ...events
-        .slice(0, 12)
-        .map((event) =>
-          element(
-            'li',
-            { 'data-condition': event.isAvailable ? 'available' : 'down' },
-            element('time', {}, moment(event.time * 1000, monitorNow())),
-            element(
-              'span',
-              {},
-              `${eventSign(event)} ${shortReason(event.description.replace(/^Protocol \(IPv[46]\) /, ''))}`,
-            ),
-          ),
-        ),
-    ),
+    element('ul', { class: 'events-short' }, ...lines),
+    element('a', { href: writeState({ view: 'events', eventCache: name }) }, 'All events of this cache'),
   ];
 }

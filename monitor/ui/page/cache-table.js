@@ -3,7 +3,9 @@
  * to show. Pure, except that it changes these objects in place, so that 5,000 caches cost a few milliseconds.
  * @import { Cache, CacheFilter, CacheTableDocument, Condition, Pickable, SortKey } from '../types.ts'
  */
-import { shareOf } from './format.js';
+import { CacheIndex } from './cache-index.js';
+import { shareOf, wordsIn } from './format.js';
+import { ageRank, sortedBy } from './sorting.js';
 
 /** Worst first. */
 const RANK = { down: 0, waiting: 1, out: 2, available: 3 };
@@ -31,7 +33,8 @@ export class CacheTable {
 
   /** Takes over a table; caches that stay keep their object.
    * @param {CacheTableDocument} document @param {number} nowMs */
-  update({ fields, cachegroups, rows }, nowMs) {
+  update({ fields, cachegroups, rows, disputed = [] }, nowMs) {
+    const disputes = new Set(disputed);
     const at = Object.fromEntries(fields.map((field, index) => [field, index]));
     /** @type {(row: unknown[], field: string) => any} */
     const cell = (row, field) => row[at[field] ?? -1];
@@ -44,7 +47,7 @@ export class CacheTable {
       const status = String(cell(row, 'status'));
       const condition = conditionOf(cell(row, 'state'), status);
       const own = cell(row, 'own');
-      const isDisputed = own !== null && own !== (condition === 'available');
+      const isDisputed = disputes.has(name) || (own !== null && own !== (condition === 'available'));
       const upFrom = condition === 'available' ? (cell(row, 'upFrom') ?? null) : null;
       const cache = known ?? newCache(name);
       if (known !== undefined && known.condition !== condition) cache.changedMs = nowMs;
@@ -62,7 +65,7 @@ export class CacheTable {
         const marks = `${isDisputed ? 'disputed' : ''} ${upFrom === null ? '' : 'path lost'}`;
         cache.searched = `${name} ${cachegroup} ${type} ${status} ${reason} ${marks}`.toLowerCase();
       }
-      Object.assign(cache, { cachegroup, type, status, condition, isDisputed, upFrom, reason });
+      Object.assign(cache, { cachegroup, type, status, condition, own, isDisputed, upFrom, reason });
       cache.sinceMs = cell(row, 'sinceMs');
       cache.isLonger = cell(row, 'isLonger');
       cache.ipv4 = cell(row, 'ipv4');
@@ -87,6 +90,7 @@ function newCache(name) {
     type: '',
     status: '',
     condition: 'waiting',
+    own: null,
     isDisputed: false,
     upFrom: null,
     sinceMs: null,
@@ -114,29 +118,35 @@ function isLike({ condition, isDisputed, upFrom }, picked) {
 /** The caches that pass the filter, in its order.
  * @param {readonly Cache[]} caches @param {CacheFilter} filter
  * @param {(cachegroup: string) => string} [pollerOf] group that polls a cachegroup
+ * @param {CacheIndex} [index]
  * @returns {Cache[]} */
-export function pick(caches, filter, pollerOf = () => '') {
-  const words = filter.text.toLowerCase().split(/\s+/).filter(Boolean);
+export function pick(caches, filter, pollerOf = () => '', index = new CacheIndex()) {
+  const searches = wordsIn(filter.text).map((word) => searchFor(word, caches, index));
+  const ofService = filter.ds ? index.ofService(filter.ds) : null;
   const passing = caches.filter(
     (cache) =>
       (filter.condition === '' || isLike(cache, filter.condition)) &&
       (filter.cachegroup === '' || cache.cachegroup === filter.cachegroup) &&
       (filter.type === '' || cache.type === filter.type) &&
-      words.every((word) => cache.searched.includes(word)),
+      (ofService?.has(cache.name) ?? true) &&
+      searches.every((isFound) => isFound(cache)),
   );
-  const value = sortValue(filter.sort, pollerOf);
-  const sign = filter.descending ? -1 : 1;
-  return passing.sort((a, b) => {
-    const [x, y] = [value(a), value(b)];
-    // Unknown values come last, in both orders.
-    if (x === null || y === null) return x === y ? byName(a, b) : x === null ? 1 : -1;
-    if (x === y) return byName(a, b);
-    return x < y ? -sign : sign;
-  });
+  return sortedBy(passing, sortValue(filter.sort, pollerOf), filter.descending, ({ name }) => name);
 }
 
-/** @param {Cache} a @param {Cache} b */
-const byName = (a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+/** A part of the name of a delivery service counts only if the word finds nothing else. Otherwise a search for
+ * `london` would find every cache that serves `london-news`.
+ * @param {string} word @param {readonly Cache[]} caches @param {CacheIndex} index
+ * @returns {(cache: Cache) => boolean} */
+function searchFor(word, caches, index) {
+  const known = index.matching(word);
+  const hasWord = (/** @type {Cache} */ { searched }) => searched.includes(word);
+  const names = known.size > 0 || caches.some(hasWord) ? known : index.ofServicesLike(word);
+  return (cache) => hasWord(cache) || names.has(cache.name);
+}
+
+/** @param {Cache} cache */
+export const sinceOf = ({ sinceMs, isLonger }) => (sinceMs === null ? null : { timeMs: sinceMs, isLonger });
 
 /** @param {SortKey} key @param {(cachegroup: string) => string} pollerOf
  * @returns {(cache: Cache) => string | number | null} */
@@ -147,8 +157,7 @@ function sortValue(key, pollerOf) {
       return ({ condition, isDisputed, upFrom }) =>
         RANK[condition] - (isDisputed ? 0.5 : upFrom !== null ? 0.25 : 0);
     case 'since':
-      // The latest change comes first. Caches without a known change come last.
-      return ({ sinceMs, isLonger }) => (sinceMs === null || isLonger ? null : -sinceMs);
+      return (cache) => ageRank(sinceOf(cache));
     case 'use':
       return ({ kbps, capacityKbps }) => shareOf(kbps, capacityKbps);
     case 'polledBy':

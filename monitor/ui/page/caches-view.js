@@ -1,10 +1,20 @@
 /**
  * The table of caches: its head and its rows.
- * @import { Cache, Condition, SortKey } from '../types.ts'
+ * @import { Cache, Condition, Since, SortKey } from '../types.ts'
  */
+import { sinceOf } from './cache-table.js';
 import { monitorNow } from './clock.js';
 import { byId, element, meter, setAttribute, setMeter, setText } from './dom.js';
-import { bitRate, count, dateAndTime, decimal, duration, roughly, shareOf, shortReason } from './format.js';
+import {
+  bitRate,
+  count,
+  dateAndTime,
+  decimal,
+  interval,
+  lastingText,
+  shareOf,
+  shortReason,
+} from './format.js';
 import { VirtualList } from './virtual-list.js';
 
 /** A sign besides the colour, and a word. @type {Record<Condition, { sign: string, word: string }>} */
@@ -137,7 +147,7 @@ export class CachesView {
       setAttribute(node, 'data-fresh', String(Date.now() - cache.changedMs < FLASH_MS));
       setText(sign, words.sign);
       setText(word, words.word);
-      showSince(since, cache);
+      showSince(since, sinceOf(cache));
       setText(name, cache.name);
       setText(group, cache.cachegroup);
       setText(poller, this.#options.pollerOf(cache.cachegroup));
@@ -150,23 +160,25 @@ export class CachesView {
       setText(connections, count(cache.connections));
       showFamily(v4, 'IPv4', cache.ipv4);
       showFamily(v6, 'IPv6', cache.ipv6);
-      setText(poll, cache.healthMs === 0 ? '–' : duration(cache.healthMs));
+      setText(poll, cache.healthMs === 0 ? '–' : interval(cache.healthMs));
     };
     return { node, show };
   }
 }
 
-/** @param {HTMLElement} target @param {Cache} cache */
-function showSince(target, { sinceMs, isLonger }) {
-  setText(target, sinceMs === null ? '' : `${isLonger ? '> ' : ''}${roughly(monitorNow() - sinceMs)}`);
-  const before = isLonger ? 'before ' : '';
-  setAttribute(target, 'title', sinceMs === null ? '' : `since ${before}${dateAndTime(sinceMs)}`);
+/** Writes into a cell how long a state has lasted. @param {HTMLElement} target @param {Since | null} since */
+export function showSince(target, since) {
+  setText(target, since === null ? '' : lastingText(since, monitorNow()));
+  const before = since?.isLonger ? 'before ' : '';
+  setAttribute(target, 'title', since === null ? '' : `since ${before}${dateAndTime(since.timeMs)}`);
 }
 
 /** @param {Cache} cache */
-function reasonOf({ condition, status, reason, isDisputed }) {
+function reasonOf({ condition, status, reason, isDisputed, own }) {
   if (isDisputed) {
-    const others = condition === 'available' ? 'peers see it available' : 'peers see it down';
+    const isUp = own ?? condition === 'available';
+    const overruled = own !== null && own !== (condition === 'available');
+    const others = `${overruled ? 'peers see' : 'a peer sees'} it ${isUp ? 'down' : 'available'}`;
     return `disputed: ${others}; here ${shortReason(reason) || 'unknown'}`;
   }
   if (reason === '') return condition === 'out' ? status : 'not polled yet';

@@ -45,15 +45,30 @@ export function setText(target, text) {
   if (target.textContent !== text) target.textContent = text;
 }
 
-/** Puts `children` into `target`, but keeps equal ones, and with them their selection and focus.
- * @param {Element} target @param {readonly Element[]} children */
+/** Puts `children` into `target`, but keeps nodes that are equal, and with them their selection and focus.
+ * Elements that differ only in their content stay too, so `children` must have no listeners of their own.
+ * @param {Node} target @param {readonly Node[]} children */
 export function replaceChanged(target, children) {
   for (const [index, child] of children.entries()) {
-    const old = target.children[index];
-    if (old === undefined) target.append(child);
-    else if (!old.isEqualNode(child)) old.replaceWith(child);
+    const old = target.childNodes[index];
+    if (old === undefined) target.appendChild(child);
+    else if (old.isEqualNode(child)) continue;
+    else if (old.cloneNode().isEqualNode(child.cloneNode())) replaceChanged(old, [...child.childNodes]);
+    else old.replaceWith(child);
   }
-  while (target.childElementCount > children.length) target.lastElementChild?.remove();
+  while (target.childNodes.length > children.length) target.lastChild?.remove();
+}
+
+/** Makes `children` the children of `target`. It moves only those that are out of place, because an element
+ * that moves loses the focus. @param {Element} target @param {readonly Element[]} children */
+export function placeInOrder(target, children) {
+  const wanted = new Set(children);
+  for (const old of [...target.children]) if (!wanted.has(old)) old.remove();
+  let next = target.firstElementChild;
+  for (const child of children) {
+    if (child === next) next = child.nextElementSibling;
+    else target.insertBefore(child, next);
+  }
 }
 
 /** @param {Element} target @param {string} name @param {string} value */

@@ -1,4 +1,7 @@
-/** Figures and times as people read them. */
+/**
+ * Figures and times as people read them.
+ * @import { Since } from '../types.ts'
+ */
 
 /** Bit rates, from kbps: three digits and a unit. null: unknown.
  * @param {number | null} kbps */
@@ -28,6 +31,12 @@ const whole = new Intl.NumberFormat('en-US');
 
 /** @param {number | null} value */
 export const count = (value) => (value === null ? '–' : whole.format(value));
+
+/** `1 cache`, `1,200 caches`. @param {number} value @param {string} noun */
+export const plural = (value, noun) => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+
+/** The words of a search, in lower case. @param {string} text */
+export const wordsIn = (text) => text.toLowerCase().split(/\s+/).filter(Boolean);
 
 /** Share of a capacity from 0 to 1; null: it is not known.
  * @param {number | null} value @param {number} capacity */
@@ -63,16 +72,31 @@ export function ago(thenMs, nowMs) {
  * @param {number} ms */
 export const roughly = (ms) => duration(Math.max(1000, ms)).split(' ', 2).join(' ');
 
+/** How long a state has lasted: `40 s`, `12 min`, `3 h 12 min`. `>`: it began before the monitor saw it.
+ * @param {Since} since @param {number} nowMs */
+export function lastingText({ timeMs, isLonger }, nowMs) {
+  const ms = nowMs - timeMs;
+  return `${isLonger ? '> ' : ''}${ms < 3_600_000 ? roughly(ms) : duration(ms)}`;
+}
+
+/** A measured time, such as a poll interval. Unlike `duration` it is rounded: 5,990 ms are `6 s`.
+ * @param {number} ms */
+export function interval(ms) {
+  if (ms < 999.5) return duration(ms);
+  return ms < 9950 ? `${Math.round(ms / 100) / 10} s` : duration(Math.round(ms / 1000) * 1000);
+}
+
 /** Time of day in UTC, as logs have it.
  * @param {number} ms */
 export const timeOfDay = (ms) => new Date(ms).toISOString().slice(11, 19);
 
-/** Time of day in UTC, with the day if that is not today: `16 Dec 23:58:01`.
+/** Day and time in UTC: `16 Dec 23:58:01`. @param {number} ms */
+export const dayAndTime = (ms) => `${new Date(ms).toUTCString().slice(5, 11)} ${timeOfDay(ms)}`;
+
+/** Time of day in UTC, with the day if that is not today.
  * @param {number} ms @param {number} nowMs */
-export function moment(ms, nowMs) {
-  const day = (/** @type {number} */ at) => new Date(at).toUTCString().slice(5, 11);
-  return day(ms) === day(nowMs) ? timeOfDay(ms) : `${day(ms)} ${timeOfDay(ms)}`;
-}
+export const moment = (ms, nowMs) =>
+  Math.floor(ms / 86_400_000) === Math.floor(nowMs / 86_400_000) ? timeOfDay(ms) : dayAndTime(ms);
 
 /** Date and time in UTC.
  * @param {number} ms */
@@ -90,6 +114,7 @@ export function shortReason(text) {
         /^(down from .+?: )?id \S+ url \S+ fetch error: (?:Get "[^"]*": )?(?:dial tcp \S+: )?(?:connect: )?/,
         '$1',
       )
+      .replace(/^id \S+ url \S+ (?=its answer cannot be read)/, '')
       // If nothing could be read, all interfaces are missing: that is no news.
       .replace(/(?<=.)(?:; \S+: not found in polled data)+$/, '')
   );

@@ -1,24 +1,25 @@
 /**
  * The groups of monitors: which monitors are alive, which group polls what, and what is being handed over.
- * @import { GroupMember, MonitorGroup, MonitorGroups } from '../types.ts'
+ * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts'
  */
 import { monitorNow } from './clock.js';
 import { byId, element, replaceChanged } from './dom.js';
-import { ago, duration } from './format.js';
-import { healthOf, homesOf, pageOf, signOf } from './groups.js';
+import { duration, lastingText, shortReason } from './format.js';
+import { healthOf, homesOf, pageOf, signOf, sortedGroups, stateOf } from './groups.js';
 
 /** When the data of a group is old, in ms. */
 const OLD_MS = 5000;
 
 /** @param {MonitorGroups | null} document null: not known
- * @param {Map<string, { all: number, available: number, down: number }>} cachegroups */
-export function showGroups(document, cachegroups) {
+ * @param {Map<string, { all: number, available: number, down: number }>} cachegroups
+ * @param {GroupSortKey} [sort] */
+export function showGroups(document, cachegroups, sort = 'name') {
   const legacy = document === null || document.mode === 'legacy';
   byId('groups-legacy').hidden = !legacy;
   byId('groups-head').hidden = legacy;
   if (document === null || legacy) {
     // In legacy mode all monitors are equal, so the name of a group would mean nothing.
-    const peers = (document?.groups ?? []).map((group) => ({
+    const peers = sortedGroups(document?.groups ?? [], sort).map((group) => ({
       ...group,
       name: 'This monitor and its peers',
     }));
@@ -35,7 +36,7 @@ export function showGroups(document, cachegroups) {
     `This monitor belongs to group ${group}${told} · assigned by ${sourceWords(source)}`;
   replaceChanged(
     byId('groups-list'),
-    groups.map((each) =>
+    sortedGroups(groups, sort).map((each) =>
       cardOf(each, each.own ? 'this group' : '', cachegroups, homesOf(document, each.name)),
     ),
   );
@@ -66,7 +67,17 @@ function sourceWords(source) {
  * @param {ReadonlyMap<string, string>} homes groups for which it stands in, by cachegroup */
 function cardOf(group, note, counts, homes) {
   const health = healthOf(group);
-  const words = { live: 'all members live', partly: 'some members live', dead: 'no member live' };
+  const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
+  const badge =
+    live === 0
+      ? 'no member live'
+      : live === group.members.length
+        ? 'all members live'
+        : `${live} of ${group.members.length} members live`;
+  const lasting =
+    group.since == null
+      ? ''
+      : `${group.reachable ? 'reachable' : 'lost'} for ${lastingText(group.since, monitorNow())}`;
   let [all, available] = [0, 0];
   for (const cachegroup of group.cachegroups) {
     all += counts.get(cachegroup)?.all ?? 0;
@@ -82,12 +93,12 @@ function cardOf(group, note, counts, homes) {
       'header',
       {},
       element('h3', {}, group.name, ...(note === '' ? [] : [element('span', { class: 'own' }, note)])),
-      element('span', { class: 'badge' }, words[health]),
+      element('span', { class: 'badge' }, badge),
     ),
     element(
       'p',
       { class: 'quiet' },
-      [all === 0 ? 'polls nothing now' : `${available} of ${all} caches available`, age]
+      [lasting, all === 0 ? 'polls nothing now' : `${available} of ${all} caches available`, age]
         .filter(Boolean)
         .join(' · '),
     ),
@@ -114,18 +125,20 @@ function cardOf(group, note, counts, homes) {
 
 /** @param {GroupMember} member @param {boolean} own whether it is of this monitor's group */
 function memberOf(member, own) {
-  const { name, host, port, self, lastSeenMs } = member;
+  const { name, host, port, self, since, error } = member;
   const sign = signOf(member, own);
-  const words = {
-    live: self ? 'this monitor' : 'live',
-    unknown: 'not asked yet',
-    silent: `silent, last heard ${ago(lastSeenMs, monitorNow())}`,
-  };
+  const lasting = since == null ? '' : ` for ${lastingText(since, monitorNow())}`;
   return element(
     'li',
     { 'data-sign': sign },
     element('span', { class: 'dot', 'aria-hidden': 'true' }, sign === 'live' ? '●' : '○'),
-    element('a', { href: pageOf({ host, port }, location.protocol) }, name),
-    element('span', { class: 'quiet' }, words[sign]),
+    // A monitor that Traffic Ops does not list has no address.
+    host === '' ? name : element('a', { href: pageOf({ host, port }, location.protocol) }, name),
+    element(
+      'span',
+      { class: 'member-state' },
+      `${self ? 'this monitor, ' : ''}${stateOf(member, own)}${lasting}`,
+    ),
+    ...(error ? [element('span', { class: 'member-error' }, shortReason(error))] : []),
   );
 }

@@ -1,7 +1,8 @@
 /**
  * Which group polls what, from `/api/monitor-groups`. Pure.
- * @import { GroupMember, MonitorGroup, MonitorGroups } from '../types.ts'
+ * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts'
  */
+import { ageRank, sortedBy } from './sorting.js';
 
 /** Cachegroup → the groups that poll it: two during a handover. Empty if there are no groups.
  * @param {MonitorGroups | null} document @returns {ReadonlyMap<string, string>} */
@@ -18,12 +19,53 @@ export function pollersOf(document) {
 }
 
 /** This monitor asks one member of another group at a time, so it may know nothing about the rest. It asks
- * all members of its own group: one that was never heard is silent.
+ * all members of its own group. A member whose last answer does not count is silent, even if it still counts as
+ * alive for the sharing of polls.
  * @param {GroupMember} member @param {boolean} own whether it is of this monitor's group
  * @returns {'live' | 'silent' | 'unknown'} */
-export function signOf({ self, live, lastSeenMs }, own) {
-  if (self || live) return 'live';
+export function signOf({ self, live, lastSeenMs, since, error }, own) {
+  if (self) return 'live';
+  if (error) return 'silent';
+  if (since === null) return 'unknown';
+  if (live) return 'live';
   return lastSeenMs === null && !own ? 'unknown' : 'silent';
+}
+
+/** The state of a member in words. @param {GroupMember} member @param {boolean} own */
+export function stateOf(member, own) {
+  const sign = signOf(member, own);
+  if (sign !== 'silent') return sign === 'live' ? 'live' : 'not asked yet';
+  if (member.error?.includes('its answer cannot be read')) return 'unreadable';
+  // It answers, but has not yet done so often enough to get its share of the polls back.
+  return member.error === null ? 'recovering' : 'lost';
+}
+
+/** The other monitors of the own group: those whose verdicts this monitor combines with its own.
+ * @param {MonitorGroups | null} document */
+export const peersOf = (document) =>
+  (document?.groups.find(({ own }) => own)?.members ?? []).filter(({ self }) => !self);
+
+/** Peers whose verdicts are missing. @param {MonitorGroups | null} document */
+export const lostPeersOf = (document) => peersOf(document).filter(({ error }) => error);
+
+/** The groups, and the members of each, in this order.
+ * @param {readonly MonitorGroup[]} groups @param {GroupSortKey} key @returns {MonitorGroup[]} */
+export function sortedGroups(groups, key) {
+  const ranks = { dead: 0, silent: 0, partly: 1, unknown: 1, live: 2 };
+  /** @template {{ name: string, since?: Since | null }} T
+   * @param {readonly T[]} items @param {(item: T) => keyof typeof ranks} conditionOf */
+  const sorted = (items, conditionOf) =>
+    sortedBy(
+      items,
+      (item) =>
+        key === 'name' ? item.name : key === 'condition' ? ranks[conditionOf(item)] : ageRank(item.since),
+      key === 'longest',
+      ({ name }) => name,
+    );
+  return sorted(groups, healthOf).map((group) => ({
+    ...group,
+    members: sorted(group.members, (member) => signOf(member, group.own)),
+  }));
 }
 
 /** `live`: no member is silent; `partly`; `dead`: no member is live, or the group cannot be reached.
@@ -53,7 +95,7 @@ export const membersOf = (document, cachegroup) =>
 export const othersOf = (document) =>
   [...(document?.groups ?? [])]
     .sort((a, b) => Number(b.own) - Number(a.own))
-    .flatMap(({ members }) => members.filter(({ self, live }) => live && !self))
+    .flatMap(({ members }) => members.filter(({ self, live, error }) => live && !self && !error))
     .slice(0, 6);
 
 /** Cachegroup → the group that is down, if `group` stands in for it.

@@ -1,9 +1,11 @@
 /**
- * The recent history of a cache, in the drawer: verdicts, load, traffic and time of polls.
- * @import { HistoryPoll } from '../types.ts'
+ * The history of a cache, in its details: the latest polls, and the last hours.
+ * @import { CachePoint, HistoryPoll, Trend } from '../types.ts'
  */
+import { availabilityChart, chart, spanOf } from './chart.js';
+import { monitorNow } from './clock.js';
 import { element } from './dom.js';
-import { bitRate, decimal, duration, timeOfDay } from './format.js';
+import { bitRate, decimal, interval, timeOfDay } from './format.js';
 import { sparkline, verdictBand } from './sparkline.js';
 
 /** @param {readonly HistoryPoll[]} polls oldest first */
@@ -42,6 +44,23 @@ export function historyOf(polls) {
       (value) => decimal(value, 2),
     ),
     figure('Sending', ({ kbpsOut }) => kbpsOut, bitRate),
-    figure('Time of a poll', ({ durationMs }) => durationMs, duration),
+    figure('Time of a poll', ({ durationMs }) => durationMs, interval),
+  ];
+}
+
+/** @param {Trend<CachePoint>} trend */
+export function trendOf({ points, stepMs }) {
+  if (points.length === 0)
+    return [element('p', { class: 'quiet' }, 'This monitor has no history of it yet.')];
+  const options = { span: spanOf(points, Number.POSITIVE_INFINITY, monitorNow()), stepMs };
+  /** @type {(name: string, key: 'kbps' | 'loadAverage', say: (value: number) => string) => Element[]} */
+  const chartOf = (name, key, say) => {
+    const line = points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
+    return line.some(({ value }) => value !== null) ? [chart(name, line, { ...options, say })] : [];
+  };
+  return [
+    availabilityChart(points, options),
+    ...chartOf('Sending', 'kbps', bitRate),
+    ...chartOf('Load average', 'loadAverage', (value) => decimal(value, 2)),
   ];
 }

@@ -16,6 +16,7 @@ import { views } from './page-state.js';
  * @property {() => void} troubled shows only caches that are down, or all again
  * @property {(by: 'next column' | 'other way round') => void} sort
  * @property {() => void} theme
+ * @property {(isOpen: boolean) => void} help
  * @property {() => number} page rows of a screen
  */
 
@@ -43,15 +44,16 @@ export function listenToKeys(commands) {
     S: () => commands.sort('other way round'),
     t: () => commands.theme(),
     '/': () => commands.find(),
-    '?': () => help.showModal(),
+    '?': () => commands.help(true),
   };
   views.forEach((view, index) => {
     keys[String(index + 1)] = () => commands.goTo(view);
   });
-  byId('help-open').addEventListener('click', () => help.showModal());
+  byId('help-open').addEventListener('click', () => commands.help(true));
   help.addEventListener('click', ({ target }) => {
     if (target === help) help.close();
   });
+  help.addEventListener('close', () => commands.help(help.open));
   document.addEventListener('keydown', (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || help.open) return;
     const { target } = event;
@@ -76,7 +78,7 @@ export function listenToKeys(commands) {
     if (command === undefined) return;
     const isScrolling = scrollKeys.includes(event.key);
     // In the view of caches these keys move the selection, but not from within details or events.
-    if (isScrolling && target instanceof Element && target.closest('#drawer, .events') !== null) return;
+    if (isScrolling && target instanceof Element && target.closest('#drawer, #beside') !== null) return;
     if (!isScrolling || !byId('view-caches').hidden) event.preventDefault();
     command();
   });

@@ -27,7 +27,8 @@ export function opinionsOf({ name, isAvailable, own }, asked) {
   ];
   for (const { kind, states } of asked) {
     for (const [peer, caches] of Object.entries(states.peers).sort(([a], [b]) => (a < b ? -1 : 1))) {
-      const [said] = caches[name] ?? [];
+      // Every object inherits members such as `constructor`, and a cache may have that name.
+      const said = Object.hasOwn(caches, name) ? caches[name]?.[0] : undefined;
       says.push({
         who: `${kind} ${peer}`,
         isAvailable: said?.value ?? null,

@@ -1,10 +1,10 @@
 /**
  * What the page shows, as the fragment of the URL: `#caches?state=down&q=london`.
- * @import { PageState, Pickable, SortKey, ViewName } from '../types.ts'
+ * @import { EventChoice, GroupSortKey, PageState, Pickable, ServiceSortKey, SortKey, TrendRange, ViewName } from '../types.ts'
  */
 
 /** @type {readonly ViewName[]} */
-export const views = ['caches', 'services', 'groups', 'events', 'routes'];
+export const views = ['caches', 'services', 'groups', 'events', 'trends', 'routes'];
 
 /** @type {readonly Pickable[]} */
 export const pickables = ['down', 'waiting', 'out', 'available', 'disputed', 'path-lost'];
@@ -25,56 +25,87 @@ export const sortKeys = [
   'polledBy',
 ];
 
+/** @type {readonly ServiceSortKey[]} */
+export const serviceSortKeys = ['condition', 'since', 'name', 'type', 'caches', 'kbps', 'tps'];
+
+/** @type {readonly GroupSortKey[]} */
+export const groupSortKeys = ['name', 'condition', 'since', 'longest'];
+
+/** @type {readonly EventChoice[]} */
+export const eventChoices = ['', 'down', 'disputes', 'log'];
+
+/** @type {readonly TrendRange[]} */
+export const trendRanges = ['15m', '1h', '6h'];
+
 /** @type {Readonly<PageState>} */
 export const initialState = {
   view: 'caches',
   text: '',
   cachegroup: '',
   type: '',
+  ds: '',
   condition: '',
   sort: 'condition',
   descending: false,
   service: '',
+  serviceSort: 'condition',
+  serviceDescending: false,
+  groupSort: 'name',
   event: '',
+  only: '',
+  eventCache: '',
+  incident: '',
+  range: '6h',
   cache: '',
+  help: false,
 };
+
+/**
+ * The parameter of each part of the state. `values`: it must be one of them. `flag`: this value means true.
+ * @type {readonly [key: keyof PageState, name: string, rule?: { values?: readonly string[], flag?: string }][]}
+ */
+const parameters = [
+  ['text', 'q'],
+  ['cachegroup', 'cachegroup'],
+  ['type', 'type'],
+  ['ds', 'ds'],
+  ['condition', 'state', { values: pickables }],
+  ['sort', 'sort', { values: sortKeys }],
+  ['descending', 'order', { flag: 'down' }],
+  ['service', 'service'],
+  ['serviceSort', 'service-sort', { values: serviceSortKeys }],
+  ['serviceDescending', 'service-order', { flag: 'down' }],
+  ['groupSort', 'group-sort', { values: groupSortKeys }],
+  ['event', 'event'],
+  ['only', 'only', { values: eventChoices }],
+  ['eventCache', 'of'],
+  ['incident', 'incident'],
+  ['range', 'range', { values: trendRanges }],
+  ['cache', 'cache'],
+  ['help', 'help', { flag: 'keys' }],
+];
 
 /** Reads a fragment. Missing and invalid parts have their initial values.
  * @param {string} fragment with or without `#` @returns {PageState} */
 export function readState(fragment) {
-  const [name = '', query = ''] = fragment.replace(/^#/, '').split('?', 2);
-  const given = new URLSearchParams(query);
-  const text = (/** @type {string} */ key) => given.get(key) ?? '';
-  return {
-    view: views.find((view) => view === name) ?? initialState.view,
-    text: text('q'),
-    cachegroup: text('cachegroup'),
-    type: text('type'),
-    condition: pickables.find((each) => each === text('state')) ?? '',
-    sort: sortKeys.find((key) => key === text('sort')) ?? initialState.sort,
-    descending: text('order') === 'down',
-    service: text('service'),
-    event: text('event'),
-    cache: text('cache'),
-  };
+  const [name = '', ...query] = fragment.replace(/^#/, '').split('?');
+  const given = new URLSearchParams(query.join('?'));
+  const parts = parameters.map(([key, parameter, { values, flag } = {}]) => {
+    const text = given.get(parameter) ?? '';
+    if (flag !== undefined) return [key, text === flag];
+    return [key, values === undefined || values.includes(text) ? text : initialState[key]];
+  });
+  return { ...Object.fromEntries(parts), view: views.find((view) => view === name) ?? initialState.view };
 }
 
-/** The shortest fragment with the same meaning.
- * @param {PageState} state */
+/** The shortest fragment with the same meaning. Missing parts have their initial values.
+ * @param {Partial<PageState>} state */
 export function writeState(state) {
   const query = new URLSearchParams();
-  const put = (/** @type {string} */ key, /** @type {string} */ value) => {
-    if (value !== '') query.set(key, value);
-  };
-  put('q', state.text);
-  put('cachegroup', state.cachegroup);
-  put('type', state.type);
-  put('state', state.condition);
-  put('sort', state.sort === initialState.sort ? '' : state.sort);
-  put('order', state.descending ? 'down' : '');
-  put('service', state.service);
-  put('event', state.event);
-  put('cache', state.cache);
+  for (const [key, parameter, { flag } = {}] of parameters) {
+    const value = state[key] ?? initialState[key];
+    if (value !== initialState[key]) query.set(parameter, flag ?? String(value));
+  }
   const text = query.toString();
-  return `#${state.view}${text === '' ? '' : `?${text}`}`;
+  return `#${state.view ?? initialState.view}${text === '' ? '' : `?${text}`}`;
 }

@@ -1,4 +1,4 @@
-/** Reads routes of this monitor regularly, but not while the page is hidden, and never twice at a time. */
+/** Reads routes of this monitor regularly, but never twice at a time. A hidden page reads little, and slowly. */
 import { monitorNow } from './clock.js';
 
 const TIMEOUT_MS = 8000;
@@ -40,12 +40,14 @@ export class Reader {
   #etag = null;
   #busy = false;
   #again = false;
+  #readMs = Number.NEGATIVE_INFINITY;
   #options;
 
   /**
    * @param {object} options
    * @param {string | (() => string)} options.route
    * @param {number} options.everyMs
+   * @param {number} [options.hiddenMs] how often to read while the page is hidden; absent: never
    * @param {(document: any) => void} options.show called when the answer has changed
    * @param {Failures} [options.failures] for routes that must answer
    * @param {() => void} [options.onFailure]
@@ -53,7 +55,7 @@ export class Reader {
   constructor(options) {
     this.#options = options;
     document.addEventListener('visibilitychange', () => {
-      if (!document.hidden && this.#timer !== undefined) this.refresh();
+      if (!document.hidden) this.hurry();
     });
   }
 
@@ -67,36 +69,55 @@ export class Reader {
     this.#again = false;
   }
 
+  /** Starts or stops. @param {boolean} isNeeded @param {boolean} [isOtherRoute] than before: reads it now */
+  follow(isNeeded, isOtherRoute = false) {
+    if (isOtherRoute) this.forget();
+    if (!isNeeded || isOtherRoute) this.stop();
+    if (isNeeded) this.start();
+  }
+
   /** Shows the next answer even if it has not changed. */
   forget() {
     this.#etag = null;
   }
 
+  /** Reads now, unless it is stopped. */
+  hurry() {
+    if (this.#timer !== undefined) this.refresh();
+  }
+
   /** Reads now. If a request is already running, reads once more after it. */
   refresh() {
+    const { everyMs, hiddenMs = Number.POSITIVE_INFINITY } = this.#options;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.refresh(), this.#options.everyMs);
-    if (document.hidden) return;
+    this.#timer = setTimeout(() => this.refresh(), everyMs);
+    const isDue = Number.isFinite(hiddenMs) && Math.abs(Date.now() - this.#readMs) >= hiddenMs;
+    if (document.hidden && !isDue) return;
     if (this.#busy) this.#again = true;
     else this.#read();
   }
 
+  get #route() {
+    const { route } = this.#options;
+    return typeof route === 'string' ? route : route();
+  }
+
   async #read() {
     const { show, failures, onFailure } = this.#options;
-    const route = typeof this.#options.route === 'string' ? this.#options.route : this.#options.route();
+    const route = this.#route;
     this.#busy = true;
-    try {
-      const { document: answer, etag } = await read(route);
-      failures?.report(route, false);
-      if (etag === null || etag !== this.#etag) show(answer);
-      this.#etag = etag;
-    } catch {
-      failures?.report(route, true);
-      onFailure?.();
-    }
+    this.#readMs = Date.now();
+    const answer = await read(route).catch(() => null);
     this.#busy = false;
-    if (!this.#again) return;
-    this.#again = false;
-    this.#read();
+    failures?.report(route, answer === null);
+    const isWanted = route === this.#route;
+    if (this.#again) {
+      this.#again = false;
+      this.#read();
+    }
+    if (!isWanted) return;
+    if (answer === null) onFailure?.();
+    else if (answer.etag === null || answer.etag !== this.#etag) show(answer.document);
+    this.#etag = answer?.etag ?? null;
   }
 }

@@ -1,84 +1,82 @@
 /**
- * Delivery services: those that are down first, then those that have lost caches.
- * @import { DeliveryService } from '../types.ts'
+ * The table of delivery services. A click on one lists its caches.
+ * @import { DeliveryService, PageState, ServiceSortKey } from '../types.ts'
  */
+import { conditionWords, showSince } from './caches-view.js';
 import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.js';
 import { bitRate, count } from './format.js';
-import { initialState, writeState } from './page-state.js';
+import { initialState, serviceSortKeys, writeState } from './page-state.js';
+import { availableShare, conditionOfService, pickServices } from './service-table.js';
+import { silenceLinks } from './silence.js';
 
-/** The worst come first, so those that are left out are in order. */
+/** The search and the CSV file have the others. */
 const MOST_ROWS = 500;
 
 export class ServicesView {
   /** @type {readonly DeliveryService[]} */
   #services = [];
-  #text = '';
+  #filter = initialState;
+  #heads = serviceSortKeys.map((key) => ({ key, head: byId(`services-by-${key}`) }));
 
-  /** Shows only those whose name contains `text`. @param {string} text */
-  filter(text) {
-    this.#text = text.toLowerCase();
+  /** @param {(key: ServiceSortKey) => void} onSort */
+  constructor(onSort) {
+    for (const { key, head } of this.#heads) head.addEventListener('click', () => onSort(key));
+    byId('services-rows').addEventListener('click', ({ target }) => {
+      // A drag selects text, and links do their own work.
+      if (!(target instanceof Element) || target.closest('a') !== null || String(getSelection()) !== '')
+        return;
+      const link = target.closest('tr')?.querySelector('th a');
+      if (link instanceof HTMLElement) link.click();
+    });
+  }
+
+  /** @param {PageState} filter */
+  filter(filter) {
+    this.#filter = filter;
     this.#draw();
   }
 
   /** @param {{ deliveryServices: DeliveryService[] }} document */
   show({ deliveryServices }) {
-    this.#services = [...deliveryServices].sort(
-      (a, b) => Number(isDown(b)) - Number(isDown(a)) || lost(b) - lost(a) || (a.xmlId < b.xmlId ? -1 : 1),
-    );
+    this.#services = deliveryServices;
     this.#draw();
   }
 
-  get count() {
-    return this.#services.length;
+  get all() {
+    return this.#services;
   }
 
-  get available() {
-    return this.#services.filter(({ isAvailable }) => isAvailable).length;
-  }
-
-  get down() {
-    return this.#services.filter(isDown).length;
+  /** Those that pass the filter, in its order. */
+  get picked() {
+    return pickServices(this.#services, this.#filter);
   }
 
   /** Does nothing while the view is not open. */
   #draw() {
     if (byId('view-services').hidden) return;
-    const shown = this.#services.filter(({ xmlId }) => xmlId.toLowerCase().includes(this.#text));
-    const body = byId('services-rows');
-    const rows = shown.slice(0, MOST_ROWS).map((service, index) => {
-      const [row, old] = [rowOf(service), body.children[index]];
-      if (old === undefined) return row;
-      // Figures change all the time, but a name that the user has selected must stay selected.
-      setAttribute(old, 'data-condition', row.dataset['condition'] ?? '');
-      replaceChanged(old, [...row.children]);
-      return old;
-    });
-    replaceChanged(body, rows);
-    const all = this.#services.length;
+    const { serviceSort, serviceDescending } = this.#filter;
+    for (const { key, head } of this.#heads) {
+      const order = serviceDescending ? 'descending' : 'ascending';
+      setAttribute(head, 'aria-sort', key === serviceSort ? order : 'none');
+    }
+    const shown = this.picked;
+    replaceChanged(byId('services-rows'), shown.slice(0, MOST_ROWS).map(rowOf));
     setText(
       byId('services-count'),
       shown.length > MOST_ROWS
         ? `the first ${MOST_ROWS} of ${shown.length}: search for the others`
-        : `${shown.length} of ${all}`,
+        : `${shown.length} of ${this.#services.length}`,
     );
   }
 }
 
-/** Steering services have no caches: never available, but not down. @param {DeliveryService} service */
-const isDown = ({ isAvailable, caches }) => !isAvailable && caches > 0;
-
-/** Share of its caches that are not available. @param {DeliveryService} service */
-const lost = ({ caches, cachesAvailable }) => (caches === 0 ? 0 : 1 - cachesAvailable / caches);
-
 /** @param {DeliveryService} service */
 function rowOf(service) {
-  const { xmlId, type, isAvailable, caches, cachesAvailable, kbps, tps } = service;
-  const share = caches === 0 ? null : cachesAvailable / caches;
-  const [condition, sign, word] = isAvailable
-    ? ['available', '✓', 'Up']
-    : isDown(service)
-      ? ['down', '✕', 'Down']
-      : ['out', '–', 'Out'];
+  const { xmlId, type, caches, cachesAvailable, kbps, tps } = service;
+  const condition = conditionOfService(service);
+  const { sign, word } = conditionWords[condition];
+  const since = element('td', { class: 'c-since' });
+  showSince(since, service.since ?? null);
   return element(
     'tr',
     { 'data-condition': condition },
@@ -88,12 +86,23 @@ function rowOf(service) {
       element('span', { class: 'sign', 'aria-hidden': 'true' }, sign),
       element('span', { class: 'word' }, word),
     ),
-    element('th', { scope: 'row' }, xmlId),
+    since,
+    element('th', { scope: 'row' }, element('a', { href: writeState({ ds: xmlId }) }, xmlId)),
     element('td', { class: 'wide' }, type ?? ''),
-    element('td', { class: 'num' }, `${cachesAvailable} of ${caches}`, meter(share, 'health')),
-    element('td', { class: 'num' }, bitRate(kbps)),
+    element(
+      'td',
+      { class: 'num c-caches' },
+      `${cachesAvailable} of ${caches}`,
+      meter(availableShare(service), 'health'),
+    ),
+    element('td', { class: 'num c-kbps' }, bitRate(kbps)),
     element('td', { class: 'num wide' }, count(tps === null ? null : Math.round(tps))),
-    element('td', { class: 'why' }, ...whyOf(service)),
+    element(
+      'td',
+      { class: 'why' },
+      ...whyOf(service),
+      ...(condition === 'down' ? [' ', ...silenceLinks('delivery_service', xmlId)] : []),
+    ),
   );
 }
 
@@ -116,5 +125,5 @@ function whyOf({ isAvailable, reason, caches, cachesDown: { count: down, first }
 const linksTo = (kind, names) =>
   names.flatMap((name, index) => [
     index === 0 ? '' : ', ',
-    element('a', { href: writeState({ ...initialState, [kind]: name }) }, name),
+    element('a', { href: writeState({ [kind]: name }) }, name),
   ]);

@@ -7,9 +7,11 @@ const HEIGHT = 44;
 /**
  * A line over time, with the area under it; gaps where there is no value.
  * @param {readonly { timeMs: number, value: number | null }[]} points oldest first
- * @param {{ label: string, from?: number }} options `from`: least value of the scale's upper end
+ * @param {{ label: string, from?: number, top?: number, span?: { fromMs: number, toMs: number } }} options
+ * `top`: the scale's upper end; absent: it fits the values, and is `from` at least. `span`: the time from left to
+ * right; absent: that of the points
  */
-export function sparkline(points, { label, from = 0 }) {
+export function sparkline(points, { label, from = 0, top, span }) {
   const picture = svg('svg', {
     class: 'spark',
     viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
@@ -20,15 +22,17 @@ export function sparkline(points, { label, from = 0 }) {
   const values = points.map(({ value }) => value).filter((value) => value !== null);
   const [first, last] = [points[0], points.at(-1)];
   if (first === undefined || last === undefined || values.length === 0) return picture;
-  const most = Math.max(from, ...values) * 1.1 || 1;
-  const span = Math.max(1, last.timeMs - first.timeMs);
-  const x = (/** @type {number} */ timeMs) => (((timeMs - first.timeMs) / span) * WIDTH).toFixed(1);
+  const most = top ?? (Math.max(from, ...values) * 1.1 || 1);
+  const { fromMs, toMs } = span ?? { fromMs: first.timeMs, toMs: last.timeMs };
+  const x = (/** @type {number} */ timeMs) =>
+    (((timeMs - fromMs) / Math.max(1, toMs - fromMs)) * WIDTH).toFixed(1);
   const y = (/** @type {number} */ value) => (HEIGHT - (value / most) * (HEIGHT - 2) - 1).toFixed(1);
   let line = '';
   let area = '';
   for (const run of runs(points)) {
     const path = run.map(({ timeMs, value }) => `${x(timeMs)},${y(value)}`).join('L');
-    line += `M${path}`;
+    // `h0` makes a single point a dot.
+    line += `M${path}h0`;
     area += `M${x(run[0]?.timeMs ?? 0)},${HEIGHT}L${path}L${x(run.at(-1)?.timeMs ?? 0)},${HEIGHT}Z`;
   }
   picture.append(

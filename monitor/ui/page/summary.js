@@ -4,37 +4,46 @@
  */
 import { setMonitorClock } from './clock.js';
 import { byId, element, setAttribute, setMeter, setText } from './dom.js';
-import { ago, bitRate, count, dateAndTime, duration, percent, shareOf, timeOfDay } from './format.js';
-import { healthOf, pageOf } from './groups.js';
-import { sparkline } from './sparkline.js';
+import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.js';
+import { healthOf, lostPeersOf, pageOf, peersOf, stateOf } from './groups.js';
+import { hasNoResults } from './status.js';
 
-/** For the small picture of the traffic: half an hour with one point every 5 s. */
-const KEPT_POINTS = 360;
+const NO_CONFIGURATION = 'no configuration';
 
 export class Summary {
-  /** @type {{ timeMs: number, value: number | null }[]} */
-  #traffic = [];
+  /** @type {Overview | null} */
+  #overview = null;
+  /** @type {MonitorGroups | null} */
+  #groups = null;
+  /** @type {{ count: number, available: number, down: number } | null} */
+  #services = null;
 
   /** @param {Overview} overview */
   show(overview) {
     const { caches, bandwidthKbps, capacityKbps, snapshot, nowMs } = overview;
+    this.#overview = overview;
+    // Without a snapshot nothing is known. Zeros would look like a healthy CDN.
+    const known = (/** @type {number} */ value) => (snapshot === null ? null : value);
     setMonitorClock(nowMs);
     setText(byId('monitor'), overview.monitor);
     setText(byId('cdn'), overview.cdn || '?');
     setText(byId('version'), overview.version.replace(/^traffic_monitor-/, ''));
     setText(byId('traffic-ops'), overview.trafficOps);
     setText(byId('uptime'), duration(nowMs - overview.startedMs));
-    document.title = `${caches.down > 0 ? `${caches.down} down · ` : ''}${overview.cdn} · Traffic Monitor`;
 
-    setText(byId('caches-available'), count(caches.available));
-    setText(byId('caches-all'), count(caches.all));
+    setText(byId('caches-available'), count(known(caches.available)));
+    setText(byId('caches-all'), count(known(caches.all)));
     const rest = [
       caches.unpolled > 0 ? `${count(caches.unpolled)} waiting` : '',
       caches.outOfService > 0 ? `${count(caches.outOfService)} out of service` : '',
     ];
-    setText(byId('caches-down'), caches.down === 0 ? 'none down' : `${count(caches.down)} down`);
+    const none = snapshot === null ? NO_CONFIGURATION : caches.all === 0 ? 'no caches' : 'none down';
+    setText(byId('caches-down'), caches.down === 0 ? none : `${count(caches.down)} down`);
     setText(byId('caches-rest'), rest.filter(Boolean).join(' · '));
-    setAttribute(byId('tile-caches'), 'data-level', caches.down > 0 ? 'bad' : 'good');
+    this.#setLevel(
+      'tile-caches',
+      caches.down > 0 ? 'bad' : caches.unpolled > 0 || caches.available === 0 ? 'warn' : 'good',
+    );
     for (const [id, part] of /** @type {const} */ ([
       ['share-available', caches.available],
       ['share-down', caches.down],
@@ -44,36 +53,82 @@ export class Summary {
     }
     byId('share-out').style.flexGrow = String(caches.outOfService);
 
-    setText(byId('bandwidth'), bitRate(bandwidthKbps));
+    setText(byId('bandwidth'), bitRate(known(bandwidthKbps)));
     const share = shareOf(bandwidthKbps, capacityKbps);
-    setText(byId('capacity'), `of ${bitRate(capacityKbps)} · ${percent(share)}`);
+    setText(byId('capacity'), snapshot === null ? '' : `of ${bitRate(capacityKbps)} · ${percent(share)}`);
     setMeter(byId('bandwidth-meter'), share);
-    this.#traffic = [...this.#traffic, { timeMs: nowMs, value: bandwidthKbps }].slice(-KEPT_POINTS);
-    byId('bandwidth-spark').replaceChildren(
-      sparkline(this.#traffic, { label: 'What all caches sent since this page was opened' }),
-    );
 
     setText(byId('snapshot-source'), snapshot === null ? 'none yet' : sourceWords(snapshot.source));
     setText(byId('snapshot-age'), snapshot === null ? '' : `confirmed ${ago(snapshot.acceptedMs, nowMs)}`);
     const date = snapshot?.dateMs ?? null;
     setAttribute(byId('tile-snapshot'), 'title', date === null ? '' : `snapshot of ${dateAndTime(date)}`);
-    const isOld = overview.usingDummyTO || !overview.isTrafficOpsReachable;
+    const isOld = snapshot === null || overview.usingDummyTO || !overview.isTrafficOpsReachable;
     setAttribute(byId('tile-snapshot'), 'data-level', isOld ? 'bad' : 'good');
     this.#showNotices(overview);
+    this.#drawServices();
+    this.#drawAgreement();
   }
 
   /** @param {{ count: number, available: number, down: number }} services */
-  showServices({ count: all, available, down }) {
-    setText(byId('services-available'), count(available));
-    setText(byId('services-all'), count(all));
+  showServices(services) {
+    this.#services = services;
+    this.#drawServices();
+  }
+
+  /** A tile is green only while the monitor knows the CDN. @param {string} id @param {'good' | 'warn' | 'bad'} level */
+  #setLevel(id, level) {
+    const overview = this.#overview;
+    const isSure = overview !== null && overview.closedBecause === null && !hasNoResults(overview);
+    const shown = overview?.snapshot === null ? 'bad' : level === 'good' && !isSure ? 'warn' : level;
+    setAttribute(byId(id), 'data-level', shown);
+  }
+
+  #drawServices() {
+    if (this.#services === null || this.#overview === null) return;
+    const { count: all, available, down } = this.#services;
+    const isKnown = this.#overview.snapshot !== null;
+    setText(byId('services-available'), count(isKnown ? available : null));
+    setText(byId('services-all'), count(isKnown ? all : null));
     const without = all - available - down;
     const rest = without > 0 ? ` · ${count(without)} without caches` : '';
-    setText(byId('services-down'), (down === 0 ? 'none down' : `${count(down)} down`) + rest);
-    setAttribute(byId('tile-services'), 'data-level', down === 0 ? 'good' : 'bad');
+    const text = (down === 0 ? 'none down' : `${count(down)} down`) + rest;
+    setText(byId('services-down'), isKnown ? text : NO_CONFIGURATION);
+    this.#setLevel('tile-services', down === 0 ? 'good' : 'bad');
+  }
+
+  /** How many caches are disputed, and whether all peers have a say. */
+  #drawAgreement() {
+    if (this.#overview === null) return;
+    const { disputed, snapshot, statPolling } = this.#overview;
+    const [peers, lost] = [peersOf(this.#groups), lostPeersOf(this.#groups)];
+    const asked =
+      lost.length > 0
+        ? `${lost.length} of ${plural(peers.length, 'peer')} lost`
+        : `with ${plural(peers.length, 'peer')}`;
+    setText(byId('disputed'), count(snapshot === null ? null : disputed));
+    setText(
+      byId('peers-text'),
+      snapshot === null
+        ? NO_CONFIGURATION
+        : this.#groups === null
+          ? ''
+          : peers.length === 0
+            ? 'no peers'
+            : asked,
+    );
+    this.#setLevel('tile-disputed', disputed > 0 || lost.length > 0 ? 'warn' : 'good');
+    byId('notice-peers').hidden = lost.length === 0;
+    setText(byId('lost-peers'), lost.map((peer) => `${peer.name} is ${stateOf(peer, true)}`).join(', '));
+    // Without statistics, monitors do not report their traffic to each other.
+    const isPartial = this.#groups?.mode === 'distributed' && !statPolling;
+    setText(byId('bandwidth-name'), isPartial ? 'Sending (polled here)' : 'Sending');
+    byId('trends-partial').hidden = !isPartial;
   }
 
   /** @param {MonitorGroups | null} groups */
   showGroups(groups) {
+    this.#groups = groups;
+    this.#drawAgreement();
     const refused = groups?.refused ?? null;
     byId('notice-assignment').hidden = refused === null;
     setText(
@@ -120,13 +175,28 @@ export class Summary {
   }
 
   /** @param {Overview} overview */
-  #showNotices({ closedBecause, quorumProblem, usingDummyTO, isTrafficOpsReachable, trafficOpsError }) {
+  #showNotices(overview) {
+    const { snapshot, closedBecause, quorumProblem, usingDummyTO, isTrafficOpsReachable, trafficOpsError } =
+      overview;
     const silentBecause = closedBecause ?? quorumProblem;
-    byId('notice-starting').hidden = silentBecause === null;
+    byId('notice-unconfigured').hidden = snapshot !== null;
+    setText(
+      byId('notice-unconfigured'),
+      `This monitor has no configuration, so it polls nothing and routers get no answer from it: ${trafficOpsError ?? closedBecause}.`,
+    );
+    byId('notice-starting').hidden = snapshot === null || silentBecause === null;
     setText(byId('notice-starting'), `Routers get no answer from this monitor: ${silentBecause ?? ''}.`);
+    byId('notice-stalled').hidden = !hasNoResults(overview);
+    if (hasNoResults(overview)) {
+      const since = timeOfDay(overview.lastResultMs ?? 0);
+      setText(
+        byId('notice-stalled'),
+        `This monitor has had no poll result since ${since} UTC, so its verdicts are old. Check its log.`,
+      );
+    }
     // Traffic Ops may answer, but refuse, for example a wrong password. The reason says so.
-    const reason = trafficOpsError ?? '';
-    byId('notice-disk').hidden = !usingDummyTO;
+    const reason = snapshot === null ? '' : (trafficOpsError ?? '');
+    byId('notice-disk').hidden = snapshot === null || !usingDummyTO;
     setText(
       byId('notice-disk'),
       `This monitor gets no data from Traffic Ops, and uses its copies on disk: ${reason}.`,

@@ -1,5 +1,5 @@
 /** The strip of cachegroups with caches that are down, worst first. A click shows only that cachegroup. */
-import { byId, element, setAttribute, setText } from './dom.js';
+import { byId, element, placeInOrder, setAttribute, setText } from './dom.js';
 
 /** The search field finds the others. */
 const MOST_CHIPS = 40;
@@ -56,13 +56,8 @@ export class TroubledGroups {
   #place(names) {
     const before = this.#chips;
     this.#chips = new Map(names.map((name) => [name, before.get(name) ?? this.#makeChip(name)]));
-    for (const [name, { node }] of before) if (!this.#chips.has(name)) node.remove();
-    /** @type {HTMLElement} */
-    let last = this.#title;
-    for (const { node } of this.#chips.values()) {
-      if (last.nextElementSibling !== node) last.after(node);
-      last = node;
-    }
+    const chips = [...this.#chips.values()].map(({ node }) => node);
+    placeInOrder(this.#strip, [this.#title, ...chips, this.#more]);
   }
 
   /** @param {string} name */

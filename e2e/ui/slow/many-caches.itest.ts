@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reportTime } from '../../common/testing/timings.ts';
-import { until } from '../../common/testing/waiting.ts';
-import { healthy } from '../../sim/behaviours.ts';
-import { launchBrowser, missingBrowser, openPage } from './browser.ts';
-import { watchCdn } from './testing/watched-cdn.ts';
+import { reportTime } from '../../../common/testing/timings.ts';
+import { until } from '../../../common/testing/waiting.ts';
+import { healthy } from '../../../sim/behaviours.ts';
+import { launchBrowser, missingBrowser, openPage } from '../browser.ts';
+import { watchCdn } from '../testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: thousands of caches in a browser: ${missingBrowser}`);
 

@@ -1,0 +1,133 @@
+/** Charts with a time axis. They take the width that they get, and their labels keep their size. */
+import { element, svg } from './dom.js';
+import { timeOfDay } from './format.js';
+import { sparkline } from './sparkline.js';
+
+/** @typedef {{ fromMs: number, toMs: number }} Span */
+/** @typedef {{ timeMs: number, value: number | null }} Point */
+
+const MINUTE_MS = 60_000;
+const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120];
+
+/** Few enough for a phone. */
+const MOST_TICKS = 6;
+const SHORTEST_SPAN_MS = 5 * MINUTE_MS;
+const TOOLTIPS = 60;
+
+/** The time that a chart covers: from the first point until now, but `rangeMs` at most.
+ * @param {readonly { timeMs: number }[]} points oldest first @param {number} rangeMs @param {number} nowMs */
+export function spanOf(points, rangeMs, nowMs) {
+  const fromMs = Math.max(nowMs - rangeMs, points[0]?.timeMs ?? nowMs);
+  return { fromMs: Math.min(fromMs, nowMs - SHORTEST_SPAN_MS), toMs: nowMs };
+}
+
+/** Round times within the span. @param {Span} span */
+export function ticksOf({ fromMs, toMs }) {
+  const stepMs =
+    (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MOST_TICKS) ?? 240) * MINUTE_MS;
+  const ticks = [];
+  for (let ms = Math.ceil(fromMs / stepMs) * stepMs; ms <= toMs; ms += stepMs) ticks.push(ms);
+  return ticks;
+}
+
+/** A round number that is not less than `value`. @param {number} value */
+export function roundTop(value) {
+  if (value <= 0) return 1;
+  const unit = 10 ** Math.floor(Math.log10(value));
+  return unit * ([1, 2, 3, 4, 5, 6, 8].find((factor) => factor * unit >= value) ?? 10);
+}
+
+/** Adds a gap wherever points are missing, so that no line covers a time without data.
+ * @param {readonly Point[]} points @param {number} stepMs usual time between two points @returns {Point[]} */
+export const withGaps = (points, stepMs) =>
+  points.flatMap((point, index) =>
+    point.timeMs - (points[index - 1]?.timeMs ?? point.timeMs) > 2.5 * stepMs
+      ? [{ timeMs: point.timeMs - stepMs, value: null }, point]
+      : point,
+  );
+
+/** Where a time lies in the span, from 0 to 100. @param {number} ms @param {Span} span */
+const percentAt = (ms, { fromMs, toMs }) => Math.max(0, ((ms - fromMs) / (toMs - fromMs)) * 100);
+
+/** A rectangle over the full height, between two times.
+ * @param {number} fromMs @param {number} toMs @param {Span} span @param {string} kind @param {string} title */
+function column(fromMs, toMs, span, kind, title) {
+  const [left, right] = [percentAt(fromMs, span), percentAt(toMs, span)];
+  const place = { x: `${left.toFixed(2)}%`, width: `${(right - left).toFixed(2)}%`, height: '100%' };
+  return svg('rect', { class: kind, ...place }, svg('title', {}, new Text(title)));
+}
+
+/** @param {Span} span */
+function axisOf(span) {
+  const labels = ticksOf(span).flatMap((ms) => {
+    const at = percentAt(ms, span);
+    const x = `${at.toFixed(2)}%`;
+    const anchor = at < 6 ? 'start' : at > 94 ? 'end' : 'middle';
+    const label = svg('text', { x, y: 16, 'text-anchor': anchor }, new Text(timeOfDay(ms).slice(0, 5)));
+    return [svg('line', { x1: x, x2: x, y1: 0, y2: 4 }), label];
+  });
+  return svg('svg', { class: 'axis', 'aria-hidden': 'true' }, ...labels);
+}
+
+/**
+ * A line with its name, its latest, lowest and highest value, and a time axis.
+ * @param {string} name @param {readonly Point[]} all oldest first
+ * @param {{ span: Span, stepMs: number, say: (value: number) => string, kind?: string }} options
+ */
+export function chart(name, all, { span, stepMs, say, kind = 'plain' }) {
+  const points = all.filter(({ timeMs }) => timeMs >= span.fromMs);
+  const values = points.map(({ value }) => value).filter((value) => value !== null);
+  const last = points.at(-1);
+  const isCurrent = last?.value != null && span.toMs - last.timeMs <= 2.5 * stepMs;
+  const text =
+    values.length === 0
+      ? 'no values'
+      : `${isCurrent ? say(last.value ?? 0) : 'no current value'} · min ${say(Math.min(...values))} · max ${say(Math.max(...values))}`;
+  const top = roundTop(Math.max(0, ...values));
+  const every = Math.ceil(points.length / TOOLTIPS);
+  const tooltips = points.flatMap(({ timeMs, value }, index) => {
+    if (index % every !== 0 || value === null) return [];
+    const halfMs = (every * stepMs) / 2;
+    return column(
+      timeMs - halfMs,
+      timeMs + halfMs,
+      span,
+      'tooltip',
+      `${timeOfDay(timeMs)} UTC: ${say(value)}`,
+    );
+  });
+  return element(
+    'div',
+    { class: 'chart', 'data-kind': kind },
+    element('span', { class: 'figure-name' }, name),
+    element('span', { class: 'figure-now' }, text),
+    element(
+      'div',
+      { class: 'plot' },
+      sparkline(withGaps(points, stepMs), { label: `${name}: ${text}`, span, top }),
+      element('span', { class: 'plot-top' }, say(top)),
+      svg('svg', { class: 'tooltips', 'aria-hidden': 'true' }, ...tooltips),
+    ),
+    axisOf(span),
+  );
+}
+
+/** When a cache was available. Each point stands for the step before it.
+ * @param {readonly { timeMs: number, isAvailable: boolean }[]} points @param {{ span: Span, stepMs: number }} options */
+export function availabilityChart(points, { span, stepMs }) {
+  const down = points.filter(({ isAvailable }) => !isAvailable).length;
+  const text = down === 0 ? 'available all the time' : `unavailable in ${down} of ${points.length} intervals`;
+  const columns = points.map(({ timeMs, isAvailable }, index) => {
+    const fromMs = Math.max(timeMs - 1.5 * stepMs, points[index - 1]?.timeMs ?? timeMs - stepMs / 20);
+    const title = `${timeOfDay(fromMs)} to ${timeOfDay(timeMs)} UTC: ${isAvailable ? 'available' : 'unavailable'}`;
+    return column(fromMs, timeMs, span, isAvailable ? 'up' : 'down', title);
+  });
+  return element(
+    'div',
+    { class: 'chart' },
+    element('span', { class: 'figure-name' }, 'State'),
+    element('span', { class: 'figure-now' }, text),
+    svg('svg', { class: 'states', role: 'img', 'aria-label': `State: ${text}` }, ...columns),
+    axisOf(span),
+  );
+}

@@ -1,0 +1,65 @@
+/**
+ * The state of the CDN in a few words, for the title, the icon and the "live" sign. Pure.
+ * @import { MonitorGroups, Overview } from '../types.ts'
+ */
+import { count, plural } from './format.js';
+import { healthOf, lostPeersOf } from './groups.js';
+
+/** @typedef {'good' | 'warn' | 'bad' | 'unknown'} Level */
+
+/** Whether the monitor answers, but no poll has ended and no verdict has arrived for three intervals.
+ * @param {Overview} overview */
+export const hasNoResults = ({ lastResultMs, nowMs, healthIntervalMs, pollTimeoutMs }) =>
+  lastResultMs !== null && nowMs - lastResultMs > 3 * healthIntervalMs + pollTimeoutMs + 5000;
+
+/**
+ * @param {object} known
+ * @param {Overview | null} known.overview null: the monitor has never answered
+ * @param {string | null} known.silence why the page gets no data; null: it does
+ * @param {number} known.servicesDown
+ * @param {MonitorGroups | null} known.groups
+ * @returns {{ level: Level, title: string }}
+ */
+export function statusOf({ overview, silence, servicesDown, groups }) {
+  /** @type {(level: Level, words: readonly string[]) => { level: Level, title: string }} */
+  const status = (level, words) => ({
+    level,
+    title: [...words, overview?.cdn, 'Traffic Monitor'].filter(Boolean).join(' · '),
+  });
+  if (silence !== null || overview === null) return status('unknown', [silence ?? '']);
+  if (overview.snapshot === null) return status('unknown', ['no configuration']);
+  if (hasNoResults(overview)) return status('unknown', ['no new polls']);
+  if (overview.closedBecause !== null) return status('unknown', ['not ready']);
+  const { caches, disputed, quorumProblem, usingDummyTO, trafficOpsError } = overview;
+  const deadGroups = groups?.groups.filter((group) => healthOf(group) === 'dead').length ?? 0;
+  const lostPeers = lostPeersOf(groups).length;
+  const bad = [
+    quorumProblem !== null && 'no quorum',
+    caches.down > 0 && `${count(caches.down)} down`,
+    servicesDown > 0 && `${plural(servicesDown, 'service')} down`,
+    deadGroups > 0 && `${plural(deadGroups, 'group')} lost`,
+  ].filter((words) => words !== false);
+  const warnings = [
+    caches.all === 0 && 'no caches',
+    caches.unpolled > 0 && `${count(caches.unpolled)} waiting`,
+    disputed > 0 && `${count(disputed)} disputed`,
+    lostPeers > 0 && `${plural(lostPeers, 'peer')} lost`,
+    (usingDummyTO || trafficOpsError !== null) && 'old snapshot',
+  ].filter((words) => words !== false);
+  return status(bad.length > 0 ? 'bad' : warnings.length > 0 ? 'warn' : 'good', [...bad, ...warnings]);
+}
+
+/** Each level has its own shape too, for people who cannot tell the colours apart. */
+const icons = {
+  good: ['#17743a', 'M2 9h3l1.5-5 3 8L11 9h3'],
+  warn: ['#b07500', 'M8 3v6M8 12.5v.1'],
+  bad: ['#c0212b', 'M4 4l8 8M12 4l-8 8'],
+  unknown: ['#566171', 'M3 8h10'],
+};
+
+/** The icon of the browser's tab, as a URL. @param {Level} level */
+export function iconOf(level) {
+  const [colour, path] = icons[level];
+  const picture = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" fill="${colour}"/><path d="${path}" fill="none" stroke="#fff" stroke-width="2" stroke-linecap="round" stroke-linejoin="round"/></svg>`;
+  return `data:image/svg+xml,${encodeURIComponent(picture)}`;
+}
