@@ -1,6 +1,7 @@
-// npm run bench [-- poll stats serve latency assign blocks sizing soak lost share operator memory] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll stats serve latency assign blocks sizing soak lost share operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
+import { measureHistoryMemory } from './history-memory.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
@@ -11,6 +12,7 @@ import { measureServeRate } from './serve-rate.ts';
 import { type MonitorShare, measureIdle, measureSharedGroup, reckonedMb, underWay } from './shared-group.ts';
 import { measureStatCost } from './stat-cost.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
+import { measureWebUi } from './web-ui.ts';
 
 const CACHE_PORT = 18_090;
 const MONITOR_PORT = 18_093;
@@ -203,6 +205,16 @@ function sizing(): Promise<void> {
   return forEachSize('1000,5000,20000', measureSize);
 }
 
+async function webUi(): Promise<void> {
+  measureHistoryMemory(10_000);
+  const nginx = await NginxCaches.start(CACHE_PORT);
+  try {
+    await measureWebUi(10_000, nginx, MONITOR_PORT);
+  } finally {
+    await nginx.stop();
+  }
+}
+
 const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['poll', pollCosts],
   ['stats', statCosts],
@@ -216,10 +228,11 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['share', sharedGroup],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
+  ['ui', webUi],
 ]);
 
 /** They take minutes each, and nothing else should run on the machine. */
-const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'operator', 'memory'];
+const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'operator', 'memory', 'ui'];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : all;

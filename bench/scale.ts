@@ -39,6 +39,10 @@ const ROUTES = [
   '/api/overview',
   '/api/caches',
   '/api/delivery-services',
+  '/api/cache-index',
+  '/api/incidents',
+  '/api/changes',
+  '/api/trends',
 ];
 
 export interface Scenario {

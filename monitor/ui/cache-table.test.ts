@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheTableFields } from '../serve/page/cache-table.ts';
+import { CacheIndex } from './page/cache-index.js';
 import { CacheTable, conditionOf, pick, tally } from './page/cache-table.js';
 import { initialState } from './page/page-state.js';
 import type { CacheFilter, CacheTableDocument, Condition } from './types.ts';
@@ -214,4 +215,41 @@ it('the tally counts conditions, and what each cachegroup has', () => {
   assert.deepEqual(groups.get('london'), { all: 3, available: 1, down: 0 });
   assert.deepEqual(groups.get('paris'), { all: 1, available: 0, down: 1 });
   assert.deepEqual(types, ['EDGE', 'MID']);
+});
+
+describe('a search with the index', () => {
+  const table = new CacheTable();
+  table.update(document({ name: 'edge-1' }, { name: 'edge-2', cachegroup: 1 }), 0);
+  const index = new CacheIndex({
+    caches: [
+      {
+        name: 'edge-1',
+        fqdn: 'edge-1.uk.example.net',
+        addresses: ['192.0.2.1/24', '2001:DB8::1'],
+        services: 0,
+      },
+      { name: 'edge-2', fqdn: 'edge-2.fr.example.net', addresses: ['192.0.2.2/24'], services: 1 },
+    ],
+    serviceLists: [
+      ['movies', 'paris-news'],
+      ['movies', 'Radio'],
+    ],
+  });
+  const cases: [filter: Partial<CacheFilter>, names: string][] = [
+    [{ text: '192.0.2.2' }, 'edge-2'],
+    [{ text: '2001:db8::' }, 'edge-1'],
+    [{ text: 'EDGE-1.uk.example.net' }, 'edge-1'],
+    [{ text: 'movies london' }, 'edge-1'],
+    [{ text: 'radio' }, 'edge-2'],
+    [{ text: 'news' }, 'edge-1'],
+    [{ text: 'paris' }, 'edge-2'],
+    [{ ds: 'Radio' }, 'edge-2'],
+    [{ ds: 'movie' }, ''],
+  ];
+  for (const [filter, found] of cases) {
+    it(`${JSON.stringify(filter)} finds "${found}"`, () => {
+      const picked = pick(table.all, { ...initialState, ...filter }, undefined, index);
+      assert.equal(picked.map(({ name }) => name).join(), found);
+    });
+  }
 });

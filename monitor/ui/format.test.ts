@@ -45,6 +45,20 @@ table('a duration in a column', format.roughly, [
   [[86_400_000 * 3], '3 d'],
 ]);
 
+table('a measured interval', format.interval, [
+  [[7.4], '7 ms'],
+  [[999.7], '1 s'],
+  [[1540], '1.5 s'],
+  [[5990], '6 s'],
+  [[119_900], '2 min 0 s'],
+]);
+
+table('the time in a state', format.lastingText, [
+  [[{ timeMs: 0, isLonger: false }, 40_000], '40 s'],
+  [[{ timeMs: 0, isLonger: true }, 725_000], '> 12 min'],
+  [[{ timeMs: 0, isLonger: false }, 11_520_000], '3 h 12 min'],
+]);
+
 const noon = Date.UTC(2026, 11, 17, 12);
 table('a moment', format.moment, [
   [[noon - 3_600_000, noon], '11:00:00'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthOf, homesOf, othersOf, pageOf, pollersOf } from './page/groups.js';
+import { healthOf, homesOf, othersOf, pageOf, pollersOf, stateOf } from './page/groups.js';
 import type { GroupMember, MonitorGroup, MonitorGroups } from './types.ts';
 
 const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember => ({
@@ -106,4 +106,17 @@ it('other monitors to ask are live ones, the nearest first', () => {
     ['emea-1', 'apac-1'],
   );
   assert.deepEqual(othersOf(null), []);
+});
+
+describe('the state of a member', () => {
+  const since = { timeMs: 0, isLonger: false };
+  const cases: [changes: Partial<GroupMember>, state: string][] = [
+    [{ since: null, error: null }, 'not asked yet'],
+    [{ since, error: null }, 'live'],
+    [{ since, error: null, live: false }, 'recovering'],
+    [{ since, error: 'fetch error: refused', live: false, lastSeenMs: null }, 'lost'],
+    [{ since, error: 'id a url b its answer cannot be read: invalid JSON' }, 'unreadable'],
+  ];
+  for (const [changes, state] of cases)
+    it(state, () => assert.equal(stateOf(member('a', changes), false), state));
 });

@@ -35,6 +35,17 @@ describe('opinions on a cache', () => {
     ]);
   });
 
+  it('work for a cache whose name every object has as a member', () => {
+    for (const name of ['constructor', '__proto__']) {
+      const peers = JSON.parse(`{"tm-2":{},"tm-3":{"${name}":[${JSON.stringify(up)}]}}`);
+      const says = opinionsOf(cache({ name }), [{ kind: 'peer', states: { peers } }]);
+      assert.deepEqual(told(says).slice(2), [
+        ['peer tm-2', null],
+        ['peer tm-3', true],
+      ]);
+    }
+  });
+
   it('name the monitor whose verdict this one passes on', () => {
     const says = opinionsOf(cache({ own: { ...own, from: 'apac-0' } }), []);
     assert.equal(says[1]?.who, 'This monitor, as reported by apac-0');

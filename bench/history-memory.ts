@@ -1,0 +1,52 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { finish } from '../common/work.ts';
+import { CdnHistory } from '../monitor/history/cdn-history.ts';
+import { CACHE_STEP_MS, CDN_STEP_MS, TREND_SPAN_MS } from '../monitor/history/trends.ts';
+import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
+
+/** More than any list keeps. */
+const FAILURES = 18;
+
+/**
+ * The memory of a full history: more than six hours of trends, and every cache has failed and been disputed again
+ * and again, each time for another long reason.
+ */
+export function measureHistoryMemory(count: number): void {
+  setFlagsFromString('--expose-gc');
+  const collectGarbage: () => void = runInNewContext('gc');
+  const usedMb = (): number => {
+    collectGarbage();
+    collectGarbage();
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    return (heapUsed + arrayBuffers) / 2 ** 20;
+  };
+  const servers = Array.from({ length: count }, (_, index) => cacheServer(`edge-frankfurt-${index}`));
+  const caches = statesOf({ caches: servers }).combined.sorted;
+  const before = usedMb();
+  const history = new CdnHistory();
+  const startMs = Date.now();
+  for (let ms = 0; ms < 1.2 * TREND_SPAN_MS; ms += CDN_STEP_MS) {
+    finish(history.trends.sampleCdn(caches, { kbps: 1e10, capacityKbps: 1e11 }, startMs + ms));
+    if (ms % CACHE_STEP_MS === 0)
+      finish(history.trends.sampleCaches(caches, () => ({ kbps: 1, loadAverage: 1 }), startMs + ms));
+  }
+  const trends = usedMb() - before;
+  for (let step = 0; step < 2 * FAILURES; step++) {
+    const isAvailable = step % 2 === 1;
+    for (const cache of caches) {
+      const { name } = cache.subject;
+      const url = `http://192.0.2.1:80/_astats?application=system&inf.name=bond0`;
+      const failure = `REPORTED - id ${name} url ${url} fetch error: Get "${url}": read tcp 192.0.2.2:${40_000 + step}: connection reset by peer`;
+      const status = isAvailable ? 'REPORTED - available' : failure;
+      cache.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status };
+      cache.isDisputed = !isAvailable;
+      cache.markChange(startMs + step * 6000, false);
+      history.cacheChanged(cache, [], startMs + step * 6000);
+    }
+  }
+  const all = usedMb() - before;
+  console.log(
+    `A full history of ${count} caches takes ${all.toFixed(1)} MB, of which the trends take ${trends.toFixed(1)} MB (${history.log.changes.length} changes in the list of the CDN)`,
+  );
+}

@@ -1,0 +1,189 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { finish } from '../../common/work.ts';
+import { CacheStates } from '../health/cache-states.ts';
+import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
+import { healthConfigOf } from '../intake/health-config.ts';
+import { CombinedStates } from '../peers/combined-states.ts';
+import { PEERS, PeerStates } from '../peers/peer-states.ts';
+import { answered, answerOf, failed } from '../peers/testing/answers.ts';
+import { cacheServer, recordError, recordGood, recordPathLost, snapshotOf } from '../testing/configs.ts';
+import { CdnHistory } from './cdn-history.ts';
+import { CACHE_STEP_MS, CDN_STEP_MS, TREND_SPAN_MS } from './trends.ts';
+
+const EDGE = cacheName('edge-1');
+
+/** A monitor with the caches `edge-1` and `edge-2`, and the peer `tm-2`. */
+function monitor() {
+  const history = new CdnHistory();
+  const onEvent = history.takeEvent.bind(history);
+  const peers = new PeerStates<string>(PEERS, onEvent);
+  peers.apply(['tm-2'], 60_000);
+  const combined = new CombinedStates({
+    peers,
+    deliveryServices: new DeliveryServiceStates(onEvent),
+    isDistributed: false,
+    onEvent,
+    onChange: (cache, timeMs) => history.cacheChanged(cache, peers.available, timeMs),
+  });
+  const states = new CacheStates(onEvent, (state, timeMs) => combined.localChanged(state, timeMs));
+  const apply = (caches = [cacheServer('edge-1'), cacheServer('edge-2')], timeMs = 0) => {
+    const settings = { cachePollingProtocol: 'ipv4only', statPolling: false } as const;
+    states.apply(healthConfigOf(snapshotOf({ caches }), settings).health, timeMs);
+    combined.apply(states.sorted, [], 'optimistic', timeMs);
+  };
+  apply();
+  const peerSees = (verdict: string, timeMs: number) =>
+    combined.peersChanged(peers.record(answered('tm-2', answerOf({ 'edge-1': verdict }), timeMs)), timeMs);
+  const ofCache = () => history.log.ofCache(EDGE).map(({ timeMs, kind }) => `${timeMs} ${kind}`);
+  return { history, peers, combined, states, apply, peerSees, ofCache };
+}
+
+describe('the changes of a cache', () => {
+  it('are those of the state that routers get, not of the reason', () => {
+    const { states, combined, ofCache } = monitor();
+    recordGood(states, EDGE, 1);
+    recordError(states, EDGE, 2, 'refused');
+    recordError(states, EDGE, 3, 'timeout');
+    recordGood(states, EDGE, 4);
+    recordPathLost(states, EDGE, 5, 'amer');
+    assert.deepEqual(ofCache(), ['2 down', '4 up', '5 path-lost']);
+    assert.deepEqual(
+      [5, 900_003, 900_004].map((nowMs) => combined.get(EDGE)?.recentChanges(nowMs)),
+      [2, 1, 0],
+    );
+  });
+
+  it('show a cache that was down before the monitor started as such', () => {
+    const { states, ofCache } = monitor();
+    recordError(states, EDGE, 1, 'refused');
+    recordGood(states, EDGE, 2);
+    recordError(states, EDGE, 3, 'refused');
+    assert.deepEqual(ofCache(), ['1 already-down', '2 up', '3 down']);
+  });
+
+  it('do not show maintenance as a failure', () => {
+    const { states, apply, ofCache } = monitor();
+    recordGood(states, EDGE, 1);
+    apply([cacheServer('edge-1', { status: 'ADMIN_DOWN' })], 2);
+    assert.deepEqual(ofCache(), ['2 out']);
+  });
+
+  it('include verdicts of other groups', () => {
+    const { states, history } = monitor();
+    states.setPolledElsewhere(new Set([EDGE]));
+    for (const isAvailable of [true, false]) {
+      const verdict = {
+        isAvailable,
+        ipv4Available: isAvailable,
+        ipv6Available: false,
+        status: 'REPORTED - x',
+      };
+      states.receive(EDGE, { verdict, lastPollMs: 1, from: 'apac', receivedMs: 7 });
+    }
+    assert.partialDeepStrictEqual(history.log.changes, [
+      { timeMs: 7, kind: 'down', cachegroup: 'cg-1', reason: 'REPORTED - x' },
+    ]);
+  });
+
+  it('include disputes, whichever monitor sees it down', () => {
+    const { states, history, peerSees, ofCache } = monitor();
+    recordGood(states, EDGE, 1);
+    peerSees('down', 2);
+    recordError(states, EDGE, 3, 'refused');
+    assert.deepEqual(ofCache(), ['2 disputed', '3 down', '3 agreed']);
+    peerSees('up 4', 4);
+    assert.deepEqual(
+      history.log.disputes.map(({ reason }) => reason),
+      [
+        'down for tm-2; available for this monitor',
+        'all monitors see it down',
+        'down for this monitor; available for tm-2',
+      ],
+    );
+    assert.equal(history.log.changes.at(-1)?.reason, 'a peer sees it available');
+  });
+});
+
+it('a peer has the time of its last change, also if it never answered', () => {
+  const { peers, peerSees, history } = monitor();
+  peers.record(failed('tm-2', 1));
+  peers.record(failed('tm-2', 2));
+  assert.deepEqual(peers.get('tm-2')?.since, { timeMs: 1, isLonger: true });
+  peerSees('up 4', 3);
+  peerSees('up 4', 4);
+  assert.deepEqual(peers.get('tm-2')?.since, { timeMs: 3, isLonger: false });
+  assert.partialDeepStrictEqual(history.log.changes, [{ subject: 'peer', name: 'tm-2', kind: 'up' }]);
+});
+
+it('a delivery service has the time of its last change, until it is removed', () => {
+  const history = new CdnHistory();
+  const id = deliveryServiceId('demo');
+  const follow = (isAvailable: boolean, timeMs: number, sorted = [id]) =>
+    finish(history.followServices({ sorted, isAvailable: () => isAvailable }, () => 'too much', timeMs));
+  follow(true, 1);
+  follow(true, 2);
+  assert.deepEqual(history.serviceSince(id, true, 3), { timeMs: 1, isLonger: true });
+  // It has changed, but the history has not seen that yet.
+  assert.deepEqual(history.serviceSince(id, false, 3), { timeMs: 3, isLonger: false });
+  follow(false, 4);
+  assert.deepEqual(history.serviceSince(id, false, 9), { timeMs: 4, isLonger: false });
+  assert.deepEqual(
+    history.log.changes.map(({ kind, reason }) => [kind, reason]),
+    [['down', 'too much']],
+  );
+  follow(false, 5, []);
+  assert.equal(history.serviceSince(id, false, 9), null);
+});
+
+describe('trends', () => {
+  function sampled() {
+    const made = monitor();
+    const { trends } = made.history;
+    const sample = (timeMs: number, kbps: number | null = 8000) => {
+      finish(trends.sampleCdn(made.combined.sorted, { kbps: kbps ?? 0, capacityKbps: 9000 }, timeMs));
+      finish(trends.sampleCaches(made.combined.sorted, () => ({ kbps, loadAverage: kbps && 0.25 }), timeMs));
+    };
+    recordGood(made.states, EDGE, 1);
+    return { ...made, trends, sample };
+  }
+
+  it('show an outage that began and ended between two points', () => {
+    const { states, trends, sample } = sampled();
+    sample(10);
+    recordError(states, EDGE, 11, 'refused');
+    recordGood(states, EDGE, 12);
+    sample(20, null);
+    sample(30);
+    assert.deepEqual(
+      trends.points.map(({ available, down }) => `${available}/${down}`),
+      ['1/0', '0/1', '1/0'],
+    );
+    assert.deepEqual(trends.ofCache(EDGE).slice(0, 2), [
+      { timeMs: 10, isAvailable: true, kbps: 8000, loadAverage: 0.25 },
+      { timeMs: 20, isAvailable: false, kbps: null, loadAverage: null },
+    ]);
+    assert.deepEqual([trends.ofCache('edge-2'), trends.ofCache('nobody')], [[], []]);
+  });
+
+  it('follow a cache when others are added before it', () => {
+    const { apply, trends, sample } = sampled();
+    sample(10);
+    apply([cacheServer('a-new-one'), cacheServer('edge-1')]);
+    sample(20, 1);
+    assert.deepEqual(
+      trends.ofCache(EDGE).map(({ kbps }) => kbps),
+      [8000, 1],
+    );
+  });
+
+  it('keep six hours, and stay in order if the clock is set back', () => {
+    const { trends, sample } = sampled();
+    for (let timeMs = 0; timeMs <= 2 * TREND_SPAN_MS; timeMs += CDN_STEP_MS) sample(timeMs);
+    assert.equal(trends.points[0]?.timeMs, TREND_SPAN_MS + CDN_STEP_MS);
+    assert.equal(trends.ofCache(EDGE).length, TREND_SPAN_MS / CACHE_STEP_MS);
+    sample(TREND_SPAN_MS + CDN_STEP_MS + 1);
+    assert.equal(trends.points.length, 2);
+  });
+});

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { finish } from '../../common/work.ts';
+import type { ChangeKind, NewChange } from './change.ts';
+import { ChangeLog, KEPT_CHANGES, KEPT_CHANGES_OF_CACHE, KEPT_DISPUTES } from './change-log.ts';
+import { type ChangeFilter, findChanges, incidentsOf } from './incidents.ts';
+
+const change = (name: string, kind: ChangeKind, timeMs: number, reason = 'refused'): NewChange => ({
+  timeMs,
+  subject: 'cache',
+  name,
+  cachegroup: name.split('-')[0] ?? '',
+  kind,
+  reason,
+});
+
+function logOf(...changes: readonly NewChange[]): ChangeLog {
+  const log = new ChangeLog();
+  for (const each of changes) log.add(each);
+  return log;
+}
+
+const find = (log: ChangeLog, filter: Partial<ChangeFilter> = {}) =>
+  finish(findChanges(log, { only: '', cache: '', cachegroup: '', incident: '', words: [], ...filter }));
+const incidents = (log: ChangeLog, limit = 100) => finish(incidentsOf(find(log), limit));
+const refused = (name: string) => `id ${name} url http://${name}/ fetch error: dial tcp ${name}:80: refused`;
+
+describe('incidents', () => {
+  it('sixty caches that fail in the same second are one, whatever their reasons', () => {
+    const sixty = Array.from({ length: 60 }, (_, at) =>
+      change(`cg${at % 7}-${at}`, 'down', at * 16, 'x'.repeat(at)),
+    );
+    const [incident, ...others] = incidents(logOf(...sixty)).incidents;
+    assert.deepEqual(others, []);
+    assert.deepEqual([incident?.count, incident?.timeMs, incident?.lastMs], [60, 0, 944]);
+    assert.deepEqual(incident?.cachegroups, { count: 7, first: ['cg0', 'cg1', 'cg2', 'cg3', 'cg4'] });
+    assert.deepEqual(
+      incident?.first.map(({ name }) => name),
+      ['cg0-0', 'cg1-1', 'cg2-2', 'cg3-3', 'cg4-4'],
+    );
+  });
+
+  const cases: [what: string, changes: NewChange[], sizes: number[]][] = [
+    [
+      'the same cause within a poll interval',
+      [change('a', 'down', 0, refused('a')), change('b', 'down', 6000, refused('b'))],
+      [2],
+    ],
+    [
+      'another cause some seconds later',
+      [change('a', 'down', 0), change('b', 'down', 6000, 'loadavg too high')],
+      [1, 1],
+    ],
+    ['the same cause much later', [change('a', 'down', 0), change('b', 'down', 11_000)], [1, 1]],
+    ['a cache that flaps', [change('a', 'down', 0), change('a', 'up', 1), change('a', 'down', 2)], [1, 1, 1]],
+    [
+      'a recovery from one incident',
+      [change('a', 'down', 0), change('b', 'down', 1), change('a', 'up', 50_000), change('b', 'up', 55_000)],
+      [2, 2],
+    ],
+    [
+      'failures that go on for minutes',
+      Array.from({ length: 10 }, (_, at) => change(`c${at}`, 'down', at * 9000)),
+      [3, 7],
+    ],
+  ];
+  for (const [what, changes, sizes] of cases) {
+    it(`${what}: ${sizes.join(' and ')}`, () =>
+      assert.deepEqual(
+        incidents(logOf(...changes)).incidents.map(({ count }) => count),
+        sizes,
+      ));
+  }
+
+  it('are limited to the latest, but all are counted', () => {
+    const { count, incidents: latest } = incidents(logOf(change('a', 'down', 0), change('a', 'up', 1)), 1);
+    assert.deepEqual([count, latest.map(({ kind }) => kind)], [2, ['up']]);
+  });
+});
+
+describe('filters', () => {
+  const log = logOf(
+    change('london-1', 'already-down', 1),
+    change('london-2', 'disputed', 2),
+    change('paris-1', 'down', 3, 'Load too high'),
+    change('paris-1', 'up', 4),
+    { ...change('paris-1', 'down', 5), subject: 'service', cachegroup: null },
+  );
+  const cases: [filter: Partial<ChangeFilter>, times: number[]][] = [
+    [{}, [5, 4, 3, 1]],
+    [{ only: 'all' }, [5, 4, 3, 2, 1]],
+    [{ only: 'down' }, [5, 3, 1]],
+    [{ only: 'disputes' }, [2]],
+    [{ cache: 'paris-1' }, [4, 3]],
+    [{ cache: 'london-2' }, []],
+    [{ cachegroup: 'london' }, [1]],
+    [{ words: ['load', 'paris'] }, [3]],
+    [{ incident: log.changes[0]?.incident ?? '' }, [1]],
+  ];
+  for (const [filter, times] of cases)
+    it(JSON.stringify(filter), () =>
+      assert.deepEqual(
+        find(log, filter).map(({ timeMs }) => timeMs),
+        times,
+      ),
+    );
+});
+
+describe('limits', () => {
+  it('disputes push out no change', () => {
+    const log = logOf(change('a', 'down', 0));
+    for (let at = 1; at < 2 * KEPT_DISPUTES; at++) log.add(change('a', at % 2 ? 'disputed' : 'agreed', at));
+    assert.ok(log.disputes.length <= KEPT_DISPUTES);
+    assert.deepEqual([log.changes.length, log.ofCache('a')[0]?.kind], [1, 'down']);
+  });
+
+  it('a cache keeps its last changes, whatever the others do, until it leaves the CDN', () => {
+    const log = logOf(change('quiet', 'down', 0));
+    for (let at = 1; at <= KEPT_CHANGES; at++) log.add(change('busy', at % 2 ? 'down' : 'up', at));
+    assert.ok(log.changes.length <= KEPT_CHANGES && log.changes[0]?.name === 'busy');
+    assert.equal(log.ofCache('busy').length, KEPT_CHANGES_OF_CACHE);
+    assert.equal(find(log, { cache: 'quiet' }).length, 1);
+    log.keepOnly(new Set(['busy']));
+    assert.deepEqual(find(log, { cache: 'quiet' }), []);
+  });
+
+  it('a long reason is cut', () => {
+    assert.equal(logOf(change('a', 'down', 0, 'x'.repeat(9999))).changes[0]?.reason, `${'x'.repeat(250)}…`);
+  });
+});
