@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, get, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { launchBrowser, missingBrowser, openPage } from '../e2e/ui/browser.ts';
@@ -10,7 +10,7 @@ import type { NginxCaches } from './nginx-caches.ts';
 import { cpuSeconds } from './process-figures.ts';
 
 const LOADS = 7;
-const ROUNDS = 3;
+const ROUNDS = 5;
 const SETTLE_MS = 10_000;
 const WINDOW_MS = 30_000;
 
@@ -34,19 +34,24 @@ const median = (values: readonly number[]): number =>
 /** How soon a page shows its first rows, and how much CPU time ten open pages cost the monitor. */
 export async function measureWebUi(caches: number, nginx: NginxCaches, port: number): Promise<void> {
   if (missingBrowser !== null) throw new Error(missingBrowser);
-  // A peer changes its verdict on one cache with each answer, so the monitor can never reuse its tables for long.
+  // The worst case: a peer takes one cache down and up in turn, so the verdicts change every second.
   let isAvailable = true;
   const peer = createServer((request, response) => {
     if (!request.url?.startsWith('/publish/')) return void response.writeHead(404).end();
     isAvailable = !isAvailable;
-    response.end(JSON.stringify({ caches: { [flapping]: { isAvailable } }, deliveryServices: {} }));
+    response.end(
+      JSON.stringify({
+        caches: { [flapping]: { isAvailable, ipv4Available: isAvailable } },
+        deliveryServices: {},
+      }),
+    );
   });
   await once(peer.listen(0, '127.0.0.1'), 'listening');
   const intervals = { health: 6000, peers: 1000 };
   const world = largeCdn({ caches, cachePort: nginx.port, peerPort: portOf(peer), intervals });
   const flapping = String(world.caches[2]?.name);
   const monitor = await MonitorUnderTest.startOn(world, port, {
-    settings: { stat_polling: false },
+    settings: { stat_polling: false, health_protocol: 'pessimistic' },
     nodeFlags: ['--v8-pool-size=1'],
   });
   const browser = await launchBrowser();
@@ -55,22 +60,19 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
     const times = [];
     for (let load = 0; load < LOADS; load++) times.push(await firstRowsMs(browser, monitor.url));
     console.log(`First rows of ${caches} caches: median ${median(times)} ms, of ${times.join(', ')}`);
+    const requests = await requestsOfPages(browser, monitor.url, fragments(flapping));
     const added = [];
     for (let round = 0; round < ROUNDS; round++) {
-      const alone = await corePercent(monitor.pid);
-      const pages = [];
-      for (const fragment of fragments(flapping))
-        pages.push(
-          await openPage(browser, `${monitor.url}/${fragment}`, undefined, '#live[data-live="true"]'),
-        );
-      const watched = await corePercent(monitor.pid);
-      for (const { page } of pages) await page.close();
+      const alone = await corePercent(monitor.pid, () => sleep(WINDOW_MS));
+      const watched = await corePercent(monitor.pid, () => replay(requests));
       console.log(
         `The monitor takes ${alone.toFixed(1)} % of a core alone, and ${watched.toFixed(1)} % with ten pages`,
       );
       added.push(watched - alone);
     }
-    console.log(`Ten pages add ${median(added).toFixed(1)} % of a core in the median`);
+    console.log(
+      `Ten pages (${requests.length} requests in ${WINDOW_MS / 1000} s) add ${median(added).toFixed(1)} % of a core in the median`,
+    );
   } finally {
     await browser.close();
     await monitor.stop();
@@ -88,9 +90,56 @@ async function firstRowsMs(browser: Browser, url: string): Promise<number> {
   return ms;
 }
 
-async function corePercent(pid: number): Promise<number> {
+interface PageRequest {
+  readonly page: string;
+  readonly url: string;
+  /** Since the recording began. */
+  readonly atMs: number;
+}
+
+/**
+ * Records what open pages request. Measuring with the browser running would be wrong on a small machine: it takes
+ * all cores, and so makes every poll of the monitor cost more CPU time.
+ */
+async function requestsOfPages(
+  browser: Browser,
+  url: string,
+  shown: readonly string[],
+): Promise<PageRequest[]> {
+  const pages = [];
+  for (const fragment of shown)
+    pages.push((await openPage(browser, `${url}/${fragment}`, undefined, '#live[data-live="true"]')).page);
   await sleep(SETTLE_MS);
-  const [before, startMs] = [cpuSeconds(pid), performance.now()];
+  const requests: PageRequest[] = [];
+  const startMs = performance.now();
+  for (const page of pages)
+    page.on('request', (request) =>
+      requests.push({ page: page.url(), url: request.url(), atMs: performance.now() - startMs }),
+    );
   await sleep(WINDOW_MS);
+  for (const page of pages) await page.close();
+  return requests.filter(({ atMs }) => atMs < WINDOW_MS);
+}
+
+/** Sends the requests at their times, with gzip and entity tags as a browser does. */
+async function replay(requests: readonly PageRequest[]): Promise<void> {
+  const tags = new Map<string, string>();
+  const send = async ({ page, url, atMs }: PageRequest): Promise<void> => {
+    await sleep(atMs);
+    const headers = { 'Accept-Encoding': 'gzip', 'If-None-Match': tags.get(page + url) ?? '""' };
+    const response = await new Promise<IncomingMessage>((resolve, reject) =>
+      get(url, { headers }, resolve).on('error', reject),
+    );
+    if (response.statusCode !== 200 && response.statusCode !== 304)
+      throw new Error(`${url}: status ${response.statusCode}`);
+    tags.set(page + url, response.headers.etag ?? '""');
+    await once(response.resume(), 'end');
+  };
+  await Promise.all([sleep(WINDOW_MS), ...requests.map(send)]);
+}
+
+async function corePercent(pid: number, during: () => Promise<void>): Promise<number> {
+  const [before, startMs] = [cpuSeconds(pid), performance.now()];
+  await during();
   return ((cpuSeconds(pid) - before) * 100_000) / (performance.now() - startMs);
 }

@@ -14,6 +14,9 @@ const FOLDER = join(import.meta.dirname, '..', '..', 'docs', 'screenshots');
 const wide: Screen = { width: 1360, height: 800 };
 const phone: Screen = { width: 390, height: 760 };
 
+/** With the pictures before it, this fills the shortest time axis. */
+const TRENDS_MS = 210_000;
+
 interface Picture {
   readonly name: string;
   readonly hash: string;
@@ -60,6 +63,13 @@ async function main(): Promise<void> {
     await save(page.page, 'details');
     await page.page.close();
     await take(browser, url, { name: 'phone', hash: '', screen: phone, ready: rows });
+    const { page: events } = await openPage(browser, `${url}#events?only=down`, wide, '#events-all .event');
+    await events.locator('#events-all [aria-expanded]', { hasText: '5 caches' }).first().click();
+    await sleep(2000);
+    await save(events, 'events');
+    await events.close();
+    await sleep(TRENDS_MS);
+    await take(browser, url, { name: 'trends', hash: '#trends', screen: wide, ready: '.chart' });
     await demo.ask('kill');
     await take(browser, url, {
       name: 'groups',

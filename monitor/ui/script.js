@@ -37,6 +37,9 @@ import { pointsIn, showRecentTraffic, showTrends } from './page/trends-view.js';
 /** After an event the tables are read soon, but only once for a burst of events. */
 const HURRY_MS = 400;
 
+/** While events keep coming, the regular requests are enough. */
+const HURRY_PAUSE_MS = 5000;
+
 /** How often a background tab reads what its title and icon need. */
 const HIDDEN_MS = 30_000;
 
@@ -192,7 +195,7 @@ const servicesReader = new Reader({
 });
 const groupsReader = new Reader({
   route: 'api/monitor-groups?brief',
-  everyMs: 3000,
+  everyMs: 5000,
   hiddenMs: HIDDEN_MS,
   show: (document) => {
     const before = JSON.stringify([...pollers]);
@@ -206,7 +209,7 @@ const groupsReader = new Reader({
 });
 const trendsReader = new Reader({
   route: 'api/trends',
-  everyMs: 5000,
+  everyMs: 7500,
   show: (document) => {
     trend = document;
     showRecentTraffic(trend);
@@ -214,16 +217,16 @@ const trendsReader = new Reader({
   },
 });
 
-let hurried = false;
+let lastEventMs = Number.NEGATIVE_INFINITY;
 const live = new LiveEvents({
   // The monitor may have ended or come back. The next answer shows which.
   onState: () => overviewReader.hurry(),
   onEvents: (news, isOtherProcess) => {
     events.add(news, isOtherProcess);
-    if (hurried) return;
-    hurried = true;
+    const wasQuiet = performance.now() - lastEventMs > HURRY_PAUSE_MS;
+    lastEventMs = performance.now();
+    if (!wasQuiet) return;
     setTimeout(() => {
-      hurried = false;
       for (const reader of [cachesReader, overviewReader, servicesReader]) reader.hurry();
       events.refresh();
       drawer.refresh();

@@ -13,8 +13,7 @@ const healthy = {
   quorumProblem: null,
   usingDummyTO: false,
   trafficOpsError: null,
-  nowMs: 100_000,
-  lastResultMs: 99_000,
+  lastResultAgeMs: 1000,
   healthIntervalMs: 6000,
   pollTimeoutMs: 2000,
 } as Overview;
@@ -29,7 +28,7 @@ const cases: [changes: Partial<Overview>, others: Partial<Parameters<typeof stat
     [{ usingDummyTO: true }, {}, 'warn old snapshot · cdn'],
     [{ snapshot: null }, {}, 'unknown no configuration · cdn'],
     [{ closedBecause: 'cut off' }, {}, 'unknown not ready · cdn'],
-    [{ lastResultMs: 70_000 }, {}, 'unknown no new polls · cdn'],
+    [{ lastResultAgeMs: 30_000 }, {}, 'unknown no new polls · cdn'],
     [{}, { silence: 'not answering' }, 'unknown not answering · cdn'],
   ];
 for (const [changes, others, status] of cases) {

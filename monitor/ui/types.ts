@@ -145,8 +145,8 @@ export interface Overview {
   snapshot: { source: string; dateMs: number | null; acceptedMs: number | null } | null;
   caches: { all: number; available: number; down: number; outOfService: number; unpolled: number };
   disputed: number;
-  /** When the latest poll ended or verdict arrived; null: there was none. */
-  lastResultMs: number | null;
+  /** How long ago the latest poll ended or verdict arrived; null: there was none. */
+  lastResultAgeMs: number | null;
   pollTimeoutMs: number;
   alertmanagerUrl: string | null;
   bandwidthKbps: number;

@@ -68,9 +68,9 @@ test('the web UI never looks better than the CDN is', { skip }, async (t) => {
     await t.test(`${device}: "live" turns off when the monitor answers but no longer polls`, async () => {
       const { page } = await openPage(browser, url, screen);
       const overview = JSON.parse((await folder.get('/api/overview')).text);
-      const json = { ...overview, nowMs: overview.lastResultMs + 60_000 };
+      const json = { ...overview, lastResultAgeMs: 60_000 };
       await page.route('**/api/overview', (route) => route.fulfill({ json }));
-      await shows(page, '#notice-stalled', 'no poll result since');
+      await shows(page, '#notice-stalled', 'no poll result');
       await page.locator('#live[data-live="false"]').waitFor();
       await tabShows(page, 'unknown', /^no new polls/);
       await page.close();

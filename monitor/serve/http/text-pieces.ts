@@ -1,4 +1,4 @@
-import { concatenated, type Work } from '../../../common/work.ts';
+import { concatenated, STEP_ITEMS, type Work } from '../../../common/work.ts';
 
 /** About a millisecond of work, so that other requests do not wait longer. */
 const PIECE_CHARACTERS = 1 << 16;
@@ -73,6 +73,19 @@ export function* arrayParts<Item>(
     before = ',';
   }
   yield before === '[' ? '[]' : ']';
+}
+
+/** The same with a part for many elements, which is much quicker if they are small. */
+export function* batchedArrayParts<Item>(
+  items: readonly Item[],
+  elementOf: (item: Item, index: number) => unknown,
+): Generator<string> {
+  yield '[';
+  for (let start = 0; start < items.length; start += STEP_ITEMS) {
+    const batch = items.slice(start, start + STEP_ITEMS).map((item, index) => elementOf(item, start + index));
+    yield `${start === 0 ? '' : ','}${JSON.stringify(batch).slice(1, -1)}`;
+  }
+  yield ']';
 }
 
 /** Writes the members of a JSON object, separated by commas. */

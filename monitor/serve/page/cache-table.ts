@@ -2,7 +2,7 @@ import { STEP_ITEMS } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import { statusText } from '../cache-statuses.ts';
-import { arrayParts } from '../http/text-pieces.ts';
+import { batchedArrayParts } from '../http/text-pieces.ts';
 import { upFromOf } from '../lost-paths.ts';
 import { newestVitals } from '../newest-vitals.ts';
 
@@ -61,7 +61,7 @@ export function* cacheTableParts(source: CacheTableSource): Generator<string> {
     if (places.push(cachegroups.get(cachegroup)) % STEP_ITEMS === 0) yield '';
   }
   yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
-  yield* arrayParts(caches.entries(), ([index, state]) => {
+  yield* batchedArrayParts(caches, (state, index) => {
     const { subject, health, verdict } = state;
     const vitals = newestVitals(state);
     const since = sinceOf(state);

@@ -1,7 +1,7 @@
 import { withoutCredentials } from '../../../common/secrets.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { finish, inBatches, type Work } from '../../../common/work.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
@@ -30,8 +30,28 @@ export interface Overview {
 export const overview = (told: Overview): string => finish(overviewInSteps(told));
 
 export function* overviewInSteps(told: Overview): Work<string> {
+  return overviewText(told, yield* countCaches(told));
+}
+
+/** The part of the overview that needs all caches. */
+export type CountedCaches = Pick<
+  Overview,
+  'caches' | 'isAvailable' | 'isDisputed' | 'bandwidthKbps' | 'capacityKbps' | 'nowMs'
+>;
+
+export interface CacheCounts extends Pick<Overview, 'bandwidthKbps' | 'capacityKbps'> {
+  readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
+  readonly disputed: number;
+  /** How long before the count the last poll ended or verdict arrived; null: there was none. */
+  readonly lastResultAgeMs: number | null;
+}
+
+/** @param counts may be some seconds older than the rest */
+export function overviewText(
+  told: Omit<Overview, Exclude<keyof CountedCaches, 'nowMs'>>,
+  counts: CacheCounts,
+): string {
   const { identity, settings, snapshot, trafficOps } = told;
-  const { disputed, lastResultMs, ...caches } = yield* counts(told);
   return JSON.stringify({
     monitor: told.monitor,
     version: versionText(identity),
@@ -55,13 +75,9 @@ export function* overviewInSteps(told: Overview): Work<string> {
             dateMs: dateMs(snapshot.crConfig.stats.date),
             acceptedMs: trafficOps.acceptedAt,
           },
-    caches,
-    disputed,
-    lastResultMs: lastResultMs || null,
     pollTimeoutMs: settings.monitor.httpTimeoutMs,
     alertmanagerUrl: settings.monitor.alertmanagerUrl,
-    bandwidthKbps: told.bandwidthKbps,
-    capacityKbps: told.capacityKbps,
+    ...counts,
   });
 }
 
@@ -70,26 +86,22 @@ function dateMs(date: unknown): number | null {
 }
 
 /** `down`: REPORTED but not available, as in `/api/cache-down-count`. */
-function* counts({ caches, isAvailable, isDisputed }: Overview) {
-  const count = {
-    all: caches.length,
-    available: 0,
-    down: 0,
-    outOfService: 0,
-    unpolled: 0,
-    disputed: 0,
-    lastResultMs: 0,
-  };
-  for (const [index, state] of caches.entries()) {
-    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-    if (isDisputed?.(state)) count.disputed++;
-    count.lastResultMs = Math.max(count.lastResultMs, lastResultOf(state));
-    if (isAvailable(state)) count.available++;
-    else if (state.verdict === null) count.unpolled++;
-    else if (state.subject.status === 'REPORTED') count.down++;
-    else count.outOfService++;
-  }
-  return count;
+export function* countCaches(source: CountedCaches): Work<CacheCounts> {
+  const { isAvailable, isDisputed, bandwidthKbps, capacityKbps, nowMs } = source;
+  const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
+  let [disputed, lastResultMs] = [0, 0];
+  yield* inBatches(source.caches, (batch) => {
+    for (const state of batch) {
+      if (isDisputed?.(state)) disputed++;
+      lastResultMs = Math.max(lastResultMs, lastResultOf(state));
+      if (isAvailable(state)) caches.available++;
+      else if (state.verdict === null) caches.unpolled++;
+      else if (state.subject.status === 'REPORTED') caches.down++;
+      else caches.outOfService++;
+    }
+  });
+  const lastResultAgeMs = lastResultMs === 0 ? null : Math.max(0, Math.round(nowMs - lastResultMs));
+  return { caches, disputed, lastResultAgeMs, bandwidthKbps, capacityKbps };
 }
 
 /** When a poll ended or a verdict of another monitor arrived, by this monitor's clock; 0: never. */

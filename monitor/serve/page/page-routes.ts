@@ -10,7 +10,7 @@ import { cacheDetail, cacheHistory } from './cache-detail.ts';
 import { cacheIndexParts } from './cache-index.ts';
 import { type CacheTableSource, cacheTableParts } from './cache-table.ts';
 import { changesReply, incidentsReply, trendsText } from './history-routes.ts';
-import { overviewInSteps } from './overview.ts';
+import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 import { serviceTableParts } from './service-table.ts';
 import { kbpsElsewhere, type SharedFigures, totalsOf } from './shared-figures.ts';
 
@@ -18,9 +18,9 @@ export type { SharedFigures } from './shared-figures.ts';
 
 /**
  * How long a table may lag behind, for each cache in it, so that open pages take about the same share of the CPU
- * in any CDN. With 10,000 caches, measured values lag by up to 6 s, and verdicts by up to 3 s.
+ * in any CDN. With 10,000 caches, measured values lag by up to 10 s, and verdicts by up to 5 s.
  */
-const LAG_MS_PER_CACHE = { values: 0.6, verdicts: 0.3 };
+const LAG_MS_PER_CACHE = { values: 1, verdicts: 0.5 };
 const LEAST_VALUE_LAG_MS = 1000;
 
 /** Routes for the web UI, in addition to those of the Go monitor; docs/page.md. Other programs may use them. */
@@ -29,14 +29,18 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
   const { isAvailable, capacityOf: capacityKbps } = figures;
   const boot = `p${identity.startedMs.toString(36)}`;
   const isDisputed = ({ subject }: CacheState): boolean => combined.get(subject.name)?.isDisputed ?? false;
+  const verdictRevision = (): number =>
+    states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision;
+  const verdictLagMs = (): number => states.sorted.length * LAG_MS_PER_CACHE.verdicts;
+  const valueLagMs = (): number =>
+    Math.max(LEAST_VALUE_LAG_MS, states.sorted.length * LAG_MS_PER_CACHE.values);
   const ofStates = (parts: () => Iterable<string>): (() => Prepared) => {
     const body = new PreparedBody({
-      urgent: () =>
-        states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision,
-      urgentSpacingMs: () => states.sorted.length * LAG_MS_PER_CACHE.verdicts,
+      urgent: verdictRevision,
+      urgentSpacingMs: verdictLagMs,
       revision: () => states.revision,
       build: () => bytesOf(parts()),
-      settleMs: () => Math.max(LEAST_VALUE_LAG_MS, states.sorted.length * LAG_MS_PER_CACHE.values),
+      settleMs: valueLagMs,
       boot,
     });
     return () => body.current(performance.now());
@@ -73,28 +77,40 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     () => cdnHistory.trends.points.at(-1)?.timeMs ?? 0,
     () => trendsText(cdnHistory.trends),
   );
-  function* tell(): Work<string> {
-    const totals = yield* totalsOf(figures);
-    return yield* overviewInSteps({
-      identity,
-      monitor: served.monitorName(),
-      settings: served.settings(),
-      snapshot: served.snapshot(),
-      trafficOps: served.trafficOps(),
-      closedBecause: served.closedBecause(),
-      quorumProblem: served.peering.quorumProblem(),
-      healthIntervalMs: served.healthIntervalMs(),
-      caches: states.sorted,
-      isAvailable,
-      isDisputed,
-      bandwidthKbps: totals.kbps,
-      capacityKbps: totals.capacityKbps,
-      nowMs: Date.now(),
-    });
+  function* count(): Work<CacheCounts> {
+    const { kbps: bandwidthKbps, capacityKbps } = yield* totalsOf(figures);
+    const source = { caches: states.sorted, isAvailable, isDisputed, nowMs: Date.now() };
+    return yield* countCaches({ ...source, bandwidthKbps, capacityKbps });
   }
+  let counted: { counts: Promise<CacheCounts>; revision: number; atMs: number } | null = null;
+  /** All pages share one count, which lags like the tables. */
+  const sharedCounts = (): Promise<CacheCounts> => {
+    const [revision, atMs] = [verdictRevision(), performance.now()];
+    if (
+      counted === null ||
+      atMs - counted.atMs >= (revision === counted.revision ? valueLagMs() : verdictLagMs())
+    )
+      counted = { counts: answerSlicer.run(count()), revision, atMs };
+    return counted.counts;
+  };
+  const overview = (counts: CacheCounts): string =>
+    overviewText(
+      {
+        identity,
+        monitor: served.monitorName(),
+        settings: served.settings(),
+        snapshot: served.snapshot(),
+        trafficOps: served.trafficOps(),
+        closedBecause: served.closedBecause(),
+        quorumProblem: served.peering.quorumProblem(),
+        healthIntervalMs: served.healthIntervalMs(),
+        nowMs: Date.now(),
+      },
+      counts,
+    );
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
-    open('/api/overview', async () => json(await answerSlicer.run(tell()))),
+    open('/api/overview', async () => json(overview(await sharedCounts()))),
     open('/api/caches', () => json(caches())),
     open('/api/cache', ({ query }) => cacheDetail(query, tableSource())),
     open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),

@@ -1,8 +1,9 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
+import { STEP_ITEMS } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Since } from '../../peers/since.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
-import { arrayParts } from '../http/text-pieces.ts';
+import { batchedArrayParts } from '../http/text-pieces.ts';
 
 export interface ServiceTableSource {
   readonly ids: readonly DeliveryServiceId[];
@@ -41,7 +42,7 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
   const { ids, caches, isCacheAvailable, isAvailable, statistics } = source;
   const totals = new Map(ids.map((id) => [id, new Total()]));
   const byCachegroup = new Map<string, Map<readonly DeliveryServiceId[], Count>>();
-  for (const state of caches) {
+  for (const [index, state] of caches.entries()) {
     const { name, status, server, deliveryServices } = state.subject;
     // The caches of a cachegroup mostly share one list, so each list is counted once.
     const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
@@ -49,8 +50,11 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
     byCachegroup.set(server.cachegroup, lists.set(deliveryServices, count));
     count.configured++;
     if (isCacheAvailable(state)) count.available++;
-    else if (status === 'REPORTED') for (const id of deliveryServices) totals.get(id)?.down.add(name);
-    yield '';
+    else if (status === 'REPORTED') {
+      for (const id of deliveryServices) totals.get(id)?.down.add(name);
+      yield '';
+    }
+    if (index % STEP_ITEMS === 0) yield '';
   }
   for (const [cachegroup, lists] of byCachegroup) {
     for (const [list, count] of lists) {
@@ -59,7 +63,7 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
     }
   }
   yield '{"deliveryServices":';
-  yield* arrayParts(totals, ([id, total]) => {
+  yield* batchedArrayParts([...totals], ([id, total]) => {
     const known = statistics(id);
     return {
       xmlId: id,

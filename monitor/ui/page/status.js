@@ -9,8 +9,8 @@ import { healthOf, lostPeersOf } from './groups.js';
 
 /** Whether the monitor answers, but no poll has ended and no verdict has arrived for three intervals.
  * @param {Overview} overview */
-export const hasNoResults = ({ lastResultMs, nowMs, healthIntervalMs, pollTimeoutMs }) =>
-  lastResultMs !== null && nowMs - lastResultMs > 3 * healthIntervalMs + pollTimeoutMs + 5000;
+export const hasNoResults = ({ lastResultAgeMs, healthIntervalMs, pollTimeoutMs }) =>
+  (lastResultAgeMs ?? 0) > 3 * healthIntervalMs + pollTimeoutMs + 5000;
 
 /**
  * @param {object} known

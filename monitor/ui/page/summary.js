@@ -187,13 +187,6 @@ export class Summary {
     byId('notice-starting').hidden = snapshot === null || silentBecause === null;
     setText(byId('notice-starting'), `Routers get no answer from this monitor: ${silentBecause ?? ''}.`);
     byId('notice-stalled').hidden = !hasNoResults(overview);
-    if (hasNoResults(overview)) {
-      const since = timeOfDay(overview.lastResultMs ?? 0);
-      setText(
-        byId('notice-stalled'),
-        `This monitor has had no poll result since ${since} UTC, so its verdicts are old. Check its log.`,
-      );
-    }
     // Traffic Ops may answer, but refuse, for example a wrong password. The reason says so.
     const reason = snapshot === null ? '' : (trafficOpsError ?? '');
     byId('notice-disk').hidden = snapshot === null || !usingDummyTO;
