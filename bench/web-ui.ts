@@ -84,8 +84,11 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
 async function firstRowsMs(browser: Browser, url: string): Promise<number> {
   const page = await browser.newPage();
   await page.goto(url, { waitUntil: 'commit' });
-  await page.locator('#caches-grid .rows .row:not([hidden])').first().waitFor();
-  const ms = Math.round(await page.evaluate(() => performance.now()));
+  const ms = await page.evaluate<number>(`(async () => {
+    while (!document.querySelector('#caches-grid .rows .row:not([hidden])')) await new Promise(requestAnimationFrame);
+    await new Promise(requestAnimationFrame);
+    return Math.round(performance.now());
+  })()`);
   await page.close();
   return ms;
 }

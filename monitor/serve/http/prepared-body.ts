@@ -19,8 +19,6 @@ export interface Prepared {
 export interface BodySource {
   /** Changes with the important content. The next request then gets a new body. */
   readonly urgent: () => number;
-  /** ms that a body may lag behind `urgent`; absent: 10. */
-  readonly urgentSpacingMs?: () => number;
   /** Changes with anything else in the body, above all times. A new body is built after `settleMs`. */
   readonly revision: () => number;
   readonly build: () => string | Buffer | Work<Buffer>;
@@ -63,8 +61,7 @@ export class PreparedBody {
   #isStale(nowMs: number): boolean {
     if (this.#isBuilding) return false;
     const age = nowMs - this.#builtMs;
-    const spacingMs = this.#source.urgentSpacingMs?.() ?? URGENT_SPACING_MS;
-    if (this.#source.urgent() !== this.#urgent && age >= spacingMs) return true;
+    if (this.#source.urgent() !== this.#urgent && age >= URGENT_SPACING_MS) return true;
     return this.#source.revision() !== this.#revision && age >= this.#source.settleMs();
   }
 

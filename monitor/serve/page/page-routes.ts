@@ -13,15 +13,9 @@ import { changesReply, incidentsReply, trendsText } from './history-routes.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 import { serviceTableParts } from './service-table.ts';
 import { kbpsElsewhere, type SharedFigures, totalsOf } from './shared-figures.ts';
+import { TablePace } from './table-pace.ts';
 
 export type { SharedFigures } from './shared-figures.ts';
-
-/**
- * How long a table may lag behind, for each cache in it, so that open pages take about the same share of the CPU
- * in any CDN. With 10,000 caches, measured values lag by up to 10 s, and verdicts by up to 5 s.
- */
-const LAG_MS_PER_CACHE = { values: 1, verdicts: 0.5 };
-const LEAST_VALUE_LAG_MS = 1000;
 
 /** Routes for the web UI, in addition to those of the Go monitor; docs/page.md. Other programs may use them. */
 export function pageRoutes(served: Served, figures: SharedFigures): readonly Route[] {
@@ -29,27 +23,18 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
   const { isAvailable, capacityOf: capacityKbps } = figures;
   const boot = `p${identity.startedMs.toString(36)}`;
   const isDisputed = ({ subject }: CacheState): boolean => combined.get(subject.name)?.isDisputed ?? false;
-  const verdictRevision = (): number =>
-    states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision;
-  const verdictLagMs = (): number => states.sorted.length * LAG_MS_PER_CACHE.verdicts;
-  const valueLagMs = (): number =>
-    Math.max(LEAST_VALUE_LAG_MS, states.sorted.length * LAG_MS_PER_CACHE.values);
-  const ofStates = (parts: () => Iterable<string>): (() => Prepared) => {
-    const body = new PreparedBody({
-      urgent: verdictRevision,
-      urgentSpacingMs: verdictLagMs,
-      revision: () => states.revision,
-      build: () => bytesOf(parts()),
-      settleMs: valueLagMs,
-      boot,
-    });
-    return () => body.current(performance.now());
+  const pace = new TablePace();
+  const version = (): number => {
+    const verdicts =
+      states.verdictRevision + combined.revision + served.events.revision + cdnHistory.log.revision;
+    return pace.version(states.sorted.length, verdicts, performance.now());
   };
   /** A body that is built again only when `revision` changes. */
   const kept = (revision: () => number, build: () => string | Work<Buffer>): (() => Prepared) => {
     const body = new PreparedBody({ urgent: revision, revision, build, settleMs: () => 0, boot });
     return () => body.current(performance.now());
   };
+  const ofStates = (parts: () => Iterable<string>): (() => Prepared) => kept(version, () => bytesOf(parts()));
   const tableSource = (): CacheTableSource => ({
     caches: states.configured,
     isAvailable,
@@ -82,15 +67,11 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     const source = { caches: states.sorted, isAvailable, isDisputed, nowMs: Date.now() };
     return yield* countCaches({ ...source, bandwidthKbps, capacityKbps });
   }
-  let counted: { counts: Promise<CacheCounts>; revision: number; atMs: number } | null = null;
-  /** All pages share one count, which lags like the tables. */
+  let counted: { readonly counts: Promise<CacheCounts>; readonly version: number } | null = null;
+  /** All pages share one count for each version of the tables. */
   const sharedCounts = (): Promise<CacheCounts> => {
-    const [revision, atMs] = [verdictRevision(), performance.now()];
-    if (
-      counted === null ||
-      atMs - counted.atMs >= (revision === counted.revision ? valueLagMs() : verdictLagMs())
-    )
-      counted = { counts: answerSlicer.run(count()), revision, atMs };
+    const current = version();
+    if (counted?.version !== current) counted = { counts: answerSlicer.run(count()), version: current };
     return counted.counts;
   };
   const overview = (counts: CacheCounts): string =>
@@ -110,7 +91,8 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     );
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
-    open('/api/overview', async () => json(overview(await sharedCounts()))),
+    // It is too short to be worth compressing.
+    open('/api/overview', async () => ({ ...json(overview(await sharedCounts())), isPlain: true })),
     open('/api/caches', () => json(caches())),
     open('/api/cache', ({ query }) => cacheDetail(query, tableSource())),
     open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),

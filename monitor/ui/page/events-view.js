@@ -124,7 +124,7 @@ export class EventsView {
     return {
       beside: new Reader({
         route: `api/incidents?limit=${LINES.beside}`,
-        everyMs: 3000,
+        everyMs: 5000,
         show: ({ incidents }) => {
           this.#latest = withEarlier(this.#latest, incidents, LINES.beside);
           this.#lists.beside.show(this.#latest);
