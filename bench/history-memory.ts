@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { finish } from '../common/work.ts';
 import { CdnHistory } from '../monitor/history/cdn-history.ts';
-import { CACHE_STEP_MS, CDN_STEP_MS, TREND_SPAN_MS } from '../monitor/history/trends.ts';
+import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from '../monitor/history/trends.ts';
 import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
 
 /** More than any list keeps. */
@@ -10,7 +10,7 @@ const FAILURES = 18;
 
 /**
  * The memory of a full history: more than six hours of trends, and every cache has failed and been disputed again
- * and again, each time for another long reason.
+ * and again, each time for another reason of the greatest length.
  */
 export function measureHistoryMemory(count: number): void {
   setFlagsFromString('--expose-gc');
@@ -28,16 +28,14 @@ export function measureHistoryMemory(count: number): void {
   const startMs = Date.now();
   for (let ms = 0; ms < 1.2 * TREND_SPAN_MS; ms += CDN_STEP_MS) {
     finish(history.trends.sampleCdn(caches, { kbps: 1e10, capacityKbps: 1e11 }, startMs + ms));
-    if (ms % CACHE_STEP_MS === 0)
+    if (ms % cacheStepMs(count) === 0)
       finish(history.trends.sampleCaches(caches, () => ({ kbps: 1, loadAverage: 1 }), startMs + ms));
   }
   const trends = usedMb() - before;
   for (let step = 0; step < 2 * FAILURES; step++) {
     const isAvailable = step % 2 === 1;
     for (const cache of caches) {
-      const { name } = cache.subject;
-      const url = `http://192.0.2.1:80/_astats?application=system&inf.name=bond0`;
-      const failure = `REPORTED - id ${name} url ${url} fetch error: Get "${url}": read tcp 192.0.2.2:${40_000 + step}: connection reset by peer`;
+      const failure = `REPORTED - ${cache.subject.name} ${step} ${'invalid JSON '.repeat(30)}`;
       const status = isAvailable ? 'REPORTED - available' : failure;
       cache.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status };
       cache.isDisputed = !isAvailable;

@@ -10,7 +10,7 @@ import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, snapshotOf } from '../testing/configs.ts';
 import { CdnHistory } from './cdn-history.ts';
-import { CACHE_STEP_MS, CDN_STEP_MS, TREND_SPAN_MS } from './trends.ts';
+import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from './trends.ts';
 
 const EDGE = cacheName('edge-1');
 
@@ -178,11 +178,18 @@ describe('trends', () => {
     );
   });
 
+  it('have fewer points for each cache in a larger CDN', () => {
+    assert.deepEqual(
+      [0, 10_000, 10_001, 50_000].map((caches) => cacheStepMs(caches) / 60_000),
+      [2, 2, 4, 10],
+    );
+  });
+
   it('keep six hours, and stay in order if the clock is set back', () => {
     const { trends, sample } = sampled();
     for (let timeMs = 0; timeMs <= 2 * TREND_SPAN_MS; timeMs += CDN_STEP_MS) sample(timeMs);
     assert.equal(trends.points[0]?.timeMs, TREND_SPAN_MS + CDN_STEP_MS);
-    assert.equal(trends.ofCache(EDGE).length, TREND_SPAN_MS / CACHE_STEP_MS);
+    assert.equal(trends.ofCache(EDGE).length, 180);
     sample(TREND_SPAN_MS + CDN_STEP_MS + 1);
     assert.equal(trends.points.length, 2);
   });

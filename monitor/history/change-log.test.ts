@@ -124,7 +124,13 @@ describe('limits', () => {
     assert.deepEqual(find(log, { cache: 'quiet' }), []);
   });
 
+  it('a long URL does not push the cause out of a reason', () => {
+    const url = `http://a/${'x'.repeat(300)}`;
+    const reason = `REPORTED - id a url ${url} fetch error: Get "${url}": dial tcp a:80: connect: refused`;
+    assert.equal(logOf(change('a', 'down', 0, reason)).changes[0]?.reason, 'REPORTED - refused');
+  });
+
   it('a long reason is cut', () => {
-    assert.equal(logOf(change('a', 'down', 0, 'x'.repeat(9999))).changes[0]?.reason, `${'x'.repeat(250)}…`);
+    assert.equal(logOf(change('a', 'down', 0, 'x'.repeat(9999))).changes[0]?.reason, `${'x'.repeat(250)}...`);
   });
 });

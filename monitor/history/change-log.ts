@@ -97,15 +97,19 @@ export class ChangeLog {
 /** The reason without what differs between caches. For a recovery, it is the incident that took the cache down. */
 function causeOf({ kind, reason }: Pick<Change, 'kind' | 'reason'>, earlier: readonly Change[]): string {
   if (kind === 'up') return earlier.findLast((change) => !isDispute(change.kind))?.incident ?? '';
-  return reason.replace(/id \S+ url \S+|dial tcp \S+|"[^"]*"|[\d.]+/g, '');
+  return reason.replace(/"[^"]*"|[\d.]+/g, '');
 }
 
-/** A cache that flaps repeats its reasons, so they share one string. */
+/** The part of a failed poll's text that comes before the cause. It is most of the text, and says nothing new. */
+const REQUEST = /id \S+ url \S+ (?:fetch error: (?:Get "[^"]*": )?(?:dial tcp \S+: )?(?:connect: )?)?/;
+
 function storedReason(reason: string, earlier: readonly Change[]): string {
-  // The copy through bytes matters: a slice of a string keeps the whole string in memory.
-  const short =
-    reason.length <= LONGEST_REASON ? reason : Buffer.from(`${reason.slice(0, LONGEST_REASON)}…`).toString();
-  return earlier.find((change) => change.reason === short)?.reason ?? short;
+  const cause = reason.replace(REQUEST, '');
+  const short = cause.length <= LONGEST_REASON ? cause : `${cause.slice(0, LONGEST_REASON)}...`;
+  // A cache that flaps repeats its reasons, so they share one string.
+  const known = earlier.find((change) => change.reason === short)?.reason;
+  // A part of a string keeps the whole string in memory, unless it is copied.
+  return known ?? (short === reason ? reason : Buffer.from(short).toString());
 }
 
 function withChange(own: readonly Change[], change: Change): readonly Change[] {

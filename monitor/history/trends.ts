@@ -3,9 +3,11 @@ import type { CombinedCache } from '../peers/combined-states.ts';
 
 export const TREND_SPAN_MS = 6 * 3_600_000;
 
-/** Time between two points of the CDN, and of a cache. A cache takes 7 bytes a point, 1.3 KB in all. */
+/** Time between two points of the CDN. */
 export const CDN_STEP_MS = 15_000;
-export const CACHE_STEP_MS = 120_000;
+
+/** Time between two points of a cache. A point takes 7 bytes. Larger CDNs get fewer, so that all fit in 13 MB. */
+export const cacheStepMs = (caches: number): number => 120_000 * Math.max(1, Math.ceil(caches / 10_000));
 
 /** The whole CDN at one time. A cache that was down at any time since the previous point counts as down. */
 export interface CdnPoint {
@@ -89,11 +91,16 @@ export class Trends {
     const isSame =
       previous?.names.length === length && previous.names.every((name, at) => name === names[at]);
     const sample = { timeMs, names: isSame ? previous.names : names, states, kbps, loads };
-    this.#samples = withNewest(this.#samples, sample, CACHE_STEP_MS);
+    this.#samples = withNewest(this.#samples, sample, cacheStepMs(length));
   }
 
   get points(): readonly CdnPoint[] {
     return this.#points;
+  }
+
+  /** Time between two points of a cache, for the CDN's present size. */
+  get cacheStepMs(): number {
+    return cacheStepMs(this.#samples.at(-1)?.names.length ?? 0);
   }
 
   /** There is no point for times at which the cache had no verdict. */
@@ -130,7 +137,7 @@ function withNewest<Point extends { readonly timeMs: number }>(
   return points
     .filter(({ timeMs }) => timeMs < newest.timeMs && timeMs > newest.timeMs - TREND_SPAN_MS)
     .concat(newest)
-    .slice(-TREND_SPAN_MS / stepMs);
+    .slice(-Math.ceil(TREND_SPAN_MS / stepMs));
 }
 
 /** Binary search; -1: not found. */

@@ -3,7 +3,7 @@ import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts
 import type { CacheState, PollerState } from '../../health/cache-state.ts';
 import type { RecentPolls } from '../../health/recent-polls.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
-import { CACHE_STEP_MS, type Trends } from '../../history/trends.ts';
+import type { Trends } from '../../history/trends.ts';
 import { interfaceStatus, statusText } from '../cache-statuses.ts';
 import type { Query } from '../http/query.ts';
 import { json, type Reply } from '../http/reply.ts';
@@ -70,7 +70,8 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
 export function cacheHistory(query: Query, recent: RecentPolls, trends?: Trends): Reply {
   const name = query.get('cache')?.[0];
   if (name === undefined) return refusal(400, 'name the cache: /api/cache-history?cache=NAME');
-  const trend = trends === undefined ? undefined : { stepMs: CACHE_STEP_MS, points: trends.ofCache(name) };
+  const trend =
+    trends === undefined ? undefined : { stepMs: trends.cacheStepMs, points: trends.ofCache(name) };
   return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), trend }));
 }
 

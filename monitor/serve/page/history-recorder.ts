@@ -2,7 +2,7 @@ import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { steadyMs } from '../../../common/steady-clock.ts';
 import type { Work } from '../../../common/work.ts';
-import { CACHE_STEP_MS, type CacheValues, CDN_STEP_MS } from '../../history/trends.ts';
+import { type CacheValues, CDN_STEP_MS, cacheStepMs } from '../../history/trends.ts';
 import type { CombinedCache } from '../../peers/combined-states.ts';
 import { newestVitals } from '../newest-vitals.ts';
 import type { Served } from '../served.ts';
@@ -35,7 +35,7 @@ export class HistoryRecorder {
     this.#dueMs.cdn = steadyNowMs + CDN_STEP_MS - TICK_MS / 2;
     yield* cdnHistory.trends.sampleCdn(combined.sorted, yield* totalsOf(sharedFigures(this.#served)), nowMs);
     if (steadyNowMs < this.#dueMs.caches) return;
-    this.#dueMs.caches = steadyNowMs + CACHE_STEP_MS - TICK_MS / 2;
+    this.#dueMs.caches = steadyNowMs + cacheStepMs(combined.sorted.length) - TICK_MS / 2;
     yield* cdnHistory.trends.sampleCaches(combined.sorted, (cache) => this.#valuesOf(cache), nowMs);
     cdnHistory.keepOnly({ has: (name) => combined.get(cacheName(name)) !== undefined });
   }

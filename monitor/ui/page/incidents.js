@@ -29,8 +29,11 @@ export function incidentTexts({ subject, kind, count: all, cachegroups, first })
   const [reason = ''] = reasons;
   const { word } = changeWords[kind];
   const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : nouns[subject];
-  if (all === 1)
-    return { who: names.join(), where, what: reason === 'available' ? word : `${word}: ${reason}` };
+  if (all === 1) {
+    const what =
+      reason === 'available' ? word : reason.startsWith(`${word} from `) ? reason : `${word}: ${reason}`;
+    return { who: names.join(), where, what };
+  }
   // Only the first changes are known here, so their reason may not be that of all.
   const why =
     reason === 'available' ? '' : ` · ${reasons.size > 1 || all > first.length ? 'first: ' : ''}${reason}`;
