@@ -16,7 +16,7 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
   const { cdn, folder, url } = await watchCdn(
     t,
     { world: { edges: 72, mids: 0, cachegroups: 6, intervals: { health: 1500 } } },
-    { alertmanager_url: ALERTMANAGER, max_events: 5 },
+    { alertmanager_url: ALERTMANAGER, max_events: 5, http_timeout_ms: 60_000 },
   );
   const api = async (route: string) => JSON.parse((await folder.get(route)).text);
   await until('the history has begun', async () => (await api('/api/trends')).points.length > 0);
