@@ -64,7 +64,9 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
     const added = [];
     for (let round = 0; round < ROUNDS; round++) {
       const alone = await corePercent(monitor.pid, () => sleep(WINDOW_MS));
-      const watched = await corePercent(monitor.pid, () => replay(requests));
+      // Pages that have just been opened get a few early versions of the tables. This measures pages that stay open.
+      await replay(requests, SETTLE_MS);
+      const watched = await corePercent(monitor.pid, () => replay(requests, WINDOW_MS));
       console.log(
         `The monitor takes ${alone.toFixed(1)} % of a core alone, and ${watched.toFixed(1)} % with ten pages`,
       );
@@ -125,7 +127,7 @@ async function requestsOfPages(
 }
 
 /** Sends the requests at their times, with gzip and entity tags as a browser does. */
-async function replay(requests: readonly PageRequest[]): Promise<void> {
+async function replay(requests: readonly PageRequest[], forMs: number): Promise<void> {
   const tags = new Map<string, string>();
   const send = async ({ page, url, atMs }: PageRequest): Promise<void> => {
     await sleep(atMs);
@@ -138,7 +140,7 @@ async function replay(requests: readonly PageRequest[]): Promise<void> {
     tags.set(page + url, response.headers.etag ?? '""');
     await once(response.resume(), 'end');
   };
-  await Promise.all([sleep(WINDOW_MS), ...requests.map(send)]);
+  await Promise.all([sleep(forMs), ...requests.filter(({ atMs }) => atMs < forMs).map(send)]);
 }
 
 async function corePercent(pid: number, during: () => Promise<void>): Promise<number> {

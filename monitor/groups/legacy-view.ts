@@ -14,8 +14,7 @@ export function legacyView(
 ): GroupsView {
   const own = config?.monitors.get(self);
   const name = groupName(own?.cachegroup ?? '');
-  const cachegroups = new Set<CachegroupName>();
-  for (const { cachegroup } of config?.caches.values() ?? []) cachegroups.add(cachegroup);
+  const cachegroups = config === null ? [] : cachegroupsOf(config);
   const members: MemberView[] = [
     {
       name: self,
@@ -45,8 +44,17 @@ export function legacyView(
     source: 'snapshot',
     redundancy: 'All',
     refused: null,
-    groups: [{ name, own: true, cachegroups: [...cachegroups].sort(), members, reachable: true, ageMs: 0 }],
+    groups: [{ name, own: true, cachegroups, members, reachable: true, ageMs: 0 }],
     handovers: [],
     failovers: [],
   };
+}
+
+const known = new WeakMap<MonitoringConfig, readonly CachegroupName[]>();
+
+/** Sorted. Found once for each config, because open pages request the view every second. */
+function cachegroupsOf(config: MonitoringConfig): readonly CachegroupName[] {
+  const names = known.get(config) ?? [...new Set([...config.caches.values()].map(({ cachegroup }) => cachegroup))].sort();
+  known.set(config, names);
+  return names;
 }

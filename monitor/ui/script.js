@@ -116,6 +116,7 @@ function show() {
   services.filter(state);
   events.filter(state);
   drawGroups();
+  if (state.view === 'trends') trendsReader.hurry();
   drawTrends();
   drawer.show(state.cache);
   if (state.help && !help.open) help.showModal();
@@ -209,7 +210,7 @@ const groupsReader = new Reader({
 });
 const trendsReader = new Reader({
   route: 'api/trends',
-  everyMs: 7500,
+  everyMs: 15_000,
   show: (document) => {
     trend = document;
     showRecentTraffic(trend);

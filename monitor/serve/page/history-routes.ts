@@ -24,6 +24,12 @@ export const incidentsReply = (query: Query, log: ChangeLog): Reply =>
     return { count, items: incidents };
   });
 
+/** The body of `/api/incidents` without parameters. Every open page requests it. */
+export function* latestIncidents(log: ChangeLog): Work<Buffer> {
+  const { count, incidents } = yield* incidentsOf(log.changes.toReversed(), USUAL_INCIDENTS);
+  return Buffer.from(JSON.stringify({ count, incidents }));
+}
+
 /** `/api/changes`: the single changes that pass the filter of the query, newest first. */
 export const changesReply = (query: Query, log: ChangeLog): Reply =>
   listReply(query, 'changes', function* ({ filter, limit }) {

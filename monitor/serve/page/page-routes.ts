@@ -1,7 +1,9 @@
+import { cacheName } from '../../../common/ids.ts';
 import type { Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
 import { type Prepared, PreparedBody } from '../http/prepared-body.ts';
+import type { Query } from '../http/query.ts';
 import { json } from '../http/reply.ts';
 import { answerSlicer } from '../http/stream-pieces.ts';
 import { bytesOf } from '../http/text-pieces.ts';
@@ -9,7 +11,7 @@ import type { Served } from '../served.ts';
 import { cacheDetail, cacheHistory } from './cache-detail.ts';
 import { cacheIndexParts } from './cache-index.ts';
 import { type CacheTableSource, cacheTableParts } from './cache-table.ts';
-import { changesReply, incidentsReply, trendsText } from './history-routes.ts';
+import { changesReply, incidentsReply, latestIncidents, trendsText } from './history-routes.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 import { serviceTableParts } from './service-table.ts';
 import { kbpsElsewhere, type SharedFigures, totalsOf } from './shared-figures.ts';
@@ -43,6 +45,11 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     capacityKbps,
     kbpsElsewhere: (state) => kbpsElsewhere(served, state),
   });
+  /** Avoids a search through all caches. OFFLINE ones have no state to look up. */
+  const detailSource = (query: Query): CacheTableSource => {
+    const state = states.get(cacheName(query.get('name')?.[0] ?? ''));
+    return state === undefined ? tableSource() : { ...tableSource(), caches: [state] };
+  };
   const caches = ofStates(() => cacheTableParts(tableSource()));
   const services = ofStates(() =>
     serviceTableParts({
@@ -54,6 +61,7 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
       statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
     }),
   );
+  const incidents = kept(version, () => latestIncidents(cdnHistory.log));
   const index = kept(
     () => states.pollersRevision,
     () => bytesOf(cacheIndexParts(states.configured)),
@@ -94,11 +102,13 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
     // It is too short to be worth compressing.
     open('/api/overview', async () => ({ ...json(overview(await sharedCounts())), isPlain: true })),
     open('/api/caches', () => json(caches())),
-    open('/api/cache', ({ query }) => cacheDetail(query, tableSource())),
+    open('/api/cache', ({ query }) => cacheDetail(query, detailSource(query))),
     open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),
     open('/api/cache-index', () => json(index())),
     open('/api/delivery-services', () => json(services())),
-    open('/api/incidents', ({ query }) => incidentsReply(query, cdnHistory.log)),
+    open('/api/incidents', ({ query }) =>
+      query.size === 0 ? json(incidents()) : incidentsReply(query, cdnHistory.log),
+    ),
     open('/api/changes', ({ query }) => changesReply(query, cdnHistory.log)),
     open('/api/trends', () => json(trends())),
   ];

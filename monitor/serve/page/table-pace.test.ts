@@ -28,7 +28,7 @@ it('a changed verdict does not wait for that', () => {
 });
 
 it('verdicts that keep changing get only a few early versions', () => {
-  assert.deepEqual(versions(10_000, (second) => second).slice(0, 4), [0, 2, 4, 6]);
+  assert.deepEqual(versions(10_000, (second) => second).slice(0, 3), [0, 3, 6]);
   assert.ok(versions(10_000, (second) => second).length <= 10);
 });
 

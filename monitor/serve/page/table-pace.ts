@@ -2,9 +2,9 @@
 const INTERVAL_MS_PER_CACHE = 1;
 const LEAST_INTERVAL_MS = 1000;
 
-/** After a quiet time, changed verdicts get this many versions early, each a fifth of the interval after the last. */
-const EARLY_VERSIONS = 4;
-const EARLY_SHARE = 0.2;
+/** After a quiet time, changed verdicts get this many versions early, each a quarter of the interval after the last. */
+const EARLY_VERSIONS = 3;
+const EARLY_SHARE = 0.25;
 
 /**
  * Decides when the tables and counts of the web UI are made again. Making them takes time for each cache, so a

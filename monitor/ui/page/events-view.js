@@ -123,7 +123,7 @@ export class EventsView {
   #makeReaders() {
     return {
       beside: new Reader({
-        route: `api/incidents?limit=${LINES.beside}`,
+        route: 'api/incidents',
         everyMs: 5000,
         show: ({ incidents }) => {
           this.#latest = withEarlier(this.#latest, incidents, LINES.beside);
