@@ -80,7 +80,7 @@ export const phases: readonly Phase[] = [
   },
   {
     name: 'browser-slow',
-    about: 'tests of the web UI that wait for timeouts, or need thousands of caches',
+    about: 'tests of the web UI for which CI has no time',
     isOnRequest: true,
     jobs: () => filesIn(SLOW_BROWSER_TESTS),
   },

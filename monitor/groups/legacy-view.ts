@@ -54,7 +54,8 @@ const known = new WeakMap<MonitoringConfig, readonly CachegroupName[]>();
 
 /** Sorted. Found once for each config, because open pages request the view every second. */
 function cachegroupsOf(config: MonitoringConfig): readonly CachegroupName[] {
-  const names = known.get(config) ?? [...new Set([...config.caches.values()].map(({ cachegroup }) => cachegroup))].sort();
+  const names =
+    known.get(config) ?? [...new Set([...config.caches.values()].map(({ cachegroup }) => cachegroup))].sort();
   known.set(config, names);
   return names;
 }

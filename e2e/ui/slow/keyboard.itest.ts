@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../../common/testing/waiting.ts';
-import { views } from '../../monitor/ui/page/page-state.js';
-import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
-import { watchCdn } from './testing/watched-cdn.ts';
+import { until } from '../../../common/testing/waiting.ts';
+import { views } from '../../../monitor/ui/page/page-state.js';
+import { desktop, launchBrowser, missingBrowser, openPage } from '../browser.ts';
+import { watchCdn } from '../testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: the page by keys: ${missingBrowser}`);
 
