@@ -1,15 +1,15 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
-import { steadyMs } from '../common/steady-clock.ts';
+import { monotonicNow } from '../common/monotonic-clock.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { Work } from '../common/work.ts';
 import type { Settings } from './config/settings.ts';
 import { shortHostname } from './config/short-hostname.ts';
 import { legacyView } from './groups/legacy-view.ts';
 import { CacheStates } from './health/cache-states.ts';
-import { Contact } from './health/contact.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
-import { Gate, type GateScope } from './health/gate.ts';
+import { type GateScope, ReadinessGate } from './health/gate.ts';
+import { IsolationDetector } from './health/isolation-detector.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import { DistributedPolling } from './intake/distributed-polling.ts';
 import type { AppliedConfig } from './intake/health-config.ts';
@@ -59,7 +59,7 @@ const NONE: ReadonlySet<CacheName> = new Set();
  */
 export class Availability {
   readonly states: CacheStates;
-  readonly contact = new Contact();
+  readonly contact = new IsolationDetector();
   readonly peering: Peering;
   readonly combined: CombinedStates;
   readonly history = new CdnHistory();
@@ -67,7 +67,7 @@ export class Availability {
   readonly distributed: DistributedPolling | null;
   /** null: legacy mode, no statistics, or a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
-  readonly #gate: Gate;
+  readonly #gate: ReadinessGate;
   readonly #options: AvailabilityOptions;
   #hasServices = false;
   /** Whether the states are partly those of the previous snapshot or assignment. */
@@ -103,13 +103,13 @@ export class Availability {
     this.distributed = distributedPolling ? this.#newDistributed() : null;
     const exchanges = statPolling && developerCaches.length === 0;
     this.exchange = this.distributed !== null && exchanges ? this.#newExchange(this.distributed) : null;
-    this.#gate = new Gate(
+    this.#gate = new ReadinessGate(
       this.states,
       () =>
         this.#hasServices
           ? (this.peering.unasked() ?? this.exchange?.unasked() ?? null)
           : 'the first snapshot is being applied',
-      () => this.contact.lostBecause(steadyMs()),
+      () => this.contact.lostBecause(monotonicNow()),
       options.onNews,
     );
   }

@@ -22,18 +22,18 @@ async function compare(options: CompareOptions, ended: AbortSignal): Promise<Exi
     options.metricsPort === null ? null : await serveMetrics(options.metricsPort, run, () => newest);
   const [shownOurs, shownTheirs] = [ours, theirs].map(withoutCredentials);
   console.log(`comparing every ${intervalMs} ms\n  ours   ${shownOurs}\n  theirs ${shownTheirs}`);
-  const startMs = steadyMs();
+  const startMs = monotonicMs();
   while (!ended.aborted) {
-    const sampleMs = steadyMs();
+    const sampleMs = monotonicMs();
     const [our, their] = await Promise.all([fetcher.fetch(ours), fetcher.fetch(theirs)]);
     newest = run.take({ ours: our, theirs: their }, sampleMs);
     for (const line of report.linesOf(newest, sampleMs)) console.log(line);
-    const pauseMs = Math.max(0, sampleMs + intervalMs - steadyMs());
+    const pauseMs = Math.max(0, sampleMs + intervalMs - monotonicMs());
     // The signal ends the pause; the loop sees it.
     await sleep(pauseMs, undefined, { signal: ended }).catch(() => {});
   }
   run.disagreements.finish();
-  for (const line of summaryOf(run, toleranceMs, steadyMs() - startMs)) console.log(line);
+  for (const line of summaryOf(run, toleranceMs, monotonicMs() - startMs)) console.log(line);
   await fetcher.close();
   server?.close();
   server?.closeAllConnections();
@@ -41,7 +41,7 @@ async function compare(options: CompareOptions, ended: AbortSignal): Promise<Exi
 }
 
 /** Wall-clock time that no correction of the clock disturbs. */
-const steadyMs = (): number => performance.timeOrigin + performance.now();
+const monotonicMs = (): number => performance.timeOrigin + performance.now();
 
 async function serveMetrics(
   port: number,

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { CdnName, GroupName } from '../common/ids.ts';
-import { cdnName, groupName } from '../common/ids.ts';
+import { type CdnName, cdnName, type GroupName, groupName } from '../common/ids.ts';
 import { KubeApi } from '../common/kube/api.ts';
 import type { Credentials } from '../common/kube/credentials.ts';
 import type { KubeObject, Lease, Stored } from '../common/kube/objects.ts';
@@ -9,12 +8,13 @@ import { CONFIG_MAPS, LEASES } from '../common/kube/resource.ts';
 import type { Change } from '../common/kube/store.ts';
 import { KubeTransport } from '../common/kube/transport.ts';
 import type { TrafficMonitorGroup } from './api/v1alpha1/trafficmonitorgroup.ts';
+import { ClusterCache, OURS } from './cluster-cache.ts';
+import { Controllers, type Queues } from './controllers.ts';
 import { EventRecorder } from './kube/events.ts';
 import { Informers } from './kube/informers.ts';
 import { PODS } from './kube/kinds.ts';
 import { type ElectionTiming, LeaderElection } from './kube/leader-election.ts';
 import { serviceAccountOwner } from './kube/service-account-owner.ts';
-import { Leading, type Queues } from './leading.ts';
 import type { OperatorLog } from './log.ts';
 import { Applier } from './reconcile/applier.ts';
 import { DeadMonitors } from './reconcile/dead-monitors.ts';
@@ -28,7 +28,6 @@ import { GroupMetrics } from './serve/group-metrics.ts';
 import { OperatorMetrics } from './serve/metrics.ts';
 import { OperatorServer } from './serve/server.ts';
 import type { OperatorSettings } from './settings.ts';
-import { OURS, World } from './world.ts';
 
 export interface OperatorOptions {
   readonly settings: OperatorSettings;
@@ -64,7 +63,7 @@ export class Operator {
   readonly #metrics = new OperatorMetrics();
   readonly #groupMetrics = new GroupMetrics(this.#metrics.registry);
   readonly #informers: Informers;
-  readonly #world: World;
+  readonly #world: ClusterCache;
   readonly #api: KubeApi;
   readonly #tellingApi: KubeApi;
   readonly #events: EventRecorder;
@@ -78,7 +77,7 @@ export class Operator {
   readonly #live = new Set<string>();
   /** Kept while another operator leads, so that a group that dies meanwhile is known as dead. */
   readonly #firstSeen = new FirstSeen();
-  #leading: Leading | null = null;
+  #leading: Controllers | null = null;
   #pulse: NodeJS.Timeout | null = null;
 
   constructor(options: OperatorOptions) {
@@ -97,7 +96,7 @@ export class Operator {
       log: log.of('watch'),
       observer: this.#metrics.reflectors,
     });
-    this.#world = new World(this.#informers, settings.namespace, {
+    this.#world = new ClusterCache(this.#informers, settings.namespace, {
       onGroup: (change) => this.#onGroup(change),
       onLease: (change) => this.#onLease(change),
       onPod: ({ object }) => this.#touchOwner(object, PODS.kind),
@@ -189,7 +188,7 @@ export class Operator {
 
   #lead(): void {
     if (this.#leading !== null) return;
-    const leading = new Leading(this.#contextOf(), this.#metrics, this.#election);
+    const leading = new Controllers(this.#contextOf(), this.#metrics, this.#election);
     this.#leading = leading;
     for (const group of this.#world.groups.values()) this.#touch(group.metadata.name, group.spec.cdn);
   }

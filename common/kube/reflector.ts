@@ -1,7 +1,7 @@
 import { type Clock, monotonicClock } from '../clock.ts';
 import type { Log } from '../log.ts';
+import { LogThrottle } from '../log-throttle.ts';
 import { messageOf } from '../message-of.ts';
-import { Notices } from '../notices.ts';
 import type { KubeApi } from './api.ts';
 import { AbandonedError, ApiError, isExpired, UnreadableError } from './api-error.ts';
 import { Backoff } from './backoff.ts';
@@ -88,7 +88,7 @@ export class Reflector<T extends KubeObject> {
   readonly #random: () => number;
   readonly #backoff: Backoff;
   readonly #delivery: ChangeDelivery<T>;
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   readonly #stop = new AbortController();
   /** Of the watch that is open. */
   #watching = new AbortController();
@@ -200,7 +200,7 @@ export class Reflector<T extends KubeObject> {
     if (isOld || error instanceof UnreadableError) this.#resourceVersion = null;
     observer?.failed?.(resource.kind, during);
     const pauseMs = this.#pauseAfter(error);
-    if (!isOld && this.#notices.due(this.#topic, messageOf(error), this.#clock.now())) {
+    if (!isOld && this.#notices.shouldLog(this.#topic, messageOf(error), this.#clock.now())) {
       log.warning(
         `${this.#topic}: ${messageOf(error)}; the last known state stays in force, next try in ${Math.round(pauseMs)} ms`,
       );
@@ -286,7 +286,7 @@ export class Reflector<T extends KubeObject> {
   /** The server answered, so the last failure is over. */
   #heard(): void {
     this.#heardMs = this.#clock.now();
-    if (this.#notices.works(this.#topic)) this.#options.log.info(`${this.#topic}: works again`);
+    if (this.#notices.reset(this.#topic)) this.#options.log.info(`${this.#topic}: works again`);
   }
 
   #handOut(changes: readonly Change<T>[]): void {

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { profileName } from '../ids.ts';
 import { BackupFiles } from './backup-files.ts';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import { until } from './testing/feed-harness.ts';
 import { crConfigText, goMonitoringBackup, monitoringDocument } from './testing/fixtures.ts';
 
@@ -16,8 +16,8 @@ const bytes = {
 };
 
 const documents = {
-  crConfig: new KeptDocument(bytes.crConfig),
-  monitoring: new KeptDocument(bytes.monitoring),
+  crConfig: new GzippedDocument(bytes.crConfig),
+  monitoring: new GzippedDocument(bytes.monitoring),
 };
 
 async function setUp(t: TestContext) {
@@ -40,7 +40,7 @@ test('a document is not written again, unless its file is gone', async (t) => {
   const { paths, files } = await setUp(t);
   await files.save(documents);
   const { ino } = await stat(paths.crConfig);
-  await files.save({ ...documents, crConfig: new KeptDocument(bytes.crConfig) });
+  await files.save({ ...documents, crConfig: new GzippedDocument(bytes.crConfig) });
   assert.equal((await stat(paths.crConfig)).ino, ino);
   await rm(paths.crConfig);
   await files.save(documents);
@@ -104,7 +104,10 @@ test('a disk that does not answer does not block callers, and is used again when
 test('our files and those of the Go Traffic Monitor are read with their thresholds', async (t) => {
   const { paths, files } = await setUp(t);
   for (const monitoring of [monitoringDocument(), goMonitoringBackup()]) {
-    await files.save({ ...documents, monitoring: new KeptDocument(Buffer.from(JSON.stringify(monitoring))) });
+    await files.save({
+      ...documents,
+      monitoring: new GzippedDocument(Buffer.from(JSON.stringify(monitoring))),
+    });
     const loaded = await new BackupFiles(paths).load();
     assert.equal(loaded.crConfig.stats.date, 100);
     assert.equal(loaded.monitoring.profiles.get(profileName('EDGE1'))?.thresholds.length, 2);

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { messageOf } from '../message-of.ts';
 import { crConfigProblem, decodeCrConfig, loadCrConfig } from './cr-config.ts';
 import { decodeMonitoringBytes, loadMonitoring } from './decode-monitoring.ts';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfig, MonitoringConfig } from './monitoring.ts';
 
 /** If a path is empty, that document is not kept. */
@@ -14,7 +14,7 @@ export interface BackupPaths {
 
 export interface BackupDocuments {
   readonly monitoring: MonitoringConfig;
-  readonly monitoringDocument: KeptDocument;
+  readonly monitoringDocument: GzippedDocument;
   readonly crConfig: CrConfig;
 }
 
@@ -38,7 +38,7 @@ export class BackupFiles {
   readonly #patienceMs: number;
   #waitsForDisk = false;
   /** Path → what is in that file. */
-  readonly #written = new Map<string, KeptDocument>();
+  readonly #written = new Map<string, GzippedDocument>();
 
   constructor(paths: BackupPaths, patienceMs = PATIENCE_MS) {
     this.#paths = paths;
@@ -53,13 +53,16 @@ export class BackupFiles {
    * @throws Error naming the file; the other file is written nevertheless
    * @throws Error if the disk does not answer
    */
-  save(documents: { readonly crConfig: KeptDocument; readonly monitoring: KeptDocument }): Promise<void> {
+  save(documents: {
+    readonly crConfig: GzippedDocument;
+    readonly monitoring: GzippedDocument;
+  }): Promise<void> {
     return this.#patiently(() => this.#saveBoth(documents));
   }
 
   async #saveBoth(documents: {
-    readonly crConfig: KeptDocument;
-    readonly monitoring: KeptDocument;
+    readonly crConfig: GzippedDocument;
+    readonly monitoring: GzippedDocument;
   }): Promise<void> {
     const results = await Promise.allSettled([
       this.#saveOne(this.#paths.monitoring, documents.monitoring),
@@ -71,7 +74,7 @@ export class BackupFiles {
     if (problems.length > 0) throw new Error(problems.join('; '));
   }
 
-  async #saveOne(file: string, document: KeptDocument): Promise<void> {
+  async #saveOne(file: string, document: GzippedDocument): Promise<void> {
     if (file === '') return;
     try {
       const known = this.#written.get(file);
@@ -94,11 +97,11 @@ export class BackupFiles {
     const files = await this.#patiently(
       async () => [await read(paths.monitoring), await read(paths.crConfig)] as const,
     );
-    const monitoringDocument = await KeptDocument.of(files[0]);
+    const monitoringDocument = await GzippedDocument.of(files[0]);
     const monitoring = await loadMonitoring(monitoringDocument).catch(
       unusable(`backup file ${paths.monitoring}`),
     );
-    const crConfig = await loadCrConfig(await KeptDocument.of(files[1]))
+    const crConfig = await loadCrConfig(await GzippedDocument.of(files[1]))
       .then(complete)
       .catch(unusable(`backup file ${paths.crConfig}`));
     return { monitoring, monitoringDocument, crConfig };
@@ -144,8 +147,8 @@ export class BackupFiles {
  * @throws Error naming the one that cannot be used, and what is wrong with it
  */
 export function decodeBackup(
-  monitoringDocument: KeptDocument,
-  crConfigDocument: KeptDocument,
+  monitoringDocument: GzippedDocument,
+  crConfigDocument: GzippedDocument,
   names: { readonly monitoring: string; readonly crConfig: string },
 ): BackupDocuments {
   const monitoring = naming(names.monitoring, () => decodeMonitoringBytes(monitoringDocument.unpack()));

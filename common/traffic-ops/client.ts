@@ -2,8 +2,8 @@ import type { CdnName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
 import { documentSlicer } from './answer-body.ts';
 import { TrafficOpsError } from './errors.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 import { parseDocument } from './json-document.ts';
-import type { KeptDocument } from './kept-document.ts';
 import { type OwnCdn, ownCdn } from './own-cdn.ts';
 import { type Connection, TrafficOpsSession } from './session.ts';
 
@@ -20,12 +20,12 @@ export interface TrafficOpsClientOptions {
   readonly now?: () => number;
 }
 
-export type Decode<Value> = (document: KeptDocument) => Value | Promise<Value>;
+export type Decode<Value> = (document: GzippedDocument) => Value | Promise<Value>;
 
 export interface Fetched<Value> {
   readonly value: Value;
   /** What it was decoded from: the value of `response`, byte for byte. */
-  readonly document: KeptDocument;
+  readonly document: GzippedDocument;
   /** `ip:port` of Traffic Ops, empty if unknown. */
   readonly remoteAddress: string;
 }

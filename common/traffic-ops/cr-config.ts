@@ -1,12 +1,12 @@
 import { type CacheName, cacheName } from '../ids.ts';
 import { keysOf } from '../large-json.ts';
 import { messageOf } from '../message-of.ts';
-import { SharedTexts } from '../shared-texts.ts';
+import { StringInterner } from '../string-interner.ts';
 import { finish, mapOf, type Work } from '../work.ts';
 import { documentSlicer } from './answer-body.ts';
 import { FieldError, Fields } from './fields.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 import { parseDocument } from './json-document.ts';
-import type { KeptDocument } from './kept-document.ts';
 import type { CrConfig, CrConfigStats } from './monitoring.ts';
 
 /** The CDN snapshot cannot be used. */
@@ -19,11 +19,11 @@ export class CrConfigError extends Error {
  *
  * @throws CrConfigError if it is no JSON object, or a field of `stats` has the wrong type
  */
-export const decodeCrConfig = (document: KeptDocument): CrConfig =>
+export const decodeCrConfig = (document: GzippedDocument): CrConfig =>
   finish(decode(document, document.unpack()));
 
 /** The same, without blocking the event loop. */
-export const loadCrConfig = async (document: KeptDocument): Promise<CrConfig> =>
+export const loadCrConfig = async (document: GzippedDocument): Promise<CrConfig> =>
   documentSlicer.run(decode(document, await document.unpackAside()));
 
 /** Drops all but `stats` and the statuses of caches while the document is parsed. */
@@ -36,7 +36,7 @@ function condense([top, ...below]: readonly string[], value: unknown): unknown {
 const statusIn = (server: unknown): unknown =>
   typeof server === 'object' && server !== null && 'status' in server ? server.status : '';
 
-function* decode(document: KeptDocument, bytes: Buffer): Work<CrConfig> {
+function* decode(document: GzippedDocument, bytes: Buffer): Work<CrConfig> {
   try {
     const value = yield* parseDocument(bytes, condense);
     const fields = new Fields(value, 'CRConfig');
@@ -54,7 +54,7 @@ function* decode(document: KeptDocument, bytes: Buffer): Work<CrConfig> {
 
 /** A status of a wrong type is left out: a monitor needs none here. */
 function decodeStatuses(servers: Readonly<Record<string, unknown>>): Work<Map<CacheName, string>> {
-  const shared = new SharedTexts();
+  const shared = new StringInterner();
   return mapOf(keysOf(servers), (name) => {
     const status = statusIn(servers[name]);
     return [cacheName(name), typeof status === 'string' ? shared.text(status) : ''];

@@ -1,13 +1,13 @@
 import { cachegroupName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
-import { SharedTexts } from '../shared-texts.ts';
+import { StringInterner } from '../string-interner.ts';
 import { finish, mapOf, mapped, type Work } from '../work.ts';
 import { documentSlicer } from './answer-body.ts';
 import { decodeProfile } from './decode-profiles.ts';
 import { decodeCache, decodeDeliveryService, decodeMonitor } from './decode-servers.ts';
 import { FieldError, Fields, wrongType } from './fields.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 import { parseDocument } from './json-document.ts';
-import type { KeptDocument } from './kept-document.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
 
@@ -24,13 +24,13 @@ export class MonitoringError extends Error {
  * @throws MonitoringError naming the place and the value, or the rule that is broken
  */
 export const decodeMonitoring = (value: unknown): MonitoringConfig =>
-  finish(validated(value, new SharedTexts()));
+  finish(validated(value, new StringInterner()));
 
 /** As `decodeMonitoring`, from JSON text. @throws MonitoringError also if it is no JSON */
 export const decodeMonitoringBytes = (bytes: Buffer): MonitoringConfig => finish(decodeBytes(bytes));
 
 /** The same, without blocking the event loop. */
-export const loadMonitoring = async (document: KeptDocument): Promise<MonitoringConfig> =>
+export const loadMonitoring = async (document: GzippedDocument): Promise<MonitoringConfig> =>
   documentSlicer.run(decodeBytes(await document.unpackAside()));
 
 /** A cache that was decoded while the document was parsed: as JSON, all of them would take ten times the memory. */
@@ -43,7 +43,7 @@ class DecodedCache {
 }
 
 function* decodeBytes(bytes: Buffer): Work<MonitoringConfig> {
-  const shared = new SharedTexts();
+  const shared = new StringInterner();
   const condense = (path: readonly string[], member: unknown): unknown => {
     if (path.length !== 1 || path[0]?.toLowerCase() !== 'trafficservers') return member;
     try {
@@ -62,14 +62,14 @@ function* decodeBytes(bytes: Buffer): Work<MonitoringConfig> {
   return yield* validated(value, shared);
 }
 
-function* validated(value: unknown, shared: SharedTexts): Work<MonitoringConfig> {
+function* validated(value: unknown, shared: StringInterner): Work<MonitoringConfig> {
   const config = yield* decode(value, shared);
   const problem = monitoringProblem(config);
   if (problem !== undefined) throw new MonitoringError(problem);
   return config;
 }
 
-function* decode(value: unknown, shared: SharedTexts): Work<MonitoringConfig> {
+function* decode(value: unknown, shared: StringInterner): Work<MonitoringConfig> {
   try {
     const top = new Fields(value, '');
     const each = <Item>(key: string, read: (fields: Fields) => Item): Work<Item[]> =>

@@ -1,21 +1,21 @@
-import type { KeptDocument } from './kept-document.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 
 /**
  * Remembers the result for the last document, a value or an error. Decoding a large CDN again would cost far
  * more than fetching it.
  */
 export class DecodeOnce<Value> {
-  readonly #decode: (document: KeptDocument) => Value | Promise<Value>;
-  #last: { readonly document: KeptDocument; readonly result: Promise<Value> } | undefined;
+  readonly #decode: (document: GzippedDocument) => Value | Promise<Value>;
+  #last: { readonly document: GzippedDocument; readonly result: Promise<Value> } | undefined;
 
-  constructor(decode: (document: KeptDocument) => Value | Promise<Value>) {
+  constructor(decode: (document: GzippedDocument) => Value | Promise<Value>) {
     this.#decode = decode;
   }
 
   /** @param accepted the document in force: Traffic Ops may return to it after it sent another one */
   async decode(
-    document: KeptDocument,
-    accepted: { readonly document: KeptDocument; readonly value: Value } | undefined,
+    document: GzippedDocument,
+    accepted: { readonly document: GzippedDocument; readonly value: Value } | undefined,
   ): Promise<Value> {
     if (accepted?.document.equals(document)) return accepted.value;
     if (!this.#last?.document.equals(document))

@@ -6,7 +6,7 @@ import {
   monitorName,
   profileName,
 } from '../ids.ts';
-import type { SharedTexts } from '../shared-texts.ts';
+import type { StringInterner } from '../string-interner.ts';
 import { Fields } from './fields.ts';
 import type {
   CacheServer,
@@ -17,7 +17,7 @@ import type {
 } from './monitoring.ts';
 
 /** One element of `trafficServers`; rule: reference 2.4. @throws FieldError */
-export function decodeCache(server: Fields, shared: SharedTexts): CacheServer {
+export function decodeCache(server: Fields, shared: StringInterner): CacheServer {
   const name = server.string('hostName');
   server.call(name);
   const hashId = server.string('hashId');
@@ -48,7 +48,7 @@ const assignedOf = (server: Fields): readonly DeliveryServiceId[] =>
     );
   });
 
-function decodeInterface(networkInterface: Fields, shared: SharedTexts): NetworkInterface {
+function decodeInterface(networkInterface: Fields, shared: StringInterner): NetworkInterface {
   const name = networkInterface.string('name');
   networkInterface.call(name);
   return {
@@ -60,7 +60,7 @@ function decodeInterface(networkInterface: Fields, shared: SharedTexts): Network
   };
 }
 
-function decodeAddress(address: Fields, shared: SharedTexts): InterfaceAddress {
+function decodeAddress(address: Fields, shared: StringInterner): InterfaceAddress {
   return {
     address: address.string('address'),
     gateway: shared.text(address.optionalString('gateway') ?? null),

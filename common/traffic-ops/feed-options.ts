@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.ts';
 import type { Log } from '../log.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
-import type { KeptDocument } from './kept-document.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
 import type { Connection } from './session.ts';
@@ -49,7 +49,7 @@ export interface TrafficOpsFeedOptions {
    * logged and the snapshot counts as taken. It must not await `stop()`, which waits for it.
    * `monitoringDocument`: the monitoring config as Traffic Ops sent it.
    */
-  readonly onSnapshot: (snapshot: Snapshot, monitoringDocument: KeptDocument) => void | Promise<void>;
+  readonly onSnapshot: (snapshot: Snapshot, monitoringDocument: GzippedDocument) => void | Promise<void>;
   /** Deadline of one exchange with Traffic Ops; default: 10,000, as in the contract. */
   readonly requestTimeoutMs?: number;
   /** Limit of one answer of Traffic Ops; undefined: 128 MiB. */

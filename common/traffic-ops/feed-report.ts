@@ -1,6 +1,6 @@
 import type { CacheName, CdnName } from '../ids.ts';
 import type { Log } from '../log.ts';
-import { Notices } from '../notices.ts';
+import { LogThrottle } from '../log-throttle.ts';
 import { isInterval, LONGEST_GIVEN_MS, SHORTEST_GIVEN_MS } from './backoff.ts';
 import type { Snapshot } from './monitoring.ts';
 
@@ -8,7 +8,7 @@ import type { Snapshot } from './monitoring.ts';
 export class FeedReport {
   readonly #log: Log;
   readonly #now: () => number;
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
 
   constructor(log: Log, now: () => number) {
     this.#log = log;
@@ -38,7 +38,7 @@ export class FeedReport {
   }
 
   trafficOpsWorks(): void {
-    if (this.#notices.works('traffic-ops')) this.#log.info('Traffic Ops works again');
+    if (this.#notices.reset('traffic-ops')) this.#log.info('Traffic Ops works again');
   }
 
   accepted(snapshot: Snapshot): void {
@@ -80,7 +80,7 @@ export class FeedReport {
   }
 
   backupWritten(): void {
-    this.#notices.works('backup-write');
+    this.#notices.reset('backup-write');
   }
 
   backupNotUsed(problem: string): void {
@@ -92,7 +92,7 @@ export class FeedReport {
   }
 
   #due(topic: string, cause: string): boolean {
-    return this.#notices.due(topic, cause, this.#now());
+    return this.#notices.shouldLog(topic, cause, this.#now());
   }
 }
 

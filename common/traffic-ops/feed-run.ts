@@ -13,7 +13,7 @@ import { TrafficOpsError } from './errors.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
 import { type GuardConditions, lostPolls, RECENT_MS, ShrinkGuard } from './shrink-guard.ts';
@@ -277,7 +277,7 @@ export class FeedRun {
     );
     if (statuses.size > 0) {
       const changing = bytesWithStatuses(await monitoringDocument.unpackAside(), statuses);
-      monitoringDocument = await KeptDocument.of(await documentSlicer.run(changing));
+      monitoringDocument = await GzippedDocument.of(await documentSlicer.run(changing));
       const monitoring = await loadMonitoring(monitoringDocument);
       this.#state.accepted = { snapshot: { ...snapshot, monitoring }, monitoringDocument, acceptedAt };
       this.#report.statusesChanged(snapshot.cdn, statuses);
@@ -287,7 +287,7 @@ export class FeedRun {
   }
 
   /** Puts a snapshot into force. */
-  async #accept(snapshot: Snapshot, monitoringDocument: KeptDocument): Promise<void> {
+  async #accept(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
     const before = this.#state.accepted?.snapshot;
     this.#state.accepted = { snapshot, monitoringDocument, acceptedAt: this.#clock.now() };
     if (isSameSnapshot(before, snapshot)) return;
@@ -303,7 +303,7 @@ export class FeedRun {
     }
   }
 
-  async #saveBackups(crConfig: KeptDocument, monitoring: KeptDocument): Promise<void> {
+  async #saveBackups(crConfig: GzippedDocument, monitoring: GzippedDocument): Promise<void> {
     try {
       await this.#backups?.save({ crConfig, monitoring });
       this.#report.backupWritten();

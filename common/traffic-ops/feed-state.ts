@@ -1,7 +1,7 @@
 import type { CdnName } from '../ids.ts';
 import type { TrafficOpsClient } from './client.ts';
 import type { PreviousCrConfig } from './cr-config.ts';
-import type { KeptDocument } from './kept-document.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 import { LastingProblem } from './lasting-problem.ts';
 import type { Snapshot } from './monitoring.ts';
 import { ShrinkGuard } from './shrink-guard.ts';
@@ -10,7 +10,7 @@ import { SnapshotHistory } from './snapshot-history.ts';
 /** The snapshot in force. */
 export interface Accepted {
   readonly snapshot: Snapshot;
-  readonly monitoringDocument: KeptDocument;
+  readonly monitoringDocument: GzippedDocument;
   /** When Traffic Ops last confirmed it, except for statuses of caches; milliseconds since 1970. */
   readonly acceptedAt: number;
 }

@@ -5,7 +5,7 @@ import { type Clock, systemClock } from '../clock.ts';
 import { profileName } from '../ids.ts';
 import { settle } from '../testing/manual-clock.ts';
 import { decodeBackup } from './backup-files.ts';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
 import {
   CDN,
@@ -365,7 +365,7 @@ test('other options: a new login, the snapshot and the history are kept', async 
 });
 
 test('a seed is in force before the first request to Traffic Ops, and nothing older replaces it', async (t) => {
-  const kept = (text: string) => new KeptDocument(Buffer.from(text));
+  const kept = (text: string) => new GzippedDocument(Buffer.from(text));
   const seed = decodeBackup(kept(JSON.stringify(monitoringDocument())), kept(crConfigText(200)), {
     monitoring: 'a',
     crConfig: 'b',

@@ -6,7 +6,7 @@ import type {
   MonitorName,
   ProfileName,
 } from '../ids.ts';
-import type { KeptDocument } from './kept-document.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
 import type { MonitorParameters } from './parameters.ts';
 
 /**
@@ -120,7 +120,7 @@ export interface DeliveryService {
 /** The CDN snapshot (CRConfig) as Traffic Ops sent it, with the few fields that a monitor needs. */
 export interface CrConfig {
   /** The value of `response`, byte for byte. */
-  readonly document: KeptDocument;
+  readonly document: GzippedDocument;
   readonly stats: CrConfigStats;
   /** The caches that routers may send clients to, with their statuses; an empty status: it has none. */
   readonly caches: ReadonlyMap<CacheName, string>;

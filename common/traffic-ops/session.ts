@@ -5,8 +5,8 @@ import { alertsOf, saidBy } from './alerts.ts';
 import { documentSlicer } from './answer-body.ts';
 import { TrafficOpsError } from './errors.ts';
 import { type Answer, HttpExchange, type Request } from './exchange.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import { topLevelValueInSteps } from './json-document.ts';
-import { KeptDocument } from './kept-document.ts';
 import { SessionSecrets } from './session-secrets.ts';
 import { type Validators, validatorHeaders, validatorsOf } from './validators.ts';
 
@@ -36,7 +36,7 @@ export interface SessionOptions {
 /** The value of `response` of an answer. */
 export interface ResponseValue {
   /** The same object as last time if the content has not changed. */
-  readonly document: KeptDocument;
+  readonly document: GzippedDocument;
   readonly remoteAddress: string;
 }
 
@@ -46,7 +46,7 @@ interface Known {
   readonly validators: Validators | undefined;
   /** Of the whole body, as it was sent. */
   readonly checksum: string;
-  readonly document: KeptDocument;
+  readonly document: GzippedDocument;
 }
 
 const LOGGED_IN = 'Successfully logged in.';
@@ -204,7 +204,11 @@ export class TrafficOpsSession {
     return answer;
   }
 
-  async #documentOf(url: string, answer: Answer, known: KeptDocument | undefined): Promise<KeptDocument> {
+  async #documentOf(
+    url: string,
+    answer: Answer,
+    known: GzippedDocument | undefined,
+  ): Promise<GzippedDocument> {
     let bytes: Buffer | undefined;
     let reason = 'it has no "response"';
     try {
@@ -213,7 +217,7 @@ export class TrafficOpsSession {
       reason = messageOf(error);
     }
     if (bytes === undefined) throw this.#failed('GET', url, answer, 'decode', reason);
-    return KeptDocument.of(bytes, known);
+    return GzippedDocument.of(bytes, known);
   }
 
   /** What the server says is part of the message, without the secrets that it may repeat. */

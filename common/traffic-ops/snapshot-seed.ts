@@ -6,7 +6,7 @@ import { messageOf } from '../message-of.ts';
 import type { BackupDocuments, BackupFiles } from './backup-files.ts';
 import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
 import { decodeMonitoringBytes } from './decode-monitoring.ts';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
 import { lostPolls, RECENT_MS } from './shrink-guard.ts';
 import { pieceNames } from './snapshot-pieces.ts';
@@ -60,8 +60,8 @@ export async function seedBackupFiles(
 /** @throws Error if one of the documents could not be used as a backup file */
 function decodedSeed(
   directory: string,
-  crConfigFile: KeptDocument,
-  monitoringFile: KeptDocument,
+  crConfigFile: GzippedDocument,
+  monitoringFile: GzippedDocument,
 ): Pick<BackupDocuments, 'monitoring' | 'crConfig'> {
   let file: string = SEED_FILES.monitoring;
   try {
@@ -79,13 +79,13 @@ function decodedSeed(
 }
 
 /** null: there is no such document. If the pieces are of two snapshots, the checksum of gzip fails. */
-async function unpacked(directory: string, document: string): Promise<KeptDocument | null> {
+async function unpacked(directory: string, document: string): Promise<GzippedDocument | null> {
   try {
     const names = pieceNames(await namesIn(directory), document);
     if (names.length === 0) return null;
     const pieces = await Promise.all(names.map((name) => readFile(path.join(directory, name))));
     const packed = Buffer.concat(pieces);
-    return new KeptDocument(await unpack(packed, { maxOutputLength: MAX_UNPACKED_BYTES }), packed);
+    return new GzippedDocument(await unpack(packed, { maxOutputLength: MAX_UNPACKED_BYTES }), packed);
   } catch (error) {
     throw new Error(`snapshot seed ${path.join(directory, document)} not read: ${messageOf(error)}`, {
       cause: error,

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cacheName } from '../ids.ts';
 import { decodeMonitoring, decodeMonitoringBytes } from './decode-monitoring.ts';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import { changedStatuses, withStatuses } from './status-changes.ts';
 import { goMonitoringBackup, monitoringWithCaches } from './testing/fixtures.ts';
 
-const kept = (document: object): KeptDocument => new KeptDocument(Buffer.from(JSON.stringify(document)));
+const kept = (document: object): GzippedDocument =>
+  new GzippedDocument(Buffer.from(JSON.stringify(document)));
 
 test('the monitoring config counts first, then the CDN snapshot; without both, the old status stays', () => {
   const inForce = decodeMonitoring(monitoringWithCaches(5));

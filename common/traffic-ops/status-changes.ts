@@ -2,8 +2,8 @@ import type { CacheName } from '../ids.ts';
 import { concatenated, finish, mapped, type Work } from '../work.ts';
 import { pollingProblem } from './cache-probes.ts';
 import { Fields } from './fields.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import { parseDocument } from './json-document.ts';
-import { KeptDocument } from './kept-document.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
 
@@ -48,9 +48,9 @@ export function* changedStatusesInSteps(
 
 /** A monitoring config with other statuses of some caches. Everything else in it stays. */
 export const withStatuses = (
-  document: KeptDocument,
+  document: GzippedDocument,
   statuses: ReadonlyMap<CacheName, string>,
-): KeptDocument => new KeptDocument(finish(bytesWithStatuses(document.unpack(), statuses)));
+): GzippedDocument => new GzippedDocument(finish(bytesWithStatuses(document.unpack(), statuses)));
 
 export function* bytesWithStatuses(bytes: Buffer, statuses: ReadonlyMap<CacheName, string>): Work<Buffer> {
   const parts: Buffer[] = [];

@@ -143,7 +143,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
       newsLimitMs * 3,
     );
     console.log(`a new cache was polled by its group's monitors after ${seconds(took)}`);
-    assert.ok(took <= newsLimitMs + sampler.heldUpMs, `${took} ms`);
+    assert.ok(took <= newsLimitMs + sampler.stalledMs, `${took} ms`);
     assert.equal(await ground.polls('emea', added), false);
   });
 
@@ -206,16 +206,16 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     await faults;
     await sampler.stop();
     const { verdicts, answers, wrongs, longestMs, longestWhere, refusals } = sampler;
-    const heldUpMs = machine.longestMs;
+    const stalledMs = machine.longestMs;
     console.log(`${verdicts} verdicts in ${answers} answers; ${truth.changes} faults and recoveries`);
     console.log(
-      `a failed cache was told as available for ${longestMs.toFixed(0)} ms at the longest (${longestWhere}); bound ${boundMs} ms; an ordinary program was held up for ${heldUpMs.toFixed(0)} ms at most`,
+      `a failed cache was told as available for ${longestMs.toFixed(0)} ms at the longest (${longestWhere}); bound ${boundMs} ms; an ordinary program was held up for ${stalledMs.toFixed(0)} ms at most`,
     );
     console.log(
       `not answered with 200: ${[...refusals].map(([what, count]) => `${what} ${count}×`).join(', ') || 'never'}`,
     );
     assert.equal(wrongs.length, 0, `healthy caches told as unavailable: ${wrongs.slice(0, 10).join('\n')}`);
-    assert.ok(longestMs <= boundMs + heldUpMs, `${longestMs} ms at ${longestWhere}`);
+    assert.ok(longestMs <= boundMs + stalledMs, `${longestMs} ms at ${longestWhere}`);
     assert.ok(answers > 1000);
   });
 });

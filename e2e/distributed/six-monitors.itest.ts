@@ -161,18 +161,18 @@ describe('six monitors of three groups, while caches fail and recover', () => {
     await Promise.all([breakAndMend(), reassign(), killOne()]);
     await sampler.stop();
 
-    const { verdicts, answers, wrongs, longestMs, longestWhere, heldUpMs, refusals } = sampler;
+    const { verdicts, answers, wrongs, longestMs, longestWhere, stalledMs, refusals } = sampler;
     t.diagnostic(
       `${verdicts} verdicts in ${answers} answers; ${truth.changes} faults and recoveries; ${assignments} assignments`,
     );
     t.diagnostic(
-      `a failed cache was told as available for ${longestMs.toFixed(0)} ms at the longest (${longestWhere}); bound ${BOUND_MS} ms; the test itself was held up for ${heldUpMs.toFixed(0)} ms at most`,
+      `a failed cache was told as available for ${longestMs.toFixed(0)} ms at the longest (${longestWhere}); bound ${BOUND_MS} ms; the test itself was held up for ${stalledMs.toFixed(0)} ms at most`,
     );
     t.diagnostic(
       `not answered with 200: ${[...refusals].map(([what, count]) => `${what} ${count}×`).join(', ')}`,
     );
     assert.deepEqual(wrongs, [], 'healthy caches that were told as unavailable');
-    assert.ok(longestMs <= BOUND_MS + heldUpMs, `${longestMs} ms`);
+    assert.ok(longestMs <= BOUND_MS + stalledMs, `${longestMs} ms`);
     const victim = fleet.monitors[3]?.name ?? '';
     assert.deepEqual(
       [...refusals.keys()].filter((what) => !what.startsWith(`${victim}:`)),

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { Notices } from '../../common/notices.ts';
 import { readText, UNDECODABLE } from './file-text.ts';
 import type { OpsSettings } from './settings.ts';
 
@@ -51,7 +51,7 @@ export interface CredentialFilesOptions {
 /** Watches for credentials that are replaced while the monitor runs: a change of a Secret sends no signal. */
 export class CredentialFiles {
   readonly #options: CredentialFilesOptions;
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   #timer: NodeJS.Timeout | null = null;
 
   constructor(options: CredentialFilesOptions) {
@@ -76,7 +76,7 @@ export class CredentialFiles {
       if (isNews && inUse() === before) onChange(now);
     } catch (error) {
       const reason = messageOf(error);
-      if (this.#notices.due('credentials', reason, performance.now()))
+      if (this.#notices.shouldLog('credentials', reason, performance.now()))
         log.error(`the credentials of Traffic Ops cannot be read again: ${reason}; the old ones stay in use`);
     }
   }

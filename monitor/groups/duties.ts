@@ -3,7 +3,7 @@ import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../co
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { Handover } from './handover.ts';
 import { MemberLiveness, type MemberSign } from './member-liveness.ts';
 import { Responsibility } from './responsibility.ts';
@@ -23,7 +23,7 @@ export interface DutiesConfig {
   /** The only caches that a developer's monitor polls; null or absent: all in its share. */
   readonly onlyCaches?: ReadonlySet<CacheName> | null;
   /** All caches of the snapshot. */
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly MonitoredCache[];
   readonly protocol: HealthProtocol;
   /**
    * If no member of a group answers for this long, in ms, its caches are polled here; 0: never. The same

@@ -40,9 +40,9 @@ function word(cachegroup: string, { members = {}, groups = {}, silent = [], prot
   speakers.members.apply(Object.keys(members).map(monitorName), 1000);
   speakers.groups.apply(Object.keys(groups).map(groupName), 1000);
   for (const [name, flags] of Object.entries(members))
-    speakers.members.record({ peer: monitorName(name), endMs: 0, steadyMs: 0, outcome: answer(flags) });
+    speakers.members.record({ peer: monitorName(name), endMs: 0, monotonicMs: 0, outcome: answer(flags) });
   for (const [name, flags] of Object.entries(groups))
-    speakers.groups.record({ peer: groupName(name), endMs: 0, steadyMs: 0, outcome: answer(flags) });
+    speakers.groups.record({ peer: groupName(name), endMs: 0, monotonicMs: 0, outcome: answer(flags) });
   const responsibility = new Responsibility(
     {
       version: 1,

@@ -6,7 +6,7 @@ import {
   type DeliveryServiceId,
   deliveryServiceId,
 } from '../../common/ids.ts';
-import { SharedTexts } from '../../common/shared-texts.ts';
+import { StringInterner } from '../../common/string-interner.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 
@@ -47,7 +47,7 @@ export function* deliveryServicesInSteps(
   }
   const assigned = new Map<CacheName, readonly DeliveryServiceId[]>();
   // Most caches have the same list as others: they share one object, to save memory.
-  const shared = new SharedTexts();
+  const shared = new StringInterner();
   // Caches of one cachegroup mostly share their own list, too. Then the result is worked out once.
   const last = new Map<
     CachegroupName,

@@ -27,12 +27,12 @@ describe('the rate of a cache', () => {
       let offMs = 0;
       for (const [turn, byMs] of [0, 0, -intervalMs / 2, -3_600_000, 3_600_000].entries()) {
         offMs += byMs;
-        const steadyMs = turn * intervalMs;
+        const monotonicMs = turn * intervalMs;
         // 5 of 10 Gbit/s.
-        const sample = sampleOf({ sent: { eth0: BigInt(10 ** 12 + steadyMs * 625_000) } });
-        states.record(goodPoll({ endMs: NOW + steadyMs + offMs, steadyMs }, sample));
+        const sample = sampleOf({ sent: { eth0: BigInt(10 ** 12 + monotonicMs * 625_000) } });
+        states.record(goodPoll({ endMs: NOW + monotonicMs + offMs, monotonicMs }, sample));
         assert.equal(states.of().health.vitals?.kbpsOut, turn === 0 ? 0 : 5_000_000);
-        assert.equal(states.of().lastPollMs, NOW + steadyMs + offMs);
+        assert.equal(states.of().lastPollMs, NOW + monotonicMs + offMs);
       }
       assert.deepEqual(states.told(), ['edge-1: Protocol (IPv4) REPORTED - available (health) ']);
     });

@@ -2,8 +2,8 @@ import type { CacheName, GroupName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import { withSign } from '../parse/number-text.ts';
 import type { ParseOutcome, Sample } from '../parse/sample.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 import type { SecondOpinion } from './second-opinion.ts';
-import type { Subject } from './subject.ts';
 import type { Verdict } from './verdict.ts';
 import type { Vitals } from './vitals.ts';
 
@@ -11,14 +11,14 @@ import type { Vitals } from './vitals.ts';
 export type PollerName = 'health' | 'stat';
 
 /** A poll that ended, its answer parsed. */
-export interface PolledCache {
+export interface ParsedPoll {
   readonly cache: CacheName;
   readonly poller: PollerName;
   readonly family: Family;
   /** When the answer was complete, or the poll had failed: ms since the epoch. */
   readonly endMs: number;
   /** The same moment by the steady clock, which nobody can set: rates are computed with it. */
-  readonly steadyMs: number;
+  readonly monotonicMs: number;
   /** This monitor could not send it because it had too many files open (D153). */
   readonly isUnsent?: true;
   /** From the request to `endMs`, in ms. */
@@ -41,7 +41,7 @@ export type VerdictSource =
 
 /** What is known of one cache. A poll changes this and nothing else. */
 export interface CacheState {
-  subject: Subject;
+  subject: MonitoredCache;
   /** Whether this monitor has to poll it. Nobody polls ONLINE caches. Reference 7.5. */
   isDirect: boolean;
   /** null: nothing is known yet. */
@@ -103,7 +103,7 @@ export interface PollSummary {
   readonly isUnsent?: true;
 }
 
-export function newCacheState(subject: Subject): CacheState {
+export function newCacheState(subject: MonitoredCache): CacheState {
   return {
     subject,
     isDirect: false,
@@ -165,10 +165,10 @@ export function resultTimeMs(sample: Sample, endMs: number): number {
 /**
  * When the counters of a sample were read, for rates (D150).
  *
- * @param steadyMs end of the poll, by the steady clock
+ * @param monotonicMs end of the poll, by the steady clock
  */
-export const countersMsOf = (sample: Sample, steadyMs: number): number =>
-  sample.isLive === true ? steadyMs : resultTimeMs(sample, steadyMs);
+export const countersMsOf = (sample: Sample, monotonicMs: number): number =>
+  sample.isLive === true ? monotonicMs : resultTimeMs(sample, monotonicMs);
 
 /**
  * Current client connections, as ATS counts them. A string of digits counts too (D70), anything else is 0.

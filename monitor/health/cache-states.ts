@@ -6,12 +6,13 @@ import type { PollingProtocol } from '../config/polling-protocol.ts';
 import {
   type CacheState,
   newCacheState,
-  type PolledCache,
+  type ParsedPoll,
   type PollerName,
   REACHED,
   type VerdictSource,
 } from './cache-state.ts';
 import { type AvailabilityEvent, pollEvent } from './events.ts';
+import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
 import {
   findingOf,
   isEnough,
@@ -34,12 +35,18 @@ import {
   setOnline,
   setUpFrom,
 } from './state-changes.ts';
-import { isSameMachine, type Subject } from './subject.ts';
-import { type Finding, judge, outOfService, sameVerdict, sharedVerdict, type Verdict } from './verdict.ts';
+import {
+  judge,
+  outOfService,
+  type PollEvaluation,
+  sameVerdict,
+  sharedVerdict,
+  type Verdict,
+} from './verdict.ts';
 
 /** What the health protocol needs from an accepted snapshot. */
 export interface HealthConfig {
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly MonitoredCache[];
   readonly deliveryServices: readonly DeliveryServiceId[];
   readonly protocol: PollingProtocol;
   /** Whose polls make a cache known: the stat polls, where there are any. Reference 6.4. */
@@ -173,7 +180,7 @@ export class CacheStates {
    *
    * @returns whether its availability has changed, or the path to it was lost or restored
    */
-  record(poll: PolledCache): boolean {
+  record(poll: ParsedPoll): boolean {
     const state = this.#states.get(poll.cache);
     if (state === undefined || !state.isDirect || this.#unpollable.has(poll.cache)) return false;
     this.#polls++;
@@ -336,7 +343,7 @@ export class CacheStates {
   }
 
   /** Sets a cache down because of the config, not because of a poll. */
-  #setDown(state: CacheState, finding: Finding, nowMs: number): void {
+  #setDown(state: CacheState, finding: PollEvaluation, nowMs: number): void {
     const { subject } = state;
     const wasAvailable = isAvailable(state);
     const family = firstFamily(subject);
@@ -365,4 +372,4 @@ function namesOf(
 
 const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?? false;
 
-const firstFamily = ({ hasIpv4 }: Subject): Family => (hasIpv4 ? 'ipv4' : 'ipv6');
+const firstFamily = ({ hasIpv4 }: MonitoredCache): Family => (hasIpv4 ? 'ipv4' : 'ipv6');

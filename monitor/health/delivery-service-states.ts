@@ -1,22 +1,22 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from './events.ts';
-import type { Subject } from './subject.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 
 /** The caches of a config, with their availability at the moment at which each is read. */
 export type CountedCaches = ReadonlyMap<
   CacheName,
-  { readonly subject: Subject; readonly isAvailable: boolean }
+  { readonly subject: MonitoredCache; readonly isAvailable: boolean }
 >;
 
 /** Decides which delivery services are available as caches come and go. */
 export interface DeliveryServiceAvailability {
   /** Counts again, from all available caches. */
-  apply(ids: readonly DeliveryServiceId[], available: readonly Subject[], nowMs: number): void;
+  apply(ids: readonly DeliveryServiceId[], available: readonly MonitoredCache[], nowMs: number): void;
   /** The same in steps. Until the last one, the delivery services and their availability stay as they were. */
   applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work;
   /** A cache has become available or unavailable; called for changes only. */
-  cacheChanged(cache: Subject, isAvailable: boolean, timeMs: number): void;
+  cacheChanged(cache: MonitoredCache, isAvailable: boolean, timeMs: number): void;
   isAvailable(id: DeliveryServiceId): boolean;
   /** By name. */
   readonly sorted: readonly DeliveryServiceId[];
@@ -45,7 +45,7 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
     this.#onEvent = onEvent;
   }
 
-  apply(ids: readonly DeliveryServiceId[], available: readonly Subject[], nowMs: number): void {
+  apply(ids: readonly DeliveryServiceId[], available: readonly MonitoredCache[], nowMs: number): void {
     const caches = new Map(available.map((subject) => [subject.name, { subject, isAvailable: true }]));
     finish(this.applyInSteps(ids, caches, nowMs));
   }
@@ -67,7 +67,7 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
     this.#publish(ids, nowMs);
   }
 
-  cacheChanged({ name, deliveryServices }: Subject, isAvailable: boolean, timeMs: number): void {
+  cacheChanged({ name, deliveryServices }: MonitoredCache, isAvailable: boolean, timeMs: number): void {
     this.#count(name, isAvailable ? deliveryServices : NONE);
     if (!this.#isApplying) this.#publish(deliveryServices, timeMs);
   }

@@ -1,6 +1,6 @@
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
-import type { PolledCache } from './cache-state.ts';
-import type { Subject } from './subject.ts';
+import type { ParsedPoll } from './cache-state.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 import type { Verdict } from './verdict.ts';
 
 export type EventType = CacheEventType | 'DELIVERYSERVICE' | 'PEER' | 'DISTRIBUTED_PEER';
@@ -62,8 +62,8 @@ export class EventRing {
 
 /** The event of a poll that changes availability: reference 5.7, with the Go monitor's space at the end. */
 export function pollEvent(
-  subject: Subject,
-  { family, poller, endMs }: Pick<PolledCache, 'family' | 'poller' | 'endMs'>,
+  subject: MonitoredCache,
+  { family, poller, endMs }: Pick<ParsedPoll, 'family' | 'poller' | 'endMs'>,
   verdict: Verdict,
 ): AvailabilityEvent {
   const { isAvailable, ipv4Available, ipv6Available, status } = verdict;

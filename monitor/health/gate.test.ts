@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { CacheStates } from './cache-states.ts';
-import { Gate } from './gate.ts';
+import { ReadinessGate } from './gate.ts';
 import { configOf, failedPoll, subject } from './testing/builders.ts';
 
-function gated(lost: () => string | null = () => null): { states: CacheStates; gate: Gate } {
+function gated(lost: () => string | null = () => null): { states: CacheStates; gate: ReadinessGate } {
   const states = new CacheStates(
     () => {},
     () => {},
   );
-  return { states, gate: new Gate(states, () => null, lost) };
+  return { states, gate: new ReadinessGate(states, () => null, lost) };
 }
 
 const named = (count: number) =>
@@ -34,7 +34,7 @@ describe('the gate', () => {
   it('waits for other missing data too, but only until it opens', () => {
     const { states } = gated();
     let awaited: string | null = 'some peers not asked yet: tm-b';
-    const gate = new Gate(states, () => awaited);
+    const gate = new ReadinessGate(states, () => awaited);
     states.apply(configOf([]), 0);
     assert.equal(gate.closedBecause(), 'service still starting, some peers not asked yet: tm-b');
     awaited = null;

@@ -12,7 +12,7 @@ export type GateScope = 'all' | 'direct';
  * that are added later are unavailable until their first poll. Answers to other monitors wait for own polls
  * only. Otherwise two groups would wait for each other forever.
  */
-export class Gate {
+export class ReadinessGate {
   readonly #states: CacheStates;
   readonly #awaited: () => string | null;
   readonly #lost: () => string | null;

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
 import { healthConfigOf } from '../intake/health-config.ts';
 import { cacheServer, networkInterface, sample, snapshotOf, statesOf } from '../testing/configs.ts';
-import type { PolledCache } from './cache-state.ts';
+import type { ParsedPoll } from './cache-state.ts';
 
 const edge1 = cacheName('edge-1');
 const both = cacheServer('edge-1', { interfaces: [networkInterface(['192.0.2.1', '2001:db8::1'])] });
@@ -13,9 +13,9 @@ const second = { upFrom: groupName('amer'), text: 'down from emea, up from amer'
 /** A cache whose path over IPv4 is lost. */
 function lostOverIpv4() {
   const states = statesOf({ caches: [both] });
-  const poll = (changes: Partial<PolledCache>): boolean =>
+  const poll = (changes: Partial<ParsedPoll>): boolean =>
     states.record({
-      ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, steadyMs: 0, durationMs: 5 },
+      ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 },
       outcome: { kind: 'sample', sample: sample() },
       ...changes,
     });
@@ -58,10 +58,10 @@ describe('a cache that was overloaded when its path was lost', () => {
   it('stays down until another group has had the time to measure its bandwidth', () => {
     const limited = networkInterface(['192.0.2.1'], { maxBandwidth: 1000 });
     const states = statesOf({ caches: [cacheServer('edge-1', { interfaces: [limited] })] });
-    const poll = (at: number, changes: Partial<PolledCache>): boolean => {
-      const steadyMs = at * 1000;
+    const poll = (at: number, changes: Partial<ParsedPoll>): boolean => {
+      const monotonicMs = at * 1000;
       const sent = { sample: sample({}, BigInt(at) * 10_000_000n), kind: 'sample' } as const;
-      const times = { endMs: steadyMs, steadyMs, durationMs: 5 };
+      const times = { endMs: monotonicMs, monotonicMs, durationMs: 5 };
       states.record({ cache: edge1, poller: 'health', family: 'ipv4', ...times, outcome: sent, ...changes });
       return states.get(edge1)?.verdict?.isAvailable ?? false;
     };

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ProfileName } from '../../common/ids.ts';
 import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
 import type { Sample } from '../parse/sample.ts';
-import type { Subject } from './subject.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 import { numberOf } from './thresholds.ts';
 
 /** Caches that have just started may lack a statistic. */
@@ -29,7 +29,7 @@ export class MissingStatistics {
   }
 
   /** Takes in a good stat poll. */
-  take({ server, rawThresholds }: Subject, { stats }: Sample): void {
+  take({ server, rawThresholds }: MonitoredCache, { stats }: Sample): void {
     if (rawThresholds.length === 0) return;
     const checked = this.#checked(server.profile, rawThresholds);
     if (checked.missing.length === 0) return;

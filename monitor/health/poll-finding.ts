@@ -3,18 +3,18 @@ import {
   capacityKbpsOf,
   clientConnections,
   ownPollerState,
-  type PolledCache,
+  type ParsedPoll,
   type PollerName,
   type PollerState,
   resultTimeMs,
 } from './cache-state.ts';
 import { firstRawViolation } from './thresholds.ts';
 import type { Span } from './traffic-window.ts';
-import { type Finding, isFaultless } from './verdict.ts';
+import { isFaultless, type PollEvaluation } from './verdict.ts';
 import { vitalsOf } from './vitals.ts';
 
 /** What the last health poll found, as far as it is still known. */
-export function lastFinding({ health: { vitals, last } }: CacheState): Finding {
+export function lastFinding({ health: { vitals, last } }: CacheState): PollEvaluation {
   if (vitals === null || last === null || last.error !== null) {
     return { kind: 'error', reason: last?.error ?? 'not polled yet' };
   }
@@ -37,8 +37,8 @@ const SMALL_ERROR = 1 / 24;
 const FOR_FIGURES: Span = { polls: 1, error: 1 / 3 };
 
 /** What a poll found. A stat poll also updates `state.rawViolation`. */
-export function findingOf(state: CacheState, poll: PolledCache): Finding {
-  const { poller, outcome, endMs, steadyMs, durationMs, second } = poll;
+export function findingOf(state: CacheState, poll: ParsedPoll): PollEvaluation {
+  const { poller, outcome, endMs, monotonicMs, durationMs, second } = poll;
   if (outcome.kind === 'error') {
     if (second === undefined) return outcome;
     return {
@@ -50,7 +50,7 @@ export function findingOf(state: CacheState, poll: PolledCache): Finding {
   const timeMs = resultTimeMs(sample, endMs);
   const { monitoredInterfaces, historyPolls } = state.subject;
   const { vitals: previous, failures: missedPolls } = state[poller];
-  const arrival = { timeMs, steadyMs, durationMs, missedPolls };
+  const arrival = { timeMs, monotonicMs, durationMs, missedPolls };
   const span = poller === 'stat' ? FOR_FIGURES : { polls: historyPolls, error: SMALL_ERROR };
   const vitals = vitalsOf(sample, arrival, monitoredInterfaces, previous, span);
   // Health polls do not bring these statistics: the result of the last stat poll stays until the next (D35).
@@ -87,7 +87,7 @@ const FORGOTTEN_AFTER = 3;
 const ENOUGH_ALONE = 10;
 
 /** Keeps what later rates and figures need of a poll. */
-export function summarize(state: CacheState, poll: PolledCache, finding: Finding): void {
+export function summarize(state: CacheState, poll: ParsedPoll, finding: PollEvaluation): void {
   if (poll.isOvertaken === true) return;
   const { poller, outcome, family, endMs, durationMs } = poll;
   const own = ownPollerState(state, poller);
@@ -119,27 +119,31 @@ export const isBridged = ({ last }: PollerState, nowMs: number, intervalMs: numb
   last !== null && last.isUnsent !== true && nowMs - last.endMs < BRIDGED * intervalMs;
 
 /** When a poll began, in ms by the steady clock. */
-export const startOf = ({ steadyMs, durationMs }: PolledCache): number => steadyMs - durationMs;
+export const startOf = ({ monotonicMs, durationMs }: ParsedPoll): number => monotonicMs - durationMs;
 
 /**
  * Whether a poll hung while the other poller has begun and ended one: that one knows more. But of two health
  * polls in a row, one counts: a cache whose health polls all hang must not stay up.
  */
-export function isOutdated(state: CacheState, poll: PolledCache): boolean {
+export function isOutdated(state: CacheState, poll: ParsedPoll): boolean {
   const { poller, family } = poll;
   if (poller === 'health' && state.wasOutdated) return false;
   return state.judgedBy !== poller && startOf(poll) < state.judgedSince[family];
 }
 
 /** The time that the cache reports, if it answered; otherwise the end of the failed poll. */
-export const resultTimeOf = ({ endMs }: PolledCache, finding: Finding): number =>
+export const resultTimeOf = ({ endMs }: ParsedPoll, finding: PollEvaluation): number =>
   finding.kind === 'vitals' ? finding.vitals.timeMs : endMs;
 
 /**
  * What to judge a cache by. Health polls measure its load; a stat poll measures it over another time, and the
  * cache would go down and up with each of them. So what the last good health poll measured counts.
  */
-export function judgedFinding(state: CacheState, poller: PollerName, finding: Finding): Finding {
+export function judgedFinding(
+  state: CacheState,
+  poller: PollerName,
+  finding: PollEvaluation,
+): PollEvaluation {
   const { isAnswering, vitals, goodDurationMs } = state.health;
   if (poller === 'health' || finding.kind === 'error' || vitals === null) return finding;
   if (!isAnswering || isHealthOld(state)) return finding;
@@ -151,7 +155,7 @@ export function judgedFinding(state: CacheState, poller: PollerName, finding: Fi
  * stat poll is large, so it may be late or fail although the cache is well: the cache would go down and up
  * again with each stat poll. A problem that the answer itself reports does count.
  */
-export function isLeftToHealth(state: CacheState, poller: PollerName, finding: Finding): boolean {
+export function isLeftToHealth(state: CacheState, poller: PollerName, finding: PollEvaluation): boolean {
   if (poller === 'health' || state.health.last === null) return false;
   if (finding.kind === 'vitals' && (finding.notAvailable || finding.rawViolation !== null)) return false;
   if (!isFaultless(state.subject, finding)) return !isHealthTooRare(state);
@@ -174,7 +178,7 @@ const isHealthOld = ({ health, stat }: CacheState): boolean =>
  * Whether this first poll failed while no other monitor sees the cache down. The reason may be the network
  * path, which is new, or this monitor, which is busy starting. So a second poll decides.
  */
-export const isFailedFirstPoll = (state: CacheState, poller: PollerName, finding: Finding): boolean =>
+export const isFailedFirstPoll = (state: CacheState, poller: PollerName, finding: PollEvaluation): boolean =>
   finding.kind === 'error' && state[poller].last === null && !isSeenDownElsewhere(state);
 
 /** Reasons of the thresholds on bandwidth, and of `maxBandwidth`. */
@@ -199,7 +203,7 @@ const isSeenDownElsewhere = ({ source, verdict }: CacheState): boolean =>
 export function isEnough(
   state: CacheState,
   poller: PollerName,
-  finding: Finding,
+  finding: PollEvaluation,
   gatedBy: PollerName,
 ): boolean {
   const isBad = finding.kind === 'error' || finding.notAvailable;

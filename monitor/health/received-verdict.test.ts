@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { HealthConfig } from './cache-states.ts';
-import type { Subject } from './subject.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 import { configOf, failedPoll, goodPoll, networkInterface, sampleOf, subject } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 import type { Verdict } from './verdict.ts';
@@ -17,7 +17,7 @@ const full: Verdict = {
   status: 'REPORTED - available; eth0: maximum bandwidth exceeded',
 };
 
-const elsewhere = (changes: Partial<Omit<Subject, 'name'>> = {}): HealthConfig =>
+const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig =>
   configOf([subject(changes)], { polledElsewhere: new Set([edge1]) });
 
 function states(config: HealthConfig): WatchedStates {

@@ -1,7 +1,7 @@
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
 import { type CacheState, NEVER_POLLED, REACHED, type VerdictSource } from './cache-state.ts';
-import { type Finding, onlineVerdict } from './verdict.ts';
+import { onlineVerdict, type PollEvaluation } from './verdict.ts';
 
 export const BY_CONFIG: VerdictSource = { kind: 'config' };
 
@@ -32,7 +32,7 @@ export function setDirect(state: CacheState, isPolledHere: boolean): void {
  *
  * @returns whether the path to the cache was lost or restored
  */
-export function setUpFrom(state: CacheState, family: Family, finding: Finding): boolean {
+export function setUpFrom(state: CacheState, family: Family, finding: PollEvaluation): boolean {
   const upFrom = finding.kind === 'error' ? (finding.second?.upFrom ?? null) : null;
   const before = state.upFrom[family];
   if (upFrom !== before) state.upFrom = { ...state.upFrom, [family]: upFrom };

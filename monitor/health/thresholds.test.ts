@@ -90,7 +90,7 @@ describe('the first violated threshold', () => {
         ['eth1', { speedMbps: -1, bytesIn: 0n, bytesOut: sentByEth1 }],
       ]);
       const monitored = [{ name: 'eth0' }, { name: 'eth1' }];
-      const arrival = { timeMs: SECOND, steadyMs: SECOND, durationMs: 0, missedPolls: 0 };
+      const arrival = { timeMs: SECOND, monotonicMs: SECOND, durationMs: 0, missedPolls: 0 };
       const found = vitalsOf({ ...sample, interfaces }, arrival, monitored, null, { polls: 1, error: 1 });
       assert.equal(firstViolation([bandwidth], { vitals: found, queryTimeMs: 1 }), reason);
     });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
-import type { PolledCache } from './cache-state.ts';
+import type { ParsedPoll } from './cache-state.ts';
 import { CacheStates } from './cache-states.ts';
 import type { AvailabilityEvent } from './events.ts';
 import { configOf, failedPoll, goodPoll, SECOND, sampleOf, subject } from './testing/builders.ts';
@@ -136,7 +136,7 @@ describe('health and stat polls of one cache', () => {
 describe('a fault that only a stat poll finds', () => {
   const eth1 = { ...eth0, maxBandwidth: 5000 };
   const sent = (bytes: bigint) => sampleOf({ sent: { eth0: bytes } });
-  const faults: readonly (readonly [what: string, polls: readonly PolledCache[]])[] = [
+  const faults: readonly (readonly [what: string, polls: readonly ParsedPoll[]])[] = [
     ['no answer in time', [failedPoll({ poller: 'stat' })]],
     ['an answer that takes long', [goodPoll({ poller: 'stat', durationMs: 1500 }, sent(1000n))]],
     [

@@ -4,21 +4,21 @@ import * as fc from 'fast-check';
 import type { NetworkInterface, ServerStatus } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
-import type { Subject } from './subject.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 import { networkInterface, subject, vitals } from './testing/builders.ts';
-import { DOWN, type Finding, judge, onlineVerdict, type Verdict } from './verdict.ts';
+import { DOWN, judge, onlineVerdict, type PollEvaluation, type Verdict } from './verdict.ts';
 
-const good: Finding = {
+const good: PollEvaluation = {
   kind: 'vitals',
   vitals: vitals(),
   notAvailable: false,
   rawViolation: null,
   queryTimeMs: 12,
 };
-const failed: Finding = { kind: 'error', reason: 'timed out' };
-const unwilling: Finding = { ...good, notAvailable: true };
-const loaded: Finding = { ...good, vitals: vitals({ loadAverage: 30.5 }) };
-const sending = (kbpsOut: number, ...names: string[]): Finding => ({
+const failed: PollEvaluation = { kind: 'error', reason: 'timed out' };
+const unwilling: PollEvaluation = { ...good, notAvailable: true };
+const loaded: PollEvaluation = { ...good, vitals: vitals({ loadAverage: 30.5 }) };
+const sending = (kbpsOut: number, ...names: string[]): PollEvaluation => ({
   ...good,
   vitals: vitals({
     interfaces: names.map((name) => ({ name, kbpsOut, maxKbps: 0, hasSent: true })),
@@ -33,14 +33,15 @@ const upAlready: Verdict = {
   status: 'REPORTED - available',
 };
 
-const judged = (of: Subject, finding: Finding): Verdict => judge(of, 'ipv4', finding, null, 'both');
+const judged = (of: MonitoredCache, finding: PollEvaluation): Verdict =>
+  judge(of, 'ipv4', finding, null, 'both');
 
 describe('the status of a cache', () => {
   const noProfile = 'ERROR - server profile missing in Traffic Ops monitor config';
   const load = 'REPORTED - loadavg too high (30.50 > 25.00)';
   const table: readonly [
     changes: Parameters<typeof subject>[0],
-    finding: Finding,
+    finding: PollEvaluation,
     ok: boolean,
     text: string,
   ][] = [
@@ -74,7 +75,7 @@ describe('the status of a cache', () => {
   }
 
   it('is not good if the load is no number', () => {
-    const finding: Finding = { ...good, vitals: vitals({ loadAverage: Number.NaN }) };
+    const finding: PollEvaluation = { ...good, vitals: vitals({ loadAverage: Number.NaN }) };
     const { isAvailable, status } = judged(subject({ computedThresholds: load25 }), finding);
     assert.equal(isAvailable, false);
     assert.equal(status, 'REPORTED - loadavg too high (NaN > 25.00)');
@@ -94,7 +95,12 @@ describe('the status of a cache', () => {
 describe('a monitored interface', () => {
   const limited = (name: string, maxBandwidth: number | null): NetworkInterface =>
     networkInterface({ name, maxBandwidth });
-  const table: readonly [interfaces: NetworkInterface[], finding: Finding, ok: boolean, text: string][] = [
+  const table: readonly [
+    interfaces: NetworkInterface[],
+    finding: PollEvaluation,
+    ok: boolean,
+    text: string,
+  ][] = [
     [[limited('eth0', null)], sending(9e12, 'eth0'), true, 'REPORTED - available'],
     [[limited('eth0', 1000)], sending(1000, 'eth0'), true, 'REPORTED - available'],
     [
@@ -187,7 +193,7 @@ describe('the families of a cache', () => {
         [true, DOWN],
         [false, upAlready],
       ] as const) {
-        const verdictOn = (changes: Partial<Subject>) => {
+        const verdictOn = (changes: Partial<MonitoredCache>) => {
           const { isAvailable, ipv4Available, ipv6Available } = judge(
             subject(changes),
             polled,
@@ -207,8 +213,8 @@ describe('the families of a cache', () => {
   }
 
   type Row = [
-    polls: [Family, Finding][],
-    changes: Partial<Omit<Subject, 'name'>>,
+    polls: [Family, PollEvaluation][],
+    changes: Partial<Omit<MonitoredCache, 'name'>>,
     available: boolean,
     why: string,
   ];

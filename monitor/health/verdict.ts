@@ -1,7 +1,7 @@
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
 import type { SecondOpinion } from './second-opinion.ts';
-import type { Subject } from './subject.ts';
 import { firstViolation } from './thresholds.ts';
 import { interfaceVitals, type Vitals } from './vitals.ts';
 
@@ -44,7 +44,7 @@ export function sharedVerdict(verdict: Verdict): Verdict {
 }
 
 /** What one poll found. */
-export type Finding =
+export type PollEvaluation =
   | {
       readonly kind: 'vitals';
       readonly vitals: Vitals;
@@ -73,9 +73,9 @@ export type Finding =
  * takes it out of service is down at once over both families.
  */
 export function judge(
-  subject: Subject,
+  subject: MonitoredCache,
   family: Family,
-  finding: Finding,
+  finding: PollEvaluation,
   previous: Verdict | null,
   protocol: PollingProtocol,
 ): Verdict {
@@ -96,7 +96,7 @@ export function judge(
 }
 
 /** Whether a poll found no problem with the cache. */
-export const isFaultless = (subject: Subject, finding: Finding): boolean =>
+export const isFaultless = (subject: MonitoredCache, finding: PollEvaluation): boolean =>
   judgeServer(subject, finding).ok && interfaceProblems(subject, finding).length === 0;
 
 /** Whether a poll took one family down, and the cache is up only by an earlier poll over the other. */
@@ -109,7 +109,7 @@ export const isUpOverBoth = (verdict: Verdict | null): boolean =>
   verdict?.ipv4Available === true && verdict.ipv6Available;
 
 /** The state of an ONLINE cache, which is never polled: as configured. Reference 5.1. */
-export function onlineVerdict(subject: Subject): Verdict {
+export function onlineVerdict(subject: MonitoredCache): Verdict {
   return { isAvailable: true, ipv4Available: subject.hasIpv4, ipv6Available: subject.hasIpv6, status: '' };
 }
 
@@ -117,16 +117,16 @@ export function onlineVerdict(subject: Subject): Verdict {
  * What a received verdict means for a cache that Traffic Ops has taken out of service here. If the other monitor
  * does not know that yet, the reason is as of an own poll: `ADMIN_DOWN - available`.
  */
-export const outOfService = ({ status }: Subject, received: Verdict): Verdict => ({
+export const outOfService = ({ status }: MonitoredCache, received: Verdict): Verdict => ({
   ...DOWN,
   status: received.isAvailable ? `${status} - available` : received.status,
 });
 
-const isInService = ({ status }: Subject): boolean => status === 'REPORTED' || status === 'ONLINE';
+const isInService = ({ status }: MonitoredCache): boolean => status === 'REPORTED' || status === 'ONLINE';
 
 /** Whether the cache is up, given what is up over each family: reference 5.6. */
 function familiesAvailable(
-  subject: Subject,
+  subject: MonitoredCache,
   protocol: PollingProtocol,
   ipv4Available: boolean,
   ipv6Available: boolean,
@@ -139,7 +139,7 @@ function familiesAvailable(
 }
 
 /** The server-level rows of reference 5.5: the first that fits decides. */
-function judgeServer(subject: Subject, finding: Finding): { ok: boolean; text: string } {
+function judgeServer(subject: MonitoredCache, finding: PollEvaluation): { ok: boolean; text: string } {
   const answered = finding.kind === 'vitals' ? 'available' : 'unavailable';
   if (subject.status === 'ONLINE') return { ok: true, text: 'ONLINE - available' };
   if (subject.pollingUrl === null) {
@@ -162,7 +162,7 @@ function judgeServer(subject: Subject, finding: Finding): { ok: boolean; text: s
 const none: readonly string[] = [];
 
 /** What is wrong with monitored interfaces, as `<name>: <reason>`, in config order. */
-function interfaceProblems(subject: Subject, finding: Finding): readonly string[] {
+function interfaceProblems(subject: MonitoredCache, finding: PollEvaluation): readonly string[] {
   if (finding.kind === 'error' && (finding.second?.upFrom ?? null) !== null) return none;
   let problems: string[] | null = null;
   for (const { name, maxBandwidth } of subject.monitoredInterfaces) {

@@ -16,7 +16,7 @@ const next = (
   last: Vitals | null,
   historyPolls = 1,
 ): Vitals =>
-  vitalsOf(sample, { timeMs, steadyMs: timeMs, durationMs: 0, missedPolls: 0 }, monitored, last, {
+  vitalsOf(sample, { timeMs, monotonicMs: timeMs, durationMs: 0, missedPolls: 0 }, monitored, last, {
     polls: historyPolls,
     error: 1 / 24,
   });

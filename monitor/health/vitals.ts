@@ -40,7 +40,7 @@ export interface Arrival {
   /** ms since the epoch. */
   readonly timeMs: number;
   /** The same moment by the steady clock, which does not jump. */
-  readonly steadyMs: number;
+  readonly monotonicMs: number;
   /** From the request to the end of the answer, in ms. */
   readonly durationMs: number;
   /** Polls that have failed since the last good one. */
@@ -95,15 +95,15 @@ export function vitalsOf(
 
 function readingOf(
   { interfaces, isLive, refreshMs = 0, timestampMs }: Sample,
-  { steadyMs, durationMs, missedPolls }: Arrival,
+  { monotonicMs, durationMs, missedPolls }: Arrival,
   monitored: Monitored,
 ): Reading {
   return {
     bytesOut: monitored.map(({ name }, index) =>
       isRepeated(monitored, index) ? 0n : bytesOf(interfaces.get(name)),
     ),
-    askedMs: steadyMs - durationMs,
-    arrivedMs: steadyMs,
+    askedMs: monotonicMs - durationMs,
+    arrivedMs: monotonicMs,
     // The plugin `system_stats` may add its own time to counters that were read later (D150).
     stampMs: isLive === true || timestampMs === null || timestampMs <= 0 ? null : timestampMs,
     isLive: refreshMs === 0,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { oneStep, type Work } from '../../common/work.ts';
-import type { PolledCache } from '../health/cache-state.ts';
+import type { ParsedPoll } from '../health/cache-state.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import { LOADAVG, NET_DEV } from '../parse/testing/payloads.ts';
 import { BodyBudget } from '../poll/body-budget.ts';
@@ -18,7 +18,7 @@ function resultOf(name: string, bytes: number): PollResult {
   return {
     target: { cache: cacheName(name), fqdn: name, format: 'astats', timeoutMs: 2000, probes: [probe] },
     probe,
-    ...{ endMs: 1000, steadyMs: 1000, durationMs: 1, heldUpMs: 0 },
+    ...{ endMs: 1000, monotonicMs: 1000, durationMs: 1, stalledMs: 0 },
     outcome: { kind: 'answer', body, contentType: 'text/json' },
   };
 }
@@ -27,7 +27,7 @@ describe('the queue of large answers', () => {
   it('lets usual answers pass huge ones, and drops the largest if too many wait', async () => {
     const queue = new AnswerQueue('stat', new ShapeMemory(), new BodyBudget(6 * MIB));
     const read = new Map<string, string>();
-    const use = ({ cache, outcome }: PolledCache): Work =>
+    const use = ({ cache, outcome }: ParsedPoll): Work =>
       oneStep(() => void read.set(cache, outcome.kind === 'error' ? outcome.reason : 'sample'));
     await Promise.all([
       queue.add(resultOf('slow', 2 * MIB), function* (polled) {

@@ -1,6 +1,6 @@
 import { type CpuMeter, Slicer } from '../../common/slicer.ts';
 import type { Work } from '../../common/work.ts';
-import type { PolledCache, PollerName } from '../health/cache-state.ts';
+import type { ParsedPoll, PollerName } from '../health/cache-state.ts';
 import type { ShapeMemory } from '../parse/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import { type BodyBudget, cacheBodies } from '../poll/body-budget.ts';
@@ -39,7 +39,7 @@ export class AnswerQueue {
    * @param use gets the parsed answer, and the result, which is a failure if the answer was evicted
    * @returns the CPU time of parsing and using it, in ms
    */
-  add(result: PollResult, use: (polled: PolledCache, result: PollResult) => Work): Promise<number> {
+  add(result: PollResult, use: (polled: ParsedPoll, result: PollResult) => Work): Promise<number> {
     const bytes = result.outcome.kind === 'answer' ? result.outcome.body.length : 0;
     const waiting = new Waiting(result);
     if (!this.#budget.hold(waiting, bytes)) waiting.evict();
@@ -47,7 +47,7 @@ export class AnswerQueue {
     return slicer.run(this.#read(waiting, use), waiting).then(() => waiting.cpuMs);
   }
 
-  *#read(waiting: Waiting, use: (polled: PolledCache, result: PollResult) => Work): Work {
+  *#read(waiting: Waiting, use: (polled: ParsedPoll, result: PollResult) => Work): Work {
     this.#budget.release(waiting);
     const { result } = waiting;
     const parsing = polledCacheInSteps(result, this.#poller, this.#shapes);

@@ -7,7 +7,7 @@ import type { Assignment } from '../groups/assignment-in-force.ts';
 import { developerAssignment } from '../groups/developer-assignment.ts';
 import type { Responsibility } from '../groups/responsibility.ts';
 import { computeAssignmentInSteps, NotInSnapshotError } from '../groups/snapshot-assignment.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { AssignmentSources } from './assignment-sources.ts';
 
 /** It is not known what this monitor has to poll. */
@@ -65,7 +65,7 @@ export function* assignmentInSteps(
 export function assignmentWarnings(
   document: AssignmentDocument,
   self: MonitorName,
-  subjects: readonly Subject[],
+  subjects: readonly MonitoredCache[],
   responsibility: Responsibility,
 ): readonly string[] {
   const warnings: string[] = [];

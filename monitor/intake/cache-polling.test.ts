@@ -9,13 +9,13 @@ import {
   monitorName,
   profileName,
 } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
-import type { PolledCache } from '../health/cache-state.ts';
+import type { ParsedPoll } from '../health/cache-state.ts';
 import { CacheStates } from '../health/cache-states.ts';
-import { Contact } from '../health/contact.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { IsolationDetector } from '../health/isolation-detector.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
 import { pollingParameters } from '../poll/polling-parameters.ts';
 import { readReportLine } from '../stats/report-lines.ts';
@@ -53,8 +53,8 @@ const refused = (): net.Socket => failing('ECONNREFUSED');
 const noSocket = (): net.Socket => failing('EMFILE');
 
 /** A good answer of the cache. */
-const goodPoll = (changes: Partial<PolledCache>): PolledCache => ({
-  ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, steadyMs: 0, durationMs: 5 },
+const goodPoll = (changes: Partial<ParsedPoll>): ParsedPoll => ({
+  ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 },
   outcome: { kind: 'sample', sample: sample() },
   ...changes,
 });
@@ -65,7 +65,7 @@ function pollingOf(t: TestContext, opinions: SecondOpinions | null = null) {
   const statistics = new Statistics(monitorName('tm-1'), ignore);
   const events: AvailabilityEvent[] = [];
   const states = new CacheStates((event) => events.push(event), ignore);
-  const contact = new Contact();
+  const contact = new IsolationDetector();
   const errors: string[] = [];
   const polling = new CachePolling({
     userAgent: 'traffic_monitor/1.2.3',
@@ -200,9 +200,9 @@ it('a refused connection counts at once, in distributed mode only while other ca
   polling.poll();
   await until('a poll has ended', () => polled.mock.callCount() > 0);
   assert.equal(states.polls, 0);
-  assert.match(contact.lostBecause(steadyMs()) ?? '', /cut off from the caches/);
+  assert.match(contact.lostBecause(monotonicNow()) ?? '', /cut off from the caches/);
   await until('the cache is told of', () => {
-    contact.witnessHeard(steadyMs());
+    contact.witnessHeard(monotonicNow());
     return states.polls > 0;
   });
 });
@@ -259,7 +259,7 @@ describe('a cache that refuses connections from here', () => {
     const lost = /^REPORTED - down from emea, up from amer: .*connection refused$/;
     await until('the poll counts', () => lost.test(states.get(edge1)?.verdict?.status ?? ''));
     assert.equal(states.get(edge1)?.verdict?.isAvailable, true);
-    states.record(goodPoll({ endMs: 1, steadyMs: steadyMs() }));
+    states.record(goodPoll({ endMs: 1, monotonicMs: monotonicNow() }));
     assert.deepEqual(
       events.map(({ description, isAvailable }) => [description.slice(0, 58), isAvailable]),
       [
@@ -311,7 +311,7 @@ describe('a cache that refuses connections from here', () => {
     await until('the other group is asked', () => answers.length > 0);
     polling.stop();
     const endMs = Date.now() + 60_000;
-    states.record(goodPoll({ family: 'ipv6', endMs, steadyMs: steadyMs() }));
+    states.record(goodPoll({ family: 'ipv6', endMs, monotonicMs: monotonicNow() }));
     answers[0]?.(null);
     await until('the poll counts', () => states.get(edge1)?.verdict?.ipv4Available === false);
     const { lastPollMs, health } = states.get(edge1) ?? assert.fail();

@@ -1,25 +1,25 @@
 import type { CacheName } from '../../common/ids.ts';
-import { Notices } from '../../common/notices.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import { filtered, finish, mapped, setOf, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { collectGarbageSoon } from '../garbage-collection.ts';
-import type { CacheState, PolledCache, PollerName } from '../health/cache-state.ts';
+import type { CacheState, ParsedPoll, PollerName } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import type { Contact } from '../health/contact.ts';
+import type { IsolationDetector } from '../health/isolation-detector.ts';
 import { MissingStatistics } from '../health/missing-statistics.ts';
+import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import { isBridged, isLeftToHealth } from '../health/poll-finding.ts';
 import { RecentPolls } from '../health/recent-polls.ts';
-import { isSameMachine, type Subject } from '../health/subject.ts';
 import { hasLostFamily, isUpOverBoth, type Verdict } from '../health/verdict.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
 import { isSilence, isUnreached } from '../poll/fetch-failure.ts';
-import { PollTally } from '../poll/poll-tally.ts';
+import { PollCounters } from '../poll/poll-counters.ts';
 import { statTarget } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import type { Statistics } from '../stats/statistics.ts';
@@ -40,7 +40,7 @@ export interface CachePollingOptions {
   /** Different for each monitor, so that they do not poll at the same moments. */
   readonly seed: string;
   readonly states: CacheStates;
-  readonly contact: Contact;
+  readonly contact: IsolationDetector;
   /** null: legacy mode. */
   readonly opinions: SecondOpinions | null;
   readonly statistics: Statistics;
@@ -80,9 +80,9 @@ const OUT_OF_FILES =
 /** poll → parse → health and statistics: runs both pollers, and passes on their results. */
 export class CachePolling {
   /** For metrics. */
-  readonly tallies: Readonly<Record<PollerName, PollTally>> = {
-    health: new PollTally(),
-    stat: new PollTally(),
+  readonly tallies: Readonly<Record<PollerName, PollCounters>> = {
+    health: new PollCounters(),
+    stat: new PollCounters(),
   };
   /** For the page: what each health poll found, and the verdict after it. */
   readonly recent = new RecentPolls();
@@ -91,7 +91,7 @@ export class CachePolling {
   readonly costly = new CostlyCaches((message) => this.#options.onWarning?.(message));
   readonly #options: CachePollingOptions;
   readonly #shapes = new ShapeMemory();
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   readonly #missing = new MissingStatistics((message) => this.#options.onWarning?.(message));
   readonly #health: CachePoller;
   readonly #stat: CachePoller;
@@ -254,7 +254,7 @@ export class CachePolling {
   }
 
   /** @param subject the cache when its answer arrived */
-  *#takeParsed(polled: PolledCache, result: PollResult, subject: Subject | undefined): Work {
+  *#takeParsed(polled: ParsedPoll, result: PollResult, subject: MonitoredCache | undefined): Work {
     const now = this.#options.states.get(polled.cache)?.subject;
     if (this.#isStopped || (subject !== undefined && now !== undefined && !isSameMachine(subject, now)))
       return;
@@ -265,16 +265,16 @@ export class CachePolling {
 
   #charge(cache: CacheName, poller: PollerName, cpuMs: number): void {
     if (this.costly.isFree(poller, cpuMs)) return;
-    const pauseMs = this.costly.charge(cache, poller, cpuMs, steadyMs());
+    const pauseMs = this.costly.charge(cache, poller, cpuMs, monotonicNow());
     // The gate waits for the first polls of every cache.
     if (pauseMs > 0 && this.#options.states.get(cache)?.polled === true)
       (poller === 'health' ? this.#health : this.#stat).pause(cache, pauseMs);
   }
 
-  #take(parsed: PolledCache, result: PollResult): void {
+  #take(parsed: ParsedPoll, result: PollResult): void {
     const { states, contact, opinions, onError } = this.#options;
     const { cache, poller } = parsed;
-    const { outcome, heldUpMs } = result;
+    const { outcome, stalledMs } = result;
     const state = states.get(cache);
     const failure = failureOf(result, parsed);
     if (state !== undefined)
@@ -282,11 +282,12 @@ export class CachePolling {
     const isCrowdedOut = outcome.kind === 'failure' && outcome.failure.isCrowdedOut === true;
     const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
     if (failure === 'too_large' || reason.includes(TOO_LARGE))
-      this.costly.warnOfSize(cache, poller, reason, isCrowdedOut, result.steadyMs);
+      this.costly.warnOfSize(cache, poller, reason, isCrowdedOut, result.monotonicMs);
     let polled = parsed;
     // These failures are the monitor's own.
     if (failure === 'out_of_files' || isCrowdedOut) {
-      if (failure === 'out_of_files' && this.#notices.due('files', '', steadyMs())) onError(OUT_OF_FILES);
+      if (failure === 'out_of_files' && this.#notices.shouldLog('files', '', monotonicNow()))
+        onError(OUT_OF_FILES);
       if (state !== undefined && isBridged(state[poller], polled.endMs, this.#intervalMs(poller))) return;
       polled = { ...polled, isUnsent: true };
     }
@@ -297,9 +298,9 @@ export class CachePolling {
       opinions !== null && !isExpected && state !== undefined && needsOpinion(state, polled);
     // Noop polls send no request.
     if (result.probe.kind === 'http') {
-      const durationMs = result.durationMs + heldUpMs;
+      const durationMs = result.durationMs + stalledMs;
       const isSilent = outcome.kind === 'failure' && isSilence(outcome.failure);
-      const poll = { cache, endMs: result.steadyMs, durationMs, heldUpMs, isSilent, isUndecided };
+      const poll = { cache, endMs: result.monotonicMs, durationMs, stalledMs, isSilent, isUndecided };
       if (!contact.polled(poll)) return;
     }
     if (isReached && failure !== 'out_of_files' && poller === 'health')
@@ -309,7 +310,7 @@ export class CachePolling {
   }
 
   /** Other groups say whether they reach the cache. Then the failed poll counts. */
-  #askOthers(opinions: SecondOpinions, state: CacheState, polled: PolledCache, result: PollResult): void {
+  #askOthers(opinions: SecondOpinions, state: CacheState, polled: ParsedPoll, result: PollResult): void {
     const { contact, onFault, states } = this.#options;
     const { cache, family, poller } = polled;
     const { verdict, upFrom, subject } = state;
@@ -330,7 +331,7 @@ export class CachePolling {
       if (state[poller].last !== last) told = { ...told, isOvertaken: true };
       try {
         this.#record(state, told, result, isHastened);
-        contact.decided({ cache, heldUpMs: result.heldUpMs });
+        contact.decided({ cache, stalledMs: result.stalledMs });
       } catch (error) {
         onFault(error);
       }
@@ -338,7 +339,7 @@ export class CachePolling {
   }
 
   /** @param isHastened whether the other family is polled already */
-  #record(state: CacheState, polled: PolledCache, { target }: PollResult, isHastened = false): void {
+  #record(state: CacheState, polled: ParsedPoll, { target }: PollResult, isHastened = false): void {
     const { states, onNews } = this.#options;
     const before = state.verdict;
     if (states.record(polled)) onNews();
@@ -355,7 +356,7 @@ export class CachePolling {
   /** @param before the verdict before this poll; null: it does not matter */
   #takeHealth(
     state: CacheState,
-    { cache, outcome, endMs, durationMs }: PolledCache,
+    { cache, outcome, endMs, durationMs }: ParsedPoll,
     before: Verdict | null,
   ): void {
     const { verdict, health } = state;
@@ -371,9 +372,9 @@ export class CachePolling {
     });
   }
 
-  *#takeStatistics(polled: PolledCache, format: string): Work {
+  *#takeStatistics(polled: ParsedPoll, format: string): Work {
     const { states, statistics } = this.#options;
-    const { cache, outcome, endMs, steadyMs: polledMs, durationMs } = polled;
+    const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = polled;
     const state = states.get(cache);
     if (state === undefined || !state.isDirect) return;
     if (outcome.kind === 'sample') this.#missing.take(state.subject, outcome.sample);
@@ -389,5 +390,5 @@ export class CachePolling {
 }
 
 /** Whether the verdict depends on this failed poll, and on whether anybody reaches the cache. */
-const needsOpinion = (state: CacheState, { poller, outcome }: PolledCache): boolean =>
+const needsOpinion = (state: CacheState, { poller, outcome }: ParsedPoll): boolean =>
   state.subject.status === 'REPORTED' && outcome.kind === 'error' && !isLeftToHealth(state, poller, outcome);

@@ -1,6 +1,6 @@
 import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Work } from '../../common/work.ts';
 import type { Settings } from '../config/settings.ts';
@@ -12,13 +12,13 @@ import { PollProgress } from '../groups/poll-progress.ts';
 import { groupsByCachegroup } from '../groups/responsibility.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import type { Contact } from '../health/contact.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { Subject } from '../health/subject.ts';
+import type { IsolationDetector } from '../health/isolation-detector.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { MemberReport } from '../kube/member-report.ts';
 import type { PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import type { PeerContact } from '../peers/since.ts';
-import type { PeerManner } from '../poll/peer-loop.ts';
+import type { PeerPollOptions } from '../poll/peer-loop.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import { type AssignmentChoice, assignmentInSteps, assignmentWarnings } from './assignment-choice.ts';
@@ -45,7 +45,7 @@ export interface DistributedOptions {
   readonly states: CacheStates;
   /** Whether the states do not follow the assignment in use yet. */
   readonly isApplying: () => boolean;
-  readonly contact: Contact;
+  readonly contact: IsolationDetector;
   /** The other members of the own group, and what they say. */
   readonly members: PeerStates<MonitorName>;
   /** The snapshot is to be applied again: another assignment is in force. */
@@ -148,7 +148,7 @@ export class DistributedPolling {
   /** Works out what is polled here. */
   configure(
     { assignment, onlyCaches, warnings }: AssignmentChoice,
-    subjects: readonly Subject[],
+    subjects: readonly MonitoredCache[],
     { healthIntervalMs, statIntervalMs, peerIntervalMs }: PollingParameters,
     nowMs: number,
   ): void {
@@ -179,7 +179,7 @@ export class DistributedPolling {
       this.#opinionAsking.apply(assignment.document, monitor, healthIntervalMs);
       contact.configure(
         { otherGroups: others.length, pollIntervalMs: healthIntervalMs, peerIntervalMs },
-        steadyMs(),
+        monotonicNow(),
       );
     }
     const { responsibility } = this.duties;
@@ -224,7 +224,7 @@ export class DistributedPolling {
 
   /** Whether this monitor is cut off from the caches. Then it could not stand in for others. */
   get isCutOff(): boolean {
-    return this.#options.contact.lostBecause(steadyMs()) !== null;
+    return this.#options.contact.lostBecause(monotonicNow()) !== null;
   }
 
   /** Whether this monitor has polled the cache itself, and often enough: what `?raw` shows. */
@@ -256,7 +256,7 @@ export class DistributedPolling {
   }
 
   /** Asks the other groups from now on. */
-  askGroups(manner: PeerManner): void {
+  askGroups(manner: PeerPollOptions): void {
     const document = this.#assignment?.document;
     this.#groups.apply(
       (document?.groups ?? []).filter(({ name }) => name !== document?.group),
@@ -336,7 +336,7 @@ export class DistributedPolling {
 
   #pass(): void {
     const nowMs = Date.now();
-    this.#groups.states.expire(steadyMs(), nowMs);
+    this.#groups.states.expire(monotonicNow(), nowMs);
     if (this.isCutOff) return;
     const before = this.duties.silentGroups;
     const { hasChanged, untaken } = this.duties.pass(nowMs);

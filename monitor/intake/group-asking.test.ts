@@ -3,8 +3,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { groupName, monitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { Contact } from '../health/contact.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { IsolationDetector } from '../health/isolation-detector.ts';
 import { httpServer } from '../testing/servers.ts';
 import { GroupAsking } from './group-asking.ts';
 
@@ -33,7 +33,7 @@ it('a member whose answers cannot be read does not make its group unreachable', 
   const asking = new GroupAsking({
     userAgent: 'traffic_monitor/1.2.3',
     self: monitorName('tm-1'),
-    contact: new Contact(),
+    contact: new IsolationDetector(),
     onEvent: (event) => events.push(event),
     onAnswer: () => {
       answers++;
@@ -68,7 +68,7 @@ describe("a developer's monitor", () => {
       debug: () => {},
     } as Log;
     let asked = 0;
-    const contact = new Contact();
+    const contact = new IsolationDetector();
     t.mock.method(contact, 'groupAsked', () => {
       asked++;
     });

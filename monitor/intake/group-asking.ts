@@ -1,17 +1,17 @@
 import type { AssignedGroup } from '../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { keepOnly } from '../../common/maps.ts';
-import { Notices } from '../../common/notices.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { inBatches, type Work } from '../../common/work.ts';
-import type { Contact } from '../health/contact.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import type { IsolationDetector } from '../health/isolation-detector.ts';
 import { DISTRIBUTED_PEERS, PeerStates } from '../peers/peer-states.ts';
 import { type PeerContact, sinceAfter } from '../peers/since.ts';
 import { type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
 import { newsLines } from '../poll/news-line.ts';
-import type { PeerManner } from '../poll/peer-loop.ts';
+import type { PeerPollOptions } from '../poll/peer-loop.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
 import { PeerAnswers } from './peer-answers.ts';
 import { polledPeerInSteps } from './polled-peer.ts';
@@ -19,7 +19,7 @@ import { polledPeerInSteps } from './polled-peer.ts';
 export interface GroupAskingOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
-  readonly contact: Contact;
+  readonly contact: IsolationDetector;
   /**
    * A developer's monitor asks for the whole CDN, because the others may work in legacy mode. It does not
    * listen for news: it must cost them as little as possible. Absent: false.
@@ -41,7 +41,7 @@ export class GroupAsking {
   readonly #poller: GroupPoller;
   readonly #answers: PeerAnswers;
   /** One warning for each reason, until a monitor answers. */
-  readonly #notices = new Notices(Number.POSITIVE_INFINITY);
+  readonly #notices = new LogThrottle(Number.POSITIVE_INFINITY);
   /** When groups and their members answered last, ms since the epoch. */
   readonly #heardMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
   readonly #contacts = new Map<MonitorName, PeerContact>();
@@ -56,12 +56,12 @@ export class GroupAsking {
       userAgent: options.userAgent,
       seed: `${options.self} groups`,
       ...(options.isDevelopers === true ? {} : { listen: newsLines(options.userAgent) }),
-      onAnswer: (answer) => this.#answers.add(answer.member, this.#take(answer, steadyMs())),
+      onAnswer: (answer) => this.#answers.add(answer.member, this.#take(answer, monotonicNow())),
     });
   }
 
   /** Asks these groups from now on. */
-  apply(groups: readonly AssignedGroup[], manner: PeerManner): void {
+  apply(groups: readonly AssignedGroup[], manner: PeerPollOptions): void {
     this.states.apply(
       groups.map(({ name }) => name),
       2 * (manner.intervalMs + manner.timeoutMs),
@@ -112,7 +112,7 @@ export class GroupAsking {
     { group, member, url, endMs, durationMs, outcome, isGroupSilent }: GroupAnswer,
     arrivedMs: number,
   ): Work {
-    const polled = yield* polledPeerInSteps(group, url, { endMs, steadyMs: arrivedMs, outcome });
+    const polled = yield* polledPeerInSteps(group, url, { endMs, monotonicMs: arrivedMs, outcome });
     const compared = yield* this.states.compare(polled);
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { contact, onAnswer } = this.#options;
@@ -131,7 +131,7 @@ export class GroupAsking {
       this.#logSilence(group, member, reason, endMs);
     }
     if (caches === null) return;
-    if (this.#notices.works(group))
+    if (this.#notices.reset(group))
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
     this.#heardMs.members.set(member, endMs);
     this.#heardMs.groups.set(group, endMs);
@@ -146,7 +146,7 @@ export class GroupAsking {
 
   #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
     const { isDevelopers = false, log } = this.#options;
-    if (!isDevelopers || !this.#notices.due(group, `${member} ${reason}`, nowMs)) return;
+    if (!isDevelopers || !this.#notices.shouldLog(group, `${member} ${reason}`, nowMs)) return;
     log?.warning(
       `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
     );

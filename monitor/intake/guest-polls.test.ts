@@ -4,7 +4,7 @@ import { cacheName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { CacheFarm } from '../../sim/cache-farm.ts';
 import type { CacheState } from '../../sim/simulated-cache.ts';
-import { Contact } from '../health/contact.ts';
+import { IsolationDetector } from '../health/isolation-detector.ts';
 import { parseQuery } from '../serve/http/query.ts';
 import { sighting as sightingRoute } from '../serve/sighting.ts';
 import {
@@ -43,7 +43,7 @@ async function guestsOf(t: TestContext, state: Partial<CacheState> = {}) {
     ],
   };
   const states = statesOf(parts);
-  const contact = new Contact();
+  const contact = new IsolationDetector();
   const guests = new GuestPolls({
     userAgent: 'traffic_monitor/1.2.3',
     contact,

@@ -1,13 +1,13 @@
 import type { CacheName } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import { oneStep } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { type CacheState, newCacheState, type PolledCache } from '../health/cache-state.ts';
-import type { Contact } from '../health/contact.ts';
+import { type CacheState, newCacheState, type ParsedPoll } from '../health/cache-state.ts';
+import type { IsolationDetector } from '../health/isolation-detector.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { findingOf, summarize } from '../health/poll-finding.ts';
-import type { Subject } from '../health/subject.ts';
 import { isFaultless, judge } from '../health/verdict.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import type { Sighting } from '../parse/sighting.ts';
@@ -23,9 +23,9 @@ export interface GuestPollsOptions {
   readonly userAgent: string;
   /** For caches polled by HTTPS. */
   readonly secureContext?: ConnectionOptions['secureContext'];
-  readonly contact: Contact;
+  readonly contact: IsolationDetector;
   /** What the config says of a cache; undefined: it does not name it. */
-  readonly subjectOf: (cache: CacheName) => Subject | undefined;
+  readonly subjectOf: (cache: CacheName) => MonitoredCache | undefined;
 }
 
 export interface GuestPollsConfig {
@@ -95,11 +95,11 @@ export class GuestPolls {
     const { contact, subjectOf } = this.#options;
     const subject = subjectOf(cache);
     if (this.#config === null || subject === undefined) return `no cache is called "${cache}"`;
-    const lost = contact.lostBecause(steadyMs());
+    const lost = contact.lostBecause(monotonicNow());
     if (lost !== null) return lost;
     const guest = this.#guestFor(subject, family, this.#config);
     if (typeof guest === 'string') return guest;
-    if (!guest.isRunning && steadyMs() - guest.polledMs > FRESH_MS) {
+    if (!guest.isRunning && monotonicNow() - guest.polledMs > FRESH_MS) {
       if (this.#running >= MOST_AT_ONCE) return 'this monitor already polls many caches for others';
       this.#poll(guest, Math.max(withinMs, SHORTEST_MS));
     }
@@ -112,7 +112,7 @@ export class GuestPolls {
   }
 
   /** @returns why the cache cannot be polled, as a text for people */
-  #guestFor(subject: Subject, family: Family, config: GuestPollsConfig): Guest | string {
+  #guestFor(subject: MonitoredCache, family: Family, config: GuestPollsConfig): Guest | string {
     const { name } = subject;
     const key = `${family} ${name}`;
     const known = this.#guests.get(key);
@@ -156,7 +156,7 @@ export class GuestPolls {
 
   #poll(guest: Guest, withinMs: number): void {
     const { target, probe, connection } = guest;
-    const startMs = steadyMs();
+    const startMs = monotonicNow();
     this.total++;
     this.#running++;
     guest.isRunning = true;
@@ -165,8 +165,8 @@ export class GuestPolls {
     guest.sighting = promise;
     guest.abandon = () => resolve(null);
     const done = (outcome: FetchOutcome): void => {
-      const nowMs = steadyMs();
-      const end = { endMs: Date.now(), steadyMs: nowMs, durationMs: nowMs - startMs, heldUpMs: 0 };
+      const nowMs = monotonicNow();
+      const end = { endMs: Date.now(), monotonicMs: nowMs, durationMs: nowMs - startMs, stalledMs: 0 };
       void this.#answers.add({ target, probe, ...end, outcome }, (polled, result) =>
         oneStep(() => {
           // It was forgotten while its answer waited.
@@ -181,7 +181,7 @@ export class GuestPolls {
   }
 
   /** Judges as if this monitor polled the cache. Its bandwidth is known from the second poll on. */
-  #judge({ state, config }: Guest, polled: PolledCache, result: PollResult): Sighting | null {
+  #judge({ state, config }: Guest, polled: ParsedPoll, result: PollResult): Sighting | null {
     const finding = findingOf(state, polled);
     summarize(state, polled, finding);
     const { outcome } = result;
@@ -209,7 +209,7 @@ export class GuestPolls {
   }
 
   #forgetOld(): void {
-    const nowMs = steadyMs();
+    const nowMs = monotonicNow();
     for (const [key, { polledMs }] of this.#guests) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
   }
 }

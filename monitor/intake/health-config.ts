@@ -9,7 +9,7 @@ import {
 } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/computed-stats.ts';
-import { type Subject, subjectOf } from '../health/subject.ts';
+import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
 import { planTargetsInSteps } from '../poll/poll-targets.ts';
 import { unmeasuredWarnings, unpollableWarnings } from './cache-warnings.ts';
 
@@ -44,7 +44,7 @@ export function* healthConfigInSteps(
     yield* snapshotAssignmentsInSteps(document),
   );
   const subjects = yield* mapped(monitoring.caches.values(), (server) =>
-    subjectOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
+    monitoredCacheOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
   );
   return {
     document,
@@ -82,7 +82,7 @@ function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: 
 /** Caches with a threshold on their bandwidth, but without a monitored interface. */
 function unmeasuredCaches(
   { profiles }: Snapshot['monitoring'],
-  subjects: readonly Subject[],
+  subjects: readonly MonitoredCache[],
 ): readonly CacheName[] {
   const limited = new Set(
     [...profiles.values()]

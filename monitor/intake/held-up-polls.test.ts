@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
@@ -16,7 +16,7 @@ it('an answer is not older than its request, if this process was held up before 
   const holdUp = (): void => {
     const endMs = performance.now() + 300;
     while (performance.now() < endMs);
-    heldUpUntilMs = steadyMs();
+    heldUpUntilMs = monotonicNow();
   };
   const poller = new CachePoller({
     userAgent: 'traffic_monitor/1.2.3',
@@ -35,7 +35,7 @@ it('an answer is not older than its request, if this process was held up before 
   poller.stop();
   const [result] = results;
   assert.ok(result);
-  assert.ok(result.heldUpMs > 100, `${result.heldUpMs} ms`);
+  assert.ok(result.stalledMs > 100, `${result.stalledMs} ms`);
   const polled = polledCache(result, 'health', new ShapeMemory());
-  assert.ok(polled.steadyMs >= heldUpUntilMs, `told to be ${heldUpUntilMs - polled.steadyMs} ms older`);
+  assert.ok(polled.monotonicMs >= heldUpUntilMs, `told to be ${heldUpUntilMs - polled.monotonicMs} ms older`);
 });

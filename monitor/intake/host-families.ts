@@ -1,7 +1,7 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 import { type Family, serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 
 type Interfaces = NodeJS.Dict<readonly Pick<NetworkInterfaceInfo, 'address' | 'family' | 'internal'>[]>;
 
@@ -33,7 +33,7 @@ export function lackedFamily(host: ReadonlySet<Family>): Family | null {
  * addresses of that family. Many Kubernetes clusters have IPv4 only, while clients of a CDN have both.
  */
 export function lackedFamilies(
-  subjects: readonly Subject[],
+  subjects: readonly MonitoredCache[],
   protocol: PollingProtocol,
   host: ReadonlySet<Family>,
 ): readonly string[] {

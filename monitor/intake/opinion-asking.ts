@@ -1,7 +1,7 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { stableHash } from '../../common/stable-hash.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { readSighting, type Sighting, sightingPath } from '../parse/sighting.ts';
 import { MonitorClient, StatusError } from '../poll/monitor-request.ts';
@@ -88,10 +88,10 @@ export class OpinionAsking {
         return readSighting(await this.#client.text(`${url}${path}`, signal));
       } catch (error) {
         if (signal.aborted) {
-          this.#lateMs.set(name, steadyMs());
+          this.#lateMs.set(name, monotonicNow());
           return null;
         }
-        if (error instanceof StatusError && error.status === 404) this.#unableMs.set(name, steadyMs());
+        if (error instanceof StatusError && error.status === 404) this.#unableMs.set(name, monotonicNow());
       } finally {
         this.#running.set(name, (this.#running.get(name) ?? 1) - 1);
       }
@@ -101,7 +101,7 @@ export class OpinionAsking {
 
   /** The same monitor is asked about a cache each time: it measures bandwidth from one poll to the next. */
   #membersFor(group: GroupName, cache: CacheName): readonly Member[] {
-    const nowMs = steadyMs();
+    const nowMs = monotonicNow();
     const isWithin = (ms: number, times: ReadonlyMap<MonitorName, number>, { name }: Member): boolean =>
       nowMs - (times.get(name) ?? Number.NEGATIVE_INFINITY) < ms;
     const able = (this.#members.get(group) ?? []).filter(

@@ -67,13 +67,13 @@ describe('the peers of a monitor', () => {
     await until('both answer', () => peering.quorumProblem() === null);
     peering.stop();
     changes.length = 0;
-    const [wallMs, steadyMs] = [Date.now(), performance.now()];
+    const [wallMs, monotonicMs] = [Date.now(), performance.now()];
     for (const byMs of [-3_600_000, 3_600_000]) {
       t.mock.method(Date, 'now', () => wallMs + byMs);
       assert.equal(peering.quorumProblem(), null, 'no word is old because the wall clock is set');
     }
     // Twice the interval and the timeout; nobody has asked since.
-    t.mock.method(performance, 'now', () => steadyMs + 2 * 120_025);
+    t.mock.method(performance, 'now', () => monotonicMs + 2 * 120_025);
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     assert.deepEqual(
       changes.flatMap(({ caches }) => caches),
@@ -89,8 +89,8 @@ describe('the peers of a monitor', () => {
     const { peering, results } = peeringOf(t);
     peering.apply(configOf({ 'tm-b': server.port }));
     await until('an answer', () => results.some(({ outcome }) => outcome.kind === 'answer'));
-    const steadyMs = performance.now();
-    t.mock.method(performance, 'now', () => steadyMs + 61_000);
+    const monotonicMs = performance.now();
+    t.mock.method(performance, 'now', () => monotonicMs + 61_000);
     await until('a failure', () => {
       const outcome = results.at(-1)?.outcome;
       return outcome?.kind === 'error' && /no new poll of a cache for 6\d s/.test(outcome.reason);

@@ -1,11 +1,11 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
 import { newsLines } from '../poll/news-line.ts';
-import type { PeerManner } from '../poll/peer-loop.ts';
+import type { PeerPollOptions } from '../poll/peer-loop.ts';
 import { PeerPoller, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
 import { PeerAnswers } from './peer-answers.ts';
@@ -36,7 +36,7 @@ export interface PeeringOptions {
 /** Which peers to ask, and how. */
 export interface PeeringConfig {
   readonly targets: readonly PeerTarget[];
-  readonly manner: PeerManner;
+  readonly manner: PeerPollOptions;
   /** ms between two health polls of a cache. */
   readonly pollIntervalMs: number;
   /** Fewest peers that must be available for CrStates to be served; 0 or negative: no such rule. */
@@ -63,7 +63,7 @@ export class Peering {
       userAgent,
       seed,
       listen: newsLines(userAgent),
-      onResult: (result) => this.#answers.add(result.target.peer, this.#read(result, steadyMs())),
+      onResult: (result) => this.#answers.add(result.target.peer, this.#read(result, monotonicNow())),
     });
   }
 
@@ -75,7 +75,7 @@ export class Peering {
       Math.max(LEAST_IDLE_MS, IDLE_INTERVALS * pollIntervalMs),
     );
     this.#quorum.apply({ minimum: quorumMin, settleMs: 2 * manner.intervalMs });
-    this.#observe(steadyMs());
+    this.#observe(monotonicNow());
     this.#poller.apply(targets, manner);
   }
 
@@ -105,10 +105,10 @@ export class Peering {
 
   *#read(result: PeerResult, arrivedMs: number): Work {
     const { peer, url } = result.target;
-    const polled = yield* polledPeerInSteps(peer, url, { ...result, steadyMs: arrivedMs });
+    const polled = yield* polledPeerInSteps(peer, url, { ...result, monotonicMs: arrivedMs });
     const compared = yield* this.states.compare(polled);
     this.#onChange(this.states.record(polled, compared), polled.endMs);
-    this.#observe(steadyMs());
+    this.#observe(monotonicNow());
     // A peer that has stopped polling still answers, but its answer does not count (D154).
     const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;
     this.#onResult(reason === null ? polled : { ...polled, outcome: { kind: 'error', reason } });
@@ -122,17 +122,17 @@ export class Peering {
   /** Drops answers of peers that have become too old. @returns the steady time */
   #expire(): number {
     const nowMs = Date.now();
-    const steadyNowMs = steadyMs();
+    const monotonicNowMs = monotonicNow();
     // The web page asks before there is a config. That must not count as a lost quorum later.
-    if (this.states.sorted.length === 0) return steadyNowMs;
-    this.#onChange(this.states.expire(steadyNowMs, nowMs), nowMs);
-    this.#observe(steadyNowMs);
-    return steadyNowMs;
+    if (this.states.sorted.length === 0) return monotonicNowMs;
+    this.#onChange(this.states.expire(monotonicNowMs, nowMs), nowMs);
+    this.#observe(monotonicNowMs);
+    return monotonicNowMs;
   }
 
-  #observe(steadyNowMs: number): void {
+  #observe(monotonicNowMs: number): void {
     const { available, sorted } = this.states;
     const unasked = sorted.filter(({ lastMs }) => lastMs === null).length;
-    this.#quorum.observe(available.length, sorted.length, steadyNowMs, unasked);
+    this.#quorum.observe(available.length, sorted.length, monotonicNowMs, unasked);
   }
 }

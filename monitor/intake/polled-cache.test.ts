@@ -18,9 +18,9 @@ const result = (outcome: FetchOutcome, format = 'astats'): PollResult => ({
   },
   probe: { kind: 'http', family: 'ipv6', url },
   endMs: 1_700_000_000_123,
-  steadyMs: 1_700_000_000_100,
+  monotonicMs: 1_700_000_000_100,
   durationMs: 4.5,
-  heldUpMs: 0,
+  stalledMs: 0,
   outcome,
 });
 
@@ -32,12 +32,12 @@ const answer = (body: string, contentType = 'text/json'): FetchOutcome => ({
 
 describe('the result of a finished poll', () => {
   it('is as old as the answer, which may have waited while this process was held up', () => {
-    const late = { ...result(answer('{}')), heldUpMs: 6000 };
+    const late = { ...result(answer('{}')), stalledMs: 6000 };
     assert.equal(polledCache(late, 'health', new ShapeMemory()).endMs, 1_700_000_000_123 - 6000);
   });
 
   it('has a time in whole milliseconds, which readers of statistics expect', () => {
-    const late = { ...result(answer('{}')), heldUpMs: 211.0615 };
+    const late = { ...result(answer('{}')), stalledMs: 211.0615 };
     assert.equal(polledCache(late, 'health', new ShapeMemory()).endMs, 1_700_000_000_123 - 211);
   });
 
@@ -48,7 +48,7 @@ describe('the result of a finished poll', () => {
       poller: 'health',
       family: 'ipv6',
       endMs: 1_700_000_000_123,
-      steadyMs: 1_700_000_000_100,
+      monotonicMs: 1_700_000_000_100,
       durationMs: 4.5,
     });
   });

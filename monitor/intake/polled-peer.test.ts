@@ -5,13 +5,13 @@ import { polledPeer } from './polled-peer.ts';
 
 const URL = 'http://tm-b.cdn.test:80/publish/CrStates?raw';
 
-const told = (outcome: FetchOutcome) => polledPeer('tm-b', URL, { endMs: 7, steadyMs: 5, outcome });
+const told = (outcome: FetchOutcome) => polledPeer('tm-b', URL, { endMs: 7, monotonicMs: 5, outcome });
 const answer = (body: string): FetchOutcome => ({ kind: 'answer', body: Buffer.from(body), contentType: '' });
 
 describe('a poll of a peer', () => {
   it('has the answer of the peer', () => {
-    const { peer, endMs, steadyMs, outcome } = told(answer('{"caches":{"edge-1":{"isAvailable":true}}}'));
-    assert.deepEqual([peer, endMs, steadyMs], ['tm-b', 7, 5]);
+    const { peer, endMs, monotonicMs, outcome } = told(answer('{"caches":{"edge-1":{"isAvailable":true}}}'));
+    assert.deepEqual([peer, endMs, monotonicMs], ['tm-b', 7, 5]);
     assert.ok(outcome.kind === 'answer');
     assert.equal(outcome.answer.caches.size, 1);
   });

@@ -13,9 +13,9 @@ type PeerPoll = Omit<PolledPeer<string>, 'peer' | 'outcome'> & { readonly outcom
 export function* polledPeerInSteps<Name extends string>(
   peer: Name,
   url: string,
-  { endMs, steadyMs, outcome }: PeerPoll,
+  { endMs, monotonicMs, outcome }: PeerPoll,
 ): Work<PolledPeer<Name>> {
-  return { peer, endMs, steadyMs, outcome: yield* read() };
+  return { peer, endMs, monotonicMs, outcome: yield* read() };
 
   function* read(): Work<PolledPeer<Name>['outcome']> {
     const failed = (reason: string) =>

@@ -3,7 +3,7 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { filtered, setOf, type Work } from '../../common/work.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { isSameMachine, type Subject } from '../health/subject.ts';
+import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import { type PollTarget, planTargetsInSteps } from '../poll/poll-targets.ts';
 import { someOf } from './witness-asking.ts';
 
@@ -47,7 +47,7 @@ export const isAsked = ({ probes }: PollTarget): boolean => probes[0]?.kind === 
 
 /** The caches of a new snapshot that are other machines than in the states. */
 export function* replacedCaches(
-  subjects: readonly Subject[],
+  subjects: readonly MonitoredCache[],
   states: CacheStates,
 ): Work<readonly CacheName[]> {
   const replaced: CacheName[] = [];

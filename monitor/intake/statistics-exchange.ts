@@ -1,12 +1,12 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { type CacheName, groupName, type MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { Slicer } from '../../common/slicer.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
 import type { Work } from '../../common/work.ts';
 import { type AskedGroup, type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
 import { LineSource } from '../poll/line-source.ts';
-import type { PeerManner } from '../poll/peer-loop.ts';
+import type { PeerPollOptions } from '../poll/peer-loop.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import { GROUP_STATISTICS, type OtherMonitors } from '../stats/other-monitors.ts';
@@ -66,7 +66,7 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   /** Asks the monitors of this assignment from now on. */
-  ask(document: AssignmentDocument, manner: PeerManner, { statIntervalMs }: PollingParameters): void {
+  ask(document: AssignmentDocument, manner: PeerPollOptions, { statIntervalMs }: PollingParameters): void {
     this.#document = document;
     this.#timeoutMs = manner.timeoutMs;
     // How long statistics may take from a poll by another group to this monitor, if one answer is lost.
@@ -118,7 +118,7 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   async #take({ group, member, url, endMs, outcome, isGroupSilent }: GroupAnswer): Promise<void> {
-    const heardMs = steadyMs();
+    const heardMs = monotonicNow();
     this.#options.statistics.expire(heardMs - this.#staleMs, endMs);
     if (outcome.kind === 'failure') {
       if (isGroupSilent) this.#asked.add(group);

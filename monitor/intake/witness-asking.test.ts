@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
-import { Contact } from '../health/contact.ts';
+import { IsolationDetector } from '../health/isolation-detector.ts';
 import type { PollTarget } from '../poll/poll-targets.ts';
 import { httpServer, tcpServer } from '../testing/servers.ts';
 import { someOf, WitnessAsking } from './witness-asking.ts';
@@ -24,7 +24,7 @@ function waiting(
   down: readonly string[] = [],
   isPolling = true,
 ) {
-  const contact = new Contact();
+  const contact = new IsolationDetector();
   contact.configure({ otherGroups: 1, pollIntervalMs: 60_000, peerIntervalMs: 60_000 }, 0);
   contact.follow(new Set(), 100);
   const asking = new WitnessAsking({
@@ -35,7 +35,7 @@ function waiting(
   });
   t.after(() => asking.stop());
   asking.apply({ circles, accept: 'text/json', maxBodyBytes: 1000 });
-  return { asking, isHeard: () => contact.lostBecause(steadyMs()) === null };
+  return { asking, isHeard: () => contact.lostBecause(monotonicNow()) === null };
 }
 
 describe('a witness', { concurrency: true }, () => {

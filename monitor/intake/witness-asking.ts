@@ -1,6 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
-import type { Contact } from '../health/contact.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
+import type { IsolationDetector } from '../health/isolation-detector.ts';
 import { CacheConnection, type ConnectionOptions } from '../poll/cache-connection.ts';
 import { isSilence } from '../poll/fetch-failure.ts';
 import type { PollTarget, Probe } from '../poll/poll-targets.ts';
@@ -8,7 +8,7 @@ import type { PollTarget, Probe } from '../poll/poll-targets.ts';
 export interface WitnessAskingOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
-  readonly contact: Contact;
+  readonly contact: IsolationDetector;
   /** Whether any poll is under way. */
   readonly isPolling: () => boolean;
   /** Whether a cache is reported as available; unavailable ones are asked last. */
@@ -53,7 +53,7 @@ export class WitnessAsking {
     this.#everyMs = everyMs;
     if (everyMs === null) return;
     this.#timer = setInterval(() => {
-      if (!contact.needsWitness(steadyMs(), isPolling)) return;
+      if (!contact.needsWitness(monotonicNow(), isPolling)) return;
       for (const number of this.#witnesses.circles.keys()) {
         const target = this.#nextOf(number);
         // A monitor that polls nothing tries both families, because it may have no IPv4.
@@ -100,7 +100,7 @@ export class WitnessAsking {
     connection.fetch((outcome) => {
       this.#running.delete(connection);
       connection.close();
-      if (outcome.kind === 'answer' || !isSilence(outcome.failure)) contact.witnessHeard(steadyMs());
+      if (outcome.kind === 'answer' || !isSilence(outcome.failure)) contact.witnessHeard(monotonicNow());
     });
   }
 }

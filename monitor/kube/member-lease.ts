@@ -3,8 +3,8 @@ import type { CallOptions, KubeApi } from '../../common/kube/api.ts';
 import { AbandonedError, isNotFound } from '../../common/kube/api-error.ts';
 import { LEASES } from '../../common/kube/resource.ts';
 import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { Notices } from '../../common/notices.ts';
 import { leaseSpec, type MemberReport, reportMeta } from './member-report.ts';
 
 export interface MemberLeaseOptions {
@@ -37,7 +37,7 @@ export class MemberLease {
   readonly #renewEveryMs: number;
   readonly #stop = new AbortController();
   /** The same problem is logged once, until renewals work again. */
-  readonly #notices = new Notices(Number.POSITIVE_INFINITY);
+  readonly #notices = new LogThrottle(Number.POSITIVE_INFINITY);
   #wake = new AbortController();
   #running: Promise<void> | null = null;
 
@@ -81,11 +81,11 @@ export class MemberLease {
     const lease = `Lease ${namespace}/${name}`;
     try {
       await this.#write(call);
-      if (this.#notices.works(lease)) log.info(`${lease}: renewed again`);
+      if (this.#notices.reset(lease)) log.info(`${lease}: renewed again`);
     } catch (error) {
       if (error instanceof AbandonedError) return;
       const trouble = messageOf(error);
-      if (!this.#notices.due(lease, trouble, this.#clock.now())) return;
+      if (!this.#notices.shouldLog(lease, trouble, this.#clock.now())) return;
       log.warning(
         `${lease}: not renewed: ${trouble}; polling and serving go on, but the operator may treat this monitor as dead; next try in ${this.#renewEveryMs / 1000} s`,
       );

@@ -1,6 +1,6 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { keysOf, PART_BYTES } from '../../common/large-json.ts';
-import { SharedTexts } from '../../common/shared-texts.ts';
+import { StringInterner } from '../../common/string-interner.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { booleanField, objectField, stringField } from './json-fields.ts';
 import { isJsonObject, type JsonObject, readJsonObject, readLargeJsonObject } from './json-value.ts';
@@ -47,7 +47,7 @@ export function* readPeerBody(body: Buffer): Work<PeerAnswer> {
 
 function* answerOf(document: JsonObject): Work<PeerAnswer> {
   const caches = new Map<CacheName, PeerOpinion>();
-  const shared = new SharedTexts();
+  const shared = new StringInterner();
   const cacheEntries = objectField(document, 'caches');
   for (const name of keysOf(cacheEntries)) {
     const opinion = readEntry('caches', name, cacheEntries[name], (entry) => opinionOf(entry, shared));
@@ -74,7 +74,7 @@ function readEntry<T>(place: string, name: string, value: unknown, read: (of: Js
   );
 }
 
-const opinionOf = (entry: JsonObject, shared: SharedTexts): PeerOpinion => ({
+const opinionOf = (entry: JsonObject, shared: StringInterner): PeerOpinion => ({
   isAvailable: booleanField(entry, 'isAvailable'),
   ipv4Available: booleanField(entry, 'ipv4Available'),
   ipv6Available: booleanField(entry, 'ipv6Available'),

@@ -6,7 +6,7 @@ import type { HealthProtocol } from '../config/settings.ts';
 import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { configOf, failedPoll, goodPoll, serviceIds, subject } from '../health/testing/builders.ts';
 import type { PeerOpinion } from '../parse/peer-answer.ts';
 import { combine } from './combine.ts';
@@ -34,7 +34,7 @@ class World {
   }
 
   apply(
-    subjects: readonly Subject[],
+    subjects: readonly MonitoredCache[],
     names: readonly string[],
     protocol: HealthProtocol = 'optimistic',
   ): void {
@@ -65,7 +65,7 @@ class World {
   }
 }
 
-const edge = (name = 'edge-1', changes: Partial<Omit<Subject, 'name'>> = {}): Subject =>
+const edge = (name = 'edge-1', changes: Partial<Omit<MonitoredCache, 'name'>> = {}): MonitoredCache =>
   subject({ name, hasIpv6: false, deliveryServices: serviceIds('demo'), ...changes });
 
 function withPeer(protocol: HealthProtocol = 'optimistic', isDistributed = false): World {

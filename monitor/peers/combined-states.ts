@@ -4,7 +4,7 @@ import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import { combine, isDisputed } from './combine.ts';
 import { CombinedServices } from './combined-services.ts';
@@ -39,7 +39,7 @@ export class CombinedCache {
     this.state = state;
   }
 
-  get subject(): Subject {
+  get subject(): MonitoredCache {
     return this.state.subject;
   }
 

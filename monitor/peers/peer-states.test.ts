@@ -40,7 +40,7 @@ describe('a peer', () => {
     const same = answered('tm-b', answerOf({ 'edge-1': 'up 4' }));
     const compared = finish(peers.compare(same));
     assert.deepEqual(compared.change.caches, []);
-    assert.deepEqual(peers.expire(same.steadyMs + STALE_MS, 0).caches, [edge1]);
+    assert.deepEqual(peers.expire(same.monotonicMs + STALE_MS, 0).caches, [edge1]);
     assert.deepEqual(peers.record(same, compared).caches, [edge1]);
   });
 

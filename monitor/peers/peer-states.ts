@@ -10,7 +10,7 @@ export interface PolledPeer<Name extends string> {
   /** ms since the epoch. */
   readonly endMs: number;
   /** The same moment by the steady clock, which nobody can set: ages are computed with it. */
-  readonly steadyMs: number;
+  readonly monotonicMs: number;
   readonly outcome:
     | { readonly kind: 'answer'; readonly answer: PeerAnswer }
     | {
@@ -69,7 +69,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 type KnownPeer<Name extends string> = Mutable<PeerState<Name>> & {
   /** End of its last poll by the steady clock. */
-  steadyMs: number;
+  monotonicMs: number;
   /** `traceOf` its last answer, and since when it has been the same, by the steady clock. */
   trace: number;
   traceMs: number;
@@ -119,12 +119,12 @@ export class PeerStates<Name extends string> {
 
   /** Takes in a result. Ignores it if the config does not name the peer any more. */
   record(polled: PolledPeer<Name>, compared: Comparison = finish(this.compare(polled))): PeerChange {
-    const { peer: name, endMs, steadyMs, outcome } = polled;
+    const { peer: name, endMs, monotonicMs, outcome } = polled;
     const peer = this.#peers.get(name);
     if (peer === undefined) return NO_CHANGE;
     const before = peer.answer;
     peer.lastMs = endMs;
-    peer.steadyMs = steadyMs;
+    peer.monotonicMs = monotonicMs;
     peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, compared.trace);
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.heardMs = endMs;
@@ -138,13 +138,13 @@ export class PeerStates<Name extends string> {
   /**
    * Peers whose last result has become too old are not available any more.
    *
-   * @param steadyNowMs by the steady clock
+   * @param monotonicNowMs by the steady clock
    * @param nowMs since the epoch, for events
    */
-  expire(steadyNowMs: number, nowMs: number): PeerChange {
+  expire(monotonicNowMs: number, nowMs: number): PeerChange {
     const change = { caches: new Set<CacheName>(), deliveryServices: new Set<DeliveryServiceId>() };
     for (const peer of this.#peers.values()) {
-      const ageMs = steadyNowMs - peer.steadyMs;
+      const ageMs = monotonicNowMs - peer.monotonicMs;
       if (!peer.isAvailable || ageMs < this.#staleAfterMs) continue;
       const before = peer.answer;
       peer.answer = NO_ANSWER;
@@ -198,9 +198,9 @@ export class PeerStates<Name extends string> {
   #idleReason(peer: KnownPeer<Name>, trace: number): string | null {
     if (trace === 0 || trace !== peer.trace) {
       peer.trace = trace;
-      peer.traceMs = peer.steadyMs;
+      peer.traceMs = peer.monotonicMs;
     }
-    const idleMs = peer.steadyMs - peer.traceMs;
+    const idleMs = peer.monotonicMs - peer.traceMs;
     if (idleMs < this.#idleAfterMs) return null;
     return `it has reported no new poll of a cache for ${Math.trunc(idleMs / 1000)} s`;
   }
@@ -238,7 +238,7 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
   isAvailable: false,
   lastMs: null,
   heardMs: null,
-  steadyMs: 0,
+  monotonicMs: 0,
   trace: 0,
   traceMs: 0,
   error: null,

@@ -7,11 +7,11 @@ import { ManualTimers } from '../../common/testing/manual-timers.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { systemTimers, type Timers } from '../../common/timers.ts';
 import { httpServer, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { CachePoller, type PollManner, type PollResult } from './cache-poller.ts';
-import { PollTally } from './poll-tally.ts';
+import { CachePoller, type PollOptions, type PollResult } from './cache-poller.ts';
+import { PollCounters } from './poll-counters.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
-const manner = (changes: Partial<PollManner> = {}): PollManner => ({
+const manner = (changes: Partial<PollOptions> = {}): PollOptions => ({
   intervalMs: 25,
   keepAlive: true,
   accept: 'text/json',
@@ -35,7 +35,7 @@ const target = (name: string, probes: readonly Probe[], changes: Partial<PollTar
 });
 
 /** A poller that stops with the test, and its results. */
-function pollerOf(t: TestContext, { turns = new PollTally(), timers = systemTimers as Timers } = {}) {
+function pollerOf(t: TestContext, { turns = new PollCounters(), timers = systemTimers as Timers } = {}) {
   const results: PollResult[] = [];
   const poller = new CachePoller({
     userAgent: 'traffic_monitor/1.2.3',
@@ -194,7 +194,7 @@ describe('polling', { concurrency: true }, () => {
     assert.equal(staying.connections(), 1);
   });
 
-  const changes: readonly [name: string, change: Partial<PollManner>][] = [
+  const changes: readonly [name: string, change: Partial<PollOptions>][] = [
     ['interval', { intervalMs: 20 }],
     ['keep-alive switch', { keepAlive: false }],
     ['Accept header', { accept: 'text/csv' }],
@@ -217,7 +217,7 @@ describe('polling', { concurrency: true }, () => {
     const asked: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => asked.push(response));
     const timers = new ManualTimers();
-    const turns = new PollTally();
+    const turns = new PollCounters();
     const { poller, results } = pollerOf(t, { turns, timers });
     poller.apply([target('edge-1', [at(server)])], manner());
     for (let polls = 1; polls <= 3; polls++) {
@@ -295,8 +295,8 @@ describe('polling in a process that is held up', () => {
     const [result] = results;
     assert.equal(result?.outcome.kind, 'answer');
     // A hold-up is noticed to a tenth of a second.
-    assert.ok(result.heldUpMs >= blockedMs - 130, `${result.heldUpMs} ms`);
-    assert.ok(result.durationMs <= tookMs - result.heldUpMs, `${result.durationMs} of ${tookMs} ms`);
+    assert.ok(result.stalledMs >= blockedMs - 130, `${result.stalledMs} ms`);
+    assert.ok(result.durationMs <= tookMs - result.stalledMs, `${result.durationMs} of ${tookMs} ms`);
   });
 });
 
@@ -305,7 +305,7 @@ describe('the turns of a poller', () => {
     const asked: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => asked.push(response));
     const timers = new ManualTimers();
-    const turns = new PollTally();
+    const turns = new PollCounters();
     const { poller } = pollerOf(t, { turns, timers });
     const { intervalMs } = manner();
     poller.apply([target('edge-1', [at(server)])], manner());

@@ -1,13 +1,13 @@
 import type { CacheName } from '../../common/ids.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import type { Timers } from '../../common/timers.ts';
 import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import type { FetchOutcome } from './exchange.ts';
-import { HoldUps } from './hold-ups.ts';
-import type { MissReason, TurnObserver } from './poll-tally.ts';
+import { EventLoopStalls } from './hold-ups.ts';
+import type { MissReason, TurnObserver } from './poll-counters.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
 import { hostNamesOf } from './redirect.ts';
 import { RepeatingConnection } from './repeating-connection.ts';
@@ -20,11 +20,11 @@ export interface PollResult {
   /** ms since the epoch. */
   readonly endMs: number;
   /** The same moment on the steady clock. */
-  readonly steadyMs: number;
+  readonly monotonicMs: number;
   /** ms, without the time in which this process was held up. */
   readonly durationMs: number;
   /** ms in which this process was held up meanwhile: the answer may have waited this long. */
-  readonly heldUpMs: number;
+  readonly stalledMs: number;
   readonly outcome: FetchOutcome;
 }
 
@@ -49,7 +49,7 @@ export interface PollerOptions {
 }
 
 /** How all caches are polled; a change restarts every loop (reference 3.2). */
-export interface PollManner {
+export interface PollOptions {
   /** ms. */
   readonly intervalMs: number;
   readonly keepAlive: boolean;
@@ -88,22 +88,22 @@ export class CachePoller {
   readonly #options: PollerOptions;
   readonly #timers: Timers;
   readonly #polled = new Map<string, PolledTarget>();
-  readonly #holdUps: HoldUps;
-  #manner: PollManner | null = null;
+  readonly #holdUps: EventLoopStalls;
+  #manner: PollOptions | null = null;
   #schedule: Schedule | null = null;
 
   constructor(options: PollerOptions) {
     this.#options = options;
     this.#timers = options.timers ?? new BatchedTimers();
-    this.#holdUps = new HoldUps(this.#timers);
+    this.#holdUps = new EventLoopStalls(this.#timers);
   }
 
   /** Polls these targets from now on. Targets that did not change keep their connections and their turns. */
-  apply(targets: readonly PollTarget[], manner: PollManner): void {
+  apply(targets: readonly PollTarget[], manner: PollOptions): void {
     finish(this.applyInSteps(targets, manner));
   }
 
-  *applyInSteps(targets: readonly PollTarget[], manner: PollManner): Work {
+  *applyInSteps(targets: readonly PollTarget[], manner: PollOptions): Work {
     const known = yield* setOf(this.#polled.keys(), (name) => name);
     const wanted = yield* mapOf(targets, (target) => [target.cache as string, target]);
     const isSameManner = this.#manner !== null && sameManner(this.#manner, manner);
@@ -163,7 +163,7 @@ export class CachePoller {
     return false;
   }
 
-  #newSchedule(manner: PollManner): Schedule {
+  #newSchedule(manner: PollOptions): Schedule {
     this.stop();
     const { seed, slotMs = 10, welcomes, turns, timers } = this.#options;
     const schedule = new Schedule({
@@ -183,7 +183,7 @@ export class CachePoller {
     return schedule;
   }
 
-  #connect(target: PollTarget, url: string, manner: PollManner): RepeatingConnection {
+  #connect(target: PollTarget, url: string, manner: PollOptions): RepeatingConnection {
     return new RepeatingConnection({
       url,
       fqdn: target.fqdn,
@@ -232,8 +232,8 @@ export class CachePoller {
     const heldUpBeforeMs = this.#holdUps.totalAt(startMs);
     const done = (outcome: FetchOutcome): void => {
       const nowMs = this.#timers.now();
-      const heldUpMs = this.#holdUps.totalAt(nowMs) - heldUpBeforeMs;
-      const durationMs = Math.max(0, nowMs - startMs - heldUpMs);
+      const stalledMs = this.#holdUps.totalAt(nowMs) - heldUpBeforeMs;
+      const durationMs = Math.max(0, nowMs - startMs - stalledMs);
       const { target } = polled;
       if (!keepsConnections(target, manner)) hangUp(polled);
       this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
@@ -241,9 +241,9 @@ export class CachePoller {
         target,
         probe,
         endMs: Date.now(),
-        steadyMs: steadyMs(),
+        monotonicMs: monotonicNow(),
         durationMs,
-        heldUpMs,
+        stalledMs,
         outcome,
       };
       polled.running = true;
@@ -284,10 +284,10 @@ function hangUp(polled: PolledTarget): void {
 }
 
 /** Each address of a cache has its turn only once in as many intervals as there are probes. */
-const keepsConnections = ({ probes }: PollTarget, { keepAlive, intervalMs }: PollManner): boolean =>
+const keepsConnections = ({ probes }: PollTarget, { keepAlive, intervalMs }: PollOptions): boolean =>
   keepAlive && intervalMs * probes.length <= LONGEST_KEPT_MS;
 
-const sameManner = (a: PollManner, b: PollManner): boolean =>
+const sameManner = (a: PollOptions, b: PollOptions): boolean =>
   a.intervalMs === b.intervalMs &&
   a.keepAlive === b.keepAlive &&
   a.accept === b.accept &&

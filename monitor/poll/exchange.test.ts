@@ -282,12 +282,12 @@ describe('a deadline that this process notices late', () => {
   });
 
   it('gives no more than the timeout once more, even if this process is held up again', async (t) => {
-    for (const [heldUpMs, thenMs] of [
+    for (const [stalledMs, thenMs] of [
       [800, 300],
       [60_000, 500],
     ] as const) {
       const { timers, outcomes } = await slowPoll(t);
-      timers.holdUp(heldUpMs);
+      timers.holdUp(stalledMs);
       timers.pass(thenMs - 1);
       assert.deepEqual(outcomes, []);
       timers.holdUp(400);

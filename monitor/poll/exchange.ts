@@ -1,4 +1,4 @@
-import { steadyMs } from '../../common/steady-clock.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import type { Timers } from '../../common/timers.ts';
 import type { BodyBudget, BodyHolder } from './body-budget.ts';
 import {
@@ -98,7 +98,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   }
 
   onSent(): void {
-    this.#sentMs = steadyMs();
+    this.#sentMs = monotonicNow();
   }
 
   onHead({ status, length, contentType, contentEncoding, location }: Readonly<ResponseHead>): void {

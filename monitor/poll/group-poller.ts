@@ -4,7 +4,7 @@ import { EarlyTurns, earlySpacingMs } from './early-turns.ts';
 import type { FetchOutcome } from './exchange.ts';
 import { MemberTurns } from './member-turns.ts';
 import type { PeerConnection } from './peer-connection.ts';
-import { connectPeer, type Listen, PeerLoop, type PeerManner } from './peer-loop.ts';
+import { connectPeer, type Listen, PeerLoop, type PeerPollOptions } from './peer-loop.ts';
 
 /** Another group, and the URLs of its members. */
 export interface AskedGroup {
@@ -36,7 +36,7 @@ export interface GroupPollerOptions {
 
 interface Asked {
   readonly group: AskedGroup;
-  readonly manner: PeerManner;
+  readonly manner: PeerPollOptions;
   readonly turns: MemberTurns;
   readonly connections: Map<string, PeerConnection>;
   isClosed: boolean;
@@ -57,7 +57,7 @@ export class GroupPoller {
   }
 
   /** Asks these groups from now on. Groups that did not change keep their connections and their turns. */
-  apply(groups: readonly AskedGroup[], manner: PeerManner): void {
+  apply(groups: readonly AskedGroup[], manner: PeerPollOptions): void {
     this.#loop.apply(
       groups
         .filter(({ members }) => members.length > 0)
@@ -79,7 +79,7 @@ export class GroupPoller {
     this.#loop.stop();
   }
 
-  #begin(group: AskedGroup, manner: PeerManner): Asked {
+  #begin(group: AskedGroup, manner: PeerPollOptions): Asked {
     const names = group.members.map(({ name }) => name);
     const turns = new MemberTurns(names, stableHash(`${this.#options.seed} ${group.name}`));
     const connections = new Map<string, PeerConnection>();
@@ -141,7 +141,7 @@ export class GroupPoller {
     });
   }
 
-  #connect(url: string, manner: PeerManner): PeerConnection {
+  #connect(url: string, manner: PeerPollOptions): PeerConnection {
     return connectPeer(url, this.#options.userAgent, manner, KEPT_INTERVALS);
   }
 }

@@ -10,7 +10,7 @@ export const NOTICEABLE_MS = 20;
  * Measures how long this process was held up: stopped, or busy with one thing. Answers wait unread during
  * that time, so it must not count as response time of the caches.
  */
-export class HoldUps {
+export class EventLoopStalls {
   #totalMs = 0;
   #dueMs = 0;
   #timer: object | null = null;

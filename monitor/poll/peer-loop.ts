@@ -2,7 +2,7 @@ import { PeerConnection } from './peer-connection.ts';
 import { Schedule } from './schedule.ts';
 
 /** How other monitors are asked; a change restarts every loop. */
-export interface PeerManner {
+export interface PeerPollOptions {
   /** ms. */
   readonly intervalMs: number;
   /** For connecting, headers and body together, in ms. */
@@ -30,7 +30,7 @@ export interface PeerLoopEntry<M> {
 export class PeerLoop<M extends { close(): void }> {
   readonly #options: PeerLoopOptions<M>;
   readonly #asked = new Map<string, { readonly key: string; readonly member: M }>();
-  #manner: PeerManner | null = null;
+  #manner: PeerPollOptions | null = null;
   #schedule: Schedule | null = null;
 
   constructor(options: PeerLoopOptions<M>) {
@@ -38,7 +38,7 @@ export class PeerLoop<M extends { close(): void }> {
   }
 
   /** Gives turns to these members from now on. */
-  apply(entries: readonly PeerLoopEntry<M>[], manner: PeerManner): void {
+  apply(entries: readonly PeerLoopEntry<M>[], manner: PeerPollOptions): void {
     const schedule = this.#scheduleFor(manner);
     const wanted = new Map(entries.map((entry) => [entry.name, entry]));
     for (const [name, { key, member }] of this.#asked) {
@@ -66,7 +66,7 @@ export class PeerLoop<M extends { close(): void }> {
     this.#asked.clear();
   }
 
-  #scheduleFor(manner: PeerManner): Schedule {
+  #scheduleFor(manner: PeerPollOptions): Schedule {
     if (this.#schedule !== null && JSON.stringify(manner) === JSON.stringify(this.#manner))
       return this.#schedule;
     this.stop();
@@ -93,7 +93,7 @@ export type Listen = (url: string, onNews: () => void) => { close(): void };
 export function connectPeer(
   url: string,
   userAgent: string,
-  { intervalMs, timeoutMs, keepAlive, accept, maxBodyBytes }: PeerManner,
+  { intervalMs, timeoutMs, keepAlive, accept, maxBodyBytes }: PeerPollOptions,
   keptIntervals: number,
 ): PeerConnection {
   const idleMs = Math.max(60_000, intervalMs * keptIntervals);

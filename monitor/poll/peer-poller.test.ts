@@ -18,11 +18,11 @@ import {
   type RunningServer,
   tcpServer,
 } from '../testing/servers.ts';
-import type { Listen, PeerManner } from './peer-loop.ts';
+import type { Listen, PeerPollOptions } from './peer-loop.ts';
 import { PeerPoller, type PeerResult } from './peer-poller.ts';
 import type { PeerTarget } from './peer-targets.ts';
 
-const manner = (changes: Partial<PeerManner> = {}): PeerManner => ({
+const manner = (changes: Partial<PeerPollOptions> = {}): PeerPollOptions => ({
   intervalMs: 25,
   timeoutMs: 120_000,
   keepAlive: true,

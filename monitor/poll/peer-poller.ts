@@ -1,7 +1,7 @@
 import { EarlyTurns, earlySpacingMs } from './early-turns.ts';
 import type { FetchOutcome } from './exchange.ts';
 import type { PeerConnection } from './peer-connection.ts';
-import { connectPeer, type Listen, PeerLoop, type PeerManner } from './peer-loop.ts';
+import { connectPeer, type Listen, PeerLoop, type PeerPollOptions } from './peer-loop.ts';
 import type { PeerTarget } from './peer-targets.ts';
 
 /** A poll of a peer that has ended. Its answer is not parsed yet. */
@@ -46,7 +46,7 @@ export class PeerPoller {
   }
 
   /** Polls these peers from now on. Peers that did not change keep their connections and their turns. */
-  apply(targets: readonly PeerTarget[], manner: PeerManner): void {
+  apply(targets: readonly PeerTarget[], manner: PeerPollOptions): void {
     this.#loop.apply(
       targets.map((target) => ({
         name: target.peer,
@@ -61,7 +61,7 @@ export class PeerPoller {
     this.#loop.stop();
   }
 
-  #begin(target: PeerTarget, manner: PeerManner): PolledPeer {
+  #begin(target: PeerTarget, manner: PeerPollOptions): PolledPeer {
     const connection = connectPeer(target.url, this.#options.userAgent, manner, 2);
     const spacingMs = () => earlySpacingMs(manner.intervalMs, this.#loop.members.length);
     const early = new EarlyTurns(spacingMs, () => this.#poll(polled));

@@ -1,5 +1,5 @@
+import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { stableHash } from '../../common/stable-hash.ts';
-import { steadyMs } from '../../common/steady-clock.ts';
 import { systemTimers, type Timers } from '../../common/timers.ts';
 
 export interface ScheduleOptions {
@@ -20,7 +20,7 @@ export interface ScheduleOptions {
 }
 
 /** In phase with the wall clock, so that each member keeps its time after a restart. */
-const steadyTimers: Timers = { ...systemTimers, now: steadyMs };
+const steadyTimers: Timers = { ...systemTimers, now: monotonicNow };
 
 /** Turns within one slot are taken together, so that many polls need one timer and few system calls. */
 const SLOT_MS = 10;

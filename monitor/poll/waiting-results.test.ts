@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-timers.ts';
 import { CachePoller } from './cache-poller.ts';
-import { PollTally } from './poll-tally.ts';
+import { PollCounters } from './poll-counters.ts';
 import type { PollTarget } from './poll-targets.ts';
 
 const manner = { intervalMs: 100, keepAlive: true, accept: 'text/json', maxBodyBytes: 1000 };
@@ -20,7 +20,7 @@ const target = (name: string, fqdn = name): PollTarget => ({
 /** A poller whose caches each have a result that is not passed on yet. */
 function withWaitingResults(t: TestContext, names: readonly string[]) {
   const timers = new ManualTimers();
-  const turns = new PollTally();
+  const turns = new PollCounters();
   const reported: string[] = [];
   const poller = new CachePoller({
     ...{ userAgent: 'tm', seed: 'tm-1', welcomes: 0, timers, turns },

@@ -1,13 +1,13 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { finish, mapped, STEP_ITEMS, type Work } from '../../common/work.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 import { bytesOf } from './http/text-pieces.ts';
 
 /** What is published about one cache. */
 export interface PublishedCache {
-  readonly subject: Pick<Subject, 'name'>;
+  readonly subject: Pick<MonitoredCache, 'name'>;
   /** null: there is none yet. A changed verdict is a new object. */
   readonly verdict: Verdict | null;
   /** ms since the epoch; null: never polled. */

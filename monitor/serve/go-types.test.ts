@@ -117,7 +117,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
   }
   const poll = (cache: typeof edge1, poller: PollerName, endMs: number, outcome: ParseOutcome): void => {
     const polled = { cache, endMs, durationMs: 3.7, outcome };
-    states.record({ ...polled, poller, family: 'ipv4', steadyMs: endMs });
+    states.record({ ...polled, poller, family: 'ipv4', monotonicMs: endMs });
     if (poller === 'health' || !statPolling) return;
     const vitals = outcome.kind === 'error' ? null : (states.get(cache)?.stat.vitals ?? null);
     statistics.record({ ...polled, format: 'astats', vitals, polledMs: endMs });

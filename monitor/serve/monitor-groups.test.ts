@@ -103,7 +103,7 @@ describe('/api/monitor-groups', () => {
   it('has one group of this monitor and its peers in legacy mode', () => {
     const peers = new PeerStates<ReturnType<typeof monitorName>>(PEERS, () => {});
     peers.apply([monitorName('tm-2')], 1000);
-    const poll = { peer: monitorName('tm-2'), steadyMs: 0 };
+    const poll = { peer: monitorName('tm-2'), monotonicMs: 0 };
     peers.record({ ...poll, endMs: NOW_MS - 9000, outcome: { kind: 'answer', answer: NO_ANSWER } });
     peers.record({ ...poll, endMs: NOW_MS - 3000, outcome: { kind: 'error', reason: 'refused' } });
     const config = monitoringConfig({ caches: [cacheServer('edge-1')] });

@@ -16,12 +16,12 @@ import { eventLog } from './event-log.ts';
 import { withContacts } from './group-contacts.ts';
 import type { Route } from './http/app.ts';
 import {
+  CachedResponse,
   type Prepared,
-  PreparedBody,
   prepared,
   preparedDocument,
   preparedLater,
-} from './http/prepared-body.ts';
+} from './http/cached-response.ts';
 import type { Query } from './http/query.ts';
 import { json, type Reply, unavailable } from './http/reply.ts';
 import { answerSlicer } from './http/stream-pieces.ts';
@@ -53,7 +53,14 @@ export function routesOf(served: Served): readonly Route[] {
   const ofStates = (build: () => Work<Buffer>, slicer = answerSlicer): (() => Prepared) => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
-    const body = new PreparedBody({ urgent, revision: () => states.revision, build, slicer, settleMs, boot });
+    const body = new CachedResponse({
+      urgent,
+      revision: () => states.revision,
+      build,
+      slicer,
+      settleMs,
+      boot,
+    });
     return () => body.current(performance.now());
   };
   const { statistics } = served;
@@ -71,15 +78,15 @@ export function routesOf(served: Served): readonly Route[] {
   const crStates = (query: Query): Prepared =>
     query.has('raw') ? raw() : query.has('local') && served.groups !== null ? local() : all();
   const statusesBody = ofStates(() => bytesOf(cacheStatusParts(states.configured, figures.capacityOf)));
-  const events = new PreparedBody({
+  const events = new CachedResponse({
     urgent: () => served.events.revision,
     revision: () => served.events.revision,
     build: () => eventLog(served.events.newestFirst),
     settleMs,
     boot,
   });
-  const groupsBody = (caches: () => readonly CacheState[]): PreparedBody =>
-    new PreparedBody({
+  const groupsBody = (caches: () => readonly CacheState[]): CachedResponse =>
+    new CachedResponse({
       urgent: () => states.pollersRevision,
       // Ages grow all the time, so the document is made again once a second, however many clients request it.
       revision: () => Date.now(),

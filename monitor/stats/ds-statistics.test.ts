@@ -5,7 +5,7 @@ import { type CacheName, cacheName, deliveryServiceId } from '../../common/ids.t
 import { finish } from '../../common/work.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { counters } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
 import type { ServiceConfig } from './service-statistics.ts';
@@ -337,7 +337,7 @@ describe('a config that is applied in steps', () => {
   function fed() {
     const statistics = new DsStatistics(() => {});
     const states = new DeliveryServiceStates(() => {});
-    const known = new Map<CacheName, { subject: Subject; isAvailable: boolean }>();
+    const known = new Map<CacheName, { subject: MonitoredCache; isAvailable: boolean }>();
     let nowMs = 0;
     function* apply(next: Config) {
       const subjects = next.caches.map((parts, index) => subjectWith({ ...parts, name: names[index] ?? '' }));

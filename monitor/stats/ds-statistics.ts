@@ -3,7 +3,7 @@ import { keepOnly } from '../../common/maps.ts';
 import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { type AssignmentChange, Assignments } from './assignment-changes.ts';
 import { type Contribution, frozen, NONE_ASSIGNED, ReportingCache, type Target } from './reporting-cache.ts';
 import { type ServiceConfig, ServiceStatistics } from './service-statistics.ts';
@@ -13,7 +13,7 @@ import { COUNTS_PER_SERVICE, type TrafficFigures } from './traffic-figures.ts';
 /** All that the statistics need from an applied config. */
 export interface StatisticsConfig {
   /** All caches, including those that are not polled: they count as configured. */
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly MonitoredCache[];
   /** The caches that this or another monitor polls. The results of all others are forgotten. */
   readonly polled: ReadonlySet<CacheName>;
   readonly services: readonly ServiceConfig[];
@@ -49,7 +49,11 @@ export class DsStatistics implements DeliveryServiceAvailability {
   }
 
   /** Brings the sums in line with the config, and with the caches that are available. */
-  apply(ids: readonly DeliveryServiceId[], available: readonly Pick<Subject, 'name'>[], nowMs: number): void {
+  apply(
+    ids: readonly DeliveryServiceId[],
+    available: readonly Pick<MonitoredCache, 'name'>[],
+    nowMs: number,
+  ): void {
     finish(
       this.applyInSteps(ids, new Map(available.map(({ name }) => [name, { isAvailable: true }])), nowMs),
     );
@@ -97,7 +101,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
   }
 
   /** A cache has become available or unavailable. Called for changes only. */
-  cacheChanged({ name }: Pick<Subject, 'name'>, isAvailable: boolean, timeMs: number): void {
+  cacheChanged({ name }: Pick<MonitoredCache, 'name'>, isAvailable: boolean, timeMs: number): void {
     const cache = this.#caches.get(name);
     if (cache === undefined || cache.isAvailable === isAvailable) return;
     cache.isAvailable = isAvailable;
@@ -162,7 +166,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
   }
 
   /** The cache as it is counted; a new one if its cachegroup or type has changed, or if nobody polls it now. */
-  #cacheOf(subject: Subject, isPolled: boolean): ReportingCache {
+  #cacheOf(subject: MonitoredCache, isPolled: boolean): ReportingCache {
     const known = this.#caches.get(subject.name);
     if (known?.group === subject.server.cachegroup && known.type === subject.type) {
       const { isReporting, deliveryServices } = known.contribution;

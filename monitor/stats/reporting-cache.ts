@@ -1,6 +1,6 @@
 import type { CachegroupName, DeliveryServiceId } from '../../common/ids.ts';
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { PerSecondMemory } from './per-second.ts';
 import type { ServicePart } from './service-part.ts';
 import type { ServiceStatistics } from './service-statistics.ts';
@@ -61,7 +61,7 @@ export class ReportingCache {
   #own: Contribution = NOTHING;
   #memory = new PerSecondMemory(0);
 
-  constructor(subject: Subject, isAvailable: boolean) {
+  constructor(subject: MonitoredCache, isAvailable: boolean) {
     this.group = subject.server.cachegroup;
     this.type = subject.type;
     this.isAvailable = isAvailable;

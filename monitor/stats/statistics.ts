@@ -4,7 +4,7 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, setOf, type Work } from '../../common/work.ts';
 import { countersMsOf, resultTimeMs } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { Subject } from '../health/subject.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { Vitals } from '../health/vitals.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { CacheReport } from './cache-report.ts';
@@ -38,7 +38,7 @@ export interface StatPoll {
 /** What the statistics are made from. */
 export interface StatisticsInput {
   readonly config: MonitoringConfig;
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly MonitoredCache[];
   /** The subjects that this monitor polls. */
   readonly polled: ReadonlySet<CacheName>;
   /** The subjects that other monitors poll and report. */

@@ -7,7 +7,7 @@ import {
   groupName,
   profileName,
 } from '../../common/ids.ts';
-import { KeptDocument } from '../../common/traffic-ops/kept-document.ts';
+import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type {
   CacheServer,
   MonitoringConfig,
@@ -19,7 +19,7 @@ import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';
-import type { PolledCache } from '../health/cache-state.ts';
+import type { ParsedPoll } from '../health/cache-state.ts';
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import { healthConfigOf } from '../intake/health-config.ts';
@@ -109,7 +109,7 @@ export const snapshotOf = (parts: ConfigParts): Snapshot => ({
   cdn: cdnName('test-cdn'),
   monitoring: monitoringConfig(parts),
   crConfig: {
-    document: new KeptDocument(Buffer.from('{"stats":{"date":1}}')),
+    document: new GzippedDocument(Buffer.from('{"stats":{"date":1}}')),
     stats: { date: 1 },
     caches: new Map(),
   },
@@ -176,12 +176,12 @@ export function recordPathLost(states: CacheStates, cache: string, endMs: number
   states.record({ ...pollOf(cache, endMs, { kind: 'error', reason: 'connection refused' }), second });
 }
 
-const pollOf = (cache: string, endMs: number, outcome: PolledCache['outcome']): PolledCache => ({
+const pollOf = (cache: string, endMs: number, outcome: ParsedPoll['outcome']): ParsedPoll => ({
   cache: cacheName(cache),
   poller: 'health',
   family: 'ipv4',
   endMs,
-  steadyMs: endMs,
+  monotonicMs: endMs,
   durationMs: 5,
   outcome,
 });

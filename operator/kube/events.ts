@@ -4,8 +4,8 @@ import { isAlreadyExists, isNotFound } from '../../common/kube/api-error.ts';
 import { microTime } from '../../common/kube/objects.ts';
 import type { ResourceKind } from '../../common/kube/resource.ts';
 import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { Notices } from '../../common/notices.ts';
 import {
   type EventFacts,
   type EventSubject,
@@ -56,7 +56,7 @@ export class EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #clock: Clock;
   readonly #series = new Map<string, Series>();
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   readonly #stop = new AbortController();
   readonly #giveUp = new AbortController();
   #number = 0;
@@ -79,7 +79,7 @@ export class EventRecorder {
       return;
     }
     if (this.#series.size >= MAX_SERIES) {
-      if (this.#notices.due('too many', '', nowMs))
+      if (this.#notices.shouldLog('too many', '', nowMs))
         log.warning(
           `more than ${MAX_SERIES} different events in ${FORGET_MS / 60_000} minutes: new ones are dropped`,
         );
@@ -134,11 +134,11 @@ export class EventRecorder {
       try {
         await this.#send(series);
         series.writtenCount = count;
-        this.#notices.works('events');
+        this.#notices.reset('events');
       } catch (error) {
         if (this.#giveUp.signal.aborted) return;
         const message = messageOf(error);
-        if (this.#notices.due('events', message, this.#clock.now()))
+        if (this.#notices.shouldLog('events', message, this.#clock.now()))
           log.warning(`event ${series.event.reason} not written: ${message}; next try in a minute`);
       }
     });

@@ -4,8 +4,8 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../common/kube/api-e
 import type { Lease, OwnerReference, Stored } from '../../common/kube/objects.ts';
 import { LEASES } from '../../common/kube/resource.ts';
 import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { Notices } from '../../common/notices.ts';
 import { claimed, mayTake, type Observed, observe, released } from './lease-record.ts';
 
 export interface LeaderElectionOptions {
@@ -54,7 +54,7 @@ export class LeaderElection {
   readonly #clock: Clock;
   readonly #wallNow: () => number;
   readonly #stop = new AbortController();
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   #observed: Observed | null = null;
   #observedFormer: Observed | null = null;
   /** When the last successful renewal began, which is before others saw it; null: not the leader. */
@@ -120,7 +120,7 @@ export class LeaderElection {
     const topic = `Lease ${namespace}/${name}`;
     try {
       const isHeld = await this.#claim(startMs);
-      if (this.#notices.works(topic)) log.info(`${topic}: can be read and written again`);
+      if (this.#notices.reset(topic)) log.info(`${topic}: can be read and written again`);
       if (!isHeld) return this.#lose(`${this.leader} holds the Lease now`);
       const wasLeader = this.#renewedMs !== null;
       this.#renewedMs = startMs;
@@ -131,7 +131,7 @@ export class LeaderElection {
       if (this.#stop.signal.aborted) return;
       const message =
         isConflict(error) || isAlreadyExists(error) ? 'another process has changed it' : messageOf(error);
-      if (this.#notices.due(topic, message, this.#clock.now()))
+      if (this.#notices.shouldLog(topic, message, this.#clock.now()))
         log.warning(`${topic}: ${message}; ${this.#consequence()}`);
       this.#loseIfLate();
     }

@@ -1,19 +1,22 @@
 import type { V1StatefulSet } from '@kubernetes/client-node';
 import type { ConfigMap } from '../../common/kube/objects.ts';
 import { CONFIG_MAPS } from '../../common/kube/resource.ts';
+import type { ClusterCache } from '../cluster-cache.ts';
 import type { Wire } from '../kube/wire.ts';
 import { ACCESS_ANNOTATION } from '../resources/config-map.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { OPS_CFG } from '../resources/monitor-files.ts';
 import { groupObjectName } from '../resources/names.ts';
 import { CREDENTIALS_VOLUME, OPS_CFG_ANNOTATION } from '../resources/pod-template.ts';
-import type { World } from '../world.ts';
 import { runningPods } from './running-pods.ts';
 
 type Place = Pick<GroupPlan, 'namespace' | 'name'>;
 
 /** The Traffic Ops that a group was allowed to use last; null: none yet. */
-export function accessInForce(world: Pick<World, 'storeOf' | 'pods'>, place: Place): TrafficOpsAccess | null {
+export function accessInForce(
+  world: Pick<ClusterCache, 'storeOf' | 'pods'>,
+  place: Place,
+): TrafficOpsAccess | null {
   const map = configMapOf(world, place);
   const recorded = parsed<TrafficOpsAccess>(map?.metadata?.annotations?.[ACCESS_ANNOTATION]);
   return recorded ?? accessOfPods(runningPods(world, place).live as Wire<V1StatefulSet> | undefined, map);
@@ -23,7 +26,7 @@ export function accessInForce(world: Pick<World, 'storeOf' | 'pods'>, place: Pla
  * `traffic_ops.cfg` in the ConfigMap, as long as pods of an earlier release read it there; undefined: none do. It
  * has to stay as it is: if such a pod restarts, it sends the credentials that it has to the URL in this file.
  */
-export function oldOpsCfg(world: Pick<World, 'storeOf' | 'pods'>, place: Place): string | undefined {
+export function oldOpsCfg(world: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string | undefined {
   const { live, pods } = runningPods(world, place);
   const template = (live as Wire<V1StatefulSet> | undefined)?.spec?.template;
   const isRead = [...pods, ...(template === undefined ? [] : [template])].some(
@@ -53,7 +56,10 @@ function accessOfPods(
   };
 }
 
-function configMapOf(world: Pick<World, 'storeOf'>, { namespace, name }: Place): ConfigMap | undefined {
+function configMapOf(
+  world: Pick<ClusterCache, 'storeOf'>,
+  { namespace, name }: Place,
+): ConfigMap | undefined {
   return world.storeOf(CONFIG_MAPS.kind).get(`${namespace}/${groupObjectName(name)}`);
 }
 

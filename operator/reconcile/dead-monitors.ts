@@ -2,8 +2,8 @@ import type { CdnName } from '../../common/ids.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
 import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
 import type { Stored } from '../../common/kube/objects.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { Notices } from '../../common/notices.ts';
 import { isReady, PODS, type PodObject } from '../kube/kinds.ts';
 import type { OperatorLog } from '../log.ts';
 import { HTTP_PORT } from '../resources/monitor-files.ts';
@@ -42,7 +42,7 @@ export interface DeadMonitorsOptions {
 export class DeadMonitors {
   readonly #options: DeadMonitorsOptions;
   readonly #stop = new AbortController();
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   /** Suspect → when to check it again; infinite while a check is running. */
   readonly #nextMs = new Map<string, number>();
   readonly #looking = new Set<Promise<void>>();
@@ -90,7 +90,7 @@ export class DeadMonitors {
       // The pod has changed or is gone. The next check will see that.
       if (isConflict(error) || isNotFound(error) || this.#stop.signal.aborted) return;
       const message = messageOf(error);
-      if (!this.#notices.due(member, message, this.#options.nowMs())) return;
+      if (!this.#notices.shouldLog(member, message, this.#options.nowMs())) return;
       this.#logOf(pod).warning(
         `does not answer, but could not be marked not ready: ${message}; the operator tries again, and Kubernetes will notice it later`,
       );

@@ -3,8 +3,8 @@ import { isConflict } from '../../common/kube/api-error.ts';
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import type { ResourceKind } from '../../common/kube/resource.ts';
 import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { Notices } from '../../common/notices.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { FINALIZER, unsetFinalizer } from './finalizer.ts';
 
@@ -37,7 +37,7 @@ export interface NamespaceEndOptions {
  */
 export class NamespaceEnd {
   readonly #options: NamespaceEndOptions;
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   readonly #stop = new AbortController();
   #isEnding = false;
   #nextMs = 0;
@@ -58,10 +58,10 @@ export class NamespaceEnd {
     this.#nextMs = Number.POSITIVE_INFINITY;
     try {
       await this.#look();
-      this.#notices.works('namespace');
+      this.#notices.reset('namespace');
     } catch (error) {
       const message = messageOf(error);
-      if (!this.#stop.signal.aborted && this.#notices.due('namespace', message, nowMs()))
+      if (!this.#stop.signal.aborted && this.#notices.shouldLog('namespace', message, nowMs()))
         log.warning(
           `the operator cannot see whether namespace ${namespace} is being deleted: ${message}; if it is, delete the groups first`,
         );

@@ -1,12 +1,12 @@
 import type { CdnName } from '../../common/ids.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
+import type { ClusterCache } from '../cluster-cache.ts';
 import type { EventRecorder } from '../kube/events.ts';
 import type { OperatorLog } from '../log.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { memberName } from '../resources/names.ts';
 import type { GroupMetrics } from '../serve/group-metrics.ts';
 import type { OperatorSettings } from '../settings.ts';
-import type { World } from '../world.ts';
 import type { Applier } from './applier.ts';
 import type { LeaseReport, Liveness } from './liveness.ts';
 import type { NamespaceEnd } from './namespace-end.ts';
@@ -16,7 +16,7 @@ import type { WorkQueue } from './work-queue.ts';
 /** What all controllers share. */
 export interface OperatorContext {
   readonly settings: OperatorSettings;
-  readonly world: World;
+  readonly world: ClusterCache;
   readonly api: KubeApi;
   /** For status and events, which only people read. */
   readonly tellingApi: KubeApi;

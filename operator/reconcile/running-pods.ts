@@ -1,8 +1,8 @@
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
+import type { ClusterCache } from '../cluster-cache.ts';
 import type { PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { groupObjectName, memberName } from '../resources/names.ts';
-import type { World } from '../world.ts';
 import type { StatefulSetFacts } from './roll-out.ts';
 
 /** The StatefulSet of a group, and its pods. */
@@ -14,7 +14,7 @@ export interface RunningPods {
 }
 
 export function runningPods(
-  world: Pick<World, 'storeOf' | 'pods'>,
+  world: Pick<ClusterCache, 'storeOf' | 'pods'>,
   { name, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
 ): RunningPods {
   const live = world.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);

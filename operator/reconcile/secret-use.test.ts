@@ -3,13 +3,13 @@ import { type TestContext, test } from 'node:test';
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
+import type { ClusterCache } from '../cluster-cache.ts';
 import { groupConfigMap } from '../resources/config-map.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { opsCfg } from '../resources/monitor-files.ts';
 import { statefulSet } from '../resources/stateful-set.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
 import { readSettings } from '../settings.ts';
-import type { World } from '../world.ts';
 import { oldOpsCfg } from './access-in-force.ts';
 import { allowedAccess, askOwner } from './secret-use.ts';
 
@@ -33,7 +33,7 @@ interface Written {
 }
 
 /** The objects of groups that run, as the operator has written them, and then changed. */
-function running(plans: readonly GroupPlan[], change = (_: Written): void => {}): World {
+function running(plans: readonly GroupPlan[], change = (_: Written): void => {}): ClusterCache {
   const stores = new Map(['StatefulSet', 'ConfigMap'].map((kind) => [kind, new Store<KubeObject>()]));
   for (const manifest of plans.flatMap((plan) => [groupConfigMap(plan, null), statefulSet(plan)])) {
     const object = structuredClone(manifest);
@@ -41,7 +41,7 @@ function running(plans: readonly GroupPlan[], change = (_: Written): void => {})
     change(object as unknown as Written);
     stores.get(manifest.kind ?? '')?.set(object as Stored<KubeObject>);
   }
-  return { storeOf: (kind: string) => stores.get(kind), pods: new Store() } as unknown as World;
+  return { storeOf: (kind: string) => stores.get(kind), pods: new Store() } as unknown as ClusterCache;
 }
 
 /** As a release without the annotations has written them. */

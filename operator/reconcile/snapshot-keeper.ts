@@ -11,7 +11,7 @@ import {
   type TrafficOpsFeedOptions,
   type TrafficOpsStatus,
 } from '../../common/traffic-ops/feed.ts';
-import { KeptDocument } from '../../common/traffic-ops/kept-document.ts';
+import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import { pieceNames } from '../../common/traffic-ops/snapshot-pieces.ts';
@@ -175,7 +175,7 @@ export class SnapshotKeeper {
     };
   }
 
-  async #take(snapshot: Snapshot, monitoringDocument: KeptDocument): Promise<void> {
+  async #take(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
     const before = this.#snapshot;
     this.#snapshot = snapshot;
     this.#options.onChange();
@@ -229,7 +229,7 @@ function recovered(
   }
 }
 
-const unpacked = (packed: Buffer): KeptDocument => new KeptDocument(gunzipSync(packed), packed);
+const unpacked = (packed: Buffer): GzippedDocument => new GzippedDocument(gunzipSync(packed), packed);
 
 /** The pieces of one document, put together. */
 function joined(maps: readonly ConfigMap[], document: string): Buffer {

@@ -43,7 +43,7 @@ test('a healthy cache may be reported as unavailable only if this program, which
     sampler.start();
     const endMs = performance.now() + 300;
     while (performance.now() < endMs);
-    await until('the hold-up to be noticed', () => sampler.heldUpMs > 200);
+    await until('the hold-up to be noticed', () => sampler.stalledMs > 200);
     isAvailable = false;
     // The first of these may have been read before the change; the second is judged when the third comes.
     const judged = sampler.answers + 3;

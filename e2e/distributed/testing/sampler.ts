@@ -68,7 +68,7 @@ export class Sampler {
   }
 
   /** Longest time that this program itself was held up, in ms: its clock may be wrong by this much. */
-  get heldUpMs(): number {
+  get stalledMs(): number {
     return this.#holdUps.longestMs;
   }
 
@@ -144,7 +144,7 @@ export class Sampler {
     const workingMs = seenForMs(truth.workingForMs(cache, nowMs));
     const servedMs = nowMs - this.#holdUps.endedMs;
     const occasion = `${monitor.name} on ${cache}`;
-    const noticedMs = recoveredAfterMs + this.heldUpMs;
+    const noticedMs = recoveredAfterMs + this.stalledMs;
     if (isAvailable || workingMs === null || Math.min(workingMs, servedMs) <= noticedMs) {
       this.#wrong.delete(occasion);
       return false;

@@ -2,10 +2,10 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import { type CacheName, cachegroupName, cacheName, groupName, monitorName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/stable-hash.ts';
 import { CacheStates } from '../../health/cache-states.ts';
-import { Contact } from '../../health/contact.ts';
 import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
-import { Gate } from '../../health/gate.ts';
-import type { Subject } from '../../health/subject.ts';
+import { ReadinessGate } from '../../health/gate.ts';
+import { IsolationDetector } from '../../health/isolation-detector.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { configOf, failedPoll, goodPoll, serverOf, subject } from '../../health/testing/builders.ts';
 import { DOWN } from '../../health/verdict.ts';
 import type { PeerOpinion } from '../../parse/peer-answer.ts';
@@ -25,7 +25,7 @@ export interface SimulatedCacheTruth {
   isHealthy: boolean;
 }
 
-export const subjectsOf = (caches: readonly SimulatedCacheTruth[]): Subject[] =>
+export const subjectsOf = (caches: readonly SimulatedCacheTruth[]): MonitoredCache[] =>
   caches.map(({ name, cachegroup }) =>
     subject({ name, server: serverOf({ name, cachegroup: cachegroupName(cachegroup) }), hasIpv6: false }),
   );
@@ -45,11 +45,11 @@ export class SimulatedMonitor {
   readonly #groups = new PeerStates<ReturnType<typeof groupName>>(DISTRIBUTED_PEERS, () => {});
   readonly #states: CacheStates;
   readonly #combined: CombinedStates;
-  readonly #gate: Gate;
-  readonly #contact: Contact;
+  readonly #gate: ReadinessGate;
+  readonly #contact: IsolationDetector;
   readonly duties: Duties;
   readonly #caches: ReadonlyMap<CacheName, SimulatedCacheTruth>;
-  readonly #subjects: readonly Subject[];
+  readonly #subjects: readonly MonitoredCache[];
   /** Which member of each group was asked last. */
   readonly #asked = new Map<string, number>();
   /** Polls that were begun, and when. */
@@ -73,8 +73,8 @@ export class SimulatedMonitor {
       isDistributed: true,
       onEvent: () => {},
     });
-    this.#contact = new Contact();
-    this.#gate = new Gate(
+    this.#contact = new IsolationDetector();
+    this.#gate = new ReadinessGate(
       this.#states,
       () => null,
       () => this.#contact.lostBecause(this.#nowMs),
@@ -147,7 +147,7 @@ export class SimulatedMonitor {
       if (!isAnswered && durationMs < TIMEOUT_MS) continue;
       this.#underWay.delete(cache);
       const poll = { cache, endMs: nowMs, durationMs };
-      if (this.#contact.polled({ ...poll, heldUpMs: 0, isSilent: !isAnswered }))
+      if (this.#contact.polled({ ...poll, stalledMs: 0, isSilent: !isAnswered }))
         this.#states.record(isAnswered ? goodPoll(poll) : failedPoll(poll));
     }
     for (const { name } of this.#caches.values()) {
@@ -222,7 +222,12 @@ export class SimulatedMonitor {
   #askMember(mate: SimulatedMonitor, nowMs: number): void {
     const peer = monitorName(mate.name);
     const caches = this.#reaches(mate) ? mate.raw() : null;
-    const change = this.#members.record({ peer, endMs: nowMs, steadyMs: nowMs, outcome: outcomeOf(caches) });
+    const change = this.#members.record({
+      peer,
+      endMs: nowMs,
+      monotonicMs: nowMs,
+      outcome: outcomeOf(caches),
+    });
     this.duties.takeWords(change.caches, nowMs);
     this.#combined.peersChanged(change, nowMs);
     const sign = caches !== null ? 'answered' : this.#reaches(mate) ? 'starting' : 'failed';
@@ -251,7 +256,7 @@ export class SimulatedMonitor {
         isAnswered: caches !== null,
       });
     }
-    this.#groups.record({ peer, endMs: nowMs, steadyMs: nowMs, outcome: outcomeOf(caches) });
+    this.#groups.record({ peer, endMs: nowMs, monotonicMs: nowMs, outcome: outcomeOf(caches) });
     if (caches !== null && this.duties.heard({ kind: 'group', name: peer }, caches.keys(), nowMs))
       this.#states.setPolledElsewhere(this.duties.elsewhere);
   }

@@ -2,9 +2,9 @@
 import { cachegroupName, cacheName, deliveryServiceId, profileName } from '../../../common/ids.ts';
 import type { CacheServer, NetworkInterface, Profile } from '../../../common/traffic-ops/monitoring.ts';
 import type { Sample } from '../../parse/sample.ts';
-import type { PolledCache } from '../cache-state.ts';
+import type { ParsedPoll } from '../cache-state.ts';
 import type { HealthConfig } from '../cache-states.ts';
-import type { Subject } from '../subject.ts';
+import type { MonitoredCache } from '../monitored-cache.ts';
 import { TrafficWindow } from '../traffic-window.ts';
 import type { Vitals } from '../vitals.ts';
 
@@ -58,7 +58,9 @@ export const profileOf = (changes: Partial<Profile> = {}): Profile => ({
 });
 
 /** A REPORTED EDGE without thresholds and monitored interfaces: whatever it answers is good. */
-export function subject(changes: Partial<Omit<Subject, 'name'>> & { name?: string } = {}): Subject {
+export function subject(
+  changes: Partial<Omit<MonitoredCache, 'name'>> & { name?: string } = {},
+): MonitoredCache {
   const { name = 'edge-1', ...rest } = changes;
   return {
     name: cacheName(name),
@@ -120,24 +122,24 @@ export function sampleOf({ sent = {}, speedMbps = 10_000, stats = {}, ...rest }:
   };
 }
 
-type PollChanges = Partial<Omit<PolledCache, 'cache' | 'outcome'>> & { readonly cache?: string };
+type PollChanges = Partial<Omit<ParsedPoll, 'cache' | 'outcome'>> & { readonly cache?: string };
 
-export function goodPoll(changes: PollChanges = {}, sample: Sample = sampleOf()): PolledCache {
+export function goodPoll(changes: PollChanges = {}, sample: Sample = sampleOf()): ParsedPoll {
   return pollOf(changes, { kind: 'sample', sample });
 }
 
-export function failedPoll(changes: PollChanges = {}, reason = 'timed out'): PolledCache {
+export function failedPoll(changes: PollChanges = {}, reason = 'timed out'): ParsedPoll {
   return pollOf(changes, { kind: 'error', reason });
 }
 
-/** Both clocks show the same time, unless `steadyMs` is given. */
-function pollOf({ cache = 'edge-1', ...rest }: PollChanges, outcome: PolledCache['outcome']): PolledCache {
+/** Both clocks show the same time, unless `monotonicMs` is given. */
+function pollOf({ cache = 'edge-1', ...rest }: PollChanges, outcome: ParsedPoll['outcome']): ParsedPoll {
   const { endMs = SECOND } = rest;
   return {
     poller: 'health',
     family: 'ipv4',
     endMs,
-    steadyMs: endMs,
+    monotonicMs: endMs,
     durationMs: 12.7,
     ...rest,
     cache: cacheName(cache),
@@ -149,7 +151,7 @@ interface ConfigChanges extends Partial<Omit<HealthConfig, 'subjects' | 'unpolla
   readonly unpollable?: Readonly<Record<string, string>>;
 }
 
-export function configOf(subjects: readonly Subject[], changes: ConfigChanges = {}): HealthConfig {
+export function configOf(subjects: readonly MonitoredCache[], changes: ConfigChanges = {}): HealthConfig {
   const { unpollable = {}, ...rest } = changes;
   return {
     deliveryServices: [],

@@ -1,6 +1,6 @@
 import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/stable-hash.ts';
-import { Contact } from '../contact.ts';
+import { IsolationDetector } from '../isolation-detector.ts';
 
 export interface ContactWorldOptions {
   /** How many caches this monitor polls. */
@@ -34,7 +34,7 @@ const REPEATS = { kept: [0, 200, 600, 1400, 3000], new: [0, 1000, 3000] } as con
 
 /** Simulates the polls of one monitor, while caches and the network work or fail. */
 export class ContactWorld {
-  readonly contact = new Contact();
+  readonly contact = new IsolationDetector();
   /** Since when a cache is reported as unavailable. */
   readonly downMs = new Map<number, number>();
   /** Polls without an answer. */
@@ -114,7 +114,7 @@ export class ContactWorld {
     }
     const name = this.#names[cache] ?? cacheName('');
     const durationMs = this.nowMs - startMs;
-    const poll = { cache: name, endMs: this.nowMs, durationMs, heldUpMs: 0, isSilent };
+    const poll = { cache: name, endMs: this.nowMs, durationMs, stalledMs: 0, isSilent };
     if (!this.contact.polled(poll)) return;
     if (!isSilent) this.downMs.delete(cache);
     else if (!this.downMs.has(cache)) this.downMs.set(cache, this.nowMs);

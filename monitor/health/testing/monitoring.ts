@@ -1,5 +1,5 @@
 import { cachegroupName, cdnName, deliveryServiceId } from '../../../common/ids.ts';
-import { KeptDocument } from '../../../common/traffic-ops/kept-document.ts';
+import { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
 import type {
   CacheServer,
   DeliveryService,
@@ -40,7 +40,7 @@ export const snapshotOf = (monitoring: MonitoringConfig, crConfig: unknown = {})
   cdn: cdnName('test-cdn'),
   monitoring,
   crConfig: {
-    document: new KeptDocument(Buffer.from(JSON.stringify(crConfig))),
+    document: new GzippedDocument(Buffer.from(JSON.stringify(crConfig))),
     stats: {},
     caches: new Map(),
   },

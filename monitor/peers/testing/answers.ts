@@ -25,13 +25,13 @@ export const answerOf = (
 export const answered = (peer: string, answer: PeerAnswer, endMs = 0): PolledPeer<string> => ({
   peer,
   endMs,
-  steadyMs: endMs,
+  monotonicMs: endMs,
   outcome: { kind: 'answer', answer },
 });
 
 export const failed = (peer: string, endMs = 0, reason = 'refused'): PolledPeer<string> => ({
   peer,
   endMs,
-  steadyMs: endMs,
+  monotonicMs: endMs,
   outcome: { kind: 'error', reason },
 });

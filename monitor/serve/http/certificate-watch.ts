@@ -1,6 +1,6 @@
 import type { Log } from '../../../common/log.ts';
+import { LogThrottle } from '../../../common/log-throttle.ts';
 import { messageOf } from '../../../common/message-of.ts';
-import { Notices } from '../../../common/notices.ts';
 import type { Listeners } from './listeners.ts';
 
 const LOOK_EVERY_MS = 10_000;
@@ -9,7 +9,7 @@ const LOOK_EVERY_MS = 10_000;
 export class CertificateWatch {
   readonly #listeners: Pick<Listeners, 'renewCertificate'>;
   readonly #log: Log;
-  readonly #notices = new Notices();
+  readonly #notices = new LogThrottle();
   readonly #timer: NodeJS.Timeout;
 
   constructor(listeners: Pick<Listeners, 'renewCertificate'>, log: Log, lookEveryMs = LOOK_EVERY_MS) {
@@ -25,10 +25,10 @@ export class CertificateWatch {
   async #look(): Promise<void> {
     try {
       if (await this.#listeners.renewCertificate()) this.#log.info('HTTPS uses the renewed certificate');
-      this.#notices.works('certificate');
+      this.#notices.reset('certificate');
     } catch (error) {
       const reason = messageOf(error);
-      if (this.#notices.due('certificate', reason, performance.now()))
+      if (this.#notices.shouldLog('certificate', reason, performance.now()))
         this.#log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`);
     }
   }

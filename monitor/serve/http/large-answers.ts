@@ -1,5 +1,5 @@
 import { concatenated } from '../../../common/work.ts';
-import { type Prepared, prepared } from './prepared-body.ts';
+import { type Prepared, prepared } from './cached-response.ts';
 import { answerSlicer, inTurns, type Pieces } from './stream-pieces.ts';
 
 /** An answer up to this size is made once for all equal requests, if that takes no longer than `GATHER_MS`. */

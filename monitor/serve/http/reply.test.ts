@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { type Answer, ask, type Question } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { prepared } from './prepared-body.ts';
+import { prepared } from './cached-response.ts';
 import { badRequest, json, type Reply, send, sentBytes, takesGzip } from './reply.ts';
 
 const body = '{"a":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}';

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Prepared, prepared } from './prepared-body.ts';
+import { type Prepared, prepared } from './cached-response.ts';
 import { type Pieces, streamPieces } from './stream-pieces.ts';
 import { UnreadBodies } from './unread-bodies.ts';
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { messageOf } from '../../../common/message-of.ts';
 import { projectFolder } from '../../../common/project.ts';
 import { RUNBOOK_HEADERS, readRunbookPages } from '../../../common/runbook-pages.ts';
-import { prepared } from './prepared-body.ts';
+import { prepared } from './cached-response.ts';
 import type { Reply } from './reply.ts';
 
 /** Replies by path of the request. */

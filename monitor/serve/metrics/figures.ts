@@ -1,5 +1,5 @@
 import type { PollerName } from '../../health/cache-state.ts';
-import type { PollTally } from '../../poll/poll-tally.ts';
+import type { PollCounters } from '../../poll/poll-counters.ts';
 import { bandwidthKbps, capacityKbps } from '../counts.ts';
 import type { RequestTally } from '../http/request-tally.ts';
 import type { Served } from '../served.ts';
@@ -8,7 +8,7 @@ import type { GroupFigures, MonitorFigures } from './values.ts';
 /** Collects the values of the monitor for one scrape. */
 export function monitorFigures(
   served: Served,
-  tallies: Readonly<Record<PollerName, PollTally>>,
+  tallies: Readonly<Record<PollerName, PollCounters>>,
   answers: RequestTally,
   ready: boolean,
 ): MonitorFigures {

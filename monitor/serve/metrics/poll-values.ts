@@ -1,11 +1,11 @@
 import type { PollerName } from '../../health/cache-state.ts';
 import type { HistogramTally } from '../../poll/histogram-tally.ts';
-import type { CachegroupTally, PollTally } from '../../poll/poll-tally.ts';
+import type { CachegroupTally, PollCounters } from '../../poll/poll-counters.ts';
 import type { MetricValue } from './text.ts';
 
 /** The values of a metric for each poller and cachegroup. There are many, so each is made when it is read. */
 export function* tallyValues(
-  polls: ReadonlyMap<PollerName, PollTally>,
+  polls: ReadonlyMap<PollerName, PollCounters>,
   isTold: (cachegroup: string) => boolean,
   valuesOf: (tally: CachegroupTally, labels: MetricValue['labels']) => readonly MetricValue[],
 ): Generator<MetricValue> {

@@ -6,7 +6,7 @@ import type { GroupView } from '../../groups/groups-view.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
-import { POLL_FAILURES, type PollTally } from '../../poll/poll-tally.ts';
+import { POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
 import type { RequestTally } from '../http/request-tally.ts';
 import type { Identity } from '../identity.ts';
 import { lostPathsOf } from '../lost-paths.ts';
@@ -70,7 +70,7 @@ export interface MonitorFigures {
   /** Path of a data route → status → answers. */
   readonly answers: RequestTally['routes'];
   /** The pollers that are in use. */
-  readonly polls: ReadonlyMap<PollerName, PollTally>;
+  readonly polls: ReadonlyMap<PollerName, PollCounters>;
   /** Polls that other groups have asked for. */
   readonly pollsForOthers: number;
   /** How many caches are polled less often; absent: none. */
@@ -106,7 +106,7 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
     mapped(cachegroups, ([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
   const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
     one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
-  const ofPollers = (values: (tally: PollTally, poller: PollerName) => MetricValue[]): MetricValue[] =>
+  const ofPollers = (values: (tally: PollCounters, poller: PollerName) => MetricValue[]): MetricValue[] =>
     [...polls].flatMap(([poller, tally]) => values(tally, poller));
   const { acceptedAt } = trafficOps;
   const created = snapshot?.crConfig.stats.date;

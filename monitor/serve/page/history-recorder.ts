@@ -1,6 +1,6 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
+import { monotonicNow } from '../../../common/monotonic-clock.ts';
 import { Slicer } from '../../../common/slicer.ts';
-import { steadyMs } from '../../../common/steady-clock.ts';
 import type { Work } from '../../../common/work.ts';
 import { type CacheValues, CDN_STEP_MS, cacheStepMs } from '../../history/trends.ts';
 import type { CombinedCache } from '../../peers/combined-states.ts';
@@ -21,7 +21,7 @@ export class HistoryRecorder {
   constructor(served: Served, onFault: (error: unknown) => void) {
     this.#served = served;
     this.#timer = setInterval(() => {
-      if (this.#slicer.size === 0) this.#slicer.run(this.record(Date.now(), steadyMs())).catch(onFault);
+      if (this.#slicer.size === 0) this.#slicer.run(this.record(Date.now(), monotonicNow())).catch(onFault);
     }, TICK_MS).unref();
   }
 

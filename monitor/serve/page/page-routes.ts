@@ -2,7 +2,7 @@ import { cacheName } from '../../../common/ids.ts';
 import type { Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
-import { type Prepared, PreparedBody } from '../http/prepared-body.ts';
+import { CachedResponse, type Prepared } from '../http/cached-response.ts';
 import type { Query } from '../http/query.ts';
 import { json } from '../http/reply.ts';
 import { answerSlicer } from '../http/stream-pieces.ts';
@@ -33,7 +33,7 @@ export function pageRoutes(served: Served, figures: SharedFigures): readonly Rou
   };
   /** A body that is built again only when `revision` changes. */
   const kept = (revision: () => number, build: () => string | Work<Buffer>): (() => Prepared) => {
-    const body = new PreparedBody({ urgent: revision, revision, build, settleMs: () => 0, boot });
+    const body = new CachedResponse({ urgent: revision, revision, build, settleMs: () => 0, boot });
     return () => body.current(performance.now());
   };
   const ofStates = (parts: () => Iterable<string>): (() => Prepared) => kept(version, () => bytesOf(parts()));

@@ -3,7 +3,7 @@ import { type CacheType, statusOf } from '../../../common/traffic-ops/monitoring
 import { serviceAddressesOf } from '../../../common/traffic-ops/service-addresses.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import type { Subject } from '../../health/subject.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { CacheHistory } from '../../stats/cache-history.ts';
 import type { ComputedContext } from '../../stats/computed-texts.ts';
 import type { StatHistory } from '../../stats/stat-history.ts';
@@ -29,10 +29,10 @@ export const servedCache = ({ subject }: CacheState, isAvailable: boolean): Serv
 
 /** Computes values when they are read: each request goes through all caches, but often needs only one. */
 class SubjectServed implements ServedCache {
-  readonly #subject: Subject;
+  readonly #subject: MonitoredCache;
   readonly #isAvailable: boolean;
 
-  constructor(subject: Subject, isAvailable: boolean) {
+  constructor(subject: MonitoredCache, isAvailable: boolean) {
     this.#subject = subject;
     this.#isAvailable = isAvailable;
   }

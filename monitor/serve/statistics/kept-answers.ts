@@ -1,4 +1,4 @@
-import { type Prepared, prepared } from '../http/prepared-body.ts';
+import { type Prepared, prepared } from '../http/cached-response.ts';
 import { type Pieces, TURN_MS } from '../http/stream-pieces.ts';
 
 /** Longer answers are sent while they are made, and not kept. */

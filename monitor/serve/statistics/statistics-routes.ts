@@ -1,5 +1,5 @@
 import type { CacheName, CdnName, MonitorName } from '../../../common/ids.ts';
-import { steadyMs } from '../../../common/steady-clock.ts';
+import { monotonicNow } from '../../../common/monotonic-clock.ts';
 import type { CacheReport } from '../../stats/cache-report.ts';
 import { GROUP_STATISTICS, type OtherMonitors } from '../../stats/other-monitors.ts';
 import { reportDocument } from '../../stats/report-document.ts';
@@ -75,7 +75,7 @@ export function statisticsRoutes(served: StatisticsServed): readonly Route[] {
         const { argument, query } = request;
         if (argument === '') {
           // Never kept, because it contains the time at which it is made.
-          const head = { cdn: served.cdn(), monitor: served.self(), nowMs: steadyMs() };
+          const head = { cdn: served.cdn(), monitor: served.self(), nowMs: monotonicNow() };
           return json({ pieces: gathered(reportDocument(head, toldReports(served, query.has('local')))) });
         }
         const document = documents.find(({ path }) => path === `/publish/${argument}`);

@@ -1,5 +1,5 @@
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
-import { PollTally } from '../../poll/poll-tally.ts';
+import { PollCounters } from '../../poll/poll-counters.ts';
 import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
 import type { MonitorFigures } from '../metrics/values.ts';
 
@@ -11,7 +11,7 @@ export function monitorOf(
   changes: Partial<MonitorFigures> = {},
 ) {
   const states = statesOf({ caches, deliveryServices: ['ds-1', 'ds-2'] });
-  const health = new PollTally();
+  const health = new PollCounters();
   health.retain(new Set(caches.map(({ cachegroup }) => cachegroup)));
   const figures = (): MonitorFigures => ({
     nowMs: NOW_MS,

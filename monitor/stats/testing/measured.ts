@@ -8,12 +8,12 @@ export function measuring(): (poll: Omit<StatPoll, 'vitals'>) => StatPoll {
   let last: Vitals | null = null;
   let missedPolls = 0;
   return (poll) => {
-    const { outcome, endMs: timeMs, polledMs: steadyMs, durationMs } = poll;
+    const { outcome, endMs: timeMs, polledMs: monotonicMs, durationMs } = poll;
     if (outcome.kind === 'error') {
       missedPolls++;
       return { ...poll, vitals: null };
     }
-    last = vitalsOf(outcome.sample, { timeMs, steadyMs, durationMs, missedPolls }, monitored, last, {
+    last = vitalsOf(outcome.sample, { timeMs, monotonicMs, durationMs, missedPolls }, monitored, last, {
       polls: 1,
       error: 1,
     });

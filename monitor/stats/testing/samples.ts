@@ -6,9 +6,8 @@ import {
   deliveryServiceId,
 } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
-import type { CacheState } from '../../health/cache-state.ts';
-import { newCacheState } from '../../health/cache-state.ts';
-import type { Subject } from '../../health/subject.ts';
+import { type CacheState, newCacheState } from '../../health/cache-state.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { InterfaceCounters, Sample } from '../../parse/sample.ts';
 import { counters } from '../delivery-service-lookup.ts';
 import type { ServiceConfig } from '../service-statistics.ts';
@@ -54,7 +53,7 @@ export interface SubjectParts {
   readonly name: string;
   readonly group?: string;
   readonly type?: 'EDGE' | 'MID';
-  readonly status?: Subject['status'];
+  readonly status?: MonitoredCache['status'];
   readonly services?: readonly string[];
 }
 
@@ -66,7 +65,7 @@ export function subjectWith({
   services = [],
 }: SubjectParts) {
   const server = { name, cachegroup: cachegroupName(group), type, status, interfaces: [] };
-  const subject: Subject = {
+  const subject: MonitoredCache = {
     name: cacheName(name),
     status,
     type,
@@ -83,7 +82,7 @@ export function subjectWith({
   return subject;
 }
 
-export function stateWith(subject: Subject, isAvailable: boolean): CacheState {
+export function stateWith(subject: MonitoredCache, isAvailable: boolean): CacheState {
   const state = newCacheState(subject);
   state.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: '' };
   return state;
@@ -102,7 +101,7 @@ export function serviceWith(xmlId: string, parts: Partial<ServiceConfig> = {}): 
 export const ids = (...names: string[]): DeliveryServiceId[] => names.map(deliveryServiceId);
 
 /** Those of these caches that a monitor polls. */
-export const polledOf = (subjects: readonly Subject[]): ReadonlySet<CacheName> =>
+export const polledOf = (subjects: readonly MonitoredCache[]): ReadonlySet<CacheName> =>
   new Set(
     subjects.filter(({ status }) => status === 'REPORTED' || status === 'ADMIN_DOWN').map(({ name }) => name),
   );

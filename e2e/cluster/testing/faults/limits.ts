@@ -18,8 +18,8 @@ export interface Row {
 export function problemsOf(row: Row): readonly string[] {
   const { sight, fault } = row;
   const { share, withinMs } = row.allowed;
-  const detectionMs = boundMs + (fault.takesMonitors === true ? goneMs : 0) + sight.heldUpMs;
-  const lateMs = withinMs + sight.heldUpMs;
+  const detectionMs = boundMs + (fault.takesMonitors === true ? goneMs : 0) + sight.stalledMs;
+  const lateMs = withinMs + sight.stalledMs;
   const late = sight.refusals.filter(({ afterMs }) => afterMs > lateMs);
   const early = sight.refusals.length - late.length;
   // Kubernetes distributes requests at random: the limit is the share plus four standard deviations.

@@ -23,7 +23,7 @@ export interface Sight {
   slowestMs: number;
   slowestWhere: string;
   /** How long the test itself was held up, in ms. */
-  heldUpMs: number;
+  stalledMs: number;
 }
 
 export interface RouterViewOptions {
@@ -80,7 +80,7 @@ export class RouterView {
   /** The record since `begin`. */
   sight(): Sight {
     this.#endGap(performance.now());
-    this.#sight.heldUpMs = Math.max(this.#sight.heldUpMs, this.#holdUps.takeLongestMs());
+    this.#sight.stalledMs = Math.max(this.#sight.stalledMs, this.#holdUps.takeLongestMs());
     return this.#sight;
   }
 
@@ -150,6 +150,6 @@ function nothingSeen(): Sight {
     wrongWhere: [],
     slowestMs: 0,
     slowestWhere: '',
-    heldUpMs: 0,
+    stalledMs: 0,
   };
 }

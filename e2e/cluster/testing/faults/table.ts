@@ -18,7 +18,7 @@ export function table(rows: readonly Row[]): string {
       ms(sight.longestGapMs),
       sight.wrongs,
       ms(sight.slowestMs),
-      ms(sight.heldUpMs),
+      ms(sight.stalledMs),
       problemsOf(row).length === 0 ? 'yes' : '**no**',
     ].join(' | ');
   });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cachegroupName } from '../../common/ids.ts';
 import { HistogramTally } from './histogram-tally.ts';
-import { PollTally } from './poll-tally.ts';
+import { PollCounters } from './poll-counters.ts';
 
 const london = cachegroupName('cg-london');
 const paris = cachegroupName('cg-paris');
@@ -36,7 +36,7 @@ describe('a histogram', () => {
 
 describe('the tally of a poller', () => {
   it('counts polls and failures by cachegroup and reason', () => {
-    const tally = new PollTally();
+    const tally = new PollCounters();
     tally.ended(london, 12, null);
     tally.ended(london, 2000, 'timeout');
     tally.ended(london, 2000, 'timeout');
@@ -55,7 +55,7 @@ describe('the tally of a poller', () => {
   });
 
   it('counts a turn as due whether it was taken or missed', () => {
-    const tally = new PollTally();
+    const tally = new PollCounters();
     tally.taken(4);
     tally.taken(30);
     tally.missed(1, 'slow');
@@ -66,7 +66,7 @@ describe('the tally of a poller', () => {
   });
 
   it('knows the cachegroups of the config, and forgets those that left it', () => {
-    const tally = new PollTally();
+    const tally = new PollCounters();
     tally.ended(london, 12, null);
     tally.retain(new Set([paris]));
     assert.deepEqual([...tally.cachegroups.keys()], [paris]);

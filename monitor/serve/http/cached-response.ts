@@ -1,7 +1,7 @@
 import { promisify } from 'node:util';
 import { gzip, gzipSync } from 'node:zlib';
 import type { Slicer } from '../../../common/slicer.ts';
-import type { KeptDocument } from '../../../common/traffic-ops/kept-document.ts';
+import type { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
 import type { Work } from '../../../common/work.ts';
 import { answerSlicer } from './stream-pieces.ts';
 
@@ -39,7 +39,7 @@ const SYNC_GZIP_BYTES = 32_768;
 const gzipAside = promisify(gzip);
 
 /** A body that is built at most once for each change, and only if it is requested. */
-export class PreparedBody {
+export class CachedResponse {
   readonly #source: BodySource;
   #prepared: Prepared | null = null;
   #urgent = -1;
@@ -124,7 +124,7 @@ export function prepared(raw: Buffer, etag: string): Prepared {
 }
 
 /** A document that is kept compressed. Clients without gzip share one uncompressed copy. */
-export function preparedDocument(document: KeptDocument, etag: string): Prepared {
+export function preparedDocument(document: GzippedDocument, etag: string): Prepared {
   let unpacked: WeakRef<Buffer> | null = null;
   let underWay: Promise<Buffer> | null = null;
   const unpack = async (): Promise<Buffer> => {

@@ -25,7 +25,7 @@ const indexers = {
 };
 
 /** What the operator watches in its namespace: all groups, and all objects with its label. */
-export class World {
+export class ClusterCache {
   readonly groups: Store<TrafficMonitorGroup>;
   readonly pods: Store<PodObject>;
   readonly #applied: ReadonlyMap<string, Store<KubeObject>>;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { KeptDocument } from '../../../common/traffic-ops/kept-document.ts';
-import { PreparedBody, prepared, preparedDocument } from './prepared-body.ts';
+import { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
+import { CachedResponse, prepared, preparedDocument } from './cached-response.ts';
 
 /** A body whose source a test changes. */
 function bodyOf(settleMs = 200) {
   const source = { urgent: 0, revision: 0, builds: 0 };
-  const body = new PreparedBody({
+  const body = new CachedResponse({
     urgent: () => source.urgent,
     revision: () => source.revision,
     build: () => `build ${++source.builds}`,
@@ -86,7 +86,7 @@ describe('a prepared body', () => {
 
 describe('the body of a document that is kept compressed', () => {
   const bytes = Buffer.from('{ "as": "it came" }'.repeat(1000));
-  const document = new KeptDocument(bytes);
+  const document = new GzippedDocument(bytes);
 
   it('is sent as it is to clients that accept gzip', () => {
     assert.equal(preparedDocument(document, '').packed(), document.packed);

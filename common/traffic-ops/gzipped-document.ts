@@ -10,7 +10,7 @@ const gzipAside = promisify(gzip);
  * A document of Traffic Ops, byte for byte as it came (reference D14), but compressed. The document of a
  * large CDN has tens of MB, compressed a twentieth of that, and its bytes are rarely needed.
  */
-export class KeptDocument {
+export class GzippedDocument {
   /** The gzip bytes; may be served as they are. */
   readonly packed: Buffer;
   /** Bytes, unpacked. */
@@ -29,10 +29,10 @@ export class KeptDocument {
   }
 
   /** @param known is returned if it consists of these bytes */
-  static async of(bytes: Buffer, known?: KeptDocument): Promise<KeptDocument> {
+  static async of(bytes: Buffer, known?: GzippedDocument): Promise<GzippedDocument> {
     const digest = await documentSlicer.run(digestOf(bytes));
     if (known !== undefined && known.#digest === digest) return known;
-    return new KeptDocument(
+    return new GzippedDocument(
       bytes,
       await gzipAside(bytes, { level: 1, chunkSize: 262_144 }).then(compact),
       digest,
@@ -44,7 +44,7 @@ export class KeptDocument {
     return this.size === bytes.length && this.#digest === finish(digestOf(bytes));
   }
 
-  equals(other: KeptDocument): boolean {
+  equals(other: GzippedDocument): boolean {
     return this.size === other.size && this.#digest === other.#digest;
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CacheName, cacheName } from '../../common/ids.ts';
-import { Contact } from './contact.ts';
+import { IsolationDetector } from './isolation-detector.ts';
 
 // Cuts of the network and deaths of caches are simulated in contact-world.test.ts.
 
@@ -14,41 +14,41 @@ const EVERY_MS = config.pollIntervalMs / caches.length;
 const contactWith = (
   changes: Partial<typeof config> = {},
   timeoutMs: number | null = TIMEOUT_MS,
-): Contact => {
-  const contact = new Contact();
+): IsolationDetector => {
+  const contact = new IsolationDetector();
   contact.configure({ ...config, ...changes }, 0);
   contact.follow(new Set(caches), timeoutMs);
   return contact;
 };
 
-const legacyContact = (): Contact => {
-  const contact = new Contact();
+const legacyContact = (): IsolationDetector => {
+  const contact = new IsolationDetector();
   contact.follow(new Set(caches), TIMEOUT_MS);
   return contact;
 };
 
-const answer = (contact: Contact, cache: CacheName, endMs: number, heldUpMs = 0): boolean =>
-  contact.polled({ cache, endMs, durationMs: 5 + heldUpMs, heldUpMs, isSilent: false });
+const answer = (contact: IsolationDetector, cache: CacheName, endMs: number, stalledMs = 0): boolean =>
+  contact.polled({ cache, endMs, durationMs: 5 + stalledMs, stalledMs, isSilent: false });
 
 /** All but the first cache answer in their turns, from one time to another. */
-function othersAnswer(contact: Contact, fromMs: number, toMs: number): void {
+function othersAnswer(contact: IsolationDetector, fromMs: number, toMs: number): void {
   for (let turn = Math.ceil(fromMs / EVERY_MS); turn * EVERY_MS <= toMs; turn++) {
     const cache = caches[turn % caches.length];
     if (cache !== undefined && cache !== ill) answer(contact, cache, turn * EVERY_MS);
   }
 }
 
-const timedOut = (contact: Contact, cache: CacheName, endMs: number, heldUpMs = 0): boolean =>
-  contact.polled({ cache, endMs, durationMs: TIMEOUT_MS + heldUpMs, heldUpMs, isSilent: true });
+const timedOut = (contact: IsolationDetector, cache: CacheName, endMs: number, stalledMs = 0): boolean =>
+  contact.polled({ cache, endMs, durationMs: TIMEOUT_MS + stalledMs, stalledMs, isSilent: true });
 
-const groupAsked = (contact: Contact, isAnswered = true, durationMs = 5): void =>
+const groupAsked = (contact: IsolationDetector, isAnswered = true, durationMs = 5): void =>
   contact.groupAsked({ group: 'apac', durationMs, isAnswered });
 
 const always = (): boolean => true;
 const never = (): boolean => false;
 
 describe('without other caches or monitors to compare with', () => {
-  const cases: readonly (readonly [what: string, contact: () => Contact])[] = [
+  const cases: readonly (readonly [what: string, contact: () => IsolationDetector])[] = [
     ['in legacy mode', legacyContact],
     ['while nobody polls any cache over the network', () => contactWith({}, null)],
   ];
@@ -106,7 +106,7 @@ describe('a witness is asked', () => {
 });
 
 /** Checks whether a witness is needed, as `WitnessAsking` does, while a poll waits. */
-function wait(contact: Contact, fromMs: number, toMs: number): void {
+function wait(contact: IsolationDetector, fromMs: number, toMs: number): void {
   for (let nowMs = fromMs; nowMs < toMs; nowMs += 150) contact.needsWitness(nowMs, always);
 }
 
@@ -137,7 +137,7 @@ describe('a failed poll that was shorter than any harmful silence', () => {
   it('counts only if other caches answered during it', () => {
     const contact = contactWith();
     const failed = (endMs: number, durationMs: number): boolean =>
-      contact.polled({ cache: ill, endMs, durationMs, heldUpMs: 0, isSilent: true });
+      contact.polled({ cache: ill, endMs, durationMs, stalledMs: 0, isSilent: true });
     contact.witnessHeard(900);
     contact.witnessHeard(1000);
     assert.equal(failed(1100, 50), false);
@@ -202,7 +202,7 @@ describe('a monitor that was cut off', () => {
     othersAnswer(contact, 0, 1000);
     othersAnswer(contact, 9000, 10_600);
     groupAsked(contact);
-    const poll = { cache: ill, endMs: 10_650, durationMs: TIMEOUT_MS, heldUpMs: 0, isSilent: true };
+    const poll = { cache: ill, endMs: 10_650, durationMs: TIMEOUT_MS, stalledMs: 0, isSilent: true };
     assert.equal(contact.polled({ ...poll, isUndecided: true }), true);
     assert.match(contact.lostBecause(11_000) ?? '', /has not yet asked all caches and groups again/);
     contact.decided(poll);

@@ -19,7 +19,7 @@ export type Queues = Pick<OperatorContext, 'cdnQueue' | 'cdnObjectsQueue' | 'gro
 type Work = Omit<ControllerOptions, 'timeoutMs' | 'observer'>;
 
 /** The controllers that run only in the leader. */
-export class Leading {
+export class Controllers {
   readonly cdns: CdnController;
   readonly context: OperatorContext;
   readonly #controllers: readonly Controller[];

@@ -14,7 +14,7 @@ import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.t
 import { isBandwidthStat, isComputedStat, isTextualStat } from './computed-stats.ts';
 
 /** All that a verdict on one cache needs from the monitoring config, looked up once per applied config. */
-export interface Subject {
+export interface MonitoredCache {
   readonly name: CacheName;
   readonly status: ServerStatus;
   readonly type: CacheType;
@@ -38,12 +38,12 @@ export interface Subject {
  *
  * @param historyPolls 0: `history.count` of the profile
  */
-export function subjectOf(
+export function monitoredCacheOf(
   server: CacheServer,
   config: MonitoringConfig,
   deliveryServices: readonly DeliveryServiceId[],
   historyPolls = 0,
-): Subject {
+): MonitoredCache {
   const profile = config.profiles.get(server.profile);
   const addresses = serviceAddressesOf(server);
   const { computed, unmeasured, raw } = profile === undefined ? NO_THRESHOLDS : thresholdsOf(profile);
@@ -100,21 +100,21 @@ function monitoredOf({ interfaces }: CacheServer): readonly NetworkInterface[] {
  * Whether a cache is still the same machine, judged by its service addresses: another machine has other
  * counters. One address that stays is enough, because all caches get a new one when a CDN introduces IPv6.
  */
-export function isSameMachine(before: Subject, now: Subject): boolean {
+export function isSameMachine(before: MonitoredCache, now: MonitoredCache): boolean {
   if (before === now || hasSameFirstAddress(before, now)) return true;
   const known = bareAddresses(before);
   return known.length === 0 || bareAddresses(now).some((address) => known.includes(address));
 }
 
 /** The usual case, which needs no lists. */
-function hasSameFirstAddress({ server: before }: Subject, { server: now }: Subject): boolean {
+function hasSameFirstAddress({ server: before }: MonitoredCache, { server: now }: MonitoredCache): boolean {
   const one = before.interfaces[0]?.addresses[0];
   const other = now.interfaces[0]?.addresses[0];
   return one?.serviceAddress === true && other?.serviceAddress === true && one.address === other.address;
 }
 
 /** Service addresses without their masks. */
-const bareAddresses = ({ server }: Subject): readonly string[] =>
+const bareAddresses = ({ server }: MonitoredCache): readonly string[] =>
   server.interfaces
     .flatMap(({ addresses }) => addresses)
     .filter(({ serviceAddress }) => serviceAddress)

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import { KeptDocument } from './kept-document.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 
-const kept = (text: string) => new KeptDocument(Buffer.from(text));
+const kept = (text: string) => new GzippedDocument(Buffer.from(text));
 
 test('a document comes back byte for byte, whatever its bytes are', async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array({ maxLength: 50_000 }), async (content) => {
       const bytes = Buffer.from(content);
-      const document = new KeptDocument(bytes);
+      const document = new GzippedDocument(bytes);
       assert.deepEqual(document.unpack(), bytes);
       assert.deepEqual(await document.unpackAside(), bytes);
       assert.deepEqual(gunzipSync(document.packed), bytes);
@@ -23,7 +23,7 @@ test('a document comes back byte for byte, whatever its bytes are', async () => 
 test('a document that came compressed is not compressed again', () => {
   const bytes = Buffer.from('{"a":1}');
   const packed = gzipSync(bytes);
-  const document = new KeptDocument(bytes, packed);
+  const document = new GzippedDocument(bytes, packed);
   assert.equal(document.packed, packed);
   assert.deepEqual(document.unpack(), bytes);
   assert.ok(document.equals(kept('{"a":1}')));

@@ -2,7 +2,7 @@
  * Limits how often the same failure is logged: when its cause changes, otherwise at most once a minute. A
  * loop that fails must not flood the log.
  */
-export class Notices {
+export class LogThrottle {
   readonly #quietMs: number;
   /** Topic → cause → when it was last said. */
   readonly #said = new Map<string, Map<string, number>>();
@@ -12,7 +12,7 @@ export class Notices {
   }
 
   /** Whether to log now that `topic` fails for this cause. If so, it remembers the time. */
-  due(topic: string, cause: string, now: number): boolean {
+  shouldLog(topic: string, cause: string, now: number): boolean {
     const causes = this.#said.get(topic) ?? new Map<string, number>();
     this.#said.set(topic, causes);
     const last = causes.get(cause);
@@ -25,7 +25,7 @@ export class Notices {
   }
 
   /** `topic` works. Returns whether it had failed before. */
-  works(topic: string): boolean {
+  reset(topic: string): boolean {
     return this.#said.delete(topic);
   }
 }

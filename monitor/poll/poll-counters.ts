@@ -37,7 +37,7 @@ export interface TurnObserver {
 }
 
 /** Counts the polls of one poller since the process started. Costs the same for any number of caches. */
-export class PollTally implements TurnObserver {
+export class PollCounters implements TurnObserver {
   due = 0;
   readonly missedTurns: Record<MissReason, number> = { stalled: 0, slow: 0, failing: 0 };
   /** Seconds. */

@@ -4,7 +4,7 @@ import { stableHash } from './stable-hash.ts';
  * Replaces equal texts, and equal lists of them, by one object, to save memory. JSON.parse creates a new text
  * each time, and thousands of caches repeat the same few cachegroups, profiles and delivery services.
  */
-export class SharedTexts {
+export class StringInterner {
   readonly #texts = new Map<string, string>();
   readonly #lists = new Map<string, readonly string[]>();
 

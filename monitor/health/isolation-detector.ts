@@ -17,7 +17,7 @@ export interface ContactPoll {
   readonly endMs: number;
   readonly durationMs: number;
   /** For how many of these ms this process was held up. The answer may be older by this much. */
-  readonly heldUpMs: number;
+  readonly stalledMs: number;
   /** No answer at all, not even an error status: timeout, refused connection, no route. */
   readonly isSilent: boolean;
   /** Other groups are asked about the cache before it gets a verdict; `decided` follows. */
@@ -69,7 +69,7 @@ const limitMs = ({ pollIntervalMs, peerIntervalMs }: ContactConfig): number =>
  *   monitor answers 503. It serves again when it has asked all of its own caches and all other groups once
  *   more.
  */
-export class Contact {
+export class IsolationDetector {
   /** Stays like this in legacy mode, where the rules do not apply. */
   #config: ContactConfig = { otherGroups: 0, pollIntervalMs: 0, peerIntervalMs: 0 };
   /** Steady ms. */
@@ -125,10 +125,10 @@ export class Contact {
 
   /** Takes in the result of a poll. @returns whether it says something about its cache */
   polled(poll: ContactPoll): boolean {
-    const { cache, endMs, heldUpMs, isSilent, isUndecided = false } = poll;
+    const { cache, endMs, stalledMs, isSilent, isUndecided = false } = poll;
     if (!this.applies) return true;
     if (!isSilent) {
-      this.#heard(endMs, heldUpMs);
+      this.#heard(endMs, stalledMs);
       this.#doubtedMs.delete(cache);
     } else if (!this.#isFailure(poll)) return false;
     if (!isUndecided) this.decided(poll);
@@ -136,8 +136,8 @@ export class Contact {
   }
 
   /** The cache has a verdict from this poll. */
-  decided({ cache, heldUpMs }: Pick<ContactPoll, 'cache' | 'heldUpMs'>): void {
-    if (heldUpMs <= this.#config.pollIntervalMs) this.#catchUp?.unasked.delete(cache);
+  decided({ cache, stalledMs }: Pick<ContactPoll, 'cache' | 'stalledMs'>): void {
+    if (stalledMs <= this.#config.pollIntervalMs) this.#catchUp?.unasked.delete(cache);
     this.#endCatchingUp();
   }
 
@@ -199,11 +199,11 @@ export class Contact {
   }
 
   /** Whether a failed poll is the fault of its cache, not of this monitor's network. */
-  #isFailure({ cache, endMs, durationMs, heldUpMs }: ContactPoll): boolean {
+  #isFailure({ cache, endMs, durationMs, stalledMs }: ContactPoll): boolean {
     const silenceMs = endMs - this.#heardMs;
     if (silenceMs > this.#limitMs) return false;
     // After a cut, TCP may send again too late for a slow cache to answer in time.
-    const isPaused = this.#resumedMs > endMs - durationMs + heldUpMs;
+    const isPaused = this.#resumedMs > endMs - durationMs + stalledMs;
     // If the poll was shorter than a harmless silence, some cache must have answered since the poll began.
     if (silenceMs <= Math.min(this.#harmlessMs, durationMs) && !isPaused) return true;
     // This monitor hears little, but is not cut off: it must not ignore failures forever.
@@ -212,13 +212,13 @@ export class Contact {
     return endMs - doubtedMs > PATIENCE * this.#limitMs;
   }
 
-  #heard(nowMs: number, heldUpMs: number): void {
+  #heard(nowMs: number, stalledMs: number): void {
     const silenceMs = nowMs - this.#heardMs;
     // Silence counts only while a poll waits. The wait may have begun up to 1.5 checks before it was noticed.
     const waitedMs =
       this.#waitingSinceMs === null ? 0 : nowMs - this.#waitingSinceMs + (1.5 * this.#harmlessMs) / LOOKS;
     this.#waitingSinceMs = null;
-    if (Math.min(silenceMs, waitedMs) - heldUpMs > this.#harmlessMs || silenceMs > this.#limitMs)
+    if (Math.min(silenceMs, waitedMs) - stalledMs > this.#harmlessMs || silenceMs > this.#limitMs)
       this.#resumedMs = nowMs;
     if (silenceMs > this.#limitMs) {
       // Failures during the cut say nothing about the caches, so the time for ignoring them starts again.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
-import { subjectOf } from './subject.ts';
+import { monitoredCacheOf } from './monitored-cache.ts';
 import { bothFamilies, networkInterface, profileOf, serverOf, serviceIds } from './testing/builders.ts';
 import { monitoringOf } from './testing/monitoring.ts';
 
@@ -12,7 +12,8 @@ const textual = { stat: 'status', comparator: '=', value: 0 } as const;
 const slow = { stat: 'queryTime', comparator: '<', value: 500 } as const;
 const config = monitoringOf({ profiles: [profileOf({ thresholds: [slow, ofPayload, textual, load] })] });
 
-const subjectFrom = (changes: Partial<Omit<CacheServer, 'name'>>) => subjectOf(serverOf(changes), config, []);
+const subjectFrom = (changes: Partial<Omit<CacheServer, 'name'>>) =>
+  monitoredCacheOf(serverOf(changes), config, []);
 
 describe('what the config says of a cache', () => {
   it('has thresholds on computed figures alone, in their order', () => {
@@ -31,8 +32,11 @@ describe('what the config says of a cache', () => {
     const thresholds = [...stats.map((stat) => ({ stat, comparator: '>', value: 1 }) as const), slow, load];
     const monitoring = monitoringOf({ profiles: [profileOf({ thresholds })] });
     for (const interfaces of [[], [networkInterface({ monitor: false })]])
-      assert.deepEqual(subjectOf(serverOf({ interfaces }), monitoring, []).computedThresholds, [slow, load]);
-    assert.deepEqual(subjectOf(serverOf(), monitoring, []).computedThresholds, thresholds);
+      assert.deepEqual(monitoredCacheOf(serverOf({ interfaces }), monitoring, []).computedThresholds, [
+        slow,
+        load,
+      ]);
+    assert.deepEqual(monitoredCacheOf(serverOf(), monitoring, []).computedThresholds, thresholds);
   });
 
   it('lacks URL and thresholds without the profile', () => {
@@ -67,6 +71,6 @@ describe('what the config says of a cache', () => {
     assert.deepEqual({ status, type }, { status: 'ADMIN_DOWN', type: 'MID' });
     const odd = subjectFrom({ status: 'PRE_PROD', type: 'ORG' });
     assert.deepEqual([odd.status, odd.type], ['invalid', 'invalid']);
-    assert.deepEqual(subjectOf(serverOf(), config, serviceIds('x')).deliveryServices, ['x']);
+    assert.deepEqual(monitoredCacheOf(serverOf(), config, serviceIds('x')).deliveryServices, ['x']);
   });
 });
