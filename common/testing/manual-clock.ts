@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts';
+import type { Clock } from '../time.ts';
 
 /** A clock that only moves when a test moves it. */
 export class ManualClock implements Clock {

@@ -1,4 +1,4 @@
-import type { Timers } from '../timers.ts';
+import type { Timers } from '../time.ts';
 
 /** Timers that only fire when a test moves their clock. */
 export class ManualTimers implements Timers {

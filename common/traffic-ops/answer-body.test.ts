@@ -3,7 +3,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { type Clock, systemClock } from '../clock.ts';
+import { type Clock, systemClock } from '../time.ts';
 import { HttpExchange } from './exchange.ts';
 import { feedHarness, until } from './testing/feed-harness.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { systemClock } from '../clock.ts';
+import { systemClock } from '../time.ts';
 import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
 import { CDN, crConfigText, MONITOR } from './testing/fixtures.ts';
 

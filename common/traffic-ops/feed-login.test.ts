@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { systemClock } from '../clock.ts';
+import { systemClock } from '../time.ts';
 import { FakeTrafficOps } from './testing/fake-traffic-ops.ts';
 import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
 import { crConfigText } from './testing/fixtures.ts';

@@ -1,5 +1,5 @@
-import type { Clock } from '../clock.ts';
 import type { Log } from '../log.ts';
+import type { Clock } from '../time.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';

@@ -1,6 +1,6 @@
-import { type Clock, systemClock } from '../clock.ts';
 import { type CdnName, cdnName, monitorName } from '../ids.ts';
 import { messageOf } from '../message-of.ts';
+import { type Clock, systemClock } from '../time.ts';
 import { documentSlicer } from './answer-body.ts';
 import { loginDelayMs, mayUseDisk, pollIntervalMs, TOO_LARGE_PAUSE_MS } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';

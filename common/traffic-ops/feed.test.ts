@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import { type Clock, systemClock } from '../clock.ts';
 import { profileName } from '../ids.ts';
 import { settle } from '../testing/manual-clock.ts';
+import { type Clock, systemClock } from '../time.ts';
 import { decodeBackup } from './backup-files.ts';
 import { GzippedDocument } from './gzipped-document.ts';
 import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
