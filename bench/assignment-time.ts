@@ -8,9 +8,7 @@ export interface AssignmentTime {
   readonly ms: number;
 }
 
-/**
- * How long it takes to plan who polls what in a CDN of this size: for each case the shortest of some runs.
- */
+/** Times the assignment of cachegroups to groups. Each case reports the fastest of three runs. */
 export function measureAssignment(groups: number, cachegroups: number): AssignmentTime[] {
   const places = Array.from({ length: cachegroups }, (_, i) => ({
     name: cachegroupName(`cg-${i}`),

@@ -1,5 +1,5 @@
-// The minimum that any monitor on Node must do: fetch each cache on time over one kept connection, parse its
-// JSON, keep the last answer. It makes no decisions. Its cost is compared with that of the monitor.
+// The baseline for the monitor's polling cost: it fetches each cache on time over a keep-alive connection,
+// parses the JSON and stores the result. It makes no decisions.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { Client } from 'undici';

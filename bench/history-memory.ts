@@ -5,12 +5,12 @@ import { CdnHistory } from '../monitor/history/cdn-history.ts';
 import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from '../monitor/history/trends.ts';
 import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
 
-/** More than any list keeps. */
+/** Enough failures to fill every history list. */
 const FAILURES = 18;
 
 /**
- * The memory of a full history: more than six hours of trends, and every cache has failed and been disputed again
- * and again, each time for another reason of the greatest length.
+ * Measures the memory of a full history: over six hours of trends, and many disputed failures of every cache,
+ * each with a different reason of maximum length.
  */
 export function measureHistoryMemory(count: number): void {
   setFlagsFromString('--expose-gc');

@@ -6,7 +6,7 @@ export interface LargeCdnOptions {
   readonly caches: number;
   readonly cachePort: number;
   readonly intervals: Partial<PollIntervals>;
-  /** A second monitor at this port is the peer of the first; absent: there is none. */
+  /** The port of a peer monitor, if there is one. */
   readonly peerPort?: number;
 }
 
@@ -19,10 +19,10 @@ const ASSIGNED = 50;
 /** Keeps the sockets of 20,000 caches below a limit of 20,000 open files. */
 const ONLINE_EVERY = 40;
 
-/** The limit of open files that is assumed. Beyond it, stat polls do not keep their connections. */
+/** The assumed limit on open files. Above it, stat polls run without keep-alive. */
 const OPEN_FILES = 20_000;
 
-/** How many caches of such a CDN are polled. */
+/** Returns how many of the caches are polled. */
 export const polledCaches = (caches: number): number => caches - Math.ceil(caches / ONLINE_EVERY);
 
 /**

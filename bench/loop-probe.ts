@@ -4,7 +4,7 @@ import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 export interface LoopFigures {
   /** The longest time between two runs of a timer of 1 ms: one turn of the event loop, with all its callbacks. */
   readonly blockMs: number;
-  /** The most CPU time between two runs of that timer. It leaves out the time when other threads had the core. */
+  /** The most CPU time between two runs of that timer, which excludes time spent waiting for a core. */
   readonly blockCpuMs: number;
   /** The longest pause for garbage collection. */
   readonly collectionMs: number;

@@ -16,11 +16,11 @@ const SETTLED_MS = 10_000;
 const EXTRA_POLLS = 'tm_polls_for_other_groups_total';
 const MISSED_POLLS = 'tm_polls_missed_total';
 
-/** Times in ms until all monitors report what has happened. */
+/** Detection times: the ms until all monitors report a failure. */
 export interface LostCaches {
-  /** Of single caches that do not answer any more. */
+  /** One time for each single cache that stops answering. */
   readonly deadCaches: readonly number[];
-  /** Of all caches of a cachegroup at once, each time. */
+  /** One result for each time that a whole cachegroup dies. */
   readonly deadCachegroups: readonly DeadCachegroup[];
   readonly cutPath: {
     /** Caches that any monitor has reported as unavailable. */
@@ -28,22 +28,21 @@ export interface LostCaches {
     readonly extraPolls: number;
     /** Polls of its own caches that the other group has missed. */
     readonly missedPolls: number;
-    /** From the end of the cut until all is as before. */
+    /** The time from the end of the cut until all statuses are back to normal. */
     readonly mended: number;
   };
-  /** Of a cache that dies together with all monitors of its group. */
+  /** The time for a cache that dies together with all monitors of its group. */
   readonly deadGroup: number;
 }
 
 export interface DeadCachegroup {
-  /** Until the last of its caches is reported. */
+  /** The time until its last cache is reported down. */
   readonly ms: number;
   readonly extraPolls: number;
 }
 
 /**
- * Has caches, a path and monitors fail.
- *
+ * Makes caches, a network path and monitors fail, and measures the detection times.
  * @param opinionMs `second_opinion_ms` of all monitors
  * @param cutMs how long the path stays cut
  */
@@ -67,7 +66,7 @@ export async function measureLostCaches(opinionMs: number, cutMs: number): Promi
   }
 }
 
-/** Two groups of monitors. That of emea has its own network to the caches. */
+/** Two groups of monitors. emea has its own network path to the caches. */
 class Sites {
   readonly #cdn: SimulatedCdn;
   readonly #network: SiteNetwork;
@@ -116,7 +115,7 @@ class Sites {
   async killCaches(): Promise<readonly number[]> {
     const times = await Promise.all(
       this.#names.slice(0, DEAD_CACHES).map(async (name, index) => {
-        // At different moments of the polling interval.
+        // Spread the failures over the polling interval.
         await sleep(index * 537);
         const startMs = performance.now();
         await this.#turn([name], 'hang');
@@ -130,7 +129,7 @@ class Sites {
   }
 
   async killCachegroup(): Promise<DeadCachegroup> {
-    // While the other group has reached these caches lately, it would be asked about each of them.
+    // Wait first: if the other group reached these caches recently, it is asked about each one.
     await sleep(SETTLED_MS);
     const pollsBefore = await this.#watch.sum(EXTRA_POLLS, GROUPS);
     const startMs = performance.now();

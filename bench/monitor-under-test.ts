@@ -9,7 +9,7 @@ import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
 import type { LoopFigures } from './loop-probe.ts';
 
-/** Programs that can be measured: the monitor, and the minimum that any monitor on Node must do. */
+/** The program to measure: the monitor, or the baseline in `bare.ts`. */
 export type Program = 'monitor' | 'bare';
 
 const START_LIMIT_MS = 300_000;
@@ -17,9 +17,9 @@ const START_LIMIT_MS = 300_000;
 interface StartOptions {
   readonly program?: Program;
   readonly settings: Readonly<Record<string, unknown>>;
-  /** The checkout that the program comes from; absent: `BENCH_ROOT`, or this one. */
+  /** The checkout to run. Defaults to `BENCH_ROOT`, or this one. */
   readonly root?: string | undefined;
-  /** Measure its event loop, for `loopFigures`. */
+  /** Loads `loop-probe.ts` to measure the event loop. */
   readonly isProbed?: boolean;
   readonly nodeFlags?: readonly string[];
 }
@@ -53,7 +53,7 @@ export class MonitorUnderTest {
     return MonitorUnderTest.startOn(buildWorld(options), port, { program, settings, root });
   }
 
-  /** The same for a CDN that is built already. */
+  /** Starts a program on a CDN that is already built. */
   static async startOn(world: World, port: number, options: StartOptions): Promise<MonitorUnderTest> {
     const { program = 'monitor', settings, isProbed = false, nodeFlags = [] } = options;
     const root = options.root ?? process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
@@ -86,14 +86,17 @@ export class MonitorUnderTest {
     return this.#child.pid;
   }
 
-  /** Since the last call. */
+  /** Returns the event loop's worst values since the last call. */
   async loopFigures(): Promise<LoopFigures> {
     this.#child.send('figures');
     const [figures] = await once(this.#child, 'message');
     return figures;
   }
 
-  /** Serialises and compresses the documents now, so that this does not compete with the monitor. @returns publishes them */
+  /**
+   * Serializes and compresses a snapshot ahead of time, so that this takes no CPU from the monitor later.
+   * @returns a function that publishes it
+   */
   prepareSnapshot(world: World): () => void {
     return this.#trafficOps.prepare(world);
   }

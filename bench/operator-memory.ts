@@ -8,7 +8,7 @@ export interface OperatorMemory {
   /** Size of the documents of Traffic Ops, MB. */
   readonly monitoringMb: number;
   readonly snapshotMb: number;
-  /** Resident memory: the maximum, and at the end; MB. */
+  /** The peak resident memory; `lastMb` is the final value. */
   readonly mostMb: number;
   readonly lastMb: number;
 }

@@ -7,7 +7,7 @@ import type { KubeObject } from '../e2e/api/rest.ts';
 import { cpuSeconds, residentMb } from './process-figures.ts';
 
 const QUIET_MS = 30_000;
-/** After this long the last repeated events are written: that happens once a minute. */
+/** The operator writes repeated events once a minute, so this covers the last of them. */
 const SETTLE_MS = 65_000;
 const CHANGES = 5;
 /** A Lease lasts 10 s; 400 monitors that renew every 2 s would overload the API server on one machine. */
@@ -15,7 +15,7 @@ const RENEW_EVERY_MS = 6000;
 /** The default of Traffic Ops. */
 const TRAFFIC_OPS_MS = 10_000;
 const LIMIT_MS = 300_000;
-/** Not more often, because long lists cost the API server time as well. */
+/** Kept low, because large lists load the API server too. */
 const LOOK_EVERY_MS = 300;
 
 /**
@@ -157,7 +157,7 @@ class ScaleRun {
     );
   }
 
-  /** When the monitors of a group last renewed their Leases: ms since the epoch. */
+  /** Returns the last Lease renewal of each monitor in a group, in epoch ms. */
   async #renewals(group: string): Promise<number[]> {
     const leases = await this.#ground.list('coordination.k8s.io/v1', 'leases');
     return leases
@@ -173,7 +173,7 @@ class ScaleRun {
     return new Map(maps.map(({ metadata }) => [metadata.name, metadata.resourceVersion ?? '']));
   }
 
-  /** Whether every document was written since. */
+  /** Returns true if every assignment document has changed since `earlier`. */
   async #areNewerThan(earlier: ReadonlyMap<string, string>): Promise<boolean> {
     return [...(await this.#versions())].every(([name, version]) => version !== earlier.get(name));
   }

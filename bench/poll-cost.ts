@@ -8,7 +8,7 @@ export interface PollCost {
   readonly caches: number;
   /** CPU, user and system, per poll. */
   readonly microseconds: number;
-  /** Share of the due polls that were done; 1: all. */
+  /** The fraction of due polls that ran. */
   readonly done: number;
   readonly residentMb: number;
 }
@@ -21,9 +21,8 @@ export interface Window {
 const INTERVAL_MS = 1000;
 
 /**
- * The cost for `program` of polling the health of `caches` caches once a second each.
- *
- * @param root the checkout that `program` comes from; absent: this one
+ * Measures the cost of polling the health of each cache once a second.
+ * @param root the checkout to run; defaults to this one
  */
 export async function measurePollCost(
   program: Program,

@@ -18,7 +18,7 @@ const CACHE_PORT = 18_090;
 const MONITOR_PORT = 18_093;
 const SIZES = [500, 2000, 8000];
 const window = { warmupMs: 8000, measureMs: 12_000 };
-/** After the warm-up the histories of 30 values are full. */
+/** The warm-up is long enough to fill the histories of 30 values. */
 const statWindow = { warmupMs: 65_000, measureMs: 12_000 };
 
 async function pollCosts(): Promise<void> {
@@ -153,7 +153,7 @@ async function operatorMemory(): Promise<void> {
   }
 }
 
-/** With and without second opinions. The path stays cut for BENCH_CUT_SECONDS. */
+/** Runs with and without second opinions. The path stays cut for BENCH_CUT_SECONDS. */
 async function lostCaches(): Promise<void> {
   const cutMs = Number(process.env['BENCH_CUT_SECONDS'] ?? 30) * 1000;
   const seconds = (...ms: readonly number[]): string =>
@@ -231,7 +231,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['ui', webUi],
 ]);
 
-/** They take minutes each, and nothing else should run on the machine. */
+/** These run only when named: they take minutes each and need an idle host. */
 const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'operator', 'memory', 'ui'];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));

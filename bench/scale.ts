@@ -75,7 +75,7 @@ const start = (scenario: Scenario, settings: object, isProbed: boolean): Promise
     nodeFlags: [
       // The image and the packages start Node.js with one helper thread; its own default is 4.
       `--v8-pool-size=${process.env['BENCH_HELPER_THREADS'] ?? 1}`,
-      // As docs/sizing.md says for a monitor that needs more than 6 GB.
+      // docs/sizing.md recommends this for a monitor that needs more than 6 GB.
       ...(scenario.hasStatistics && scenario.caches > 5000 ? ['--max-old-space-size=12288'] : []),
     ],
   });
@@ -107,7 +107,7 @@ export async function measureBlocks(scenario: Scenario): Promise<void> {
   }
 }
 
-/** The same in distributed mode, for a new assignment in which the own group has 40,000 cachegroups. */
+/** Measures the same in distributed mode, for an assignment that gives the group 40,000 cachegroups. */
 export async function measureAssignmentBlock(scenario: Scenario): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'bench-assignment-'));
   const file = join(folder, 'assignment.json');
@@ -211,8 +211,9 @@ export async function measureSoak(scenario: Scenario, minutes: number): Promise<
 }
 
 /**
- * @param cores what the monitor uses without this step; null: the step measures it
- * @param action returns the bytes of an answer, or null
+ * Runs one step and prints its row.
+ * @param cores the monitor's baseline CPU use, or null if this step measures it
+ * @param action returns the size of a response, or null
  * @returns the cores that the monitor used
  */
 async function step(

@@ -11,10 +11,7 @@ export interface ServeRate {
   readonly p99: string;
 }
 
-/**
- * How many requests for CrStates a second the monitor answers while it polls `caches` caches. Needs Debian's
- * `wrk`.
- */
+/** Measures CrStates requests per second while the monitor polls its caches. Needs `wrk`. */
 export async function measureServeRate(caches: number, nginx: NginxCaches, port: number): Promise<ServeRate> {
   const tested = await MonitorUnderTest.start('monitor', port, {
     cachePort: nginx.port,

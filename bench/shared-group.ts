@@ -17,7 +17,7 @@ export interface SharedGroupOptions {
   readonly targets: number;
   readonly monitors: number;
   readonly intervalMs: number;
-  /** How long a target takes to answer. */
+  /** The response time of a target. */
   readonly checkMs: number;
   readonly measureMs: number;
   readonly port: number;
@@ -26,10 +26,10 @@ export interface SharedGroupOptions {
 export interface MonitorShare {
   readonly polled: number;
   readonly checksPerSecond: number;
-  /** The maximum of simultaneous checks. */
+  /** The peak number of concurrent checks. */
   readonly inFlight: number;
   readonly residentMb: number;
-  /** Without the pages of the program, which all processes share. */
+  /** Excludes the program's pages, which processes share. */
   readonly privateMb: number;
   /** Share of one processor. */
   readonly cpu: number;
@@ -53,11 +53,11 @@ const LEAN = {
 
 type Reckoning = Pick<SharedGroupOptions, 'targets' | 'monitors' | 'intervalMs' | 'checkMs'>;
 
-/** Simultaneous checks of one monitor according to the design, which rounds down to whole checks a second. */
+/** Estimates one monitor's concurrent checks, from its whole checks per second. */
 export const underWay = ({ targets, monitors, intervalMs, checkMs }: Reckoning): number =>
   Math.floor(targets / monitors / (intervalMs / 1000)) * (checkMs / 1000);
 
-/** The design's limit for a monitor's data, in MB of 1024 KB: 2 KB for each target and each running check. */
+/** Returns a monitor's memory budget in MiB: 2 KiB for each target and each running check. */
 export const reckonedMb = (options: Reckoning): number => (2 * (options.targets + underWay(options))) / 1024;
 
 interface Member {
@@ -78,10 +78,7 @@ export async function measureIdle(options: SharedGroupOptions): Promise<MonitorS
   return idle;
 }
 
-/**
- * Figures of each monitor in a group that shares its targets (redundancy 1), after all monitors know all
- * targets.
- */
+/** Measures each monitor of a group with redundancy 1, once all of them know all targets. */
 export async function measureSharedGroup(options: SharedGroupOptions): Promise<MonitorShare[]> {
   const { targets, intervalMs, checkMs } = options;
   const cdn = await SimulatedCdn.start({

@@ -9,7 +9,7 @@ import { cpuSeconds, residentMb } from './process-figures.ts';
 export interface StatCost {
   /** CPU, user and system, per poll; every other poll is a stat poll. */
   readonly microseconds: number;
-  /** Share of the due polls that were done; 1: all. */
+  /** The fraction of due polls that ran. */
   readonly done: number;
   readonly residentMb: number;
   /** An answer with all statistics of all caches. */
@@ -18,12 +18,12 @@ export interface StatCost {
     readonly tookMs: number;
     /** Share of the due polls that were done while it was sent. */
     readonly done: number;
-    /** How long requests to `/healthz` took during that time. */
+    /** The p99 response time of `/healthz` meanwhile. */
     readonly p99Ms: number;
   };
 }
 
-/** For health polls and for stat polls. */
+/** The interval of both health polls and stat polls. */
 const INTERVAL_MS = 2000;
 const PINGS_EVERY_MS = 5;
 

@@ -9,7 +9,7 @@ const READ_EVERY_MS = 100;
 
 /** Reads CrStates of all monitors that run, again and again, like routers. */
 export class StatesWatch {
-  /** Caches that any monitor has reported as unavailable since the last `forget`. */
+  /** Caches that any monitor has reported unavailable since this set was last cleared. */
   readonly unavailable = new Set<string>();
   readonly #monitors: readonly FleetMonitor[];
   readonly #waiting = new Set<() => void>();

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { architecture } from '../scripts/build/platform.ts';
 import { PACKAGE, readVersion } from './staged-files.ts';
 
-/** Debian's name of a script → the script that the `.rpm` has too. */
+/** The shared scripts in `scripts/`, keyed by their Debian names. */
 const scripts = {
   preinst: 'before-install',
   postinst: 'after-install',
@@ -14,7 +14,7 @@ const scripts = {
 
 interface DebOptions {
   readonly version?: string;
-  /** Of dpkg-deb: how to compress. */
+  /** Compression options for dpkg-deb. */
   readonly compression?: readonly string[];
 }
 

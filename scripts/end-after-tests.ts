@@ -5,9 +5,8 @@ import { after } from 'node:test';
 /** Time to write the last results. */
 const GRACE_MS = 10_000;
 
-// Ends the process after its tests, even if one of them has left something open. Node's own
-// `--test-force-exit` ends the process before the last results are written, and nobody notices that they are
-// missing.
+// Exits after the tests, even if one left a handle open. Node's `--test-force-exit` would exit before the
+// last results are written, and lose them silently.
 after(() => {
   // Shows that no test has ended the process early.
   fs.writeFileSync(process.env['TESTS_ENDED'] ?? os.devNull, '');

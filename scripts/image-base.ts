@@ -40,7 +40,7 @@ function copyLicences(name: string, target: string): void {
   for (const file of common) fs.copyFileSync(file, path.join(target, file));
 }
 
-/** Where the copyright file of a GCC library is if the image of the builder lacks the link to it. */
+/** Finds the copyright file of a GCC library when the builder's image lacks the symlink to it. */
 function copyrightOfSource(name: string): string {
   const format = `--showformat=\${source:Package}`;
   const source = execFileSync('dpkg-query', ['--show', format, name], { encoding: 'utf8' });

@@ -10,7 +10,7 @@ import { refusePrograms } from './image-programs.ts';
 
 const nodeInImage = 'usr/local/bin/node';
 
-/** What pods start, under the names of the sources. */
+/** The programs that pods start. Symlinks keep the `.ts` names of the sources working. */
 export const podPrograms = [
   'monitor/main',
   'monitor/compare',

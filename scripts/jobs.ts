@@ -13,7 +13,7 @@ import {
   UNFINISHED,
 } from './test-results.ts';
 
-/** What a job found out. */
+/** The test results and output of a job. */
 export interface Outcome {
   readonly results: readonly TestResult[];
   readonly output: string;
@@ -33,7 +33,7 @@ export interface JobRun {
   readonly results: readonly TestResult[];
 }
 
-/** Runs jobs, `atOnce` at the same time, and prints the whole output of those that fail. */
+/** Runs `concurrency` jobs at a time, and prints the full output of those that fail. */
 export async function runJobs(
   jobs: readonly Job[],
   atOnce: number,
@@ -94,7 +94,7 @@ async function runTestFiles(
       '--test-reporter-destination=stdout',
       `--test-reporter=${pathToFileURL(path.join(import.meta.dirname, 'result-reporter.ts'))}`,
       `--test-reporter-destination=${report}`,
-      // Not by --import, which worker threads would inherit.
+      // Passed as a file, because worker threads would inherit --import.
       path.join(import.meta.dirname, 'end-after-tests.ts'),
       ...files,
     ];
@@ -103,7 +103,7 @@ async function runTestFiles(
     const { succeeded, output } = await runProgram(process.execPath, args, { ...options, environment });
     const lines = fs.existsSync(report) ? fs.readFileSync(report, 'utf8').trim().split('\n') : [];
     const results = lines.filter((line) => line !== '').map((line): TestResult => JSON.parse(line));
-    // If the process ends early, fails although no test did, or ran none, the result must still be a failure.
+    // A process that exits early, fails without a failed test, or runs no tests counts as a failure.
     const isComplete =
       fs.existsSync(ended) && (succeeded ? results.length > 0 : failuresOf(results).length > 0);
     // Any of its files may have ended it, so all of them run again.
@@ -115,7 +115,7 @@ async function runTestFiles(
   }
 }
 
-/** Runs a program. It counts as one test, or as many as it says in its closing line. */
+/** Runs a program. It counts as one test, unless its last line gives other counts. */
 export function program(name: string, file: string, args: readonly string[]): Job {
   const job: Job = {
     name,

@@ -1,7 +1,7 @@
 /** One import or re-export in a module. */
 export interface ModuleImport {
   readonly specifier: string;
-  /** True: it does not exist at run time. */
+  /** True if the import is erased at run time. */
   readonly typeOnly: boolean;
 }
 

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 
 export interface ProgramRun {
-  /** True: ended by itself with exit status 0. */
+  /** True if it exited with status 0. */
   readonly succeeded: boolean;
-  /** All that it wrote to stdout and stderr. */
+  /** Its stdout and stderr. */
   readonly output: string;
 }
 
@@ -20,13 +20,13 @@ const defaultLimitMs = 900_000;
 /** Exit status of this process after Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** Whether this process was interrupted: running programs are ended, and no new ones start. */
+/** Returns true after Ctrl-C. Running programs are then stopped, and no new ones start. */
 export const isInterrupted = (): boolean => process.exitCode === INTERRUPTED;
 
 /** Ends the process groups of all running programs. */
 const running = new Set<(signal: NodeJS.Signals) => void>();
 
-/** From now on, Ctrl-C ends all running programs first, with all processes that they started. */
+/** Makes Ctrl-C stop all running programs and their children first. */
 export function endProgramsOnInterrupt(): void {
   const interrupt = (): void => {
     process.exitCode = INTERRUPTED;
@@ -43,7 +43,7 @@ export function runProgram(
 ): Promise<ProgramRun> {
   if (isInterrupted()) return Promise.resolve({ succeeded: false, output: '' });
   const { promise, resolve, reject } = Promise.withResolvers<ProgramRun>();
-  // Its own process group, so that all processes it started can be ended with it.
+  // A separate process group lets us kill its children with it.
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: environment, detached: true });
   const endGroup = (signal: NodeJS.Signals): void => {
     if (child.pid === undefined) return;

@@ -1,15 +1,14 @@
 /** The result of one test. */
 export interface TestResult {
-  /** With the names of its suites. */
+  /** The full name, including its suites. */
   readonly name: string;
   /** The file that defines it. */
   readonly file: string;
   readonly outcome: 'passed' | 'failed' | 'skipped';
-  /** Why it was skipped; empty if unknown. */
+  /** The reason for a skip, or empty if unknown. */
   readonly reason: string;
 }
 
-/** How many tests passed, failed and were skipped. */
 export interface Tally {
   readonly passed: number;
   readonly failed: number;
@@ -40,7 +39,7 @@ export function countResults(results: readonly TestResult[]): Tally {
 export const failuresOf = (results: readonly TestResult[]): readonly TestResult[] =>
   results.filter(({ outcome }) => outcome === 'failed');
 
-/** The results after a second run of what failed in the first. */
+/** The combined results of a run and the rerun of its failures. */
 export interface Settled {
   readonly results: readonly TestResult[];
   /** Tests that failed once and passed once. */
@@ -68,7 +67,7 @@ export function settle(first: readonly TestResult[], second: readonly TestResult
   return { results: [...results, ...added], unstable };
 }
 
-/** Tests of a table may have the same name: their order tells them apart. */
+/** Gives each result a unique id. Table tests may share a name, so their order is part of it. */
 function identified(results: readonly TestResult[]): readonly (readonly [id: string, TestResult])[] {
   const counts = new Map<string, number>();
   return results.map((result) => {

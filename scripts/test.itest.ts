@@ -30,7 +30,7 @@ test('Ctrl-C ends all running jobs, and no other one starts', async (t) => {
   const child = spawn(process.execPath, [program, 'check'], { stdio: ['ignore', 'pipe', 'ignore'] });
   t.after(() => child.kill('SIGKILL'));
   let output = '';
-  // Only once: a process that is about to exit handles no signals any more.
+  // Signal only once, because an exiting process has no signal handlers.
   child.stdout.once('data', () => child.kill('SIGINT'));
   child.stdout.on('data', (text: Buffer) => {
     output += text;

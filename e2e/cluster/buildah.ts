@@ -3,16 +3,16 @@ import path from 'node:path';
 import { cacheFolder } from '../tools/tool-cache.ts';
 import { attempt, run } from './host-command.ts';
 
-/** The parts that an image is built from. */
+/** The inputs of an image build. */
 export interface ImageBuild {
-  /** As pods name it. */
+  /** The image name that pods use. */
   readonly name: string;
   readonly dockerfile: string;
   readonly context: string;
   readonly buildArguments?: Readonly<Record<string, string>>;
-  /** Stages that are not built, because they exist already as folders. */
+  /** Stages that already exist as folders and need no build. */
   readonly readyStages?: Readonly<Record<string, string>>;
-  /** Absent: `oci-archive`. */
+  /** Defaults to `oci-archive`. */
   readonly format?: 'oci-archive' | 'docker-archive';
 }
 
@@ -38,7 +38,7 @@ export class Buildah {
     );
     const ready = Object.entries(image.readyStages ?? {}).map(([key, at]) => `--build-context=${key}=${at}`);
     const half = `${archive}.${process.pid}`;
-    // Directly to the file: an image in the store would be unpacked there, and read and compressed again.
+    // Write straight to the file: going through the store would extract and recompress the image.
     const tag = [
       `--tag=${image.format ?? 'oci-archive'}:${half}:${image.name}`,
       `--file=${image.dockerfile}`,

@@ -6,32 +6,24 @@ import { hasOwnAddress, hostInterface, machineNames } from './layout.ts';
 import { existingNamespaces } from './network.ts';
 import { kill } from './processes.ts';
 
-/**
- * The cluster's files. The folder is on the disk, and not in one that each machine of the cluster has for
- * itself.
- */
+/** The cluster's files. The folder is on disk, outside the folders that are private to each machine. */
 export const clusterFolder = '/var/tmp/tmo-cluster';
 
 const endLimitMs = 60_000;
 
-/**
- * Ends the cluster and removes everything, whatever state it is in. It finds everything by fixed names, so it
- * needs no records. Does nothing if there is no cluster.
- */
+/** Stops the cluster in any state and removes all of it. Names are fixed, so no records are needed. */
 export async function cleanUp(): Promise<void> {
   const namespaces = existingNamespaces(machineNames);
   await Promise.all(namespaces.map(endProcesses));
   for (const name of namespaces) await run('ip', 'netns', 'delete', name);
-  // It disappears with its other end, but that may take a moment.
+  // The link disappears with its peer, but not immediately.
   await attempt('ip', 'link', 'delete', hostInterface);
   await removeNamespaceFolder();
   for (const name of machineNames) await removeControlGroup(name);
   fs.rmSync(clusterFolder, { recursive: true, force: true });
 }
 
-/**
- * The first network namespace of a machine creates this folder and mounts it; nothing else removes it again.
- */
+/** The first network namespace on a host creates and mounts this folder, and nothing else removes it. */
 async function removeNamespaceFolder(): Promise<void> {
   const folder = '/run/netns';
   if (!fs.existsSync(folder) || fs.readdirSync(folder).length > 0) return;
@@ -39,7 +31,7 @@ async function removeNamespaceFolder(): Promise<void> {
   await attempt('rmdir', folder);
 }
 
-/** When the first process of a machine is killed, the kernel ends all others and drops the mounts. */
+/** Killing a machine's PID 1 makes the kernel kill its other processes and drop its mounts. */
 async function endProcesses(namespace: string): Promise<void> {
   const end = performance.now() + endLimitMs;
   for (;;) {
@@ -52,16 +44,13 @@ async function endProcesses(namespace: string): Promise<void> {
   }
 }
 
-/**
- * The remaining parts of a cluster, each with its kind: `namespace tmo-node-1`. Empty if it is down. Whatever
- * else happens on this machine makes no difference.
- */
+/** Lists what is left of a cluster, such as `namespace tmo-node-1`. Ignores everything else on the host. */
 export async function findTraces(): Promise<readonly string[]> {
   const linesOf = async (...command: readonly [string, ...string[]]): Promise<readonly string[]> =>
     (await run(...command)).split('\n');
   const links = await linesOf('ip', '-o', 'link');
   const routes = await linesOf('ip', '-4', 'route', 'show', 'table', 'all');
-  // Without iptables there has been no cluster.
+  // A host without iptables never ran a cluster.
   const rules = hasProgram('iptables-save') ? await linesOf('iptables-save') : [];
   const mounts = fs.readFileSync('/proc/mounts', 'utf8').split('\n');
   return [
@@ -79,7 +68,7 @@ export async function findTraces(): Promise<readonly string[]> {
 const isOwnMount = (line: string): boolean =>
   line.includes(clusterFolder) || machineNames.some((name) => line.includes(`/${name}`));
 
-/** Processes with the folder in their command lines, or in that of their machine. */
+/** Lists the processes that have the folder in their command line or their mounts. */
 function processesOf(folder: string): readonly string[] {
   return fs
     .readdirSync('/proc')

@@ -256,7 +256,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
   }
 });
 
-/** The answer of a URL; null if there is none within a second. */
+/** Returns the response body, or null if there is no response within a second. */
 async function ask(url: string): Promise<string | null> {
   try {
     // A new connection each time, because a Service chooses a pod for each connection.

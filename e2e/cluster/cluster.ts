@@ -23,24 +23,24 @@ import { untilHolds } from './until-holds.ts';
 
 type ClusterTools = Tools<(typeof programSets.cluster)[number]>;
 
-/** Much longer than usual, because the machine may be busy. */
+/** Generous, because the host may be busy. */
 const startLimitMs = 300_000;
-/** An API server with open watches does not end by itself. */
+/** An API server with open watches does not exit on its own. */
 const stopGraceMs = 2000;
-/** Programs with leader election. They end when they lose the leadership. */
+/** Programs that exit when they lose leader election. */
 const leaders = ['kube-controller-manager', 'kube-scheduler'] as const;
 
 const kubeconfigFile = path.join(clusterFolder, 'kubeconfig');
-/** Exists while the cluster runs without a program that owns it. */
+/** Exists while the cluster runs without an owning process. */
 const keptFile = path.join(clusterFolder, 'kept');
 
-/** If some fail, the others still end before it throws, because the clean-up must not run beside them. */
+/** Waits for all parts before it throws, because cleanup must not run alongside them. */
 async function untilAllEnd(parts: readonly Promise<void>[]): Promise<void> {
   const failure = (await Promise.allSettled(parts)).find(({ status }) => status === 'rejected');
   if (failure?.status === 'rejected') throw failure.reason;
 }
 
-/** A complete Kubernetes with three nodes in three zones on one machine. There is at most one. */
+/** A complete Kubernetes with three nodes in three zones. A host can run only one. */
 export class Cluster {
   /** The address at which pods reach servers on this machine. */
   readonly hostAddress: string = network.host;
@@ -68,10 +68,9 @@ export class Cluster {
   }
 
   /**
-   * Starts it, with these image archives on every node. It ends with this program, even after SIGKILL, unless
-   * it is kept.
-   *
-   * @param version of Kubernetes; default: the newest
+   * Starts the cluster with these image archives on every node. Unless `keep` is called, it stops when this
+   * process exits, even on SIGKILL.
+   * @param version the Kubernetes version; defaults to the newest
    */
   static async up(images: readonly string[] = [], version?: KubernetesVersion): Promise<Cluster> {
     const reason = whyNoCluster(version);
@@ -97,10 +96,7 @@ export class Cluster {
     }
   }
 
-  /**
-   * The cluster that `npm run cluster:up` has left running, with these images added; otherwise a new one of
-   * this program.
-   */
+  /** Adds these images to the cluster that `npm run cluster:up` left running, or starts a new cluster. */
   static async open(images: readonly string[] = []): Promise<Cluster> {
     if (!fs.existsSync(keptFile)) return Cluster.up(images);
     const found = findTools(programSets.cluster);
@@ -150,7 +146,7 @@ export class Cluster {
     return this.#admin;
   }
 
-  /** Names of the nodes that are ready and accept pods. */
+  /** Returns the names of the nodes that are ready and accept pods. */
   async readyNodes(): Promise<readonly string[]> {
     interface Status {
       readonly conditions?: readonly { readonly type: string; readonly status: string }[];
@@ -179,7 +175,7 @@ export class Cluster {
   }
 
   async #client(name: 'kubectl' | 'helm', args: readonly string[]): Promise<string> {
-    // Their files in the home folder are removed with the cluster.
+    // Keep their caches and settings in a folder that is removed with the cluster.
     const home = path.join(clusterFolder, 'home');
     const env = { ...process.env, HOME: home, KUBECONFIG: kubeconfigFile };
     const options = { env, maxBuffer: 2 ** 26, timeout: startLimitMs };
@@ -191,20 +187,17 @@ export class Cluster {
     await Promise.all([...this.#nodes.values()].map((node) => node.importImage(archive)));
   }
 
-  /** Gives an image another name on every node, as a new build of it would have. */
+  /** Tags an image on every node, to simulate a new build. */
   async tagImage(name: string, alias: string): Promise<void> {
     await Promise.all([...this.#nodes.values()].map((node) => node.tagImage(name, alias)));
   }
 
-  /**
-   * From now on this machine reaches Services through this node's kube-proxy; at the start it is the first
-   * node.
-   */
+  /** Routes this host's Service traffic through the node's kube-proxy. The default is the first node. */
   reachServicesThrough(node: string): Promise<void> {
     return routeServices(nodeNamed(node));
   }
 
-  /** Disconnects a node: it and its pods continue, but nobody can reach them. */
+  /** Disconnects a node. It and its pods keep running, but are unreachable. */
   cutOff(node: string): Promise<void> {
     return unplug(nodeNamed(node));
   }
@@ -213,10 +206,7 @@ export class Cluster {
     return plugIn(nodeNamed(node));
   }
 
-  /**
-   * Restarts a kubelet and waits for its next sign of life: without that, the node would count as ready for
-   * 50 s.
-   */
+  /** Restarts a kubelet and waits for its next heartbeat, since even a dead node looks ready for 50 s. */
   async restartKubelet(node: string): Promise<void> {
     const { name } = nodeNamed(node);
     const machine = this.#nodes.get(name);
@@ -226,7 +216,7 @@ export class Cluster {
     await this.until(`a sign of the kubelet of ${name}`, async () => (await this.#lastSign(name)) !== before);
   }
 
-  /** Time of the last renewal of a node's Lease. */
+  /** Returns the time of the last renewal of a node's Lease. */
   async #lastSign(node: string): Promise<unknown> {
     const lease = await this.admin.get(
       `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${node}`,
@@ -235,9 +225,8 @@ export class Cluster {
   }
 
   /**
-   * Also stops the programs with leader election: in other clusters they end when they cannot renew their
-   * Lease. If the controller manager continued with old data, it would treat all nodes as dead when the API
-   * server is back.
+   * Also stops the leader-elected programs, which in a real cluster exit when they cannot renew their Lease.
+   * A controller manager with stale data would mark all nodes dead once the API server is back.
    */
   async stopApiServer(): Promise<void> {
     await this.#control.machine.stop('kube-apiserver', stopGraceMs);
@@ -283,7 +272,7 @@ export class Cluster {
     });
   }
 
-  /** Prints pods, events and the ends of all logs, to find out why something failed. */
+  /** Prints pods, events and the tail of every log. */
   async printDiagnosis(): Promise<void> {
     console.log(await diagnosis((...args) => this.kubectl(...args), clusterFolder));
   }
@@ -296,7 +285,7 @@ export class Cluster {
     this.#guarding = null;
   }
 
-  /** Ends the cluster and removes everything. A cluster that was running already stays. */
+  /** Stops the cluster and removes it, unless it was already running before. */
   async down(): Promise<void> {
     await this.#admin?.close();
     this.#admin = null;
@@ -304,7 +293,7 @@ export class Cluster {
     this.#guarding = null;
   }
 
-  /** Ends a cluster that `npm run cluster:up` or a killed guard has left. Returns whether there was one. */
+  /** Removes a cluster left by `npm run cluster:up` or a killed guard. Returns true if there was one. */
   static async endKept(): Promise<boolean> {
     const waiting = (): void => console.log('waiting for the program that has the cluster');
     return alone(clusterLock, waiting, async () => {

@@ -6,18 +6,15 @@ import { run } from './host-command.ts';
 const root = '/sys/fs/cgroup';
 const limitMs = 60_000;
 /**
- * The weight of eight normal processes, in version 1 and 2. Otherwise all pods of a node together would get
- * as much as one process.
+ * The CPU weight of eight normal processes, for cgroup v1 and v2. Otherwise all pods of a node together would
+ * get the share of one process.
  */
 const processorTime = [
   ['cpu.shares', '8192'],
   ['cpu.weight', '800'],
 ] as const;
 
-/**
- * The hierarchies of control groups: one for each controller in version 1, a single one in version 2; or both
- * kinds.
- */
+/** Lists the cgroup mounts: one per controller in v1, a single one in v2. A host can have both. */
 function hierarchies(...types: readonly ('cgroup' | 'cgroup2')[]): readonly string[] {
   return fs
     .readFileSync('/proc/self/mounts', 'utf8')
@@ -27,13 +24,13 @@ function hierarchies(...types: readonly ('cgroup' | 'cgroup2')[]): readonly stri
     .map(([, place = '']) => place);
 }
 
-/** Creates the control group that contains all pods of a node, in every hierarchy. */
+/** Creates the cgroup for all pods of a node, in every hierarchy. */
 export function createControlGroup(name: string): void {
   const first = hierarchies('cgroup');
   for (const hierarchy of first.length > 0 ? first : hierarchies('cgroup2')) {
     const folder = path.join(hierarchy, name);
     fs.mkdirSync(folder, { recursive: true });
-    // A new cpuset group has no processor and no memory, so no process could be put into it.
+    // A new cpuset has no CPUs and no memory nodes, so no process could join it.
     for (const file of ['cpuset.cpus', 'cpuset.mems']) {
       const from = path.join(hierarchy, file);
       if (fs.existsSync(from)) fs.writeFileSync(path.join(folder, file), fs.readFileSync(from));
@@ -45,7 +42,7 @@ export function createControlGroup(name: string): void {
   }
 }
 
-/** Removes it with all groups in it. Their processes must have ended or be ending. */
+/** Removes a cgroup and its children. Their processes must have exited or be exiting. */
 export async function removeControlGroup(name: string): Promise<void> {
   const end = performance.now() + limitMs;
   // If both versions exist, runc creates groups in version 2 as well.
@@ -62,7 +59,7 @@ export async function removeControlGroup(name: string): Promise<void> {
   }
 }
 
-/** The folders of all control groups with these names, in any place. */
+/** Returns the folders of all cgroups with these names, at any depth. */
 export async function findControlGroups(names: readonly string[]): Promise<readonly string[]> {
   const named = names.flatMap((name) => ['-o', '-name', name]).slice(1);
   // Other programs may remove their groups meanwhile.
@@ -70,10 +67,7 @@ export async function findControlGroups(names: readonly string[]): Promise<reado
   return found.split('\n').filter((folder) => folder !== '');
 }
 
-/**
- * The files in a group cannot be removed, and need not be: rmdir removes a group that contains no other
- * groups.
- */
+/** The files of a cgroup cannot be deleted. rmdir works as soon as it has no child groups. */
 function removeTree(folder: string): void {
   for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {
     if (entry.isDirectory()) removeTree(path.join(folder, entry.name));

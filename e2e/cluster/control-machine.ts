@@ -23,11 +23,11 @@ import type { NodeCredentials } from './node-files.ts';
 const etcdClient = 'http://127.0.0.1:2379';
 const etcdPeer = 'http://127.0.0.1:2380';
 
-/** The programs on the machine of the control plane. */
+/** The programs of the control plane. */
 export type ControlProgram =
   'etcd' | 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler' | 'coredns';
 
-/** The machine of the control plane: its files, and how its programs are started. */
+/** Writes the control plane's files and starts its programs. */
 export class ControlMachine {
   readonly machine: Machine;
   readonly #folder: string;
@@ -55,9 +55,7 @@ export class ControlMachine {
     await this.#writeKubeletClient();
   }
 
-  /**
-   * The API server's client certificate for kubelets, for logs and exec; they trust exactly this certificate.
-   */
+  /** Creates the client certificate that the API server shows to kubelets for logs and exec. */
   async #writeKubeletClient(): Promise<void> {
     const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
     const files = ['-keyout', this.#path('kubelet-client.key'), '-out', this.#path('kubelet-client.crt')];
@@ -108,7 +106,7 @@ export class ControlMachine {
     ];
   }
 
-  /** Whether the API server has written its certificate, which takes it a moment after its first start. */
+  /** True once the API server has written its certificate, shortly after its first start. */
   get hasCertificate(): boolean {
     return fs.existsSync(this.#path('certs/apiserver.crt'));
   }

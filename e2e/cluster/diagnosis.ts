@@ -8,10 +8,9 @@ const eventLines = 40;
 type Kubectl = (...args: readonly string[]) => Promise<string>;
 
 /**
- * Data to find out why a wait failed, because the cluster is removed after the test: pods, their events, and
- * the ends of all logs. Never throws: if the API server is down, that is part of the result.
- *
- * @param folder the folder with the logs of the machines
+ * Collects pods, events and log tails after a failed wait, because the cluster is removed after the test. A
+ * kubectl error becomes part of the text.
+ * @param folder the folder with the machines' logs
  */
 export async function diagnosis(kubectl: Kubectl, folder: string): Promise<string> {
   const ask = async (...args: readonly string[]): Promise<string> => {

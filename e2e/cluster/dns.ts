@@ -17,7 +17,7 @@ export function corefile(kubeconfig: string): string {
 `;
 }
 
-/** Gives CoreDNS the right to read, and points the DNS Service to it. */
+/** Grants CoreDNS read access and points the DNS Service to it. */
 export async function publishDns(rest: Rest): Promise<void> {
   const rbac = 'rbac.authorization.k8s.io';
   const role = { apiVersion: `${rbac}/v1`, metadata: { name: dnsUser } };

@@ -91,7 +91,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     await earlier?.remove();
   });
 
-  /** @returns the objects that were created again or are gone */
+  /** Runs a step and returns the objects that it recreated or deleted. */
   const watched = async (what: string, step: () => Promise<void>): Promise<readonly string[]> => {
     const before = await objectsWithIds(cluster);
     failing.view.begin();
@@ -106,7 +106,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
 
   test('routers notice nothing of it, and only pods and Jobs are created again', async () => {
     const changed = await watched('upgrade', upgrade);
-    // The leader had another Lease in the first releases.
+    // Early releases named the leader Lease differently.
     const isMeant = /^(Pod|Job) |^Lease tm-traffic-monitor-operator$/;
     assert.deepEqual(
       changed.filter((name) => !isMeant.test(name)),

@@ -24,7 +24,7 @@ const missing = whyNoProvingCluster();
 if (missing !== null) console.log(`SKIPPED: faults of every kind: ${missing}`);
 
 const length: Length = process.env['FAULTS'] === 'full' ? 'full' : 'short';
-/** Runs only the faults with this in their names, for work on one of them. */
+/** Selects only the faults whose names contain this string. */
 const only = process.env['FAULTS_ONLY'];
 const mayWrite =
   (length === 'full' || process.env['FAULTS_WRITE'] === 'yes') && only === undefined && foundCluster === null;
@@ -62,8 +62,8 @@ describe('a router that sends ten requests a second to the Service', {
       allowed = await fault.run(stage, length);
       await stage.settle();
     } finally {
-      // For the next fault, detection may have to be faster. In the short form, late effects are checked at the
-      // end.
+      // The next fault may have a stricter detection limit. The short run checks for late effects at the end
+      // instead.
       if (length === 'full' && fault.takesMonitors) await sleep(boundMs);
       const row = { fault, allowed, sight: view.sight(), tookMs: performance.now() - startMs };
       rows.push(row);

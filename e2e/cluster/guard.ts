@@ -1,7 +1,6 @@
 /**
- * Watches a program that owns the cluster, and cleans up when it ends without having asked to keep the
- * cluster. It notices the end because their connection closes, so this works for any kind of end. While it
- * runs, no other program of this machine can have the cluster.
+ * Cleans up the cluster when its owning process exits, unless the owner asked to keep it. The IPC channel
+ * closes on any kind of exit, including SIGKILL. The guard also holds the host-wide cluster lock.
  */
 import { alone } from '../tools/tool-cache.ts';
 import { cleanUp } from './clean-up.ts';
@@ -14,7 +13,7 @@ const ownerGone = new Promise<void>((resolve) => {
 process.on('message', (message: OwnerMessage) => {
   if (message === 'keep') kept = true;
 });
-// Ctrl-C is meant for the program that it watches.
+// Ctrl-C is meant for the owner.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
 
 function tell(message: GuardMessage): void {

@@ -3,16 +3,13 @@ import { once } from 'node:events';
 import path from 'node:path';
 
 export const clusterLock = 'cluster';
-/** Ends a cluster of our own. */
+/** Cleans up a local cluster. */
 const ownGuard = path.join(import.meta.dirname, 'guard.ts');
 
 export type OwnerMessage = 'keep';
 export type GuardMessage = 'yours';
 
-/**
- * Makes this program the only one with a cluster, and cleans up after it; see `guard.ts` and
- * `found/guard.ts`.
- */
+/** The owner's handle on a guard process, which cleans up after it: `guard.ts` or `found/guard.ts`. */
 export class Guarding {
   readonly #guard: ChildProcess;
 
@@ -20,14 +17,14 @@ export class Guarding {
     this.#guard = guard;
   }
 
-  /** Waits until the guard is active: until no other program has a cluster on this machine. */
+  /** Starts the guard and waits until no other process on this host has a cluster. */
   static async begin(
     program = ownGuard,
     args: readonly string[] = [],
     environment = process.env,
   ): Promise<Guarding> {
     const guard = spawn(process.execPath, [program, ...args], {
-      // A program that reads this one's output also waits for the end of the clean-up.
+      // Shared output makes a caller that reads it wait for the cleanup too.
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       detached: true,
       env: environment,
@@ -47,10 +44,7 @@ export class Guarding {
     await this.#end();
   }
 
-  /**
-   * Ends the cluster and removes everything. Throws an error if something could not be removed; the details
-   * are on stderr.
-   */
+  /** Stops and removes the cluster. Throws if something is left; the details are on stderr. */
   async cleanUp(): Promise<void> {
     await this.#end();
     if (this.#guard.exitCode !== 0)

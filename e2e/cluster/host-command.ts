@@ -1,13 +1,10 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** Much longer than usual, because the machine may be busy. */
+/** Generous, because the host may be busy. */
 const limitMs = 300_000;
 
-/**
- * Runs a program of the machine until it ends, and returns its output. If it fails, the error has its
- * message.
- */
+/** Runs a program on the host and returns its stdout. On failure, the error includes its stderr. */
 export async function run(command: string, ...args: readonly string[]): Promise<string> {
   try {
     const { stdout } = await promisify(execFile)(command, args, { timeout: limitMs, maxBuffer: 2 ** 26 });
@@ -18,7 +15,7 @@ export async function run(command: string, ...args: readonly string[]): Promise<
   }
 }
 
-/** Runs a program and ignores a failure: what it has to undo may not exist. */
+/** Runs a cleanup command and ignores failure, because its target may not exist. */
 export async function attempt(command: string, ...args: readonly string[]): Promise<void> {
   try {
     await run(command, ...args);
@@ -27,7 +24,7 @@ export async function attempt(command: string, ...args: readonly string[]): Prom
   }
 }
 
-/** Whether a program can be found. */
+/** Returns true if the program is on the PATH. */
 export function hasProgram(name: string): boolean {
   return spawnSync('sh', ['-c', 'command -v "$1"', 'sh', name]).status === 0;
 }

@@ -2,7 +2,7 @@
 export interface ImageValues {
   readonly repository: string;
   readonly tag: string;
-  /** Empty: the tag decides. */
+  /** Empty if the tag selects the image. */
   readonly digest: string;
 }
 
@@ -10,7 +10,7 @@ export interface ImageValues {
 export function imageValues(name: string): ImageValues {
   const [repository = '', digest] = name.split('@');
   if (digest !== undefined) return { repository, tag: '', digest };
-  // A port is before the last slash, a tag after it.
+  // A port comes before the last slash, a tag after it.
   const found = /^(.+):([^:/]+)$/.exec(name);
   if (found?.[1] === undefined || found[2] === undefined)
     throw new Error(`image "${name}" has no tag: name it as registry/name:tag or registry/name@sha256:…`);

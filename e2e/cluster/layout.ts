@@ -1,11 +1,11 @@
 /** Names and addresses of the cluster. They are fixed, because there is only one cluster on a machine. */
 
-/** A node. For Kubernetes it is a separate machine. */
+/** A node, which Kubernetes sees as a separate machine. */
 export interface NodePlace {
   readonly name: string;
   readonly zone: string;
   readonly address: string;
-  /** Addresses of its pods, CIDR. */
+  /** The CIDR of its pods. */
   readonly pods: string;
 }
 
@@ -21,11 +21,11 @@ export const network = {
   dnsService: '198.19.0.10',
 } as const;
 
-/** Whether a line names an address of the cluster. */
+/** Returns true if the line contains an address of the cluster. */
 export const hasOwnAddress = (line: string): boolean => /(^|[\s/])198\.1[89]\./.test(line);
 
 export const controlPlaneName = 'tmo-control';
-/** The machine's end of the virtual cable to the cluster. */
+/** The host's end of the veth pair to the cluster. */
 export const hostInterface = 'tmo-host';
 export const apiServer = `https://${network.controlPlane}:6443`;
 
@@ -43,7 +43,7 @@ export function machineName(node: NodePlace): string {
 
 export const machineNames: readonly string[] = [controlPlaneName, ...nodes.map(machineName)];
 
-/** The node of this name. Throws when there is none. */
+/** Returns the node with this name, or throws. */
 export function nodeNamed(name: string): NodePlace {
   const node = nodes.find((one) => one.name === name);
   if (node === undefined)

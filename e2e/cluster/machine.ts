@@ -9,25 +9,22 @@ const startLimitMs = 300_000;
 const lookEveryMs = 20;
 
 /**
- * A simulated machine with its own network, processes and mounts. When its first process is killed, the
- * kernel ends every process and drops every mount of the machine, including containers.
+ * A simulated machine with its own network, PID and mount namespaces. Killing its PID 1 kills all its
+ * processes, containers included, and drops its mounts.
  */
 export class Machine {
   readonly name: string;
   readonly #folder: string;
   readonly #processes: Processes;
 
-  /**
-   * `folder` has to be outside `/var/lib`, `/var/log` and `/run`, because the machine has its own versions of
-   * these.
-   */
+  /** `folder` must be outside `/var/lib`, `/var/log` and `/run`, which the machine mounts over. */
   constructor(name: string, folder: string, processes: Processes) {
     this.name = name;
     this.#folder = folder;
     this.#processes = processes;
   }
 
-  /** Starts its first process in an existing network namespace. */
+  /** Starts PID 1 in an existing network namespace. */
   async boot(): Promise<void> {
     const logs = path.join(this.#folder, 'var-log');
     fs.mkdirSync(logs, { recursive: true });
@@ -38,11 +35,11 @@ export class Machine {
       // Containers may need mounts that are shared with the node's, and these are private by default.
       'mount --make-rshared /',
       'mount --bind "$2" /var/log',
-      // In memory, unpacking and removing images is fast.
+      // tmpfs makes extracting and removing images fast.
       'mount -t tmpfs -o mode=0755 tmpfs /var/lib',
       'mount -t tmpfs -o mode=0755 tmpfs /run',
       'touch "$3"',
-      // Bash reaps orphaned processes, as a first process has to.
+      // Bash reaps orphans, as PID 1 must.
       'while :; do sleep 3600; done',
     ].join('\n');
     this.#launch(this.name, this.#bootLog, [
@@ -95,7 +92,7 @@ export class Machine {
     return this.#processes.isRunning(`${this.name}/${program}`);
   }
 
-  /** Runs a program on the machine until it ends, and returns its output. */
+  /** Runs a program on the machine and returns its output. */
   execute(command: string, ...args: readonly string[]): Promise<string> {
     return run('nsenter', ...this.#inside(), command, ...args);
   }
@@ -104,7 +101,7 @@ export class Machine {
     return readEnd(this.logOf(program));
   }
 
-  /** Where this machine's own files, like those in `/var/lib`, can be reached from outside. */
+  /** Returns the host path of a file inside the machine, such as one in `/var/lib`. */
   pathOf(file: string): string {
     return path.join('/proc', `${this.#firstProcess}`, 'root', file);
   }
@@ -121,7 +118,7 @@ export class Machine {
 
   #launch(key: string, logFile: string, [command = '', ...args]: readonly string[]): void {
     const log = fs.openSync(logFile, 'a');
-    // Their own sessions, so that they can outlive this process.
+    // Detached, so that the program can outlive this process.
     const child = spawn(command, args, { stdio: ['ignore', log, log], detached: true });
     fs.closeSync(log);
     child.on('error', (error) => fs.appendFileSync(logFile, `could not be started: ${error.message}\n`));

@@ -14,8 +14,8 @@ const bridge = 'br0';
 const loopback = 'lo';
 
 /**
- * Creates a network namespace for each machine, all on one bridge in the control plane's namespace. A virtual
- * cable connects the machine that runs the tests. No namespace has a route out of the cluster.
+ * Creates a network namespace for each machine, all on one bridge in the control plane's namespace. A veth
+ * pair connects the host. No namespace has a route out of the cluster.
  */
 export async function createNetwork(): Promise<void> {
   await refuseTakenAddresses();
@@ -44,15 +44,14 @@ export async function createNetwork(): Promise<void> {
   if (first !== undefined) await routeServices(first);
 }
 
-/** The machine of the tests reaches Services through the kube-proxy of this node. */
+/** Routes the host's Service traffic through this node's kube-proxy. */
 export async function routeServices({ address }: NodePlace): Promise<void> {
   await run('ip', 'route', 'replace', network.services, 'via', address);
 }
 
 /**
- * A node forwards packets. It also forgets connections without an answer after a second or two. The tests
- * open so many connections from one address that they reuse a port within the usual two minutes, and would be
- * sent to a pod that ended long ago.
+ * Enables forwarding, and drops conntrack entries of unanswered connections after 2 s. The tests reuse source
+ * ports within the default two minutes, and a stale entry would send them to a deleted pod.
  */
 const settings = [
   'set -e',
@@ -85,7 +84,7 @@ export async function plugIn({ name }: NodePlace): Promise<void> {
   await run('ip', '-n', controlPlaneName, 'link', 'set', name, 'up');
 }
 
-/** The namespaces of the cluster that exist. */
+/** Returns those of the namespaces that exist. */
 export function existingNamespaces(names: readonly string[]): readonly string[] {
   return names.filter((name) => fs.existsSync(`/var/run/netns/${name}`));
 }

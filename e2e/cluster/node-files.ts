@@ -14,7 +14,7 @@ export interface NodeCredentials {
   readonly clientAuthority: string;
 }
 
-/** Files of a node, by their names below its folder. */
+/** File contents, keyed by path relative to the node's folder. */
 export type NodeFiles = ReadonlyMap<string, string>;
 
 export function containerdFiles(node: NodePlace, folder: string): NodeFiles {
@@ -72,7 +72,7 @@ conf_dir = "${folder}/net.d"
 `;
 }
 
-/** Each pod has a virtual cable to the node, which routes between them. */
+/** Each pod has a veth pair to the node, which routes between them. */
 function podNetwork({ pods }: NodePlace): string {
   const ipam = {
     type: 'host-local',
@@ -130,7 +130,7 @@ export function kubeProxyArguments(node: NodePlace, folder: string): readonly st
     `--kubeconfig=${folder}/proxy.kubeconfig`,
     `--hostname-override=${node.name}`,
     '--proxy-mode=iptables',
-    // Requests from outside, like those of the tests, get their answers through the same node.
+    // Masquerade outside requests, such as the tests', so that responses return through the same node.
     `--cluster-cidr=${network.allPods}`,
     '--conntrack-max-per-core=0',
   ];

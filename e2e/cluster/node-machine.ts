@@ -42,15 +42,15 @@ export class NodeMachine {
     await this.machine.boot();
   }
 
-  /** Unpacks the images of these archives, before `start`. */
+  /** Imports these image archives. Call it before `start`. */
   async unpackImages(archives: readonly string[]): Promise<void> {
     await this.#startContainerd();
     for (const archive of archives) await this.importImage(archive);
-    // Its files can be copied only while it does not run.
+    // containerd must be stopped while its files are copied.
     await this.machine.stop('containerd', stopGraceMs);
   }
 
-  /** Copies the images of another node, before `start`. This takes less time than to unpack them again. */
+  /** Copies another node's images, which is faster than importing them. Call it before `start`. */
   async copyImages(from: NodeMachine): Promise<void> {
     await run('cp', '--archive', from.machine.pathOf(containerdRoot), this.machine.pathOf(containerdRoot));
   }
@@ -67,17 +67,15 @@ export class NodeMachine {
     this.machine.start('kubelet', this.#tools.kubelet, kubeletArguments(this.place, this.#folder));
   }
 
-  /** Its pods continue. */
+  /** The node's pods keep running. */
   stopKubelet(): Promise<void> {
     return this.machine.stop('kubelet', stopGraceMs);
   }
 
-  /** Imports the images of an archive. */
   async importImage(archive: string): Promise<void> {
     await this.#ctr('images', 'import', archive);
   }
 
-  /** Gives an image another name. */
   async tagImage(name: string, alias: string): Promise<void> {
     await this.#ctr('images', 'tag', '--force', name, alias);
   }

@@ -29,11 +29,11 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
   let sampler: Sampler;
   let machine: MachineHoldUps;
   let isOver = false;
-  /** The time in which no monitor polled the caches of a group that was down. */
+  /** The period in which a cache was not polled because its group was down. */
   const unseen = new Map<CacheName, Unseen>();
   let faults: Promise<void> = Promise.resolve();
 
-  /** Undefined: any node. */
+  /** Returns the node for a group, or undefined for any node. */
   const nodeOf = (group: string): ProvingNode | undefined => {
     const { nodes } = ground.cluster;
     return nodes[groups.indexOf(group) % nodes.length];
@@ -65,7 +65,7 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     }
     return true;
   };
-  /** Whether other groups' monitors poll all these caches themselves. */
+  /** Returns true if monitors of other groups poll all these caches directly. */
   const areTakenOver = async (caches: readonly CacheName[], from: string): Promise<boolean> => {
     const pods = ground.pods.filter(
       (pod) => isReady(pod) && pod.metadata.labels?.['trafficcontrol.cdn/group'] !== from,

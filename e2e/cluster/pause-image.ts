@@ -9,7 +9,7 @@ import { pauseImage } from './node-files.ts';
 
 const source = path.join(import.meta.dirname, 'pause');
 
-/** The archive of the image that every pod starts with; built once. */
+/** Returns the archive of the pod sandbox image, and builds it if it is not cached. */
 export async function pauseArchive(): Promise<string> {
   const hash = createHash('sha256');
   for (const file of ['pause.c', 'Dockerfile']) hash.update(fs.readFileSync(path.join(source, file)));

@@ -1,9 +1,6 @@
 import fs from 'node:fs';
 
-/**
- * Process ids on this machine of a pod's processes that run our programs. The kubelet puts the pod's uid into
- * the names of its control groups.
- */
+/** Returns the host PIDs of our programs in a pod. The kubelet puts the pod's uid into its cgroup names. */
 export function podProcesses(uid: string): readonly number[] {
   return fs
     .readdirSync('/proc')

@@ -1,17 +1,17 @@
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** A process. Its start time distinguishes it from a later one with the same number. */
+/** A process. The start time guards against PID reuse. */
 interface Identity {
   readonly pid: number;
-  /** In clock ticks since the machine started. */
+  /** Clock ticks since boot. */
   readonly started: string;
 }
 
 const lookEveryMs = 20;
 const killLimitMs = 60_000;
 
-/** The processes of the cluster by name. They are stored in a file, so that another program can stop them. */
+/** The cluster's processes by name, stored in a file so that another program can stop them. */
 export class Processes {
   readonly #file: string;
   readonly #known: Map<string, Identity>;
@@ -34,8 +34,8 @@ export class Processes {
   }
 
   /**
-   * The child of a recorded process. Entering a process namespace needs a fork, and signals must go to the
-   * child. Null if there is none.
+   * Returns the child of a recorded process, or null. Entering a PID namespace forks, so signals must go to
+   * the child.
    */
   childOf(name: string): number | null {
     const pid = this.#pidOf(name);
@@ -44,7 +44,7 @@ export class Processes {
     return children === '' ? null : Number(children);
   }
 
-  /** Waits until it ends, and kills it if it has not after `graceMs`. */
+  /** Waits for the process to exit, and kills it after `graceMs`. */
   async end(name: string, graceMs: number): Promise<void> {
     if (await this.#ended(name, graceMs)) return;
     const victims = [this.childOf(name), this.#pidOf(name)];

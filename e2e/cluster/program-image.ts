@@ -8,15 +8,12 @@ import { writeImageFiles } from '../../scripts/image-files.ts';
 import { cacheFolder } from '../tools/tool-cache.ts';
 import { Buildah } from './buildah.ts';
 
-/** The image of operator and monitor, as pods name it. */
+/** The image of the operator and the monitor. */
 export const programImage = 'localhost/traffic-monitor-operator:e2e';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/**
- * The archive of the image, built by the project's own Dockerfile; built again only if its content has
- * changed.
- */
+/** Returns the archive of the image built from the project's Dockerfile. Rebuilds only after a change. */
 export async function programArchive(): Promise<string> {
   const content = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-image-'));
   try {
@@ -41,13 +38,13 @@ async function archiveOf(content: string): Promise<string> {
   return archive;
 }
 
-/** Of the programs, and of what else determines the image. */
+/** Hashes the programs and the other inputs of the image. */
 function hashOf(app: string): string {
   const hash = createHash('sha256');
   for (const file of ['Dockerfile', 'scripts/image-base.ts', 'package-lock.json'])
     hash.update(fs.readFileSync(path.join(root, file)));
   for (const name of fs.readdirSync(app, { recursive: true, encoding: 'utf8' }).sort()) {
-    // Has the time of the build.
+    // The build file contains a timestamp.
     if (name === BUILD_FILE || fs.statSync(path.join(app, name)).isDirectory()) continue;
     hash.update(`\0${name}\0`).update(fs.readFileSync(path.join(app, name)));
   }

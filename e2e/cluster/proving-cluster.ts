@@ -2,9 +2,8 @@ import type { Rest, TextAnswer } from '../api/rest.ts';
 import type { Helm } from '../chart/helm.ts';
 import type { Cluster } from './cluster.ts';
 
-/** How the image of operator and monitors gets to the nodes. */
+/** The image of the operator and the monitors, and how nodes pull it. */
 export interface ClusterImage {
-  /** The name in pods. */
   readonly name: string;
   readonly pullPolicy: 'Never' | 'IfNotPresent';
   /** Names of the Secrets in the namespace with credentials to pull it. */
@@ -21,21 +20,18 @@ export interface ProvingNode {
 /** Sends requests to one server. Rejects if there is no answer in time. */
 export type Asking = (path: string, timeoutMs: number) => Promise<TextAnswer>;
 
-/**
- * The Kubernetes cluster for the tests of operator and monitors: three nodes on this machine, or an existing
- * cluster.
- */
+/** The cluster that the tests run on: three local nodes, or an external cluster. */
 export interface ProvingCluster {
-  /** The cluster itself, to cut off nodes and stop the control plane; null: it belongs to another owner. */
+  /** The local cluster, for node and control plane faults, or null on an external cluster. */
   readonly own: Cluster | null;
-  /** For this run only; it creates and deletes the namespace. */
+  /** A namespace that this run creates and deletes. */
   readonly namespace: string;
   readonly image: ClusterImage;
   /** The address at which pods reach servers on this machine. */
   readonly hostAddress: string;
-  /** Nodes for groups; neighbours are in different zones. Empty: any node. */
+  /** Nodes for groups, alternating between zones. If empty, pods may run anywhere. */
   readonly nodes: readonly ProvingNode[];
-  /** Whether the chart has to create the definition of TrafficMonitorGroup. */
+  /** True if the chart must install the CRD. */
   readonly needsDefinition: boolean;
   /** A client with all rights. */
   readonly admin: Rest;
@@ -45,14 +41,14 @@ export interface ProvingCluster {
   createNamespace(): Promise<void>;
   /** Sends requests to a port of a pod. */
   reachPod(pod: { readonly name: string; readonly address: string }, port: number): Asking;
-  /** Sends requests to a port of a Service; null: there is no such Service yet. */
+  /** Sends requests to a port of a Service. Returns null if the Service does not exist yet. */
   reachService(name: string, port: number): Promise<Asking | null>;
-  /** Another image with the same programs, like a new build; the same name if there is no other image. */
+  /** Returns another image with the same programs to upgrade to, or the current one if there is none. */
   nextImage(): Promise<string>;
-  /** Whether all nodes are ready; true on the cluster of another owner. */
+  /** Returns true if all nodes are ready. Always true on an external cluster. */
   isWhole(): Promise<boolean>;
   /** Waits until `check` returns true; an error counts as false. Throws after the timeout. */
   until(what: string, check: () => Promise<boolean>, limitMs?: number): Promise<void>;
-  /** Ends our own cluster; an existing one stays, without our objects. */
+  /** Stops a local cluster, or removes our objects from an external one. */
   close(): Promise<void>;
 }

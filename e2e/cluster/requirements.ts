@@ -2,7 +2,7 @@ import { type KubernetesVersion, programSets } from '../tools/programs.ts';
 import { whyMissing } from '../tools/tools.ts';
 import { hasProgram } from './host-command.ts';
 
-/** Program → the Debian package that has it. */
+/** The Debian package of each required program. */
 const programs: Readonly<Record<string, string>> = {
   containerd: 'containerd',
   ctr: 'containerd',
@@ -16,7 +16,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/lib/cni/ptp': 'containernetworking-plugins',
 };
 
-/** Why this machine cannot run a cluster of this version; null: it can. */
+/** Returns the reason why this host cannot run a cluster of this version, or null if it can. */
 export function whyNoCluster(version?: KubernetesVersion): string | null {
   if (process.platform !== 'linux') return 'needs Linux';
   if (process.getuid?.() !== 0) return 'needs root: it makes network namespaces and control groups';

@@ -14,7 +14,7 @@ import { inventory } from './testing/inventory.ts';
 import { OwnCluster } from './testing/own-cluster.ts';
 import { untilHolds } from './until-holds.ts';
 
-/** Longer than a starved machine keeps a cache from answering. */
+/** Long enough for a simulated cache to answer on an overloaded host. */
 const pollTimeoutMs = 10_000;
 const requestLimitMs = 30_000;
 const waitLimitMs = 300_000;
@@ -24,13 +24,13 @@ interface CrStates {
   readonly deliveryServices: Readonly<Record<string, { readonly isAvailable: boolean }>>;
 }
 
-/** Names with the availability of each, sorted. */
+/** Returns each name with its availability, sorted. */
 const availability = (states: CrStates['caches']): readonly string[] =>
   Object.entries(states)
     .map(([name, { isAvailable }]) => `${name} ${isAvailable}`)
     .sort();
 
-/** Built once, even if somebody changes a source during the test. */
+/** Built once, even if a source file changes during the test. */
 let archive: Promise<string> | null = null;
 
 for (const version of kubernetesVersions) {
@@ -90,7 +90,7 @@ async function installAndRemove(cluster: OwnCluster, cdn: SimulatedCdn): Promise
       first: { location: cachegroups[0]?.cachegroup, replicas: 1 },
       second: { location: cachegroups[1]?.cachegroup, replicas: 1 },
     },
-    // For busy machines.
+    // Allow for a busy host.
     hooks: { applySeconds: 300, removeSeconds: 300 },
     tests: { seconds: 300 },
   });
@@ -122,7 +122,7 @@ async function installAndRemove(cluster: OwnCluster, cdn: SimulatedCdn): Promise
   assert.match(await cluster.helm.run(['test', 'tm', '--namespace', namespace]), /Succeeded/);
 
   await cluster.helm.run(['uninstall', 'tm', '--namespace', namespace, '--wait']);
-  // The definition stays on purpose, so that an uninstall deletes no groups of other releases.
+  // The CRD is kept on purpose, so that an uninstall does not delete the groups of other releases.
   const definition = 'CustomResourceDefinition trafficmonitorgroups.trafficcontrol.cdn';
   const left = async (): Promise<readonly string[]> =>
     (await inventory(cluster)).filter((one) => !before.includes(one) && one !== definition);

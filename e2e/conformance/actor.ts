@@ -6,7 +6,7 @@ import { type BodySpec, renderBody } from './payloads.ts';
 
 export type Fault = 'hang' | 'reset' | 'close' | 'truncate' | 'stall';
 
-/** How an actor answers. */
+/** An actor's response. */
 interface Behaviour {
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -15,7 +15,7 @@ interface Behaviour {
   readonly fault?: Fault;
 }
 
-/** A special case of a phase, by the address asked and the request's URL. */
+/** Overrides a phase for requests that match a URL or a local address. */
 interface SpecialCase extends Behaviour {
   readonly urlIncludes?: string;
   readonly urlLacks?: string;
@@ -23,9 +23,9 @@ interface SpecialCase extends Behaviour {
 }
 
 export interface Phase extends Behaviour {
-  /** True: refuses connections; a list: refuses them on these addresses. */
+  /** Refuses connections on all addresses (true) or on the listed ones. */
   readonly refuse?: boolean | readonly string[];
-  /** Counters' growth and values from here on. */
+  /** New growth rates for counters; `set` gives them new values. */
   readonly rates?: Readonly<Record<string, number>>;
   readonly set?: Readonly<Record<string, number>>;
   readonly when?: readonly SpecialCase[];
@@ -42,7 +42,7 @@ export interface ActorSpec {
 interface SeenRequest {
   readonly method: string;
   readonly url: string;
-  /** The address asked. */
+  /** The local address that received the request. */
   readonly via: string;
   readonly headers: IncomingHttpHeaders;
   answered: boolean;
@@ -57,7 +57,7 @@ const truncateAfterMs = 20;
 export class Actor {
   readonly name: string;
   readonly counters: ReadonlyMap<string, Counter>;
-  /** Everything asked, in order. */
+  /** All requests received, in order. */
   readonly requests: SeenRequest[] = [];
   readonly #spec: ActorSpec;
   readonly #directory: string;
@@ -105,7 +105,7 @@ export class Actor {
     await this.#shut(this.#listen);
   }
 
-  /** Polls of that kind answered so far. */
+  /** Counts the polls of this kind that were answered. */
   polls(kind: PollKind): number {
     return this.requests.filter(
       ({ answered, url }) => answered && (kind === 'any' || (kind === 'health') === isHealthPoll(url)),
@@ -138,7 +138,7 @@ export class Actor {
     const finish = (): void => {
       seen.answered = true;
     };
-    // Also if the client gave up.
+    // A request that the client aborted counts too.
     response.on('close', finish);
     const behaviour = this.#behaviour(url, via);
     const answer = (): void => this.#answer(behaviour, request, response, finish);
@@ -146,7 +146,7 @@ export class Actor {
     else answer();
   }
 
-  /** The phase, with the first special case that matches laid over it. */
+  /** Returns the phase, overridden by the first matching special case. */
   #behaviour(url: string, via: string): Behaviour {
     const special = this.#phase.when?.find(
       (one) =>

@@ -3,7 +3,7 @@ import { isObject, type Json, type JsonObject, mapValues } from './json.ts';
 
 /** The names of a run's ports and folder, and the values that its caches have served. */
 export interface RunContext {
-  /** Port number → name of what belongs to it. */
+  /** Names, keyed by port number. */
   readonly ports: ReadonlyMap<number, string>;
   /** The scratch directory. */
   readonly dir: string;
@@ -12,7 +12,7 @@ export interface RunContext {
 
 const portKeys: ReadonlySet<string> = new Set(['port', 'httpsPort', 'Port']);
 
-/** Replaces ports and the scratch directory, which change from run to run, by the name of what they belong to. */
+/** Replaces ports and the scratch directory, which differ between runs, with placeholders. */
 export function canonical(value: Json, context: RunContext, key = ''): Json {
   if (typeof value === 'string') {
     const text = canonicalText(value, context);
@@ -28,7 +28,7 @@ export function canonical(value: Json, context: RunContext, key = ''): Json {
   return value;
 }
 
-/** The same for a text outside a document. */
+/** Replaces ports and the scratch directory in plain text. */
 export function canonicalText(text: string, context: RunContext): string {
   return text.replaceAll(context.dir, '{dir}').replace(/:(\d{4,5})(?!\d)/g, (all, port: string) => {
     const name = context.ports.get(Number(port));
@@ -74,7 +74,7 @@ export function tellEvents(document: Json, { after = -1, lastOnly = false }: Sto
   };
 }
 
-/** The part of an event that makes two events equal; which of the two pollers was last does not matter. */
+/** Returns a key for comparing events that ignores which poller caused them. */
 function signature(event: JsonObject): string {
   const description = String(event['description'])
     .replace(/ \((health|stat)\) $/, ' ')

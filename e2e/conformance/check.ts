@@ -11,7 +11,7 @@ import type { WorldOptions } from './world.ts';
 export interface CheckOptions extends WorldOptions {
   /** Folder of the documented differences: SCENARIO/ID.json. */
   readonly differences: string;
-  /** Leave out what a scenario marks as a quirk of the recorded monitor. */
+  /** Skips the checks that a scenario marks as quirks of the Go monitor. */
   readonly skipQuirks: boolean;
   readonly verbose: boolean;
 }
@@ -25,13 +25,13 @@ export interface Problem {
 export interface Verdict {
   readonly checks: number;
   readonly problems: readonly Problem[];
-  /** Checks that differ as documented, with the number of the defect. */
+  /** The checks that differ as documented, each with its number in DIFFERENCES.md. */
   readonly differences: readonly string[];
-  /** The end of what the monitor wrote. */
+  /** The tail of the monitor's output. */
   readonly output: string;
 }
 
-/** Another correct answer for one check, as a documented decision. */
+/** A deliberate deviation from the recording for one check. */
 export interface Difference {
   readonly defect: string;
   readonly why: string;
@@ -43,7 +43,7 @@ const settleLimitMs = 20_000;
 const retryEveryMs = 150;
 const misfitsShown = 15;
 
-/** Runs a scenario and compares everything that it looks at with what was recorded. */
+/** Runs a scenario and compares each check with its recording. */
 export async function checkScenario(directory: string, options: CheckOptions): Promise<Verdict> {
   let checks = 0;
   const problems: Problem[] = [];
@@ -76,7 +76,7 @@ export async function checkScenario(directory: string, options: CheckOptions): P
   return { checks, problems, differences, output };
 }
 
-/** The expectation that an answer fits best, and where it does not fit. */
+/** Returns the expectation with the fewest mismatches, and those mismatches. */
 function closest(
   check: Check,
   expectations: readonly Json[],
@@ -101,20 +101,20 @@ function compareSample(expected: Json, actual: JsonObject, context: RunContext):
   return [...compare(last, sampled.last, context, '/last'), ...strange];
 }
 
-/** What was recorded for a check; an answer may also be right in a second way, written by hand in `alt/`. */
+/** Returns the recording of a check, and the alternative in `alt/` if there is one. */
 function recordedAnswers(directory: string, id: string): Json[] {
   const file = path.join(directory, 'expected', `${id}.json`);
   const alternative = path.join(directory, 'alt', `${id}.json`);
   return [file, alternative].filter((name) => fs.existsSync(name)).map(readJson);
 }
 
-/** Null: no difference is documented for this check. */
+/** Returns the documented difference for this check, or null if there is none. */
 function readDifference(folder: string, scenario: string, id: string): Difference | null {
   const file = path.join(folder, scenario, `${id}.json`);
   return fs.existsSync(file) ? parseDifference(readJson(file), file) : null;
 }
 
-/** Refuses a difference that does not name its defect and give its reason in a sentence. */
+/** Validates a difference: it needs a number, a reason and an expectation. */
 export function parseDifference(document: Json, file: string): Difference {
   const { defect, why, expected } = (document ?? {}) as { [Key in keyof Difference]?: Json };
   const numbered = typeof defect === 'string' && /^D\d+$/.test(defect);

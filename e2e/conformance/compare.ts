@@ -2,7 +2,7 @@ import type { RunContext } from './canonical.ts';
 import { isEqual, isObject, type Json, type JsonObject } from './json.ts';
 import { followsTokens, hasTokens, match } from './matchers.ts';
 
-/** One place where an answer does not fit its expectation. */
+/** A place where a response does not match its expectation. */
 export interface Misfit {
   /** JSON pointer into the answer. */
   readonly path: string;
@@ -12,8 +12,8 @@ export interface Misfit {
 }
 
 /**
- * Compares an answer with an expectation, in which strings may be matchers and objects may be `@each`,
- * `@unordered` or `@optional`. Nothing is listed when it fits.
+ * Lists the mismatches between a response and an expectation. In the expectation, strings may be matchers and
+ * objects may be `@each`, `@unordered` or `@optional`.
  */
 export function compare(
   expected: Json,
@@ -126,7 +126,7 @@ function compareObjects(
 
 const longestShown = 300;
 
-/** A misfit in lines for people. */
+/** Formats a mismatch for the report. */
 export function describe({ path, why, expected, actual }: Misfit): string[] {
   const lines = [`${path} ${why}`];
   if (expected !== undefined) lines.push(`  expected ${shorten(expected)}`);

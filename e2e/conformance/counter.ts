@@ -1,12 +1,12 @@
-/** What a scenario says about a counter. */
+/** A counter as a scenario defines it. */
 export interface CounterSpec {
   readonly start?: number;
   readonly perSec?: number;
 }
 
 /**
- * A number that grows evenly with wall time. Every value handed out is remembered, so that a check can ask
- * whether the monitor reports a number that this cache really served.
+ * A number that grows linearly with time. It records every value served, so that a check can verify that the
+ * monitor reports one of them.
  */
 export class Counter {
   readonly served: number[] = [];
@@ -19,7 +19,7 @@ export class Counter {
     this.#perSecond = perSec;
   }
 
-  /** The value now, remembered as served. */
+  /** Returns the current value and records it as served. */
   serve(): number {
     const value = Math.floor(this.#now());
     this.served.push(value);

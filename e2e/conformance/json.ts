@@ -13,7 +13,7 @@ export function mapValues(object: JsonObject, change: (value: Json, key: string)
   return Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
 }
 
-/** Merges as RFC 7396 says: null removes a key, objects merge, the rest replaces. */
+/** Applies an RFC 7396 merge patch: null removes a key, objects merge, and anything else replaces. */
 export function mergePatch(target: Json | undefined, patch: Json): Json {
   if (!isObject(patch)) return structuredClone(patch);
   const merged: JsonObject = isObject(target) ? { ...target } : {};
@@ -33,7 +33,10 @@ const namedLists: Readonly<Record<string, string>> = {
   cacheGroups: 'name',
 };
 
-/** Like `mergePatch`, but named lists are patched by member: `{"trafficServers": {"edge-1": null, "edge-9": {…}}}`. */
+/**
+ * Works like `mergePatch`, but patches named lists by member: `{"trafficServers": {"edge-1": null, "edge-9":
+ * {…}}}`.
+ */
 export function patchMonitoring(document: Json, patch: JsonObject): JsonObject {
   const patched: JsonObject = isObject(document) ? { ...document } : {};
   for (const [key, value] of Object.entries(patch)) {
@@ -70,7 +73,7 @@ export function lookUp(document: Json, pointer: string): Json | undefined {
   return value;
 }
 
-/** Whether two documents say the same; key order does not count. */
+/** Compares two documents deeply, ignoring key order. */
 export function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (Array.isArray(a)) {

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 
 const keepAliveMs = 120_000;
 
-/** An HTTP server on one loopback address that can be shut at any moment, with its connections cut. */
+/** An HTTP server on one loopback address. Closing it drops its connections. */
 export class LoopbackServer {
   readonly host: string;
   readonly #server: http.Server;
@@ -16,13 +16,13 @@ export class LoopbackServer {
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.on('close', () => this.#sockets.delete(socket));
-      // It is no error of the scenario if a client disconnects.
+      // A client may disconnect at any time.
       socket.on('error', () => {});
     });
     this.#server.on('clientError', (_error, socket) => socket.destroy());
   }
 
-  /** Listens, exclusively, so that a port in use is an error and not shared. */
+  /** Listens exclusively, so that a port in use is an error. */
   async open(port: number): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#server.once('error', reject);

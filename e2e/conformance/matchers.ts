@@ -3,7 +3,7 @@ import type { Counter } from './counter.ts';
 import { isEqual, isObject, type Json } from './json.ts';
 import { type NumberForm, numberForm, readNumber, writeNumber } from './numbers.ts';
 
-/** Parts of an expected text that stand for a class of texts. */
+/** Placeholders in an expected string, with the regular expression for each. */
 const tokens: Readonly<Record<string, string>> = {
   '<poller>': '(?:health|stat)',
   '<app>': '(?:system)?',
@@ -16,10 +16,10 @@ const anyToken = new RegExp(`(${Object.keys(tokens).join('|')})`);
 
 const escapeForPattern = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
-/** Whether a text holds tokens and so is a pattern. */
+/** Returns true if the string contains placeholders. */
 export const hasTokens = (text: string): boolean => anyToken.test(text);
 
-/** Whether a text follows a text with tokens. */
+/** Returns true if `text` matches a pattern with placeholders. */
 export function followsTokens(pattern: string, text: string): boolean {
   const parts = pattern.split(anyToken).map((part) => tokens[part] ?? escapeForPattern(part));
   return new RegExp(`^${parts.join('')}$`, 's').test(text);
@@ -170,7 +170,7 @@ function counterOf(reference: string, context: RunContext): Counter {
   return counter;
 }
 
-/** Whether picking one number from each list can make the sum. */
+/** Returns true if one number from each list can add up to `sum`. */
 export function canSumTo(sum: number, lists: readonly (readonly number[])[]): boolean {
   const [head, ...rest] = lists;
   if (head === undefined) return sum === 0;

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { Json, JsonObject } from './json.ts';
 import type { Scenario } from './scenario.ts';
 
-/** What the monitor's files are made from; the scenario's own keys have their ports filled in. */
+/** The inputs for the monitor's files. Ports in the scenario's keys are already filled in. */
 export interface MonitorFilesInput {
   readonly directory: string;
   readonly scenario: Scenario;
@@ -14,7 +14,7 @@ export interface MonitorFilesInput {
   readonly hostname: string;
   readonly listenPort: number;
   readonly trafficOps: { readonly port: number; readonly user: string; readonly password: string };
-  /** Documents to put where the backup files belong. */
+  /** The initial contents of the backup files. */
   readonly backups: { readonly crconfig?: Json | undefined; readonly tmconfig?: Json | undefined };
 }
 
@@ -77,7 +77,7 @@ function defaultTmCfg({ directory, hostname }: MonitorFilesInput): JsonObject {
   };
 }
 
-/** Null removes a key. */
+/** Omits the keys whose value is null. */
 function writeConfig(file: string, config: JsonObject): void {
   const kept = Object.fromEntries(Object.entries(config).filter(([, value]) => value !== null));
   fs.writeFileSync(file, JSON.stringify(kept, null, 1));
@@ -88,7 +88,7 @@ function writeBackup(file: string, document: Json | undefined): void {
   fs.writeFileSync(file, typeof document === 'string' ? document : JSON.stringify(document));
 }
 
-// The recordings hold what is served of these files, byte for byte.
+// The recordings contain these files byte for byte.
 function writeStaticFiles(directory: string): void {
   fs.mkdirSync(directory);
   const page = '<!DOCTYPE html>\n<html><head><title>kit</title></head><body>conformance kit</body></html>\n';

@@ -16,7 +16,7 @@ function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   }
 }
 
-/** Ends every monitor at once; for the exit of this program, whatever its cause. */
+/** Kills all monitors synchronously, for use in an exit handler. */
 export function killMonitors(): void {
   for (const child of running) signalGroup(child, 'SIGKILL');
 }
@@ -42,12 +42,12 @@ export class MonitorProcess {
     );
   }
 
-  /** The end of what it wrote to stdout and stderr. */
+  /** The tail of its stdout and stderr. */
   get output(): string {
     return this.#output;
   }
 
-  /** How it ended; null while it runs. */
+  /** The exit status or signal, or null while it runs. */
   get end(): string | null {
     return this.#end;
   }

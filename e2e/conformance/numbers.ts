@@ -1,6 +1,6 @@
 /**
- * How a number appears in a Traffic Monitor's answers:
- * `n` a JSON number, `d` decimal digits in a string, `f6` six decimals, `g` the shortest form.
+ * The number formats of the Go monitor: `n` is a JSON number, `d` a string of digits, `f6` a string with six
+ * decimals, and `g` the shortest form.
  */
 export type NumberForm = 'n' | 'd' | 'f6' | 'g';
 
@@ -16,13 +16,12 @@ export function numberForm(text: string): NumberForm {
   throw new Error(`unknown number form ${text}`);
 }
 
-/** The number that a value of that form says; NaN when it is of another form. */
+/** Parses a value of this form, or returns NaN if it has another form. */
 export function readNumber(value: unknown, form: NumberForm): number {
   if (form === 'n') return typeof value === 'number' ? value : Number.NaN;
   return typeof value === 'string' && textForms[form].test(value) ? Number(value) : Number.NaN;
 }
 
-/** A number in the given form. */
 export function writeNumber(value: number, form: NumberForm): number | string {
   switch (form) {
     case 'n':
@@ -36,7 +35,9 @@ export function writeNumber(value: number, form: NumberForm): number | string {
   }
 }
 
-/** The shortest form of a float, with an exponent of at least two digits from a million on and below 0.0001. */
+/**
+ * Formats a float in the shortest form, with an exponent of at least two digits from 1e6 up and below 1e-4.
+ */
 export function shortest(value: number): string {
   if (Object.is(value, 0)) return '0';
   if (Number.isNaN(value)) return 'NaN';

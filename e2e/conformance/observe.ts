@@ -9,7 +9,7 @@ import type { World } from './world.ts';
 
 /** The values that checks compare, in the form of the expectations. */
 
-/** One answer of the monitor; `mark` is the event index that `events: marked` counts from. */
+/** Fetches one response from the monitor. `mark` is the event index that `events: marked` counts from. */
 export async function observeAnswer(world: World, check: Fetch, mark: number): Promise<JsonObject> {
   const reply = await world.request(check);
   if (reply.failed !== undefined) return { failed: failures[reply.failed] ?? 'broken' };
@@ -34,7 +34,7 @@ export async function observeAnswer(world: World, check: Fetch, mark: number): P
 
 const failures: Readonly<Record<string, string>> = { ECONNREFUSED: 'refused', timeout: 'timeout' };
 
-/** Null: the header says gzip, but the body is not. */
+/** Decodes the body, or returns null if it is invalid gzip. */
 function unpack(body: Buffer, encoding: string | undefined): Buffer | null {
   if (encoding !== 'gzip' || body.length === 0) return body;
   try {
@@ -64,7 +64,7 @@ export function observeSeen(world: World, check: Seen): JsonObject {
   return { requests: canonical(sorted, world.context) };
 }
 
-/** Which kinds of requests Traffic Ops got at all. */
+/** Reports which kinds of requests Traffic Ops has received. */
 export function observeToSeen(world: World, check: ToSeen): JsonObject {
   const seen = check.counts.map((kind) => [kind, (world.trafficOps.counts.get(kind) ?? 0) > 0]);
   return { counts: Object.fromEntries(seen) as JsonObject };
@@ -83,7 +83,7 @@ export function observeFile(world: World, check: FileCheck): JsonObject {
 
 const othersShown = 5;
 
-/** Which of some patterns the lines of a log file follow, and lines that follow none. */
+/** Reports which patterns occur in a log file, and the lines that match none. */
 export function observeLines(world: World, check: LinesCheck): JsonObject {
   const file = path.join(world.directory, check.name);
   const text = fs.existsSync(file) ? canonicalText(fs.readFileSync(file, 'utf8'), world.context) : '';
@@ -96,7 +96,7 @@ export function observeLines(world: World, check: LinesCheck): JsonObject {
   return { found: Object.fromEntries(found) as JsonObject, others: others.slice(0, othersShown) };
 }
 
-/** The values at some pointers until a condition is true, and the last of them. */
+/** Samples some JSON pointers until a condition holds. Returns the distinct values and the last one. */
 export async function observeSample(world: World, check: Sample): Promise<JsonObject> {
   const seen = new Map<string, Json>();
   let last: Json = null;

@@ -37,7 +37,7 @@ const flags = {
   '-h': 'help',
 } as const;
 
-/** Reads the command line; throws an error that says what is wrong with it. */
+/** Parses the command line. Throws on an invalid option. */
 export function parseOptions(words: readonly string[]): Options {
   const on = new Set<(typeof flags)[keyof typeof flags]>();
   const values: Record<string, string> = {};

@@ -13,7 +13,7 @@ export type BodySpec =
 
 type BuilderName = 'astats' | 'astatsCsv' | 'soh' | 'sohCsv' | 'vstats';
 
-/** Makes a payload from a scenario's figures; `slim` is the answer to a health poll, without traffic statistics. */
+/** Builds a payload from a scenario's values. `slim` omits traffic statistics, as for a health poll. */
 type Builder = (figures: JsonObject, slim: boolean) => JsonObject | string;
 
 const builders: Readonly<Record<BuilderName, Builder>> = {
@@ -76,7 +76,7 @@ function statsOverHttp(figures: JsonObject, slim: boolean): JsonObject {
   return mapValues(all, (value) => ({ [asString]: value }));
 }
 
-/** Marks a value that is to be a string: filling its counter would make it a number. */
+/** Marks a value that must stay a string after its counter is filled in. */
 const asString = '$string';
 
 function strings(value: Json): Json {
@@ -103,7 +103,7 @@ const rows = (stats: JsonObject): string[] => Object.entries(stats).map(([key, v
 const csv = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
 const extraLines = (figures: JsonObject): string[] => (figures['extraLines'] as string[] | undefined) ?? [];
 
-/** The body of one answer: `directory` holds payload files, `values` gives the counters as they are now. */
+/** Renders a response body. `directory` holds the payload files, and `counters` gives current values. */
 export function renderBody(
   body: BodySpec | undefined,
   directory: string,

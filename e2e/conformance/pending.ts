@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 
-/** Scenario → why the monitor cannot pass it yet. */
+/** The reason why a scenario cannot pass yet, keyed by its name. */
 export type Pending = ReadonlyMap<string, string>;
 
 /** Reads the list of scenarios that need something that is not built yet. */
@@ -9,7 +9,7 @@ export function readPending(file: string, scenarios: readonly string[]): Pending
   return parsePending(JSON.parse(fs.readFileSync(file, 'utf8')), scenarios, path.basename(file));
 }
 
-/** Refuses a list that names an unknown scenario or gives no reason: nothing may be left out by mistake. */
+/** Rejects unknown scenarios and missing reasons, so that nothing is skipped by mistake. */
 export function parsePending(document: unknown, scenarios: readonly string[], file: string): Pending {
   if (document === null || typeof document !== 'object' || Array.isArray(document)) {
     throw new Error(`${file} must be an object: scenario → reason`);

@@ -1,7 +1,7 @@
 import net from 'node:net';
 
-// Below the usual ephemeral range: otherwise the system could give a port that a scenario has closed to an
-// outgoing connection.
+// Stay below the ephemeral range, or the kernel could give a scenario's closed port to an outgoing
+// connection.
 const lowest = 14_000;
 const highest = 31_900;
 const attempts = 200;

@@ -75,7 +75,7 @@ async function runAll(directories: readonly string[], options: Options, pending:
     skipQuirks: options.skipQuirks,
     verbose: options.verbose,
   };
-  /** Scenarios that failed beside others, for a second run. */
+  /** Scenarios that failed in the parallel run and get a second run alone. */
   const again: string[] = [];
   const run = async (directory: string, isSecond: boolean): Promise<void> => {
     const name = path.basename(directory);
@@ -112,13 +112,13 @@ async function runAll(directories: readonly string[], options: Options, pending:
   return tally;
 }
 
-/** Null: the scenario runs. */
+/** Returns the reason to skip a scenario, or null to run it. */
 function whySkipped(directory: string, options: Options, pending: Pending): string | null {
   const reason = pending.get(path.basename(directory)) ?? null;
   return unmetNeed(directory) ?? (reason === null || options.pending ? null : `pending: ${reason}`);
 }
 
-/** What a scenario needs and this machine does not have; null: nothing. */
+/** Describes a missing prerequisite of a scenario, or returns null. */
 function unmetNeed(directory: string): string | null {
   if (readScenario(directory).https && spawnSync('openssl', ['version']).status !== 0) {
     return 'makes a certificate, and openssl is not installed';
@@ -127,8 +127,7 @@ function unmetNeed(directory: string): string | null {
 }
 
 /**
- * The words of the monitor's command. Paths of files are made absolute, because the monitor runs in another
- * folder.
+ * Splits the monitor's command into arguments. File paths become absolute, because it runs in another folder.
  */
 function commandOf(monitor: string | null): string[] {
   if (monitor === null) return [...ownMonitor, '-opsCfg', '{opsCfg}', '-config', '{tmCfg}'];
@@ -173,5 +172,5 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 }
 process.on('exit', abandonWorlds);
 process.exitCode = await main();
-// Nothing may keep this program alive once all is done.
+// Exit even if a handle is still open.
 setTimeout(() => process.exit(), 200).unref();

@@ -20,7 +20,7 @@ export interface Scenario {
   readonly peers?: Readonly<Record<string, ActorSpec>>;
   readonly monitoring?: Json;
   readonly snapshot?: Json;
-  /** False: the monitor starts by a `start` step. */
+  /** If false, a `start` step starts the monitor. */
   readonly autostart?: boolean;
   readonly steps: readonly Step[];
 }
@@ -79,7 +79,7 @@ export type FileCheck = CheckBase & { readonly do: 'file'; readonly name: string
 export type LinesCheck = CheckBase & {
   readonly do: 'lines';
   readonly name: string;
-  /** Name → regular expression. */
+  /** Regular expressions, keyed by name. */
   readonly patterns: Readonly<Record<string, string>>;
 };
 

@@ -26,15 +26,12 @@ export type Observe = () => Promise<JsonObject>;
 export type OnCheck = (check: Check, observe: Observe, world: World) => Promise<void>;
 
 const defaultTimeLimitMs = 300_000;
-/** For events of any kind; long enough for a very busy machine. */
+/** The default timeout of a wait, long enough for a very busy host. */
 const eventLimitMs = 60_000;
 const pollEveryMs = 50;
 const settleMs = 80;
 
-/**
- * Runs a scenario once: builds its world, starts the monitor and walks through the steps.
- * Gives what the monitor wrote; `failure` is why the run did not get to its end.
- */
+/** Runs a scenario once. Returns the monitor's output, and the error if the run did not finish. */
 export async function runScenario(
   directory: string,
   options: WorldOptions,
@@ -159,7 +156,7 @@ class Walker {
     await sleep(ms, undefined, { signal: this.#world.abort.signal });
   }
 
-  /** Polls until `look` gives null; otherwise it gives what was there instead, for the error message. */
+  /** Polls until `look` returns null. Any other result is the current state, for the timeout message. */
   async #pollUntil(what: string, limitMs: number, look: () => Promise<string | null>): Promise<void> {
     const end = performance.now() + limitMs;
     for (;;) {

@@ -9,9 +9,9 @@ export interface TrafficOpsSpec {
   readonly user?: string;
   readonly password?: string;
   readonly mode?: TrafficOpsMode;
-  /** API versions that it speaks. */
+  /** The supported API versions. */
   readonly versions?: readonly string[];
-  /** Keys of servers that differ from the kit's default record. */
+  /** Server records, as overrides of the default record. */
   readonly servers?: readonly JsonObject[];
 }
 
@@ -58,7 +58,7 @@ export class TrafficOps {
 
   async setMode(mode: TrafficOpsMode | 'expire'): Promise<void> {
     if (mode === 'expire') {
-      // Every cookie so far stops working.
+      // Invalidates all cookies issued so far.
       this.#session++;
       return;
     }
@@ -70,7 +70,7 @@ export class TrafficOps {
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
     request.on('end', () => send(response, this.#answer(request, Buffer.concat(chunks).toString())));
-    // It is no error of the scenario if a monitor disconnects during a request.
+    // A monitor may disconnect during a request.
     request.on('error', () => {});
   }
 
@@ -152,7 +152,7 @@ function asVersion4(server: JsonObject): JsonObject {
   return { ...server, cdnName: cdn, cdnId: cdnID, cachegroup: cacheGroup, profileNames: profiles };
 }
 
-/** A server as Traffic Ops lists it: the kit's default record with some keys laid over. */
+/** Builds a Traffic Ops server record from the defaults and these overrides. */
 export function serverRecord(keys: JsonObject, index: number, cdn: string): JsonObject {
   const address = { address: '127.0.0.1', gateway: null, serviceAddress: true };
   const eth0 = { name: 'eth0', mtu: 1500, monitor: true, maxBandwidth: null, ipAddresses: [address] };

@@ -14,13 +14,13 @@ import { type MonitorRequest, readScenario, type Scenario } from './scenario.ts'
 import { serverRecord, TrafficOps } from './traffic-ops.ts';
 
 export interface WorldOptions {
-  /** Words of the monitor's command; `{opsCfg}` and `{tmCfg}` stand for its configuration files. */
+  /** The monitor's command line. `{opsCfg}` and `{tmCfg}` are replaced with its configuration files. */
   readonly command: readonly string[];
   /** Keep the scratch directory. */
   readonly keep: boolean;
 }
 
-/** What the monitor answered, or why it did not. */
+/** The monitor's response, or the error code of a failed request. */
 export type Reply =
   | { readonly failed: string }
   | {
@@ -36,13 +36,13 @@ const loopback = ['127.0.0.1'] as const;
 /** Scratch directories in use, for `abandonWorlds`. */
 const scratch = new Set<string>();
 
-/** Ends every monitor and removes every scratch directory at once; for the exit of this program. */
+/** Kills all monitors and removes all scratch directories synchronously, for use in an exit handler. */
 export function abandonWorlds(): void {
   killMonitors();
   for (const directory of scratch) fs.rmSync(directory, { recursive: true, force: true });
 }
 
-/** A made-up CDN on loopback with a monitor in it: one run of one scenario. */
+/** One run of a scenario: a fake CDN on loopback, with a monitor. */
 export class World {
   readonly scenario: Scenario;
   readonly actors = new Map<string, Actor>();
@@ -52,7 +52,7 @@ export class World {
   readonly trafficOps: TrafficOps;
   readonly #options: WorldOptions;
   readonly #scenarioDirectory: string;
-  /** Name → number. */
+  /** Port numbers, keyed by name. */
   readonly #ports: ReadonlyMap<string, number>;
   #files: MonitorFiles | null = null;
   #monitor: MonitorProcess | null = null;
@@ -74,7 +74,7 @@ export class World {
     setMaxListeners(0, this.abort.signal);
   }
 
-  /** Takes the ports that a scenario needs. Follow with `build`, and with `destroy` in any case. */
+  /** Reserves the scenario's ports. The caller then calls `build`, and always `destroy`. */
   static async create(scenarioDirectory: string, options: WorldOptions): Promise<World> {
     const scenario = readScenario(scenarioDirectory);
     const ports = new Map<string, number>();
@@ -192,18 +192,18 @@ export class World {
     this.#output += monitor?.output ?? '';
   }
 
-  /** The end of what the monitor wrote, once it has been stopped. */
+  /** The tail of the monitor's output, available once it has stopped. */
   get output(): string {
     return this.#output;
   }
 
-  /** Throws when the monitor has ended by itself. */
+  /** Throws if the monitor has exited unexpectedly. */
   checkAlive(): void {
     const end = this.#monitor?.end ?? null;
     if (end !== null) throw new Error(`the monitor ended early (${end})`);
   }
 
-  /** Asks the monitor. */
+  /** Sends a request to the monitor. */
   request({ route, method = 'GET', scheme, headers, body }: MonitorRequest): Promise<Reply> {
     const { promise, resolve } = Promise.withResolvers<Reply>();
     const fail = (error: NodeJS.ErrnoException): void => resolve({ failed: error.code ?? error.message });

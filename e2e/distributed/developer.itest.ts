@@ -6,7 +6,7 @@ import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { httpServer } from '../../monitor/testing/servers.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-/** Like a Go Traffic Monitor: it has `/publish/CrStates`, and nothing that only our monitors have. */
+/** Fakes a Go monitor: it serves `/publish/CrStates` and none of our extra routes. */
 async function runningMonitor(t: TestContext, names: readonly CacheName[], down: CacheName) {
   const asked = new Set<string>();
   const monitor = { port: 0, answers: 0, isDead: false, asked };
@@ -63,7 +63,7 @@ for (const statPolling of [false, true]) {
         short_hostname_override: 'laptop',
         developer_caches: `${up}, ${broken.toUpperCase()}, edge-nowhere`,
         stat_polling: statPolling,
-        // Has no effect here: other monitors would poll the others' caches after this time.
+        // Must have no effect: a normal monitor would take over the other caches after this time.
         group_failover_ms: 1,
         http_timeout_ms: 10_000,
         log_location_warning: 'stdout',
@@ -78,7 +78,7 @@ for (const statPolling of [false, true]) {
     };
     const areDown = (expected: readonly CacheName[]) => async (): Promise<boolean> =>
       String((await downNow()).toSorted()) === String([...expected].sort());
-    // The running monitor reports `broken` as available, but here it is polled. `busy` answers well.
+    // The running monitor reports `broken` up and `busy` down. Only `broken` is polled here.
     await until(
       'own verdicts on chosen caches, those of the running monitor on others',
       areDown([broken, busy]),
@@ -94,7 +94,7 @@ for (const statPolling of [false, true]) {
         return Number(text) > 0;
       });
 
-    // Neither the end of the running monitor nor that of all chosen caches makes it poll others.
+    // It must not poll other caches, even if the running monitor and all chosen caches die.
     running.isDead = true;
     await cdn.farm.update(up, { behaviour: { kind: 'hang' } });
     await cdn.farm.update(broken, { behaviour: { kind: 'hang' } });

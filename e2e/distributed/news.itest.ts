@@ -14,7 +14,7 @@ it('if a group loses most of its caches at once, the others believe it, and keep
       edges: 40,
       cachegroups: 4,
       intervals: { health: 1000, peers: peersMs, trafficOps: 5000 },
-      // Caches that this program plays late still answer in time.
+      // Long enough that simulated caches never time out on a busy host.
       profile: { connectionTimeoutMs: 4000 },
     },
   });
@@ -29,7 +29,7 @@ it('if a group loses most of its caches at once, the others believe it, and keep
   const fleet = await Fleet.start(t, cdn, options, owners);
   await fleet.untilOpen();
   const observers = fleet.monitors.filter(({ group }) => group === 'small');
-  /** How many of these caches each observer reports as unavailable. */
+  /** Counts, for each observer, how many of these caches it reports unavailable. */
   const countDown = async (names: readonly CacheName[]): Promise<number[]> => {
     const states = await Promise.all(observers.map(({ folder }) => folder.states()));
     return states.map((each) => names.filter((name) => each[name]?.isAvailable !== true).length);

@@ -9,7 +9,7 @@ const world = {
   edges: 6,
   cachegroups: 3,
   intervals: { health: 500, peers: 500, trafficOps: 5000 },
-  // Healthy caches that this program plays late must still answer in time.
+  // Long enough that healthy simulated caches never time out on a busy host.
   profile: { connectionTimeoutMs: 4000 },
 };
 

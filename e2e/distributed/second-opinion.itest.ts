@@ -9,14 +9,14 @@ import { SiteNetwork } from './testing/site-network.ts';
 
 const CUT = 'REPORTED - down from emea, up from amer: ';
 
-/** Two groups of two monitors. That of emea has its own network to the caches. */
+/** Starts two groups of two monitors. emea has its own network path to the caches. */
 async function twoSites(t: TestContext) {
   const cdn = await SimulatedCdn.start({
     world: {
       edges: 12,
       cachegroups: 4,
       intervals: { health: 1000, peers: 5000, trafficOps: 5000 },
-      // Caches that this program plays late still answer in time.
+      // Long enough that simulated caches never time out on a busy host.
       profile: { connectionTimeoutMs: 4000, thresholds: { loadavg: '25.0' } },
     },
   });
@@ -37,7 +37,7 @@ async function twoSites(t: TestContext) {
   } as const;
   const fleet = await Fleet.start(t, cdn, options, owners);
   await fleet.untilOpen();
-  /** Waits until all monitors report a status that begins like this for each cache of the cachegroup. */
+  /** Waits until all monitors report a status with this prefix for every cache of the cachegroup. */
   const untilTold = async (cachegroup: CachegroupName, beginning: string): Promise<void> => {
     const names = cdn.world.caches.filter((cache) => cache.cachegroup === cachegroup).map(({ name }) => name);
     await until(`all monitors to report: ${beginning}`, async () => {

@@ -19,8 +19,8 @@ const POLL_TIMEOUT_MS = 300;
 const PEER_MS = 1000;
 
 /**
- * Of the run that judges by time, and so needs a machine that is not busy: five minutes with `npm run
- * test:hand-over`. 0: no such run.
+ * The length of the timing-sensitive test, which needs an idle host, or 0 to skip it. `npm run
+ * test:hand-over` sets five minutes.
  */
 const DURATION_MS =
   Number(process.env['HAND_OVER_SECONDS'] ?? (process.env['FULL'] === 'yes' ? 60 : 0)) * 1000;
@@ -38,7 +38,7 @@ const world = {
   profile: { connectionTimeoutMs: POLL_TIMEOUT_MS, thresholds: { loadavg: '25.0' } },
 };
 
-/** Two of six cachegroups each; then one moves from group to group. */
+/** Gives each group two of the six cachegroups, then moves the first one on `moves` times. */
 function ownersOf(cachegroups: readonly CachegroupName[], moves: number): Map<GroupName, CachegroupName[]> {
   const owners = new Map(GROUPS.map((group) => [groupName(group), [] as CachegroupName[]]));
   for (const [index, cachegroup] of cachegroups.entries()) {
@@ -55,7 +55,7 @@ describe('six monitors of three groups, while caches fail and recover', () => {
       world: {
         ...world,
         edges: 12,
-        // Neither caches that this program plays late nor late monitors count as gone.
+        // Long enough that slow caches and monitors on a busy host do not count as dead.
         intervals: { health: 1000, peers: 5000, trafficOps: 5000 },
         profile: { ...world.profile, connectionTimeoutMs: 30_000 },
       },
@@ -184,7 +184,7 @@ describe('six monitors of three groups, while caches fail and recover', () => {
   });
 });
 
-/** The steps that move one cachegroup to the next group; `both` groups may have it for a while. */
+/** Returns the assignments that move one cachegroup to the next group. In `both`, two groups own it. */
 function stepsOfMove(cachegroups: readonly CachegroupName[], moves: number) {
   const owners: Owners = ownersOf(cachegroups, moves);
   const from = groupName(GROUPS[(moves - 1) % GROUPS.length] ?? '');
@@ -194,7 +194,7 @@ function stepsOfMove(cachegroups: readonly CachegroupName[], moves: number) {
   return { owners, both, handovers: moving.map((cachegroup) => ({ cachegroup, from, to })) };
 }
 
-/** Moves alternately in one step, and with both groups named for a while. */
+/** Moves a cachegroup, alternating between a direct move and a handover. */
 async function move(fleet: Fleet, cachegroups: readonly CachegroupName[], moves: number): Promise<void> {
   const { owners, both, handovers } = stepsOfMove(cachegroups, moves);
   if (moves % 2 === 0) {
@@ -204,7 +204,7 @@ async function move(fleet: Fleet, cachegroups: readonly CachegroupName[], moves:
   fleet.assign(owners);
 }
 
-/** Waits until only the members of its groups poll a cache. */
+/** Waits until each cache is polled only by the groups that own it. */
 async function untilSettled(cdn: SimulatedCdn, fleet: Fleet, owners: Owners): Promise<void> {
   await until('handovers end', async () => {
     for (const { folder, group, child } of fleet.monitors) {

@@ -17,7 +17,7 @@ async function polledBy(folder: MonitorFolder): Promise<readonly string[]> {
     .sort();
 }
 
-/** The caches that a monitor reports as down. A monitor that gets no CPU for a while may report nothing. */
+/** Returns the caches that a monitor reports down, or none if it is not ready, as on a busy host. */
 async function downAt(folder: MonitorFolder): Promise<readonly string[]> {
   const { status, text } = await folder.get('/publish/CrStates');
   if (status !== 200) return [];
@@ -33,7 +33,7 @@ async function twoGroups(t: TestContext) {
       edges: 8,
       cachegroups: 4,
       intervals: { health: 300, peers: 300, trafficOps: 500 },
-      // Caches that this program plays late still answer in time.
+      // Long enough that simulated caches never time out on a busy host.
       profile: { connectionTimeoutMs: 4000 },
     },
   });
@@ -79,7 +79,7 @@ it('a parameter in Traffic Ops gives all cachegroups to one group; a developer s
     monitoring: { ...monitoring, config: { ...monitoring.config, [parameter]: cachegroups.join(', ') } },
   });
   await until('the second monitor polls all caches, the first none', async () => {
-    // No cache is reported as down while it changes hands.
+    // No cache may be reported down during the handover.
     for (const { folder } of [first, second]) assert.deepEqual(await downAt(folder), []);
     return (
       String(await polledBy(second.folder)) === String(all) && (await polledBy(first.folder)).length === 0
@@ -106,7 +106,7 @@ it('a parameter in Traffic Ops gives all cachegroups to one group; a developer s
   assert.deepEqual(await polledBy(laptop), cachesOf(chosen));
   const [failing] = cdn.world.caches.filter(({ cachegroup }) => cachegroup === other);
   assert.ok(failing !== undefined);
-  // The first monitor has it from the second.
+  // The first monitor learns this cache's state from the second.
   for (const httpStatus of [500, 200]) {
     await cdn.farm.update(failing.name, { httpStatus });
     await until('the developer learns it', async () => {

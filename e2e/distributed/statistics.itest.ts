@@ -9,14 +9,12 @@ import { Fleet } from './testing/fleet.ts';
 
 const EDGES = 12;
 const GROUPS = ['amer', 'apac', 'emea'];
-/** Traffic is steady; polls come at different times, and figures are rounded. */
+/** Traffic is constant, but polls happen at different times and values are rounded. */
 const TOLERANCE = 0.05;
-/**
- * With one poll a second, the count of each cache may differ by one answer: that is much if errors are rare.
- */
+/** Each cache's count may be off by one response per poll, which matters for rare status codes. */
 const ANSWERS_TOLERANCE = 1.2 * EDGES;
 
-/** Redundancies that one fleet has in turn. CI takes them in one order, `FULL=yes` in both. */
+/** The redundancies that one fleet goes through. CI runs one order, `FULL=yes` both. */
 const SEQUENCES: readonly (readonly Redundancy[])[] =
   process.env['FULL'] === 'yes'
     ? [
@@ -30,7 +28,7 @@ const world = {
   cachegroups: 6,
   deliveryServices: 4,
   intervals: { health: 2000, stat: 1000, peers: 1000, trafficOps: 5000 },
-  // Caches that this program plays late still answer in time.
+  // Long enough that simulated caches never time out on a busy host.
   profile: { connectionTimeoutMs: 30_000 },
 };
 
@@ -53,7 +51,7 @@ async function start(t: TestContext, redundancy: Redundancy) {
 
 type Figures = Readonly<Record<string, string>>;
 
-/** All published figures that have a value, by delivery service and name; without counters, which grow meanwhile. */
+/** Returns the published values by delivery service and name, except counters, which keep growing. */
 async function ratesOf(monitor: MonitorFolder): Promise<Figures> {
   const figures: Record<string, string> = {};
   const { text } = await monitor.get('/publish/DsStats');
@@ -68,7 +66,7 @@ async function ratesOf(monitor: MonitorFolder): Promise<Figures> {
   return figures;
 }
 
-/** Counters of all delivery services together. */
+/** Sums `out_bytes` over all delivery services. */
 async function outBytesOf(monitor: MonitorFolder): Promise<number> {
   const { text } = await monitor.get('/publish/DsStats?stats=out_bytes');
   const services: Record<string, Record<string, [{ value: string }]>> = JSON.parse(text).deliveryService;
@@ -78,7 +76,7 @@ async function outBytesOf(monitor: MonitorFolder): Promise<number> {
   );
 }
 
-/** The figures that differ by more than the tolerance. */
+/** Lists the values that differ by more than the tolerance. */
 function differences(ours: Figures, theirs: Figures): string[] {
   const found: string[] = [];
   for (const name of new Set([...Object.keys(ours), ...Object.keys(theirs)])) {
@@ -106,8 +104,8 @@ async function cachesOf(monitor: MonitorFolder, path: string): Promise<CachesBod
 }
 
 /**
- * On a busy machine the members of a group may distribute their caches again. Then the answer is incomplete
- * until the new member has statistics.
+ * Retries while the response is incomplete. On a busy host a group may reassign its caches, and the new owner
+ * needs time to collect statistics.
  */
 async function wholeCachesOf(monitor: MonitorFolder, path: string): Promise<CachesBody> {
   let answer = await cachesOf(monitor, path);
@@ -119,7 +117,7 @@ async function wholeCachesOf(monitor: MonitorFolder, path: string): Promise<Cach
   return answer;
 }
 
-/** Every monitor of the fleet publishes what one monitor publishes that polls the whole CDN. */
+/** Asserts that every monitor publishes the same statistics as one that polls the whole CDN. */
 async function assertAgreement(t: TestContext, fleet: Fleet, legacy: MonitorFolder): Promise<void> {
   let last: string[] = [];
   for (const { name, folder } of fleet.monitors) {
@@ -160,7 +158,7 @@ async function assertAgreement(t: TestContext, fleet: Fleet, legacy: MonitorFold
   }
 }
 
-/** When all monitors of a group are gone, the others still publish the rest, and say what is missing. */
+/** Kills a group, and asserts that the others publish the rest and name what is missing. */
 async function assertWithoutGroup(fleet: Fleet, lost: string): Promise<void> {
   const [watcher] = fleet.monitors;
   assert.ok(watcher !== undefined && watcher.group !== lost);

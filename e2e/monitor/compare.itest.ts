@@ -9,7 +9,7 @@ import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { freePort, httpServer } from '../../monitor/testing/servers.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-/** The comparison as people run it. */
+/** The comparison program, run as a user would. */
 class Comparison {
   output = '';
   readonly ended: Promise<number | null>;

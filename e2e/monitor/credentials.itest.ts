@@ -10,7 +10,7 @@ import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { buildMonitoring } from '../../sim/monitoring-document.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-/** The port at which `port` speaks HTTPS; it ends with the test. */
+/** Starts a TLS proxy for `port` until the test ends, and returns the proxy's port. */
 async function overTls(
   t: TestContext,
   { cert, key }: Certificates,

@@ -93,7 +93,7 @@ interface Idle {
   readonly stderr: () => string;
 }
 
-/** Node.js with these options, and a program that handles no signals. */
+/** Starts Node.js with these options and a program that handles no signals. */
 async function startIdle(t: TestContext, options: readonly string[]): Promise<Idle> {
   const child = spawn(
     process.execPath,
@@ -111,7 +111,7 @@ async function startIdle(t: TestContext, options: readonly string[]): Promise<Id
   return { child, stderr: () => stderr };
 }
 
-/** Whether a signal waits because the process blocks it. */
+/** Returns true if the signal is pending because the process blocks it. */
 function isPending(child: ChildProcess, signal: number): boolean {
   const [, pending = '0'] =
     /^ShdPnd:\s*(\w+)$/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8')) ?? [];

@@ -11,9 +11,9 @@ import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import type { World } from '../../sim/world.ts';
 
 const INTERVAL_MS = 500;
-/** Of hostile caches: most of them fail by it or long before. */
+/** The poll timeout for hostile caches. Most of them fail much sooner. */
 const TIMEOUT_MS = 1000;
-/** Of good caches: no poll of them may fail because this program, which plays them, gets no CPU for a while. */
+/** The poll timeout for good caches, long enough to survive a stall of this process. */
 const PATIENT_MS = 60_000;
 /** Polls of each good cache that the test watches. */
 const WATCHED_POLLS = 10;

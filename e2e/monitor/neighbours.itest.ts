@@ -19,7 +19,7 @@ const INTERVAL_MS = 1000;
 const POLLS_PER_INTERVAL = 1.5;
 const WATCHED_POLLS = IS_MEASURING ? 90 : 12;
 const CLIENTS = 300;
-/** No poll may fail and no wait may end because the machine is busy. */
+/** Long enough that no poll or wait times out on a busy host. */
 const PATIENT_MS = 240_000;
 
 /** All kinds together exceed the memory for bodies, so the largest answers may never be read. */
@@ -28,7 +28,7 @@ const CROWDED_OUT = /too many large answers are in memory/;
 // The monitor inherits it.
 process.env['NODE_OPTIONS'] = '--max-old-space-size=512';
 
-/** A CDN in which the healthy caches are simulated, and servers of this test play the others. */
+/** Starts a CDN with simulated healthy caches, and test servers for the costly ones. */
 async function cdnWith(t: TestContext, kinds: readonly CostlyKind[]) {
   const costlyCount = kinds.reduce((sum, { caches }) => sum + caches, 0);
   const cdn = await SimulatedCdn.start({

@@ -8,9 +8,9 @@ export interface CostlyKind {
   readonly name: string;
   readonly caches: number;
   readonly format: PayloadFormatName;
-  /** The whole HTTP answer; its values differ from one version to the next. */
+  /** Builds the whole HTTP response. Values differ between versions. */
   readonly answer: (version: number) => Buffer;
-  /** What the monitor says about such a cache, in a warning or in the status of the cache. */
+  /** Matches the monitor's warning or cache status for this kind. */
   readonly notice: RegExp;
 }
 
@@ -87,7 +87,7 @@ export const COSTLY_KINDS: readonly CostlyKind[] = [
 
 const VERSIONS = 3;
 
-/** Plays one cache, which sends the versions of its answer in turn. @returns its port on 127.0.0.1 */
+/** Serves one cache that cycles through the responses. Returns its port on 127.0.0.1. */
 async function costlyCache(t: TestContext, answers: readonly Buffer[]): Promise<number> {
   let sent = 0;
   const { port } = await tcpServer(t, (socket) =>
@@ -96,16 +96,15 @@ async function costlyCache(t: TestContext, answers: readonly Buffer[]): Promise<
   return port;
 }
 
-/** Plays all caches of a kind. @returns their ports on 127.0.0.1 */
+/** Serves all caches of a kind. Returns their ports on 127.0.0.1. */
 export function costlyCaches(t: TestContext, kind: CostlyKind): Promise<number[]> {
   const answers = Array.from({ length: VERSIONS }, (_, version) => kind.answer(version + 1));
   return Promise.all(Array.from({ length: kind.caches }, () => costlyCache(t, answers)));
 }
 
 /**
- * Opens connections that request the full statistics and read only the first piece.
- *
- * @returns the heads of the answers, which fill in as they arrive
+ * Opens connections that request the full statistics and read only the first chunk.
+ * @returns the response headers, appended as they arrive
  */
 export function clientsThatDoNotRead(t: TestContext, port: number, count: number): readonly string[] {
   const heads: string[] = [];

@@ -21,7 +21,7 @@ async function threeMonitors(t: TestContext, settings: Record<string, unknown>, 
       edges: 6,
       cachegroups: 2,
       intervals: { health: 300, peers: peersMs, trafficOps: 500 },
-      // Caches that this program plays late still answer in time. Half of it passes before a refusal counts.
+      // Long enough for simulated caches on a busy host. A refused connection counts after half of it.
       profile: { connectionTimeoutMs: 6000 },
     },
   });
@@ -50,7 +50,7 @@ async function threeMonitors(t: TestContext, settings: Record<string, unknown>, 
   return { cdn, ownTrafficOps, first, second, third };
 }
 
-/** Whether this many peers report caches. */
+/** Returns true if this many peers report caches. */
 async function hasPeers(folder: MonitorFolder, count: number): Promise<boolean> {
   const { peers } = JSON.parse((await folder.get('/publish/PeerStates')).text) as {
     peers: Record<string, object>;

@@ -9,7 +9,7 @@ import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-
 import { REPETITIONS } from '../../sim/repeated-request.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-/** What anybody can see of a monitor and its files, by the place where it is. */
+/** Collects everything that a monitor exposes, keyed by route or file. */
 async function shownBy(folder: MonitorFolder, child: MonitorChild): Promise<Map<string, string>> {
   const shown = new Map([['its output', child.stdout + child.stderr]]);
   for (const [route, { headers, text }] of await everyAnswer(folder))
@@ -59,7 +59,7 @@ test('no secret of Traffic Ops is shown anywhere, whatever the server repeats', 
   };
   await until('it serves', async () => (await folder.statusOf('/healthz')) === 200);
   for (const repetition of REPETITIONS) {
-    // The first document is asked for after a login.
+    // The monitor requests the first document only after a login.
     cdn.trafficOps.repetition = null;
     await until('Traffic Ops works', async () => repetition === 'login-refused' || (await errorOf()) === '');
     cdn.trafficOps.repetition = repetition;

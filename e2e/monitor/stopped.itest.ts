@@ -4,7 +4,7 @@ import { sleep, until } from '../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-/** Polls must not fail because this program, which plays the caches, gets no CPU for a few seconds. */
+/** Long enough that polls survive a stall of this process, which simulates the caches. */
 const TIMEOUT_MS = 8000;
 /** Longer than a poll may take. The traffic since then would also be too much for one interval. */
 const STOPPED_MS = TIMEOUT_MS + 1000;

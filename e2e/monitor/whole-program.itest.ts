@@ -36,7 +36,7 @@ interface Asking {
   stop(): Promise<readonly string[]>;
 }
 
-/** Asks for CrStates without a pause. */
+/** Requests CrStates in a tight loop. */
 function askOn(folder: MonitorFolder): Asking {
   let going = true;
   let good = 0;

@@ -13,7 +13,7 @@ import { oldestNode, oldestNodeFolder } from '../tools/oldest-node.ts';
 
 const world = { edges: 6, cachegroups: 2, intervals: { health: 300, trafficOps: 500 } };
 
-/** Version → folder of the program `node`. */
+/** The folder of `node`, keyed by version. */
 const nodes = new Map([
   [process.versions.node, path.dirname(process.execPath)],
   [oldestNode, oldestNodeFolder],
@@ -32,7 +32,7 @@ describe('the npm package', () => {
   };
 
   before(() => {
-    // A copy, because npm builds `dist` in the folder that it packs, and other tests may do the same.
+    // Work in a copy, because `npm pack` rebuilds `dist` and other tests may do the same.
     const clone = path.join(folder, 'clone');
     const kept = listProjectFiles().filter((file) => !file.startsWith('e2e/'));
     for (const file of kept) fs.cpSync(path.join(projectRoot, file), path.join(clone, file));

@@ -5,7 +5,7 @@ import { runRpmbuild } from '../../packages/rpm.ts';
 const place = '/opt/traffic_monitor';
 const logs = '/var/log/traffic_monitor';
 
-/** Like the script in the Go monitor's package, but without functions that Debian does not have. */
+/** The Go monitor's init script, minus the functions that Debian lacks. */
 const initScript = `#!/bin/sh
 ### BEGIN INIT INFO
 # Provides:          traffic_monitor
@@ -21,12 +21,12 @@ case "$1" in
 esac
 `;
 
-/** Node.js in the package, because the machine may not have the path of the tests' Node.js. */
+/** The package brings its own Node.js, because the machine may not see the tests' copy. */
 const node = `${place}/bin/node`;
 
 /**
- * Like the Go monitor, it runs as root, writes a log and a backup, and answers on the same port. Its verdicts
- * are those of the shadow monitor.
+ * A fake Go monitor: it runs as root, writes a log and a backup, and listens on port 80. It relays the shadow
+ * monitor's verdicts.
  */
 const program = `#!${node}
 const fs = require('node:fs');
@@ -42,14 +42,12 @@ require('node:http').createServer(async ({ url }, answer) => {
 const settings = {
   short_hostname_override: 'tm-01',
   log_location_error: `${logs}/traffic_monitor.log`,
-  // Through the link, as in the files of older versions.
+  // Goes through the symlink, as the config of older Go monitors does.
   log_location_warning: `${place}/var/log/traffic_monitor.log`,
   static_file_dir: `${place}/static/`,
 };
 
-/**
- * Builds a package that replaces the Go monitor's, with this `traffic_ops.cfg` in it, and returns its path.
- */
+/** Builds a fake Go monitor package with this `traffic_ops.cfg`, and returns its path. */
 export function buildGoMonitor(folder: string, opsCfg: string): string {
   const files = {
     [`${place}/conf/traffic_monitor.cfg`]: JSON.stringify(settings),

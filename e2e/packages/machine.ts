@@ -10,9 +10,8 @@ const startLimitMs = 60_000;
 const lookEveryMs = 100;
 
 /**
- * `$1` is our own folder, `$2` a control group. The machine has the files of the machine that runs the tests,
- * but changes stay in memory. If `/proc/sys` and `/sys` are read-only, systemd does not touch kernel and
- * devices.
+ * `$1` is a scratch folder, `$2` a cgroup. The machine sees the host's files, but changes stay in memory.
+ * Read-only `/proc/sys` and `/sys` keep systemd away from the kernel and devices.
  */
 const boot = `
 set -e
@@ -37,7 +36,7 @@ exec unshare --mount --uts --ipc --net --pid --cgroup --fork --kill-child bash -
 ' bash "$1"
 `;
 
-/** Why no machine can be started here; null: it can. */
+/** Returns the reason why no machine can start here, or null if one can. */
 export function whyNoMachine(): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs Linux and root';
   if (!/ cgroup2 /.test(fs.readFileSync('/proc/self/mounts', 'utf8'))) return 'needs cgroup2';
@@ -45,7 +44,7 @@ export function whyNoMachine(): string | null {
   return absent.length === 0 ? null : `not here: ${absent.join(', ')}`;
 }
 
-/** A machine with systemd as its first process, and its own network without a route to others. */
+/** A machine with systemd as PID 1 and an isolated network. */
 export class Machine {
   readonly #folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-machine-'));
   readonly #group = path.basename(this.#folder);
@@ -81,7 +80,7 @@ export class Machine {
     });
   }
 
-  /** Path of a file of the machine, for programs outside. */
+  /** Returns the host path of a file inside the machine. */
   file(name: string): string {
     return path.join('/proc', String(this.#first), 'root', name);
   }
@@ -94,7 +93,7 @@ export class Machine {
     fs.rmdirSync(this.#folder);
   }
 
-  /** The first process: the child that `unshare` waits for. */
+  /** The machine's PID 1, which is the child of `unshare`. */
   get #first(): number {
     const pid = this.#child?.pid ?? 0;
     const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();

@@ -13,7 +13,7 @@ export const home = '/opt/traffic_monitor';
 export const settingsFile = `${home}/conf/traffic_monitor.cfg`;
 export const opsFile = `${home}/conf/traffic_ops.cfg`;
 
-/** A server for a monitor, with a simulated CDN, on which the commands of the documents are run. */
+/** A server with a simulated CDN that runs the commands from the docs. */
 export class MonitorServer extends Machine {
   readonly #commands: DocumentCommand[];
   #cdn: ChildProcess | undefined;
@@ -23,7 +23,7 @@ export class MonitorServer extends Machine {
     this.#commands = [...commands];
   }
 
-  /** Starts the CDN, and returns the `traffic_ops.cfg` with which a monitor finds it. */
+  /** Starts the CDN and returns a `traffic_ops.cfg` for it. */
   async startCdn(folder: string): Promise<string> {
     const options = ['--monitor-port=80', '--stat-interval=1000', `--write-config=${folder}`];
     this.#cdn = this.startBeside('sim/main.ts', ...options);
@@ -31,11 +31,11 @@ export class MonitorServer extends Machine {
     return fs.readFileSync(path.join(folder, 'traffic_ops.cfg'), 'utf8');
   }
 
-  /** Runs the next commands of the documents, which have to be below this title, and returns their output. */
+  /** Runs the next code block of the docs, which must be under this heading, and returns its output. */
   follow(title: string): Promise<string> {
     const next = this.#commands.shift();
     assert.equal(next?.title, title);
-    // People compare for a minute or a day.
+    // The docs compare for a minute or a day.
     return this.run('bash', '-ec', next?.text.replace(/--seconds \d+/, '--seconds 2') ?? '');
   }
 

@@ -22,7 +22,7 @@ export const packages: Readonly<Record<KubernetesVersion, readonly string[]>> = 
 export const programSets = {
   api: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl'],
   chart: ['helm'],
-  /** For an existing cluster. */
+  /** An external cluster needs only the clients. */
   found: ['kubectl', 'helm'],
   cluster: [
     'etcd',

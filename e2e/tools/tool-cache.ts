@@ -5,7 +5,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type KubernetesVersion, packages } from './programs.ts';
 
-/** Where programs and images for the tests are kept. */
+/** Returns the folder that caches programs and images for the tests. */
 export function cacheFolder(environment: NodeJS.ProcessEnv = process.env): string {
   const own = environment['TRAFFIC_MONITOR_OPERATOR_CACHE'];
   if (own !== undefined && own !== '') return path.resolve(own);
@@ -14,7 +14,7 @@ export function cacheFolder(environment: NodeJS.ProcessEnv = process.env): strin
   return path.join(base, 'traffic-monitor-operator');
 }
 
-/** The folder for the programs of a version. Other packages lead to another folder. */
+/** Returns the folder for a version's programs. Its name changes with the package list. */
 export function toolFolder(version: KubernetesVersion): string {
   const hash = createHash('sha256').update(packages[version].join(' ')).digest('hex').slice(0, 16);
   return path.join(cacheFolder(), 'tools', `kubernetes-${version}-${hash}`);
@@ -23,12 +23,11 @@ export function toolFolder(version: KubernetesVersion): string {
 const lookEveryMs = 100;
 
 /**
- * Runs `action` when no other process of this machine runs one with the same name. The lock is a socket, so
- * the kernel releases it when its process dies.
+ * Runs `action` under a host-wide lock of this name. The lock is a socket, so the kernel releases it when its
+ * process dies.
  */
 export async function alone<T>(name: string, onWait: () => void, action: () => Promise<T>): Promise<T> {
-  // Only Linux has sockets without a file. On other systems two processes may do the same work, with the same
-  // result.
+  // Only Linux has abstract sockets. Elsewhere two processes may repeat the work, which is harmless.
   if (process.platform !== 'linux') return action();
   let lock = await tryLock(name);
   if (lock === null) onWait();

@@ -37,7 +37,7 @@ describe('the programs', () => {
   let scratch: string;
   const micromamba = (script: string): void =>
     fs.writeFileSync(path.join(scratch, 'micromamba'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  /** Like the real one, but the packages are empty files. */
+  /** Fakes `micromamba create` with empty programs. */
   const creating = `while [ "$1" != --prefix ]; do shift; done; mkdir "$2" "$2/bin"; cd "$2/bin"; touch helm etcd`;
 
   beforeEach(() => {

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type KubernetesVersion, newestKubernetes, type ProgramName } from './programs.ts';
 import { toolFolder } from './tool-cache.ts';
 
-/** Program → its file. */
+/** File paths, keyed by program name. */
 export type Tools<P extends ProgramName = ProgramName> = Readonly<Record<P, string>>;
 
 /** All requested programs, or the reason why some are missing. */
@@ -27,7 +27,7 @@ export function findTools<P extends ProgramName>(
   return { missing, tools: null };
 }
 
-/** Why programs are not available; null: all are. */
+/** Returns the reason why programs are missing, or null if all are installed. */
 export function whyMissing(
   names: readonly ProgramName[],
   version: KubernetesVersion = newestKubernetes,

@@ -13,7 +13,7 @@ const startLimitMs = 120_000;
 const stopLimitMs = 10_000;
 const lookEveryMs = 100;
 
-/** The parts that these tests need and that are not installed; null: none. */
+/** Returns a message that lists the missing files, or null if all are installed. */
 export function missingParts(): string | null {
   const files = [program, defaultConfig, ...plugins.map((plugin) => path.join(modules, plugin))];
   const missing = files.filter((file) => !fs.existsSync(file));
@@ -75,7 +75,7 @@ export class TrafficServer {
     clearTimeout(timer);
   }
 
-  /** Stops it for good and removes its files. */
+  /** Stops the server and removes its files. */
   async destroy(): Promise<void> {
     await this.stop();
     process.off('exit', this.#killOnExit);

@@ -77,7 +77,7 @@ function hasLoad({ load_average }: { readonly load_average: number }): boolean {
   return load_average > 0;
 }
 
-/** Asks for the statistics until one of them is more than 0. */
+/** Polls the statistics until `key` is above 0. */
 async function waitForStats(cache: TrafficServer, accept: string, key: string): Promise<Stats> {
   let stats: Stats = new Map();
   await until(`${key} to be more than 0`, async () => {

@@ -9,7 +9,7 @@ import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
 import { buildWorld, type World } from '../../sim/world.ts';
 import type { WorldMonitor } from '../../sim/world-parts.ts';
 
-/** What `/api/cache-statuses` says of a cache, as far as these tests look at it. */
+/** The fields of `/api/cache-statuses` that these tests check. */
 export interface CacheStatus {
   readonly status: string;
   readonly load_average: number;
@@ -25,7 +25,7 @@ export interface WatchOptions {
   readonly monitorPort: number;
   /** The interface that Traffic Ops names; the cache has to report it. */
   readonly interfaceName: string;
-  /** `http_polling_format`: what polls accept. */
+  /** The `http_polling_format`, which polls send as their Accept header. */
   readonly accept: string;
 }
 
@@ -90,7 +90,7 @@ export class WatchingMonitor {
     );
   }
 
-  /** What a router reads: whether the cache is available. */
+  /** Returns the cache's availability in CrStates. */
   async isAvailable(): Promise<boolean | undefined> {
     const states = (await this.#get('/publish/CrStates')) as {
       caches: Record<string, { isAvailable: boolean }>;
@@ -104,7 +104,7 @@ export class WatchingMonitor {
     fs.rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Null: no answer, or not yet. */
+  /** Fetches a route as JSON, or returns null on any failure. */
   async #get(route: string): Promise<unknown> {
     try {
       const response = await fetch(`${this.#origin}${route}`);

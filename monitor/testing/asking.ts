@@ -11,12 +11,12 @@ export interface Answer {
 
 export interface Question {
   readonly port: number;
-  /** Sent as it is, clean or not. */
+  /** Sent verbatim, without normalization. */
   readonly path?: string;
   readonly host?: string;
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Certificates to trust with HTTPS; absent: any. */
+  /** The CA to trust for HTTPS. If absent, any certificate is accepted. */
   readonly ca?: Buffer;
   readonly secure?: boolean;
   readonly timeoutMs?: number;

@@ -12,7 +12,7 @@ export interface Certificates {
   readonly key: Buffer;
 }
 
-/** Makes a CA and a certificate for this name, in a temporary folder. Without openssl: null, test skipped. */
+/** Creates a CA and a certificate for this name. Skips the test and returns null if openssl is missing. */
 export function makeCertificates(t: TestContext, name: string): Certificates | null {
   if (!hasOpenssl()) {
     t.skip('openssl is missing: apt-get install openssl');

@@ -3,17 +3,17 @@ import { type IncomingHttpHeaders, request } from 'node:http';
 import { readStaticPages } from '../serve/http/static-pages.ts';
 import type { MonitorFolder } from './monitor-child.ts';
 
-/** The routes that are no data routes and no pages; the last two are an error and a redirect. */
+/** Routes other than data routes and static files. The last two give an error and a redirect. */
 const OTHER_ROUTES = ['/metrics', '/healthz', '/readyz', '/none', '//api/version'];
 const STREAMS = ['/api/events', '/api/verdict-news'];
 
 export interface RouteAnswer {
   readonly headers: IncomingHttpHeaders;
-  /** Of a stream its beginning. */
+  /** The body, or the first chunk of a stream. */
   readonly text: string;
 }
 
-/** What each route of a running monitor answers to GET. New data routes are included: `/metrics` names them. */
+/** GETs every route of a running monitor. Data routes are discovered through `/metrics`. */
 export async function everyAnswer(folder: MonitorFolder): Promise<ReadonlyMap<string, RouteAnswer>> {
   const { text } = await folder.get('/metrics');
   const data = [...text.matchAll(/^tm_requests_total\{route="([^"?]+)"/gm)].map(([, route = '']) => route);

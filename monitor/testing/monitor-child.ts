@@ -57,7 +57,7 @@ export class MonitorChild {
     return this.#end === null;
   }
 
-  /** @throws Error if it could not be started */
+  /** Throws if the process could not be started. */
   get pid(): number {
     const { pid } = this.#child;
     if (pid === undefined) throw new Error('the monitor does not run');
@@ -131,7 +131,7 @@ export class MonitorFolder {
     writeFileSync(this.config, JSON.stringify(this.#monitor));
   }
 
-  /** @param program absent: that of the sources */
+  /** Starts the monitor, by default from the sources. */
   start(t: TestContext, program?: Program): MonitorChild {
     return new MonitorChild(t, ['--opsCfg', this.opsCfg, '--config', this.config], program);
   }
@@ -140,7 +140,7 @@ export class MonitorFolder {
     return ask({ port: this.port, path });
   }
 
-  /** Status of a route; 0: nobody listens. */
+  /** Returns the HTTP status of a route, or 0 if the request fails. */
   async statusOf(path: string): Promise<number> {
     try {
       return (await this.get(path)).status;

@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test';
 
 export { freePort } from '../../sim/listening.ts';
 
-/** What tests need to know about a running server. */
+/** A running test server. */
 export interface RunningServer {
   readonly port: number;
   /** Connections accepted so far. */
@@ -23,7 +23,7 @@ export async function tcpServer(
     // The client may hang up at any time.
     socket.on('error', () => {});
     onSocket(socket);
-    // Without reading, the server does not notice the end of a connection.
+    // Keep reading, to notice when the client closes the connection.
     socket.resume();
   });
   return listening(t, server, port);

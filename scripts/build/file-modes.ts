@@ -1,10 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 
-/**
- * Gives a folder and all that is in it the same rights for every builder, whatever its umask is: everybody may
- * read, only the owner may write.
- */
+/** Makes a folder tree world-readable and writable only by its owner, whatever the builder's umask. */
 export function setFileModes(folder: string): void {
   fs.chmodSync(folder, 0o755);
   for (const entry of fs.readdirSync(folder, { withFileTypes: true })) {

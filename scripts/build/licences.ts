@@ -8,12 +8,7 @@ interface Manifest {
   readonly author?: string | { readonly name: string };
 }
 
-/**
- * Name, version, licence and author of each npm package, with the text of its licence. Some packages have no
- * text.
- *
- * @param folders of the packages
- */
+/** Lists name, version, licence and author of the npm packages in these folders, with any licence text. */
 export function licencesOf(folders: readonly string[]): string {
   const parts = folders.map((folder) => {
     const { name, version, license, author } = JSON.parse(

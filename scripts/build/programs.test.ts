@@ -14,7 +14,7 @@ test('a command refuses a Node.js that is too old, and starts its program on oth
   fs.writeFileSync(path.join(folder, 'monitor/main.js'), 'console.log("started");');
   const command = path.join(folder, 'traffic-monitor.js');
   fs.writeFileSync(command, commandFile('traffic-monitor', 'monitor/main', '22.19'));
-  /** Runs the command on this Node.js, which says that it has another version. */
+  /** Runs the command with a faked Node.js version. */
   const runOn = (version: string) => {
     const disguise = `Object.defineProperty(process, 'versions', { value: { node: '${version}' } });`;
     const args = ['--import', `data:text/javascript,${encodeURIComponent(disguise)}`, command];

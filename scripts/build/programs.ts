@@ -1,4 +1,4 @@
-/** Modules that Node.js starts, by their path without an ending. */
+/** The entry points, as paths without an extension. */
 export const programs = [
   'monitor/main',
   'monitor/compare',
@@ -10,7 +10,7 @@ export const programs = [
 
 export type ProgramName = (typeof programs)[number];
 
-/** Command → the program that it starts. `bin` in `package.json` has the same commands. */
+/** The entry point of each command. `bin` in `package.json` lists the same commands. */
 export const commands = {
   'traffic-monitor': 'monitor/main',
   'traffic-monitor-operator': 'operator/main',
@@ -19,9 +19,8 @@ export const commands = {
 } as const satisfies Readonly<Record<string, ProgramName>>;
 
 /**
- * The file of a command. Old versions of Node.js must be able to read it, so that it can say what is missing.
- *
- * @param needed the oldest version of Node.js that works, as `major.minor`
+ * Returns the launcher of a command. Old Node.js versions must be able to parse it and print the error.
+ * @param needed the oldest supported Node.js, as `major.minor`
  */
 export function commandFile(name: string, program: ProgramName, needed: string): string {
   const [major, minor] = needed.split('.');

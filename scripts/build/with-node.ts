@@ -5,11 +5,7 @@ import { build } from './build.ts';
 import { nodePackage } from './platform.ts';
 import type { ProgramName } from './programs.ts';
 
-/**
- * Writes programs into a folder, with all licences, and the Node.js that starts them.
- *
- * @param node path that Node.js gets
- */
+/** Builds programs into a folder with all licences, and copies Node.js to the path `node`. */
 export async function buildWithNode(
   folder: string,
   wanted: readonly ProgramName[],

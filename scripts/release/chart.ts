@@ -23,7 +23,7 @@ export async function packChart(folder: string, scratch: string): Promise<void> 
   await run(tools.helm, 'package', staged, '--destination', folder);
 }
 
-/** Where a file or folder of the project is in the package of the chart; null: it is not there. */
+/** Returns a project file's path in the chart package, or null if it is not packaged. */
 export function packagedPath(file: string): string | null {
   if (file === chart) return '.';
   if (file.startsWith(`${chart}/`)) return file.slice(chart.length + 1);

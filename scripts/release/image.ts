@@ -19,7 +19,7 @@ export async function buildImageArchive(folder: string, scratch: string): Promis
   try {
     await buildah.build(
       {
-        // As in the values of the chart.
+        // Must match the chart's values.
         name: `traffic-monitor-operator:${version}`,
         dockerfile: path.join(projectRoot, 'Dockerfile'),
         context: projectRoot,

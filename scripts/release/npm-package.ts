@@ -8,10 +8,10 @@ import { withPackagedLinks } from './packaged-links.ts';
 
 /** Writes the npm package, and the SBOM of the programs in it, which are those of every other package. */
 export async function packNpmPackage(folder: string, scratch: string): Promise<void> {
-  // Not in the clone: somebody may use its `dist` meanwhile.
+  // Build outside the clone, whose `dist` may be in use.
   const staged = path.join(scratch, 'npm');
   const bundled = await build(path.join(staged, 'dist'));
-  // For development only. npm would warn users that the package has a script.
+  // Drop the development fields. npm would warn users about the package's scripts.
   const { scripts, devDependencies, ...manifest } = JSON.parse(readProjectFile('package.json')) as {
     readonly files: readonly string[];
     readonly scripts: object;

@@ -4,7 +4,7 @@ import { whyMissing } from '../../e2e/tools/tools.ts';
 
 const programs = ['buildah', 'dpkg-deb', 'rpmbuild'];
 
-/** Why a release cannot be written into the folder, with what to do; empty: it can. */
+/** Lists the problems that prevent a release into this folder, each with its fix. */
 export async function findObstacles(folder: string, clone: string): Promise<readonly string[]> {
   const changed = await run('git', '-C', clone, 'status', '--porcelain');
   const missing = programs.filter((name) => !hasProgram(name));

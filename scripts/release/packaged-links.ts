@@ -1,13 +1,11 @@
 import path from 'node:path';
 
-/** Where a file or folder of the project is in a package; null: it is not there. */
+/** Returns a project file's path in a package, or null if it is not packaged. */
 export type PackagedPath = (file: string) => string | null;
 
 /**
- * The text of a page with links as they must be in a package. A link to a file that is not there, or a picture
- * that is not, becomes plain text.
- *
- * @param page its path in the project
+ * Rewrites a page's links for a package. Links and images whose target is not packaged become plain text.
+ * @param page the page's path in the project
  */
 export function withPackagedLinks(page: string, text: string, packagedPath: PackagedPath): string {
   const folder = path.posix.dirname(page);

@@ -14,7 +14,7 @@ import { packNpmPackage } from './npm-package.ts';
 import { writeRelease } from './release.ts';
 import { projectVersion } from './version.ts';
 
-/** Helm stores the files of a chart in a Secret of at most 1 MiB, where they need twice as much. */
+/** Helm stores a chart in a Secret of at most 1 MiB, where its size doubles. */
 const mostChartBytes = 300_000;
 
 const missing = whyMissing(['helm']) ?? (hasProgram('buildah') ? null : 'buildah not found');

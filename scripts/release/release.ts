@@ -14,7 +14,7 @@ const allParts: readonly Part[] = [packNpmPackage, packChart, buildServerPackage
 
 /** Writes a release into an empty folder. If a part fails, the folder is empty again. */
 export async function writeRelease(folder: string, parts = allParts): Promise<void> {
-  // The same for all parts.
+  // All parts get the same timestamp.
   process.env['BUILD_TIMESTAMP'] ??= new Date().toISOString();
   const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-release-'));
   fs.mkdirSync(folder, { recursive: true });

@@ -1,6 +1,6 @@
 import { listProjectFiles, readProjectFile } from '../project-files.ts';
 
-/** The version in `package.json`. All that is released has it. */
+/** Returns the version in `package.json`, which all release artifacts share. */
 export function projectVersion(): string {
   return (JSON.parse(readProjectFile('package.json')) as { readonly version: string }).version;
 }
@@ -9,7 +9,7 @@ export function projectVersion(): string {
 const stated =
   /(?<=^(?:version|appVersion): |^ARG VERSION=|^ +tag: |traffic-monitor(?:-operator|-ts)?[-_:@])\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)[.\d]*)?/gm;
 
-/** The text with this version instead of the one that it states. */
+/** Replaces the project's version wherever the text states it. */
 export const withVersion = (text: string, version: string): string => text.replace(stated, version);
 
 /**

@@ -1,9 +1,9 @@
 const { KUBECONFIG = '' } = process.env;
 
-/** The kubeconfig of an existing cluster; null: the tests start their own on this machine. */
+/** The kubeconfig of an external cluster, or null if the tests start a local one. */
 export const foundCluster: string | null = KUBECONFIG === '' ? null : KUBECONFIG;
 
-/** Why a test is skipped on an existing cluster, which it also prints; false: it is not skipped. */
+/** On an external cluster, prints and returns the reason to skip a test. Otherwise returns false. */
 export function spared(what: string): string | false {
   if (foundCluster === null) return false;
   const reason = `not done to a cluster that KUBECONFIG names (${foundCluster})`;

@@ -27,7 +27,7 @@ const guardProgram = path.join(import.meta.dirname, 'guard.ts');
 /** The result of the checks before anything is changed. */
 interface Findings {
   readonly settings: FoundSettings;
-  /** With all variables that the commands in the kubeconfig need. */
+  /** Includes the variables that the kubeconfig's credential plugins need. */
   readonly environment: NodeJS.ProcessEnv;
   readonly tools: FoundTools;
   readonly hostAddress: string;
@@ -36,9 +36,9 @@ interface Findings {
 }
 
 /**
- * An existing cluster of another owner. The test creates everything in its own namespace, and the definition
- * of TrafficMonitorGroup if it does not exist. A guard removes both, even if this program is killed. Requests
- * to pods and Services go through the API server, because their addresses may not be reachable from here.
+ * An external cluster. The test creates only its own namespace and, if missing, the CRD. A guard removes
+ * both, even if this process is killed. Requests to pods and Services go through the API server's proxy,
+ * because their addresses may be unreachable from here.
  */
 export class FoundCluster implements ProvingCluster {
   readonly own = null;
@@ -142,7 +142,7 @@ export class FoundCluster implements ProvingCluster {
     return nextImage ?? image;
   }
 
-  /** The tests do not wait for nodes of another owner. */
+  /** The tests do not wait for the nodes of an external cluster. */
   async isWhole(): Promise<boolean> {
     return true;
   }
@@ -151,7 +151,7 @@ export class FoundCluster implements ProvingCluster {
     return untilHolds(what, check, limitMs, () => this.#describePods());
   }
 
-  /** For the error message, because the namespace is deleted before anybody can look at it. */
+  /** Describes the pods for the error message, because the namespace is deleted right afterwards. */
   async #describePods(): Promise<string> {
     const pods = await this.admin.list(`/api/v1/namespaces/${this.namespace}/pods`);
     return `pods in ${this.namespace}: ${pods.map(describePod).join(', ') || 'none'}`;

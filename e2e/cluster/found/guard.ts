@@ -1,6 +1,6 @@
 /**
- * Watches a program that runs tests on an existing cluster, and removes what it has created when it ends in
- * any way: `guard.ts RUN NAMESPACE`, with its KUBECONFIG.
+ * Removes what a test run created on an external cluster, however the run ends. Usage: `guard.ts RUN
+ * NAMESPACE`, with the run's KUBECONFIG.
  */
 import { findCluster } from '../../../operator/kube/kube-config.ts';
 import { Rest } from '../../api/rest.ts';
@@ -11,7 +11,7 @@ const [id = '', namespace = ''] = process.argv.slice(2);
 const ownerGone = new Promise<void>((resolve) => {
   process.once('disconnect', resolve);
 });
-// Ctrl-C is meant for the program that it watches.
+// Ctrl-C is meant for the test process.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
 
 if (process.connected) {

@@ -4,9 +4,8 @@ import net from 'node:net';
 import os from 'node:os';
 
 /**
- * The address at which pods reach this machine: `wanted`, otherwise the one that this machine uses for the
- * API server. @throws {Error} that says what to set when it is no address of this machine, or pods cannot
- * reach it
+ * Returns the address at which pods reach this host: `wanted`, or else its source address towards the API
+ * server. Throws if the address is not local or pods cannot reach it.
  */
 export async function hostAddress(server: string, wanted: string | null): Promise<string> {
   if (wanted === null) return usable(await addressTowards(server), 'the API server is reached from');
@@ -19,7 +18,7 @@ export async function hostAddress(server: string, wanted: string | null): Promis
 /** This sends no packet: the system only chooses the route. */
 async function addressTowards(server: string): Promise<string> {
   const { hostname, port, protocol } = new URL(server);
-  // In a URL, IPv6 addresses have brackets.
+  // URLs put IPv6 addresses in brackets.
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
   const socket = createSocket(net.isIPv6(host) ? 'udp6' : 'udp4');
   try {

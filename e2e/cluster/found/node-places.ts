@@ -10,7 +10,7 @@ interface NodeStatus {
   readonly conditions?: readonly { readonly type: string; readonly status: string }[];
 }
 
-/** The nodes that accept any pod, ordered so that neighbours are in different zones if there are several. */
+/** Returns the schedulable nodes, alternating between zones. */
 export function nodePlaces(nodes: readonly KubeObject[]): readonly ProvingNode[] {
   const zones = new Map<string, ProvingNode[]>();
   for (const node of nodes.filter(isOpen)) {

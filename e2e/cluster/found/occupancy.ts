@@ -12,9 +12,9 @@ const operators =
   '/apis/apps/v1/deployments?labelSelector=app.kubernetes.io%2Fname%3Dtraffic-monitor-operator';
 
 /**
- * Checks that no other user has this operator in the cluster. @returns whether the definition of
- * TrafficMonitorGroup has to be created
- * @throws {Error} that names the objects of another user
+ * Checks that the cluster does not already run this operator.
+ * @returns true if the CRD must be installed
+ * @throws {Error} listing the objects in use
  */
 export async function needsDefinition(admin: Rest): Promise<boolean> {
   const definition = await admin.get(definitionPath);

@@ -21,11 +21,7 @@ interface ContainerStatus {
   };
 }
 
-/**
- * Runs a pod that sends a request to this machine, so that a missing image or a firewall is reported as such.
- *
- * @throws {Error} that names the problem
- */
+/** Runs a pod that calls this host, so that a missing image or a firewall fails early with a clear error. */
 export async function probe(
   admin: Rest,
   { namespace, image, hostAddress }: { namespace: string; image: ClusterImage; hostAddress: string },

@@ -1,19 +1,19 @@
-/** Settings for tests on an existing cluster. */
+/** Settings for tests on an external cluster. */
 export interface FoundSettings {
   /** One or more files, as in Kubernetes' own clients. */
   readonly kubeconfig: string;
   readonly image: string;
-  /** File with the credentials of its registry in docker's format; null: none are needed. */
+  /** A Docker config file with registry credentials, or null if none are needed. */
   readonly pullConfig: string | null;
-  /** Another build of the image, for upgrades; null: there is none. */
+  /** Another build of the image to upgrade to, if there is one. */
   readonly nextImage: string | null;
-  /** The address at which pods reach this machine; null: find it out. */
+  /** The address at which pods reach this host, or null to detect it. */
   readonly hostAddress: string | null;
 }
 
 const example = 'registry.example.net/traffic-monitor-operator:e2e';
 
-/** Reads them from the environment. @throws {Error} that says what to do when something is missing */
+/** Reads the settings from the environment. Throws with instructions if one is missing. */
 export function foundSettings(environment: Readonly<Record<string, string | undefined>>): FoundSettings {
   const { KUBECONFIG = '', E2E_IMAGE = '' } = environment;
   const optional = (name: string): string | null => environment[name] || null;

@@ -18,10 +18,7 @@ export async function createRunNamespace(admin: Rest, { id, namespace }: Run): P
   await admin.create('/api/v1/namespaces', { metadata: { name: namespace, labels } });
 }
 
-/**
- * Removes everything that a run has created: its namespace, and the definition if its release has created it.
- * Nothing else is removed. @throws {Error} that says what is left when the removal takes too long
- */
+/** Removes the run's namespace, and the CRD if the run's release installed it. Throws on a timeout. */
 export async function removeTraces(admin: Rest, { id, namespace }: Run): Promise<void> {
   const path = `/api/v1/namespaces/${namespace}`;
   const groups = `${allGroups.replace('/trafficmonitorgroups', '')}/namespaces/${namespace}/trafficmonitorgroups`;

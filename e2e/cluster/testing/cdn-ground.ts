@@ -21,9 +21,8 @@ const noPods = 'no-new-pods';
 export const intervals = { health: 1000, stat: 5000, peers: 1000, trafficOps: 500, timeout: 1500 };
 
 /**
- * Longest time until all monitors know that a cache has failed, or works again, in ms: time to the next poll,
- * the timeout of that poll, two peer intervals (within its group, and between groups), and the time until
- * results are processed.
+ * The deadline for all monitors to report that a cache failed or recovered: one poll interval, the poll
+ * timeout, two peer intervals (within and between groups) and processing time.
  */
 export const boundMs = intervals.health + intervals.timeout + 2 * intervals.peers + 500;
 
@@ -35,7 +34,7 @@ export interface Pod extends KubeObject {
   };
 }
 
-/** The parts of a monitor's answer about groups and caches that tests need. */
+/** The fields of `/api/monitor-groups` that tests use. */
 export interface GroupsView {
   readonly revision: number;
   readonly caches: Readonly<
@@ -98,14 +97,14 @@ export class CdnGround {
     return this.cluster.namespace;
   }
 
-  /** For faults of nodes and the control plane. @throws {Error} on a cluster of another owner */
+  /** The local cluster, for node and control plane faults. Throws on an external cluster. */
   get ownCluster(): Cluster {
     const { own } = this.cluster;
     if (own === null) throw new Error('this is done to a cluster of our own only, and this one was found');
     return own;
   }
 
-  /** Start time of `helm install`: steady ms. */
+  /** The start of `helm install`, on the monotonic clock. */
   get installBeganMs(): number {
     return this.#installBeganMs;
   }
@@ -167,7 +166,7 @@ export class CdnGround {
     };
   }
 
-  /** @param node for its pods; undefined: any node */
+  /** Creates or updates a group, with its pods pinned to `node` if one is given. */
   async applyGroup(name: string, node: ProvingNode | undefined, location: CachegroupName): Promise<void> {
     const placed = node === undefined ? {} : { nodeSelector: { 'kubernetes.io/hostname': node.hostname } };
     await this.cluster.admin.apply(`${this.#groups}/${name}`, {
@@ -210,8 +209,8 @@ export class CdnGround {
   }
 
   /**
-   * Allows no new pods in the namespace, so that a deleted one stays away. It uses a quota, because that
-   * needs no rights on nodes. @returns a function that allows new pods again
+   * Blocks new pods in the namespace, so that deleted ones stay away. A quota needs no rights on nodes.
+   * @returns a function that lifts the block
    */
   async refuseNewPods(): Promise<() => Promise<void>> {
     const quotas = `${this.#core}/resourcequotas`;
@@ -224,7 +223,7 @@ export class CdnGround {
     return () => this.cluster.admin.delete(`${quotas}/${noPods}`);
   }
 
-  /** Kills all pods of a group at once. */
+  /** Kills all pods of a group, with no grace period. */
   async killPodsOf(group: string): Promise<void> {
     const pods = this.podsOf(group).map(({ metadata }) => metadata.name);
     const now = { gracePeriodSeconds: 0 };
@@ -235,14 +234,14 @@ export class CdnGround {
     return JSON.parse((await this.askPod(pod, '/api/monitor-groups')).text) as GroupsView;
   }
 
-  /** Whether each monitor of the group polls this cache itself. */
+  /** Returns true if every monitor of the group polls this cache directly. */
   async polls(group: string, cache: CacheName): Promise<boolean> {
     const pods = this.podsOf(group);
     const views = await Promise.all(pods.map(({ metadata }) => this.groupsView(metadata.name)));
     return views.length > 0 && views.every(({ caches }) => caches[cache]?.direct === true);
   }
 
-  /** A monitor for the sampler. Like a router, it is used only while its pod is ready. */
+  /** Wraps a pod for the sampler, which like a router queries it only while it is ready. */
   sampled(pod: string): SampledMonitor {
     return {
       name: pod,
@@ -276,7 +275,7 @@ export class CdnGround {
   }
 }
 
-/** Pods stay on a node that is down, so that the operator has to act and not Kubernetes. */
+/** Keeps pods on a dead node, so that the operator has to react rather than Kubernetes. */
 const unreachable = ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready'].map((key) => ({
   key,
   operator: 'Exists',

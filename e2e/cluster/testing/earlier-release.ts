@@ -21,7 +21,7 @@ export async function buildEarlierRelease(commit: string): Promise<EarlierReleas
   const program = `
     import { programArchive } from '${sources}/e2e/cluster/program-image.ts';
     console.log(await programArchive());`;
-  // With a cache of its own: its image would replace the present one.
+  // Use a separate cache, or its image would replace the current one.
   const cache = `TRAFFIC_MONITOR_OPERATOR_CACHE=${folder}/cache`;
   const output = await run('env', cache, process.execPath, '--input-type=module', '--eval', program);
   return {

@@ -25,12 +25,12 @@ const kinds = [
 /** Objects that Kubernetes itself creates in every namespace. */
 const everywhere: ReadonlySet<string> = new Set(['ConfigMap kube-root-ca.crt', 'ServiceAccount default']);
 
-/** Kinds and names of objects that a release may leave: our definitions, and the objects in the namespace. */
+/** Lists the objects that a release could leave behind: our CRDs and everything in the namespace. */
 export async function inventory(cluster: ProvingCluster): Promise<readonly string[]> {
   return [...(await objectsWithIds(cluster)).keys()];
 }
 
-/** The same with the uid of each object. */
+/** Returns the same objects, each with its uid. */
 export async function objectsWithIds({
   admin,
   namespace,
@@ -41,7 +41,7 @@ export async function objectsWithIds({
       found.push([`CustomResourceDefinition ${metadata.name}`, metadata.uid]);
   }
   for (const [kind, path, plural] of kinds) {
-    // 404: this kind does not exist before its definition is created.
+    // A kind returns 404 until its CRD exists.
     const { status, body } = await admin.ask('GET', `${path}/namespaces/${namespace}/${plural}`);
     if (status !== 404 && status !== 200) throw new Error(`${plural} cannot be listed: status ${status}`);
     const { items = [] } = (body ?? {}) as { readonly items?: readonly KubeObject[] };

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 
 const LOOK_EVERY_MS = 50;
 
-/** Stores in the first number the longest time that it waited for a processor. */
+/** Worker code that records its longest wait for a CPU. */
 const watch = `
   const { workerData: longestMs } = require('node:worker_threads');
   let lastMs = performance.now();
@@ -14,15 +14,13 @@ const watch = `
 `;
 
 /**
- * How long this machine makes normal programs wait, monitors among them. The test process cannot measure this
- * itself, because it has a higher priority (`goFirst`). Threads that it starts afterwards have the normal
- * one.
+ * Measures how long normal processes, such as monitors, wait for a CPU on this host. The test process runs at
+ * a higher priority, so it uses a worker thread, which gets the normal one.
  */
 export class MachineHoldUps {
   readonly #longestMs = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT));
   readonly #worker = new Worker(watch, { eval: true, workerData: this.#longestMs });
 
-  /** ms */
   get longestMs(): number {
     return this.#longestMs[0] ?? 0;
   }

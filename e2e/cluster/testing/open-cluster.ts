@@ -6,12 +6,12 @@ import type { ProvingCluster } from '../proving-cluster.ts';
 import { whyNoCluster } from '../requirements.ts';
 import { OwnCluster } from './own-cluster.ts';
 
-/** Why there is no cluster for the tests; null: there is one. */
+/** Returns the reason why no cluster is available, or null if one is. */
 export function whyNoProvingCluster(): string | null {
   return foundCluster === null ? whyNoCluster() : whyMissing(programSets.found);
 }
 
-/** The cluster that `KUBECONFIG` names, otherwise a new one of this program. */
+/** Opens the cluster that `KUBECONFIG` names, or starts a local one. */
 export async function openCluster(): Promise<ProvingCluster> {
   if (foundCluster === null) return OwnCluster.open();
   const { missing, tools } = findTools(programSets.found);

@@ -10,7 +10,7 @@ import type { Asking, ClusterImage, ProvingCluster, ProvingNode } from '../provi
 const nextTag = 'e2e-next';
 const restricted = { 'pod-security.kubernetes.io/enforce': 'restricted' };
 
-/** The cluster of three nodes on this machine. It exists only for the tests. */
+/** The three-node cluster that the tests start on this host. */
 export class OwnCluster implements ProvingCluster {
   readonly own: Cluster;
   readonly namespace = 'cdn';
@@ -24,8 +24,8 @@ export class OwnCluster implements ProvingCluster {
   }
 
   /**
-   * @param version of Kubernetes; default: the newest
-   * @param archive of the image; default: it is built if its content has changed
+   * @param version the Kubernetes version; defaults to the newest
+   * @param archive the image archive; defaults to a build of the current sources
    */
   static async open(version?: KubernetesVersion, archive?: string): Promise<OwnCluster> {
     return new OwnCluster(await Cluster.up([archive ?? (await programArchive())], version));
@@ -56,7 +56,7 @@ export class OwnCluster implements ProvingCluster {
     return (path, timeoutMs) => ask({ host: address, port, path, timeoutMs });
   }
 
-  /** Through the kube-proxy of a node, with a new connection for each request. */
+  /** Goes through a node's kube-proxy, with a new connection for each request. */
   async reachService(name: string, port: number): Promise<Asking | null> {
     const service = await this.admin.get(`/api/v1/namespaces/${this.namespace}/services/${name}`);
     const host = (service?.['spec'] as { readonly clusterIP?: string } | undefined)?.clusterIP;

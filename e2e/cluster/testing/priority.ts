@@ -2,10 +2,8 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 
 /**
- * Gives this process priority over all others of the machine, if it has the right. It simulates the caches
- * and measures. In production, caches share no processors with monitors; but here, all caches are silent
- * while this process waits for a processor. Its child processes have normal priority: otherwise Helm would
- * run before the monitors.
+ * Gives this process real-time priority if permitted. It simulates all caches, so they all go silent while it
+ * waits for a CPU. Children keep the normal priority, or Helm would starve the monitors.
  */
 export function goFirst(): void {
   // Without the program or without root, it keeps the normal priority.
@@ -13,8 +11,8 @@ export function goFirst(): void {
 }
 
 /**
- * Gives a program with its own session the same share of the machine as the pods of a node. It simulates
- * another machine, and would otherwise be the last to answer while pods start.
+ * Gives a detached process the CPU share of a node's pods. It simulates another machine, and would otherwise
+ * starve while pods start.
  */
 export function goBesidePods(pid: number): void {
   try {

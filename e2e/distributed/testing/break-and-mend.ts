@@ -3,15 +3,12 @@ import { sleep } from '../../../common/testing/waiting.ts';
 import type { Truth } from './truth.ts';
 
 const EVERY_MS = 200;
-/** Goes from cache to cache in steps of a prime number, so that neighbours do not fail together. */
+/** A prime step, so that neighbouring caches do not fail together. */
 const STRIDE = 7;
-/** Each cache is broken for twice this many turns: 12 s, longer than any monitor may need to notice it. */
+/** Each cache stays broken for twice this many steps (12 s), longer than any monitor needs to notice. */
 const MOST_BROKEN = 30;
 
-/**
- * Breaks one cache after the other. When 30 are broken, it repairs the oldest first. At the end all caches
- * work.
- */
+/** Keeps breaking caches, and restores the oldest when 30 are broken. Restores all at the end. */
 export async function breakAndMend(
   truth: Truth,
   caches: readonly CacheName[],

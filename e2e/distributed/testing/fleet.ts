@@ -22,7 +22,7 @@ export interface FleetOptions {
   readonly membersEach: number;
   readonly redundancy: Redundancy;
   readonly monitorCfg?: Readonly<Record<string, unknown>>;
-  /** Traffic Ops of single groups; the others use that of the CDN. */
+  /** Overrides the CDN's Traffic Ops, keyed by group name. */
   readonly trafficOps?: ReadonlyMap<string, SimulatedTrafficOps>;
 }
 
@@ -31,7 +31,7 @@ export type Owners = ReadonlyMap<GroupName, readonly CachegroupName[]>;
 /** Groups of monitors of one simulated CDN. The test writes their assignment documents. */
 export class Fleet {
   readonly monitors: readonly FleetMonitor[];
-  /** Of the next assignment. */
+  /** The redundancy of the next assignment. */
   redundancy: Redundancy;
   readonly #t: TestContext;
   readonly #cdn: SimulatedCdn;
@@ -84,7 +84,7 @@ export class Fleet {
     return fleet;
   }
 
-  /** Writes the next revision for every group; each file is replaced in one step. */
+  /** Writes the next revision for every group, replacing each file atomically. */
   assign(owners: Owners, handovers: readonly Handover[] = []): void {
     this.#revision++;
     for (const { group, folder } of this.monitors) {
@@ -98,7 +98,7 @@ export class Fleet {
     return this.#revision;
   }
 
-  /** Kills a monitor at once. */
+  /** Sends SIGKILL to a monitor and waits for its exit. */
   async kill(monitor: FleetMonitor): Promise<void> {
     monitor.child.signal('SIGKILL');
     await monitor.child.ended;
@@ -112,7 +112,7 @@ export class Fleet {
     await Promise.all(this.monitors.map(({ folder, child }) => folder.untilOpen(child)));
   }
 
-  /** Waits until every monitor that runs follows the last assignment. */
+  /** Waits until every running monitor has applied the last assignment. */
   async untilAssigned(): Promise<void> {
     for (const { name, folder, child } of this.monitors) {
       await until(`${name} to have assignment ${this.#revision}`, async () => {

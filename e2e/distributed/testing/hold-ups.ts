@@ -1,8 +1,8 @@
 const LOOK_EVERY_MS = 50;
 
 /**
- * Measures how long this program was held up. During that time it serves no cache and reads no clock, so what
- * happens then is not the monitors' fault.
+ * Measures event loop stalls of this process. Simulated caches do not answer during a stall, so failures in
+ * that time are not the monitors' fault.
  */
 export class HoldUps {
   #lastMs = performance.now();
@@ -11,7 +11,7 @@ export class HoldUps {
   readonly #toleratedMs: number;
   readonly #timer: NodeJS.Timeout;
 
-  /** @param toleratedMs shorter hold-ups make no poll of a simulated cache fail */
+  /** @param toleratedMs the longest stall that cannot make a poll fail */
   constructor(toleratedMs: number) {
     this.#toleratedMs = toleratedMs;
     this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
@@ -21,17 +21,17 @@ export class HoldUps {
     clearInterval(this.#timer);
   }
 
-  /** End of the last hold-up that made polls fail; steady ms. */
+  /** The end of the last stall that could make polls fail, on the monotonic clock. */
   get endedMs(): number {
     return this.#endedMs;
   }
 
-  /** The longest since the last one was taken, in ms. */
+  /** The longest stall since the last reset. */
   get longestMs(): number {
     return this.#longestMs;
   }
 
-  /** The longest since the last call, in ms. */
+  /** Returns the longest stall and resets it. */
   takeLongestMs(): number {
     const longestMs = this.#longestMs;
     this.#longestMs = 0;

@@ -15,14 +15,14 @@ const EVERY_MS = 100;
 export class KnownVerdicts {
   readonly #cdn: SimulatedCdn;
   readonly #fleet: Fleet;
-  /** What all monitors have reported. */
+  /** The availability that all monitors have agreed on. */
   readonly #known = new Map<CacheName, boolean>();
   readonly #loops: readonly Promise<void>[];
   readonly #wrongs: string[] = [];
   #answers = 0;
   #isStopped = false;
 
-  /** @param victim the only monitor that may fail to answer; absent: none may */
+  /** @param victim the only monitor that may fail to answer, if any */
   constructor(t: TestContext, cdn: SimulatedCdn, fleet: Fleet, victim?: FleetMonitor) {
     t.after(() => {
       this.#isStopped = true;
@@ -37,7 +37,7 @@ export class KnownVerdicts {
     for (const { name } of this.#cdn.world.caches) await this.#untilKnown(name, true);
   }
 
-  /** Changes a cache, and waits until all monitors that run report it like this. */
+  /** Changes a cache, and waits until all running monitors report the expected availability. */
   async turn(cache: CacheName, state: Partial<CacheState>, isAvailable: boolean): Promise<void> {
     this.#known.delete(cache);
     await this.#cdn.farm.update(cache, state);
@@ -55,7 +55,7 @@ export class KnownVerdicts {
   async #untilKnown(cache: CacheName, isAvailable: boolean): Promise<void> {
     await until(`all monitors to report that ${cache} is ${isAvailable ? 'up' : 'down'}`, async () => {
       assert.deepEqual(this.#wrongs, []);
-      // One after another: while an owner of the cache has the old verdict, others may get it from there again.
+      // Check in sequence: a monitor may relearn the old verdict from an owner that still has it.
       for (const { folder, child } of this.#fleet.monitors)
         if (child.running && (await folder.states())[cache]?.isAvailable !== isAvailable) return false;
       return true;

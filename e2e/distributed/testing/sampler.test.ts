@@ -45,12 +45,12 @@ test('a healthy cache may be reported as unavailable only if this program, which
     while (performance.now() < endMs);
     await until('the hold-up to be noticed', () => sampler.stalledMs > 200);
     isAvailable = false;
-    // The first of these may have been read before the change; the second is judged when the third comes.
+    // The next response may predate the change, and the second is checked only once the third arrives.
     const judged = sampler.answers + 3;
     await until('more answers', () => sampler.answers >= judged);
     return sampler;
   };
-  // A hold-up that is much shorter than the polls' timeout makes no poll fail.
+  // A stall much shorter than the poll timeout excuses nothing.
   assert.equal((await sampled(3_600_000)).wrongs.length, 1);
   assert.equal((await sampled(400)).wrongs.length, 0);
 });

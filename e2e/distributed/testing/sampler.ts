@@ -9,9 +9,9 @@ const EVERY_MS = 100;
 /** A monitor that a sampler checks. */
 export interface SampledMonitor {
   readonly name: string;
-  /** Its CrStates; null: skip it now, because a Service would send no requests to it. */
+  /** Fetches its CrStates, or returns null if a Service would not route to it now. */
   read(): Promise<{ readonly status: number; readonly text: string } | null>;
-  /** All that it knows about a cache, to find out why it was wrong. */
+  /** Fetches its details for a cache, to debug a wrong verdict. */
   explain(cache: CacheName): Promise<string>;
 }
 
@@ -19,44 +19,36 @@ export interface SamplerOptions {
   readonly monitors: readonly SampledMonitor[];
   readonly truth: Pick<Truth, 'brokenForMs' | 'workingForMs'>;
   readonly caches: readonly CacheName[];
-  /**
-   * A cache must be reported as available when it has worked for this long plus the time that this program
-   * was held up.
-   */
+  /** A cache must be reported available after being healthy for this long, plus any stall of this process. */
   readonly recoveredAfterMs: number;
-  /** How long monitors wait for an answer of a cache. */
+  /** The monitors' timeout for a cache poll. */
   readonly pollTimeoutMs: number;
-  /**
-   * The time in which no monitor polled a cache because its monitors were down; null or absent: there was
-   * none.
-   */
+  /** Returns the period in which a cache was not polled because its monitors were down, if any. */
   readonly unseen?: (cache: CacheName) => Unseen | null;
 }
 
-/** A period in which no monitor polled the cache, so its last verdict stayed. Steady clock, in ms. */
+/** A period in which no monitor polled a cache, so its last verdict stayed. Monotonic times. */
 export interface Unseen {
   readonly fromMs: number;
-  /** Infinity: it has not ended. */
+  /** Infinity while the period lasts. */
   readonly untilMs: number;
 }
 
 /** Reads CrStates of all monitors continuously, like routers, and compares each answer with the truth. */
 export class Sampler {
-  /** Verdicts on single caches that were looked at. */
+  /** The number of cache verdicts checked. */
   verdicts = 0;
   answers = 0;
   /** Answers other than 200. */
   readonly refusals = new Map<string, number>();
-  /**
-   * Each answer that newly reports working caches as unavailable: when, which monitor, which caches, and why.
-   */
+  /** One line for each response that newly reports healthy caches unavailable. */
   readonly wrongs: string[] = [];
   /** Longest time that a broken cache was reported as available, in ms. */
   longestMs = 0;
   longestWhere = '';
   readonly #options: SamplerOptions;
   readonly #holdUps: HoldUps;
-  /** Which monitor is wrong about which cache now. */
+  /** The monitor and cache pairs whose verdict is currently wrong. */
   readonly #wrong = new Set<string>();
   #startMs = 0;
   #isStopped = false;
@@ -67,7 +59,7 @@ export class Sampler {
     this.#holdUps = new HoldUps(options.pollTimeoutMs / 2);
   }
 
-  /** Longest time that this program itself was held up, in ms: its clock may be wrong by this much. */
+  /** The longest stall of this process. Measured times may be off by this much. */
   get stalledMs(): number {
     return this.#holdUps.longestMs;
   }
@@ -77,7 +69,6 @@ export class Sampler {
     for (const monitor of this.#options.monitors) this.add(monitor);
   }
 
-  /** Adds a monitor. */
   add(monitor: SampledMonitor): void {
     this.#loops.push(this.#loop(monitor));
   }
@@ -161,10 +152,9 @@ export class Sampler {
 }
 
 /**
- * How long a state that has lasted for `forMs` was visible to monitors. If they could see it before the gap,
- * the gap does not count.
- *
- * @param noticeMs how long it may take to notice something
+ * Returns how long monitors could observe a state that has lasted `forMs`. A polling gap is ignored if they
+ * could notice the state before it.
+ * @param noticeMs the time that a monitor may take to notice a change
  */
 export function visibleForMs(
   forMs: number,

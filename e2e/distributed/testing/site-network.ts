@@ -5,15 +5,15 @@ import { closeServer, listenWidely, portOf } from '../../../sim/listening.ts';
 import type { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 import { SimulatedTrafficOps } from '../../../sim/traffic-ops.ts';
 
-/** `reset`: connections are refused at once. `silence`: nothing comes back. */
+/** `reset` rejects connections immediately; `silence` never answers. */
 export type Cut = 'reset' | 'silence';
 
 /**
- * The network between the monitors of one site and the caches. They get the same snapshot as all others, but
- * with another port: behind it is a relay to the caches, which can be cut for single cachegroups.
+ * The network between one site's monitors and the caches. The site's snapshot points to a relay, which can be
+ * cut for each cachegroup.
  */
 export class SiteNetwork {
-  /** For the monitors of this site. */
+  /** The Traffic Ops that this site's monitors use. */
   readonly trafficOps: SimulatedTrafficOps;
   /** Connections that were tried over cut paths. */
   refused = 0;
@@ -45,7 +45,7 @@ export class SiteNetwork {
     return network;
   }
 
-  /** Cuts the paths to all caches of a cachegroup, or mends them. */
+  /** Cuts the paths to a cachegroup, or restores them if `cut` is null. */
   set(cachegroup: CachegroupName, cut: Cut | null): void {
     for (const cache of this.#cdn.world.caches) {
       if (cache.cachegroup !== cachegroup) continue;
@@ -65,7 +65,7 @@ export class SiteNetwork {
     if (cut !== undefined) this.refused++;
     if (cut === 'reset') socket.resetAndDestroy();
     if (cut !== undefined) {
-      // Without reading, it would not notice that the monitor has given up.
+      // Keep reading, to notice when the monitor closes the connection.
       socket.resume();
       return;
     }

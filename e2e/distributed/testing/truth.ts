@@ -2,7 +2,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import type { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 
-/** The ways in which caches fail here: each is noticed by the next poll. */
+/** Cache failures that the next poll detects. */
 const faults: readonly Partial<CacheState>[] = [
   { httpStatus: 500 },
   { notAvailable: true },
@@ -20,7 +20,7 @@ const sound: Partial<CacheState> = {
   behaviour: { kind: 'healthy' },
 };
 
-/** Which caches of a simulated CDN work, and since when. Steady ms. */
+/** Tracks which simulated caches really work, and since when. Monotonic times. */
 export class Truth {
   readonly #cdn: SimulatedCdn;
   readonly #broken = new Map<CacheName, number>();
@@ -31,7 +31,7 @@ export class Truth {
     this.#cdn = cdn;
   }
 
-  /** Breaks a working cache, with another fault each time, or repairs a broken one. */
+  /** Breaks a healthy cache, cycling through the faults, or restores a broken one. */
   async turn(cache: CacheName): Promise<void> {
     this.changes++;
     if (this.#broken.has(cache)) {
@@ -45,13 +45,13 @@ export class Truth {
     }
   }
 
-  /** For how long it has been broken, in ms; null: it works. */
+  /** Returns how long the cache has been broken, or null if it works. */
   brokenForMs(cache: CacheName, nowMs: number): number | null {
     const sinceMs = this.#broken.get(cache);
     return sinceMs === undefined ? null : nowMs - sinceMs;
   }
 
-  /** For how long it has worked, in ms; null: it is broken. */
+  /** Returns how long the cache has worked, or null if it is broken. */
   workingForMs(cache: CacheName, nowMs: number): number | null {
     if (this.#broken.has(cache)) return null;
     return nowMs - (this.#mended.get(cache) ?? Number.NEGATIVE_INFINITY);

@@ -12,20 +12,18 @@ import { Desk } from './desk.ts';
 /** Name of the namespace, release and node that the commands may destroy. */
 const spare = 'spare';
 const group = 'emea';
-/** Called like one of a monitor. */
+/** Named like a monitor pod. */
 const pod = `tm-${group}-0`;
 const logPatienceMs = 60_000;
 /** Starts its own pod, which is called `compare`. */
 const comparison = /^kubectl run compare /;
 
-/** Runs the commands that match, or this single one, one after the other. */
+/** Runs the matching commands in sequence. */
 type Run = (which: RegExp | string) => Promise<void>;
 
 /**
- * Runs commands that change something, or that need a problem to look at. They run in their own namespace,
- * whose operator has ended forever, so they cannot harm the other tests.
- *
- * @returns the problems
+ * Runs the commands that change something or inspect a failure, and returns the problems. They run in a
+ * separate namespace without an operator, so they cannot affect other tests.
  */
 export async function changeThings(
   ground: CdnGround,
@@ -49,7 +47,7 @@ export async function changeThings(
     filling: { GROUP: group, NAME: group, NAMESPACE: spare, NODE: spare, POD: pod, RELEASE: spare },
   });
   const problems: string[] = [];
-  // The command for the log of a comparison needs a running one: a block of a document starts it.
+  // Reading a comparison's log needs a running comparison, which a code block in the docs starts.
   const blocks = commandsOf('e2e/chart/documents.itest.ts').map(({ text }) => text);
   const all = [...commands, ...blocks.filter((block) => comparison.test(block))];
   const left = new Set(all);
@@ -110,7 +108,9 @@ async function tryRelease({ cluster }: CdnGround, run: Run, groupsGone: Promise<
   await run(changingCommands.uninstall);
 }
 
-/** A group whose deletion never ends, with a StatefulSet that has the operator's name for it. */
+/**
+ * Runs the commands for a group that is stuck in deletion, with a StatefulSet named as the operator would.
+ */
 async function tryGroup({ cluster, cdn }: CdnGround, run: Run, commands: readonly string[]): Promise<void> {
   const { admin, namespace } = cluster;
   const sets = (where: string): string => `/apis/apps/v1/namespaces/${where}/statefulsets`;

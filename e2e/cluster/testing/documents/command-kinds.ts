@@ -1,9 +1,9 @@
-/** Whether a command only reads, and works without a problem in the cluster. */
+/** Returns true if the command is read-only and works on a healthy cluster. */
 export const onlyLooks = (command: string): boolean =>
   /^(curl|kubectl (auth|describe|exec|explain|get|logs|port-forward)) /.test(command) &&
   !/ job\/| --namespace default /.test(command);
 
-/** `Desk.open` has run it already. */
+/** Returns true if the command already ran when the shell was opened. */
 export const isDone = (command: string): boolean => command.includes('set-context');
 
 /** The commands that `changeThings` runs. It prepares the cluster for each kind. */

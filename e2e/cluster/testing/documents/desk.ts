@@ -12,7 +12,7 @@ import type { ProvingCluster } from '../../proving-cluster.ts';
 
 const againAfterMs = 500;
 
-/** How to replace the examples of the documents by real values. */
+/** Real values for the placeholders in the docs. */
 export interface Meaning {
   /** Names in the examples. */
   readonly names: readonly (readonly [written: string, here: string])[];
@@ -21,7 +21,7 @@ export interface Meaning {
   readonly hosts?: readonly string[];
 }
 
-/** The shell of an administrator with kubectl and helm. Its context has the namespace of a release. */
+/** An administrator's shell with kubectl and helm, set to the namespace of a release. */
 export class Desk {
   readonly shell: Shell;
   readonly #meaning: Meaning;
@@ -31,7 +31,7 @@ export class Desk {
     this.#meaning = meaning;
   }
 
-  /** Sets the namespace of `meaning` with the command in the documents. */
+  /** Opens the shell and sets its namespace with the command from the docs. */
   static async open(cluster: ProvingCluster, meaning: Meaning): Promise<Desk> {
     const { tools, missing } = findTools(programSets.found);
     if (tools === null) throw new Error(missing);
@@ -50,7 +50,7 @@ export class Desk {
     return desk;
   }
 
-  /** The command with the real values. */
+  /** Returns the command with real values filled in. */
   here(command: string): string {
     const { names, filling } = this.#meaning;
     return fillIn(
@@ -60,9 +60,8 @@ export class Desk {
   }
 
   /**
-   * Runs a command, which has to succeed and to print something. Retries for `patienceMs`.
-   *
-   * @returns the problem; null: none
+   * Runs a command until it succeeds and prints something, for at most `timeoutMs`.
+   * @returns the problem, or null on success
    */
   async attempt(command: string, patienceMs = 0): Promise<string | null> {
     const endMs = performance.now() + patienceMs;
@@ -88,7 +87,7 @@ export class Desk {
   }
 }
 
-/** All variables that the commands in a kubeconfig may need, but with another home folder. */
+/** Inherits the variables that credential plugins may need, but keeps caches and settings in `folder`. */
 function environmentOf(folder: string, kubeconfig: string): Readonly<Record<string, string>> {
   const inherited = Object.entries(process.env).filter(
     (entry): entry is [string, string] => entry[1] !== undefined,

@@ -6,11 +6,7 @@ import { changeThings } from './changing.ts';
 import { isDone, onlyLooks } from './command-kinds.ts';
 import { lookAround } from './looking.ts';
 
-/**
- * Runs every command in the running text of documents, next to a healthy release that stays healthy.
- *
- * @returns the problems, one line each
- */
+/** Runs every inline command in the docs without harming the release. Returns one line per problem. */
 export async function tryInlineCommands(ground: CdnGround): Promise<readonly string[]> {
   const startMs = performance.now();
   const commands = commandsOf('e2e/cluster/faults.itest.ts')

@@ -8,16 +8,13 @@ import { restrictedPod } from '../../restricted-pod.ts';
 import type { CdnGround } from '../cdn-ground.ts';
 import { Desk, type Meaning } from './desk.ts';
 
-/**
- * Name of a pod that restarts again and again because its files are missing: it gives some commands a log to
- * read.
- */
+/** A pod that crash-loops because its files are missing, so that some commands have a log to read. */
 const troubled = 'troubled';
 const atOnce = 3;
 const patienceMs = 60_000;
 const graceMs = 2000;
 
-/** The real values for the documents' examples. @param port of the monitors on this machine */
+/** Returns real values for the placeholders in the docs. `port` is the local forwarded port. */
 function meaningOf({ cluster, cdn }: CdnGround, port: number): Meaning {
   const { namespace } = cluster;
   const [cache] = cdn.world.caches;
@@ -71,7 +68,7 @@ export async function lookAround(ground: CdnGround, commands: readonly string[])
   }
 }
 
-/** Runs a few at the same time. */
+/** Runs a few commands at a time. */
 async function inTurns(
   commands: readonly string[],
   attempt: (command: string) => Promise<string | null>,

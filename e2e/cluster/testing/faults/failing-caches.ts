@@ -5,14 +5,14 @@ import type { Asking } from '../../proving-cluster.ts';
 import { boundMs, intervals } from '../cdn-ground.ts';
 import { RouterView } from './router-view.ts';
 
-/** What a router sees of a CDN while one cache after the other fails and recovers. */
+/** A router's view of a CDN whose caches keep failing and recovering. */
 export interface FailingCaches {
   readonly view: RouterView;
-  /** Repairs all caches, and lets no more fail. Can be called again. */
+  /** Restores all caches and stops breaking them. Idempotent. */
   mend(): Promise<void>;
 }
 
-/** Starts both. @param ask sends requests to the Service */
+/** Starts breaking caches and sampling CrStates through `ask`. */
 export function watchFailingCaches(cdn: SimulatedCdn, ask: Asking): FailingCaches {
   const truth = new Truth(cdn);
   const caches = cdn.world.caches.map(({ name }) => name);

@@ -1,26 +1,26 @@
 import type { Length, Stage } from './stage.ts';
 
-/** Requests that routers may lose, because nothing can prevent it: those to a monitor that has just ended. */
+/** The unavoidable request failures: those sent to a monitor that has just died. */
 export interface Allowed {
   /** Share of the requests that may get no answer, 0 to 1. */
   readonly share: number;
-  /** How long after the start of the fault this is allowed, in ms. */
+  /** The time after the start of the fault in which failures are allowed. */
   readonly withinMs: number;
 }
 
 export const nothing: Allowed = { share: 0, withinMs: 0 };
 
-/** Something that happens to a CDN's monitors, operator or cluster. */
+/** A disruption of the monitors, the operator, Traffic Ops or the cluster. */
 export interface Fault {
   readonly name: string;
-  /** What happens and how it is undone, for people. */
+  /** Describes the fault and its recovery for the report. */
   readonly about: string;
-  /** Monitors end during the fault, and others may wait for the answer of one that has just ended. */
+  /** Monitors stop during the fault, so peer polls may run into their timeout. */
   readonly takesMonitors?: true;
-  /** Affects nodes, processes or the control plane, so it is skipped on a cluster of another owner. */
+  /** Affects nodes, processes or the control plane, so it is skipped on an external cluster. */
   readonly onlyOnOwn?: true;
-  /** Left out: in both forms. */
+  /** Restricts the fault to the short or the full run. */
   readonly only?: Length;
-  /** Starts the fault and undoes it, also after an error. @returns what routers may lose */
+  /** Injects the fault and reverts it, even after an error. Returns the failures that are allowed. */
   run(stage: Stage, length: Length): Promise<Allowed>;
 }

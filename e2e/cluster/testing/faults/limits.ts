@@ -2,7 +2,7 @@ import { boundMs } from '../cdn-ground.ts';
 import type { Allowed, Fault } from './fault.ts';
 import type { Sight } from './router-view.ts';
 
-/** Each turn may wait for a monitor that has just ended: `http_timeout_ms`. */
+/** Each of the two peer hops may wait `http_timeout_ms` for a dead monitor. */
 const goneMs = 2 * 2000;
 
 /** The result of one fault. */
@@ -10,11 +10,11 @@ export interface Row {
   readonly fault: Fault;
   readonly allowed: Allowed;
   readonly sight: Sight;
-  /** From its beginning until everything had settled, in ms. */
+  /** The time from the start of the fault until everything settled. */
   readonly tookMs: number;
 }
 
-/** Problems that a router noticed; empty if there are none. */
+/** Lists the limits that a fault exceeded. */
 export function problemsOf(row: Row): readonly string[] {
   const { sight, fault } = row;
   const { share, withinMs } = row.allowed;

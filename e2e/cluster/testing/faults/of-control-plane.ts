@@ -8,7 +8,7 @@ export const faultsOfControlPlane: readonly Fault[] = [
     async run(stage, length) {
       await stage.scaleOperator(0);
       try {
-        // Monitors without an operator do nothing that takes longer than a minute.
+        // No monitor timer that depends on the operator is longer than a minute.
         await sleep(length === 'full' ? 180_000 : 15_000);
       } finally {
         await stage.scaleOperator(2);

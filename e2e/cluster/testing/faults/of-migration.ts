@@ -100,7 +100,7 @@ async function recordOfService(stage: Stage): Promise<WorldMonitor> {
   };
 }
 
-/** @throws {Error} with its report when the two disagree for too long */
+/** Runs the comparison program. Throws with its report if the monitors disagree for too long. */
 async function compare(ours: string, theirs: string): Promise<void> {
   // Caches fail continuously here, and each side may need five seconds to notice.
   const options = ['--seconds', '10', '--tolerance', '8000'];

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Allowed, type Fault, nothing } from './fault.ts';
 import type { Stage } from './stage.ts';
 
-/** Within this time the Service must stop using a node that is cut off. */
+/** The deadline for the Service to stop using a node that is cut off. */
 const goneLimitMs = 15_000;
 
 /** Kubernetes itself removes the pods of such a node from Services after 50 s. */
@@ -64,8 +64,8 @@ export const faultsOfNodes: readonly Fault[] = [
 ];
 
 /**
- * Routers use another node meanwhile, because a node without network loses more than its monitors. It is not
- * the node of the previous fault, whose kube-proxy may need half a minute until it gets changes again.
+ * Sends the routers' traffic through another node meanwhile. That must not be the node of the previous fault,
+ * whose kube-proxy may take 30 s to receive updates again.
  */
 async function cutOff(stage: Stage, node: string, during: () => Promise<void>): Promise<Allowed> {
   const { ownCluster: cluster } = stage.ground;
@@ -88,12 +88,12 @@ async function upgradeWithout(stage: Stage, node: string): Promise<Allowed> {
     ground.podsOf(group).some(({ spec }) => spec.nodeName === node),
   );
   const allowed = await cutOff(stage, node, async () => {
-    // Until then Kubernetes may start the Job of the upgrade on this node.
+    // Otherwise Kubernetes may schedule the upgrade Job on this node.
     await stage.until(
       'Kubernetes to notice',
       async () => !(await ground.ownCluster.readyNodes()).includes(node),
     );
-    // Without --wait: the operator's pod on this node is not ready either.
+    // No --wait, because the operator pod on this node is not ready either.
     await stage.upgrade({ podAnnotations: { 'example.net/changed': changed } }, []);
     await stage.untilTold(halved, 'Progressing', /replaces the next pod when .* serves again/);
   });

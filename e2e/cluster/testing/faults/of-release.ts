@@ -37,7 +37,7 @@ export const upgradeAndBack: Fault = {
   },
 };
 
-/** Mistakes in the groups of a release, and how their conditions name them. */
+/** Invalid group values, each with the condition message that it causes. */
 const mistakes: readonly (readonly [Values, RegExp])[] = [
   [{ image: 'no-such-image:1' }, /no-such-image:1/],
   [{ trafficOps: { secretRef: { name: 'no-such-secret' } } }, /"no-such-secret" not found/],
@@ -123,7 +123,7 @@ export const faultsOfRelease: readonly Fault[] = [
   upgradeAndBack,
 ];
 
-/** A release in a namespace of its own, which is deleted with everything in it. */
+/** Installs a release in a separate namespace, then deletes that namespace. */
 async function deleteNamespace(stage: Stage): Promise<void> {
   const { ground } = stage;
   const namespace = 'cdn-deleted';

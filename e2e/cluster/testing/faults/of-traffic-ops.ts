@@ -64,9 +64,7 @@ export const faultsOfTrafficOps = lies.map(
   }),
 );
 
-/**
- * The same fault while Traffic Ops gives different wrong answers: no monitor that starts may believe them.
- */
+/** Runs the fault while Traffic Ops cycles through bad responses, which starting monitors must reject. */
 export const amongLies = (fault: Fault): Fault => ({
   ...fault,
   name: `${fault.name}, Traffic Ops lying`,
@@ -93,7 +91,7 @@ export const amongLies = (fault: Fault): Fault => ({
   },
 });
 
-/** The same fault in its short form while Traffic Ops refuses connections. */
+/** Runs the short version of the fault while Traffic Ops refuses connections. */
 export const withoutTrafficOps = (fault: Fault): Fault => ({
   ...fault,
   name: `${fault.name}, Traffic Ops down`,

@@ -8,21 +8,21 @@ const EVERY_MS = 100;
 /** The timeout of Traffic Router. */
 const PATIENCE_MS = 2000;
 
-/** What a router saw during one fault. */
+/** A router's observations during one fault. */
 export interface Sight {
   samples: number;
-  /** The requests without a 200: start time after the beginning in ms, and the result. */
+  /** The requests that got no 200, with their start time relative to the fault. */
   readonly refusals: { readonly afterMs: number; readonly what: string }[];
   /** Longest time between two answers with 200, in ms. */
   longestGapMs: number;
-  /** How many times a working cache was reported as unavailable. */
+  /** The number of times a healthy cache was reported unavailable. */
   wrongs: number;
-  /** The first of them. */
+  /** The first few of those reports. */
   readonly wrongWhere: string[];
   /** Longest time that a broken cache was reported as available, in ms. */
   slowestMs: number;
   slowestWhere: string;
-  /** How long the test itself was held up, in ms. */
+  /** The longest event loop stall of the test process. */
   stalledMs: number;
 }
 
@@ -32,10 +32,7 @@ export interface RouterViewOptions {
   readonly truth: Truth;
   /** Caches that must be in the answer. */
   readonly caches: readonly CacheName[];
-  /**
-   * A cache must be reported as available when it has worked for this long plus the time that this program
-   * was held up; ms.
-   */
+  /** A cache must be reported available after being healthy for this long, plus any stall of this process. */
   readonly recoveredAfterMs: number;
   readonly pollTimeoutMs: number;
 }
@@ -77,7 +74,7 @@ export class RouterView {
     this.#sight = nothingSeen();
   }
 
-  /** The record since `begin`. */
+  /** Returns the observations since `begin`. */
   sight(): Sight {
     this.#endGap(performance.now());
     this.#sight.stalledMs = Math.max(this.#sight.stalledMs, this.#holdUps.takeLongestMs());
@@ -101,8 +98,7 @@ export class RouterView {
       this.#endGap(performance.now());
       for (const cache of this.#options.caches) this.#judge(cache, caches[cache], askedMs);
     } catch (error) {
-      // After a pause of this program, timers run before answers are read: this answer may have arrived in
-      // time.
+      // After a stall, timers fire before sockets are read, so the response may have arrived in time.
       if (this.#holdUps.endedMs >= askedMs) return;
       const { name, message } = error as Error;
       this.#refused(askedMs, `${name}: ${message}`);

@@ -15,8 +15,8 @@ const firstPort = 23_500;
 const patienceMs = 2000;
 
 /**
- * Two monitors outside of the cluster. Each polls all caches, and they are peers, like Go Traffic Monitors.
- * Those are not available here; the recordings in `e2e/conformance` check that ours give the same answers.
+ * Two peer monitors outside the cluster that each poll all caches, in place of Go monitors. The tests in
+ * `e2e/conformance` check that ours respond like those.
  */
 export class SingleMonitors {
   readonly records: readonly WorldMonitor[];
@@ -30,7 +30,7 @@ export class SingleMonitors {
     this.#folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-single-monitors-'));
   }
 
-  /** They do not run yet. @param address that everybody can reach */
+  /** Picks their ports without starting them. Pods and routers must be able to reach `address`. */
   static async prepare(
     trafficOps: SimulatedTrafficOps,
     address: string,
@@ -62,12 +62,12 @@ export class SingleMonitors {
     for (const { pid } of this.#processes) if (pid !== undefined) goBesidePods(pid);
   }
 
-  /** Whether all of them know their caches. */
+  /** Returns true if all of them serve CrStates. */
   async areReady(): Promise<boolean> {
     return (await this.#ask('/publish/CrStates')).every(({ status }) => status === 200);
   }
 
-  /** Whether each of them gets states from this peer. */
+  /** Returns true if all of them receive states from this peer. */
   async hear(peer: MonitorName): Promise<boolean> {
     const answers = await this.#ask('/publish/PeerStates');
     return answers.every(({ text }) => {

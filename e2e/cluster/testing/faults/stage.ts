@@ -8,13 +8,10 @@ import type { Asking } from '../../proving-cluster.ts';
 import { CdnGround, isReady, type Pod } from '../cdn-ground.ts';
 import { inventory } from '../inventory.ts';
 
-/** `short`: for CI; `full`: as long as the fault would last in production. */
+/** `short` keeps faults brief; `full` makes them last as long as in production. */
 export type Length = 'short' | 'full';
 
-/**
- * Two processors run the caches, six monitors and Kubernetes. The short form has fewer caches, because it has
- * no time for delays.
- */
+/** The number of caches. Two cores run everything, so the short run has fewer to avoid delays. */
 export const edges: Readonly<Record<Length, number>> = { short: 150, full: 300 };
 const settleLimitMs = 180_000;
 const routerPort = 80;
@@ -33,11 +30,11 @@ const locations: Readonly<Record<string, string>> = {
   south: 'sao-paulo',
 };
 
-/** The present state of the release, as far as faults change it. */
+/** The values of the release that faults change. */
 export interface ReleaseState {
-  /** Group → monitors. */
+  /** Replicas, keyed by group name. */
   readonly groups: Readonly<Record<string, number>>;
-  /** null: the first image. */
+  /** The image, or null for the one first installed. */
   readonly image: string | null;
   readonly podAnnotations: Readonly<Record<string, string>>;
   readonly operatorLogLevel: 'info' | 'debug';
@@ -56,11 +53,11 @@ const firstState: ReleaseState = {
 /** The target of the faults: a CDN with a release of the chart, as a user would install it. */
 export class Stage {
   readonly ground: CdnGround;
-  /** Routers that choose monitors themselves, used in turn; empty: routers use the Service. */
+  /** Routers that pick their own monitors, used round-robin. If empty, requests go to the Service. */
   routers: readonly Asking[] = [];
   #questions = 0;
   #state: ReleaseState = firstState;
-  /** Time from which kubelets and kube-proxy apply changes; steady ms. */
+  /** The monotonic time from which kubelets and kube-proxy apply changes again. */
   #heededFromMs = 0;
 
   private constructor(ground: CdnGround) {
@@ -117,7 +114,7 @@ export class Stage {
     });
   }
 
-  /** The Service that routers use; null: there is none yet. */
+  /** Returns the routers' Service, or null if it does not exist yet. */
   routerService(): Promise<Asking | null> {
     const { cluster, cdn } = this.ground;
     return cluster.reachService(routerServiceName(cdnName(cdn.world.cdn)), routerPort);
@@ -143,7 +140,7 @@ export class Stage {
     this.#heededFromMs = performance.now() + noticedMs;
   }
 
-  /** Waits until kubelets and kube-proxy surely apply changes again. */
+  /** Waits until kubelets and kube-proxy have had time to reconnect to the API server. */
   untilHeeded(): Promise<void> {
     return sleep(Math.max(0, this.#heededFromMs - performance.now()));
   }
@@ -216,7 +213,7 @@ function valuesOf({ groups, image, podAnnotations, operatorLogLevel, groupDefaul
     operator: { logLevel: operatorLogLevel },
     groupDefaults: {
       failbackAfterSeconds: 5,
-      // Left out instead of empty: for a former list the API server would see null, and refuse it.
+      // Omit the key rather than leave it empty: the API server would see null and reject it.
       ...(Object.keys(podAnnotations).length === 0
         ? {}
         : { podTemplate: { metadata: { annotations: podAnnotations } } }),

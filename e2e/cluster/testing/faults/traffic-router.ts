@@ -2,7 +2,7 @@ import { ask } from '../../../../monitor/testing/asking.ts';
 import type { Asking } from '../../proving-cluster.ts';
 
 const patienceMs = 2000;
-/** A real router does it every minute. */
+/** A real router polls once a minute. */
 const snapshotEveryMs = 500;
 
 /** `host:port` of a monitor, or of a Service over several. */
@@ -30,7 +30,7 @@ export class TrafficRouter {
     this.#isLocal = properties.isLocal;
   }
 
-  /** The monitors that are `ONLINE` in the newest snapshot; empty: there was no snapshot yet. */
+  /** The monitors that are `ONLINE` in the newest snapshot. Empty before the first snapshot. */
   get online(): readonly MonitorAddress[] {
     return this.#online;
   }
