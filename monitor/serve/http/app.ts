@@ -1,5 +1,5 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import express, { type Request, type RequestHandler, type Response } from 'express';
+import express, { type Request, type Response } from 'express';
 import { messageOf } from '../../../common/message-of.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
@@ -50,29 +50,23 @@ export interface AppOptions {
 
 /** All routes of the monitor. Any method acts like GET (D63). */
 export function createApp(options: AppOptions): RequestListener {
-  const app = express();
-  app.disable('x-powered-by');
-  app.set('etag', false);
-  app.set('query parser', false);
-  app.set('case sensitive routing', true);
-  app.use(redirectUnclean);
-  const answers = new Map<string, DataAnswer>();
+  // A full Express application changes the prototypes of each request and response, which costs 15 % more CPU.
+  const router = express.Router({ caseSensitive: true });
   for (const route of options.routes) {
     const answer = dataAnswer(route, options);
-    answers.set(route.path, answer);
-    app.use(route.path, (request, response) => answer(request, response, request.originalUrl));
+    router.use(route.path, (request, response) => answer(request, response, request.originalUrl));
   }
   for (const [path, stream] of options.streams) {
-    app.use(path, (request, response) => stream(request, response));
+    router.use(path, (request, response) => stream(request, response));
   }
-  app.use('/healthz', (_request, response) => sendText(response, 200, 'ok'));
-  app.use('/readyz', (_request, response) => {
+  router.use('/healthz', (_request, response) => sendText(response, 200, 'ok'));
+  router.use('/readyz', (_request, response) => {
     const reason = options.notReadyBecause();
     if (reason === null) sendText(response, 200, 'ready');
     else sendText(response, 503, `not ready: ${reason}`);
   });
   const scrapes = new LargeAnswers();
-  app.use('/metrics', (request, response) => {
+  router.use('/metrics', (request, response) => {
     limitTime(response, options.writeTimeoutMs());
     const tell = tellerOf(request.originalUrl, options);
     const reply = (): Promise<Reply> =>
@@ -81,22 +75,32 @@ export function createApp(options: AppOptions): RequestListener {
       .catch((error) => failed(error, tell))
       .then((made) => send(request, response, made, tell));
   });
-  app.use((request, response) => sendPage(request, response, options));
+  router.use((request, response) => sendPage(request, response, options));
   return (request, response) => {
-    const url = targetOf(request);
-    request.url = url;
-    // Routers request the same few paths again and again. An exact match does not need Express.
-    const answer = answers.get(pathOf(url));
-    if (answer === undefined) app(request, response);
-    else answer(request, response, url);
+    request.url = targetOf(request);
+    if (redirectUnclean(request.url, response)) return;
+    // The last handler answers every request, so only an exception reaches the callback.
+    router(request as Request, response as Response, (error) => {
+      tellerOf(request.url ?? '', options)(error);
+      if (response.headersSent) response.destroy();
+      else sendText(response, 500, 'Internal Server Error');
+    });
   };
 }
 
-const redirectUnclean: RequestHandler = (request, response, next) => {
-  const clean = cleanPath(request.path);
-  if (clean === request.path) next();
-  else sendText(response, 301, '', { Location: clean + request.originalUrl.slice(request.path.length) });
-};
+/** Redirects a path with `//`, `.` or `..` in it, as Go's router does. Returns true if it did. */
+function redirectUnclean(url: string, response: ServerResponse): boolean {
+  const path = routedPath(url);
+  const clean = cleanPath(path);
+  if (clean !== path) sendText(response, 301, '', { Location: clean + url.slice(path.length) });
+  return clean !== path;
+}
+
+/** Returns the path that Express matches: the URL without query and fragment. */
+function routedPath(url: string): string {
+  const end = url.search(/[?#]/);
+  return end < 0 ? url : url.slice(0, end);
+}
 
 /** Routers repeat their requests while the gate is closed or the quorum lost. One line a second is enough. */
 const REFUSAL_LINE_EVERY_MS = 1000;
@@ -264,7 +268,7 @@ function decoded(path: string): string {
 }
 
 function sendPage(request: Request, response: Response, options: AppOptions): void {
-  const page = options.pages().get(request.path);
+  const page = options.pages().get(routedPath(request.url));
   if (page !== undefined) send(request, response, page, tellerOf(request.originalUrl, options));
   else sendText(response, 404, '404 page not found\n');
 }
