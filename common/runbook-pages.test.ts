@@ -6,12 +6,18 @@ import { readRunbookPages } from './runbook-pages.ts';
 describe('the Markdown of a runbook', () => {
   const rows: readonly [markdown: string, html: string][] = [
     ['## What to do\n\nOne\ntwo.\n', '<h2>What to do</h2>\n<p>One\ntwo.</p>'],
-    ['`a > **b**` **c** <i>', '<p><code>a &#62; **b**</code> <strong>c</strong> &#60;i&#62;</p>'],
+    ['`a > **b**` **c** <i>', '<p><code>a &gt; **b**</code> <strong>c</strong> &#60;i&#62;</p>'],
     [
       '1. a\n   b\n   - c\n     d\n2. e',
-      '<ol><li><p>a\nb</p><ul><li><p>c\nd</p></li></ul></li><li><p>e</p></li></ol>',
+      '<ol>\n<li>a\nb<ul>\n<li>c\nd</li>\n</ul>\n</li>\n<li>e</li>\n</ol>',
     ],
     ['[in its pod](README.md)', '<p><a href="README.md">in its pod</a></p>'],
+    ['<div>\n<b>a</b></div>', '<p>&#60;div&#62;\n&#60;b&#62;a&#60;/b&#62;&#60;/div&#62;</p>'],
+    [
+      '[a](https://a.test) <https://a.test> ![a](a.md)',
+      '<p>[a](https://a.test) &#60;https://a.test&#62; ![a](a.md)</p>',
+    ],
+    ['[TrafficMonitorsDown](README.md)', '<p><a href="README.md">TrafficMonitorsDown</a></p>'],
     ['[errors.md](../errors.md#x)', '<p><code>docs/errors.md</code></p>'],
     ['[rules](../../helm/a.yaml)', '<p>rules (<code>helm/a.yaml</code>)</p>'],
     [
@@ -29,7 +35,7 @@ describe('the runbook pages', () => {
   it('use only Markdown that can be converted', async () => {
     for (const [route, html] of await readRunbookPages()) {
       const text = html.slice(html.indexOf('<main>')).replace(/<code>[^<]*<\/code>/g, 'code');
-      assert.doesNotMatch(text, /`|\*|\]\(|(^|<p>) *([#|-]|\d+\. |&#62;)|<p> /m, route);
+      assert.doesNotMatch(text, /`|\*|\]\(|(^|<p>|<li>) *([#|-]|\d+\. |&#62;)|<p> /m, route);
     }
   });
 

@@ -3,8 +3,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../../../common/message-of.ts';
 import { projectFolder } from '../../../common/project.ts';
-import { RUNBOOK_HEADERS, readRunbookPages } from '../../../common/runbook-pages.ts';
-import { prepared } from './cached-response.ts';
+import { RUNBOOK_HEADERS, type Runbook, readRunbooks } from '../../../common/runbook-pages.ts';
+import { type Prepared, prepared } from './cached-response.ts';
 import type { Reply } from './reply.ts';
 
 /** Replies by path of the request. */
@@ -54,14 +54,28 @@ export async function readStaticPages(
 
 async function runbooks(onError: (message: string) => void): Promise<StaticPages> {
   try {
-    const pages = [...(await readRunbookPages())];
-    return new Map(
-      pages.map(([route, html]) => [route, cacheable('page.html', Buffer.from(html), RUNBOOK_HEADERS)]),
-    );
+    return new Map([...(await readRunbooks())].map(([route, runbook]) => [route, runbookReply(runbook)]));
   } catch (error) {
     onError(`runbooks cannot be read: ${messageOf(error)}; /runbooks/ answers 404; reinstall the monitor`);
     return new Map();
   }
+}
+
+/** Converts the runbook on its first request, because most monitors never serve one. */
+function runbookReply({ source, html }: Runbook): Reply {
+  const etag = etagOf(source);
+  let page: Promise<Prepared> | null = null;
+  const load = (): Promise<Prepared> => {
+    page ??= html().then((text) => prepared(Buffer.from(text), etag));
+    return page;
+  };
+  const body: Prepared = {
+    size: Number.POSITIVE_INFINITY,
+    etag,
+    plain: async () => (await load()).plain(),
+    packed: async () => (await load()).packed(),
+  };
+  return { status: 200, contentType: contentTypeOf('page.html'), body, headers: RUNBOOK_HEADERS };
 }
 
 async function webUi(directory: string | null, onError: (message: string) => void): Promise<StaticPages> {
@@ -89,16 +103,14 @@ async function ownPages(): Promise<StaticPages> {
     .map((file) => ({ route: `/${PARTS}/${file}`, file: path.join(PARTS, file) }));
   const pages = [...files, ...parts].map(async ({ route, file }) => {
     const bytes = await readFile(path.join(OWN_PAGE, file));
-    return [route, cacheable(file, bytes, ownHeaders)] as const;
+    const body = prepared(bytes, etagOf(bytes));
+    return [route, { status: 200, contentType: contentTypeOf(file), body, headers: ownHeaders }] as const;
   });
   return new Map(await Promise.all(pages));
 }
 
-/** A reply with an ETag, and with the content type of this file name. */
-function cacheable(file: string, bytes: Buffer, headers: Readonly<Record<string, string>>): Reply {
-  const hash = createHash('sha256').update(bytes).digest('base64url').slice(0, 16);
-  return { status: 200, contentType: contentTypeOf(file), body: prepared(bytes, `W/"${hash}"`), headers };
-}
+const etagOf = (content: string | Buffer): string =>
+  `W/"${createHash('sha256').update(content).digest('base64url').slice(0, 16)}"`;
 
 const contentTypeOf = (file: string): string =>
   contentTypes[path.extname(file)] ?? 'application/octet-stream';
