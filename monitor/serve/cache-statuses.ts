@@ -1,9 +1,8 @@
 import type { NetworkInterface } from '../../common/traffic-ops/monitoring.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import { interfaceVitals } from '../health/vitals.ts';
+import { interfaceVitals, type Vitals } from '../health/vitals.ts';
 import { float64, int64 } from '../stats/go-numbers.ts';
-import { objectParts } from './http/text-pieces.ts';
-import { newestVitals } from './newest-vitals.ts';
+import { objectParts } from './http/pieces.ts';
 
 /**
  * `/api/cache-statuses`: reference 9.15.
@@ -100,3 +99,7 @@ function interfaceProblem(
   if (kbpsOut === null) return 'not found in health polling data';
   return maxBandwidth !== null && kbpsOut > maxBandwidth ? 'maximum bandwidth exceeded' : null;
 }
+
+/** What health polls found; null: the cache does not answer, and older values must not pass for current ones. */
+export const newestVitals = ({ health }: CacheState): Vitals | null =>
+  health.isAnswering ? health.vitals : null;

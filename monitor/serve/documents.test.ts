@@ -16,13 +16,12 @@ import {
   statesOf,
 } from '../testing/configs.ts';
 import { cacheStatuses } from './cache-statuses.ts';
-import { configDoc } from './config-doc.ts';
-import { availableCount, bandwidthKbps, cacheCount, capacityKbps, downCount } from './counts.ts';
-import { eventLog } from './event-log.ts';
+import { configDoc, monitorConfig } from './config-documents.ts';
+import { eventLog } from './events.ts';
 import { commonDate, htmlSafeString, rfc3339 } from './http/json-text.ts';
 import { type Identity, NO_REVISION, userAgentOf, versionText } from './identity.ts';
-import { monitorConfig } from './monitor-config.ts';
 import { processStats } from './process-stats.ts';
+import { availableCount, bandwidthKbps, cacheCount, capacityKbps, downCount } from './totals.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 

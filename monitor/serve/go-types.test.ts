@@ -25,7 +25,7 @@ import {
   snapshotOf,
   statesOf,
 } from '../testing/configs.ts';
-import { parseQuery } from './http/query.ts';
+import { parseQuery } from './http/url.ts';
 import { routesOf } from './routes.ts';
 import type { Served } from './served.ts';
 import { goDocuments, otherRoutes } from './testing/go-documents.ts';

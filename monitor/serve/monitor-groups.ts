@@ -1,8 +1,10 @@
 import type { GroupName } from '../../common/ids.ts';
-import type { GroupsView } from '../groups/groups-view.ts';
+import type { GroupsView, GroupView, MemberView } from '../groups/groups-view.ts';
 import type { CacheState } from '../health/cache-state.ts';
+import type { PeerContact } from '../peers/since.ts';
 import { rfc3339 } from './http/json-text.ts';
-import { objectParts } from './http/text-pieces.ts';
+import { objectParts } from './http/pieces.ts';
+import type { Served } from './served.ts';
 
 /** `/api/monitor-groups`: which group polls what, and who reported each verdict. docs/distributed.md. */
 export function* monitorGroupParts(
@@ -40,4 +42,29 @@ function cacheEntry(state: CacheState, group: GroupName | null, self: string, no
     direct: isDirect,
     ageMs: sinceMs === null ? null : Math.max(0, Math.round(nowMs - sinceMs)),
   };
+}
+
+/** Adds `since` and `error` to each group and member of `/api/monitor-groups`. */
+export function withContacts(
+  view: GroupsView,
+  { identity, peering, groups }: Pick<Served, 'identity' | 'peering' | 'groups'>,
+): GroupsView {
+  const sinceStart: PeerContact = { since: { timeMs: identity.startedMs, isLonger: false }, error: null };
+  const contactOf = (known: Partial<PeerContact> | undefined): PeerContact => ({
+    since: known?.since ?? null,
+    error: known?.error ?? null,
+  });
+  const memberOf = (member: MemberView, own: boolean): MemberView & PeerContact => {
+    const known = own ? peering.states.get(member.name) : groups?.memberContact(member.name);
+    return { ...member, ...(member.self ? sinceStart : contactOf(known)) };
+  };
+  const groupOf = (group: GroupView): GroupView & PeerContact => ({
+    ...group,
+    // The own group may have been there before this monitor.
+    ...(group.own
+      ? { since: { timeMs: identity.startedMs, isLonger: true }, error: null }
+      : contactOf(groups?.states.get(group.name))),
+    members: group.members.map((member) => memberOf(member, group.own)),
+  });
+  return { ...view, groups: view.groups.map(groupOf) };
 }

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
-import { parseQuery } from './http/query.ts';
 import type { Reply } from './http/reply.ts';
+import { parseQuery } from './http/url.ts';
 import { peerStates } from './peer-states.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6);

@@ -2,9 +2,9 @@ import type { CacheName } from '../../common/ids.ts';
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { commonDate } from './http/json-text.ts';
-import { type Query, queryText } from './http/query.ts';
+import { Members, TextPieces } from './http/pieces.ts';
 import { badRequest, json, type Reply } from './http/reply.ts';
-import { Members, TextPieces } from './http/text-pieces.ts';
+import { type Query, queryText } from './http/url.ts';
 import { type PeerFilter, passes, peerFilter } from './statistics/stat-filters.ts';
 
 /** What `/publish/PeerStates` is made from. */

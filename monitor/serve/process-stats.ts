@@ -1,3 +1,4 @@
+import { PerformanceObserver } from 'node:perf_hooks';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { float64, int64, uint64 } from '../stats/go-numbers.ts';
@@ -93,3 +94,24 @@ const goTime = (timeMs: number | null): string =>
   new Date(timeMs ?? 0).toISOString().replace('T', ' ').replace('Z', ' +0000 UTC');
 
 const text = (value: number): string => String(int64(value));
+
+export interface GarbageCollection {
+  /** ms since the epoch; null: none yet. */
+  readonly lastMs: number | null;
+  /** Total duration of all collections, in ms. */
+  readonly totalMs: number;
+}
+
+/** Starts to watch the garbage collector. @returns a function that reports its work since then */
+export function watchGarbageCollection(): () => GarbageCollection {
+  let lastMs: number | null = null;
+  let totalMs = 0;
+  const observer = new PerformanceObserver((list) => {
+    for (const { startTime, duration } of list.getEntries()) {
+      lastMs = performance.timeOrigin + startTime + duration;
+      totalMs += duration;
+    }
+  });
+  observer.observe({ entryTypes: ['gc'] });
+  return () => ({ lastMs, totalMs });
+}

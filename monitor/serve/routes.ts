@@ -8,12 +8,10 @@ import type { CacheState } from '../health/cache-state.ts';
 import { SIGHTING } from '../parse/sighting.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
-import { configDoc } from './config-doc.ts';
-import { availableCount, cacheCount, downCount } from './counts.ts';
+import { configDoc, monitorConfigParts } from './config-documents.ts';
 import { type CrStatesView, CrStatesWriter } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
-import { eventLog } from './event-log.ts';
-import { withContacts } from './group-contacts.ts';
+import { eventLog } from './events.ts';
 import type { Route } from './http/app.ts';
 import {
   CachedResponse,
@@ -22,21 +20,19 @@ import {
   preparedDocument,
   preparedLater,
 } from './http/cached-response.ts';
-import type { Query } from './http/query.ts';
+import { answerSlicer, bytesOf } from './http/pieces.ts';
 import { json, type Reply, unavailable } from './http/reply.ts';
-import { answerSlicer } from './http/stream-pieces.ts';
-import { bytesOf } from './http/text-pieces.ts';
+import type { Query } from './http/url.ts';
 import { versionText } from './identity.ts';
-import { monitorConfigParts } from './monitor-config.ts';
-import { monitorGroupParts } from './monitor-groups.ts';
-import { pageRoutes } from './page/page-routes.ts';
-import { sharedFigures } from './page/shared-figures.ts';
+import { monitorGroupParts, withContacts } from './monitor-groups.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
+import { sighting } from './second-opinion.ts';
 import type { Served } from './served.ts';
-import { sighting } from './sighting.ts';
 import { type ServedCache, servedCache } from './statistics/cache-document.ts';
-import { statisticsRoutes } from './statistics/statistics-routes.ts';
+import { statisticsRoutes } from './statistics/routes.ts';
+import { availableCount, cacheCount, downCount, sharedFigures } from './totals.ts';
+import { pageRoutes } from './web-ui/routes.ts';
 
 const GROUPS_SETTLE_MS = 1000;
 

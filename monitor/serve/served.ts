@@ -17,7 +17,7 @@ import type { OtherMonitors } from '../stats/other-monitors.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { GroupWords } from './cr-states-views.ts';
 import type { Identity } from './identity.ts';
-import type { GarbageCollection } from './metrics/collection-pauses.ts';
+import type { GarbageCollection } from './process-stats.ts';
 
 /** What the routes need from the peers. */
 export interface ServedPeers {

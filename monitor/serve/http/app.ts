@@ -5,13 +5,11 @@ import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { GateScope } from '../../health/gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
-import { cleanPath } from './clean-path.ts';
-import { LargeAnswers } from './large-answers.ts';
-import { parseQuery, type Query } from './query.ts';
+import { LargeAnswers } from './large-responses.ts';
 import { busy, limitTime, type Reply, send, sendText, sentBytes } from './reply.ts';
-import type { RequestTally } from './request-tally.ts';
-import { targetOf } from './request-target.ts';
+import type { RequestTally } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
+import { cleanPath, parseQuery, pathOf, type Query, queryOf, routedPath, targetOf } from './url.ts';
 
 /** A data route: in the access log, and compressed on request. Most need an open gate. */
 export interface Route {
@@ -94,12 +92,6 @@ function redirectUnclean(url: string, response: ServerResponse): boolean {
   const clean = cleanPath(path);
   if (clean !== path) sendText(response, 301, '', { Location: clean + url.slice(path.length) });
   return clean !== path;
-}
-
-/** Returns the path that Express matches: the URL without query and fragment. */
-function routedPath(url: string): string {
-  const end = url.search(/[?#]/);
-  return end < 0 ? url : url.slice(0, end);
 }
 
 /** Routers repeat their requests while the gate is closed or the quorum lost. One line a second is enough. */
@@ -222,16 +214,6 @@ const tellerOf =
   (url: string, { onError }: AppOptions) =>
   (error: unknown): void =>
     onError(`Request Error: ${url}: ${messageOf(error)}`);
-
-function pathOf(url: string): string {
-  const mark = url.indexOf('?');
-  return mark < 0 ? url : url.slice(0, mark);
-}
-
-function queryOf(url: string): string {
-  const mark = url.indexOf('?');
-  return mark < 0 ? '' : url.slice(mark + 1);
-}
 
 function logAccess(
   request: IncomingMessage,

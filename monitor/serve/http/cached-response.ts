@@ -3,7 +3,7 @@ import { gzip, gzipSync } from 'node:zlib';
 import type { Slicer } from '../../../common/slicer.ts';
 import type { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
 import type { Work } from '../../../common/work.ts';
-import { answerSlicer } from './stream-pieces.ts';
+import { answerSlicer } from './pieces.ts';
 
 /** One version of a body, shared by all requests for it. */
 export interface Prepared {

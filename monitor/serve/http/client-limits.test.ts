@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import type { ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
 import { ask, askRaw } from '../../testing/asking.ts';
 import { settings } from '../../testing/configs.ts';
-import { MOST_PIPELINED } from './client-limits.ts';
+import { MOST_PIPELINED, UnreadBodies } from './client-limits.ts';
 import { Listeners } from './listeners.ts';
 
 /** A server that answers only `/quick`. */
@@ -35,5 +36,32 @@ describe('a client', () => {
     for (const socket of sockets) socket.resume().write(`GET /?${'a'.repeat(40_000)}`);
     await until('some are closed', () => sockets.filter(({ destroyed }) => destroyed).length >= 8);
     assert.equal((await ask({ port, path: '/quick' })).text, 'ok');
+  });
+});
+
+const BYTES = 100_000;
+
+function watched() {
+  const unread = new UnreadBodies(2 * BYTES);
+  const disconnected: string[] = [];
+  const hold = (client: string, body = Buffer.alloc(BYTES)) =>
+    unread.hold(body, { destroy: () => disconnected.push(client) as unknown as ServerResponse });
+  return { hold, disconnected };
+}
+
+describe('bodies that clients have not read', () => {
+  it('count once, however many clients share them', () => {
+    const { hold, disconnected } = watched();
+    const body = Buffer.alloc(10 * BYTES);
+    for (let client = 0; client < 100; client++) hold(`client ${client}`, body);
+    assert.deepEqual(disconnected, []);
+  });
+
+  it('disconnect the client with the oldest one when they are too many; the largest does not count', () => {
+    const { hold, disconnected } = watched();
+    hold('snapshot', Buffer.alloc(10 * BYTES));
+    hold('has read it')?.();
+    for (const client of ['oldest', 'old', 'new']) hold(client);
+    assert.deepEqual(disconnected, ['oldest']);
   });
 });

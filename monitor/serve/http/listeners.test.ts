@@ -9,8 +9,7 @@ import { ask, askRaw } from '../../testing/asking.ts';
 import { makeCertificates } from '../../testing/certificates.ts';
 import { settings } from '../../testing/configs.ts';
 import { freePort, tcpServer } from '../../testing/servers.ts';
-import { CertificateWatch } from './certificate-watch.ts';
-import { Listeners } from './listeners.ts';
+import { CertificateWatch, Listeners } from './listeners.ts';
 
 const hello: RequestListener = (_request, response) => response.end('hello');
 

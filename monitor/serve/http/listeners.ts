@@ -4,10 +4,13 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import type { Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { parseListenAddress } from '../../../common/listen-address.ts';
+import type { Log } from '../../../common/log.ts';
+import { LogThrottle } from '../../../common/log-throttle.ts';
 import { messageOf } from '../../../common/message-of.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
-import { redirectTo } from './redirect.ts';
+import { NO_SNIFFING } from './reply.ts';
+import { targetOf } from './url.ts';
 
 /** How long the running answers of a replaced listener may still take. */
 const RETIRE_GRACE_MS = 1000;
@@ -202,3 +205,76 @@ function limitReading(server: Server | SecureServer, limitMs: number): void {
   // Go keeps an idle connection for as long as it would wait for a request.
   server.keepAliveTimeout = limitMs;
 }
+
+const CERTIFICATE_CHECK_INTERVAL_MS = 10_000;
+
+/** Checks regularly whether the certificate for HTTPS has been renewed, and then uses the new one. */
+export class CertificateWatch {
+  readonly #listeners: Pick<Listeners, 'renewCertificate'>;
+  readonly #log: Log;
+  readonly #notices = new LogThrottle();
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(
+    listeners: Pick<Listeners, 'renewCertificate'>,
+    log: Log,
+    lookEveryMs = CERTIFICATE_CHECK_INTERVAL_MS,
+  ) {
+    this.#listeners = listeners;
+    this.#log = log;
+    this.#timer = setInterval(() => void this.#look(), lookEveryMs);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  async #look(): Promise<void> {
+    try {
+      if (await this.#listeners.renewCertificate()) this.#log.info('HTTPS uses the renewed certificate');
+      this.#notices.reset('certificate');
+    } catch (error) {
+      const reason = messageOf(error);
+      if (this.#notices.shouldLog('certificate', reason, performance.now()))
+        this.#log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`);
+    }
+  }
+}
+
+/**
+ * Redirects every HTTP request to the HTTPS listener, if there is one: reference 1.5. The redirect keeps the
+ * host that the client used, even if `httpsListener` has a host (D62).
+ */
+export function redirectTo(httpsPort: number): RequestListener {
+  return (request, response) => {
+    const host = hostOf(request.headers.host);
+    if (host === null) {
+      const body = '{"error": "getting host from request: the Host header is missing or malformed"}';
+      response.writeHead(500, {
+        'Content-Type': 'application/json',
+        'Content-Length': body.length,
+        ...NO_SNIFFING,
+      });
+      response.end(body);
+      return;
+    }
+    const location = `https://${host}:${httpsPort}${targetOf(request)}`;
+    const isRead = request.method === 'GET' || request.method === 'HEAD';
+    const body = isRead ? `<a href="${htmlEscaped(location)}">Moved Permanently</a>.\n\n` : '';
+    response.writeHead(301, {
+      Location: location,
+      ...(isRead ? { 'Content-Type': 'text/html; charset=utf-8' } : {}),
+      'Content-Length': Buffer.byteLength(body),
+      ...NO_SNIFFING,
+    });
+    response.end(request.method === 'HEAD' ? '' : body);
+  };
+}
+
+function hostOf(header: string | undefined): string | null {
+  const parts = /^(\[[0-9a-f:.]+\]|[\w.-]+)(?::\d+)?$/i.exec(header ?? '');
+  return parts?.[1] ?? null;
+}
+
+const htmlEscaped = (text: string): string =>
+  text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);

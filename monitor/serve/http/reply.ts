@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Prepared, prepared } from './cached-response.ts';
-import { type Pieces, streamPieces } from './stream-pieces.ts';
-import { UnreadBodies } from './unread-bodies.ts';
+import { UnreadBodies } from './client-limits.ts';
+import { type Pieces, streamPieces } from './pieces.ts';
 
 /** A body that is sent while it is made, because it may be too long to keep. */
 export interface Streamed {
@@ -35,6 +35,13 @@ export const badRequest = (message: string): Reply => ({
   status: 400,
   contentType: 'application/json',
   body: message,
+});
+
+/** The answer to a request that is wrong. `text` says what is wrong. */
+export const refusal = (status: number, text: string): Reply => ({
+  status,
+  contentType: 'text/plain; charset=utf-8',
+  body: `${text}\n`,
 });
 
 /** For a route that has data, but must not publish it now. */

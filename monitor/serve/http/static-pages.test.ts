@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { ask, type Question } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { createApp } from './app.ts';
-import { RequestTally } from './request-tally.ts';
+import { RequestTally } from './request-counters.ts';
 import { readStaticPages } from './static-pages.ts';
 
 async function serve(t: TestContext, directory: string | null) {

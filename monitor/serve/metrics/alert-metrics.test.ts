@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
-import { monitorOf, NOW_MS } from '../testing/figures.ts';
-import type { MetricName } from './declared.ts';
+import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
+import type { MetricName } from './definitions.ts';
 import { type MonitorFigures, metricValues } from './values.ts';
 
 /** The series of a metric, each as its label values and its value. */

@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
-import { MdmSender } from './mdm.ts';
-import { mdmLines } from './mdm-lines.ts';
+import { MdmSender, mdmLines } from './mdm.ts';
 import type { CollectedMetric, MetricValue } from './text.ts';
 
 const metric = (name: string, type: string, ...values: MetricValue[]): CollectedMetric => ({

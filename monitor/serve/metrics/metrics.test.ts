@@ -4,11 +4,10 @@ import { cachegroupName, cacheName, deliveryServiceId, groupName, monitorName } 
 import { NO_ANSWER } from '../../parse/peer-answer.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../../testing/configs.ts';
 import { checkTable } from '../testing/checked-table.ts';
-import { monitorOf, NOW_MS } from '../testing/figures.ts';
+import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
-import { CACHE_METRICS, METRICS } from './declared.ts';
+import { CACHE_METRICS, METRICS, metricTable } from './definitions.ts';
 import { MetricsRegistry } from './registry.ts';
-import { metricTable } from './table.ts';
 import type { MonitorFigures } from './values.ts';
 
 const london = cachegroupName('cg-london');

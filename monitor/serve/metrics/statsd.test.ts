@@ -5,7 +5,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { cachegroupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { cacheServer } from '../../testing/configs.ts';
-import { monitorOf } from '../testing/figures.ts';
+import { monitorOf } from '../testing/monitor-state.ts';
 import { MetricsRegistry } from './registry.ts';
 import { StatsdSender } from './statsd.ts';
 import type { CollectedMetric } from './text.ts';

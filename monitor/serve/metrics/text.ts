@@ -1,4 +1,5 @@
-import { TextPieces } from '../http/text-pieces.ts';
+import { TextPieces } from '../http/pieces.ts';
+import type { DeclaredMetric } from './definitions.ts';
 
 /** The media type of `metricsText`. */
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
@@ -50,3 +51,19 @@ const SPECIAL = /["\\\n]/;
 
 const escaped = (value: string): string =>
   SPECIAL.test(value) ? value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"') : value;
+
+/** Declared metrics with the values that they have now. */
+export const shownMetrics = <Name extends string>(
+  declared: Readonly<Record<Name, DeclaredMetric>>,
+  valuesOf: (name: Name) => Iterable<MetricValue>,
+): readonly CollectedMetric[] =>
+  (Object.entries(declared) as [Name, DeclaredMetric][]).map(([name, { type, help }]) => ({
+    name,
+    type,
+    help,
+    values: valuesOf(name),
+  }));
+
+export const one = (value: number, labels: MetricValue['labels'] = {}): MetricValue[] => [{ labels, value }];
+
+export const flag = (isSo: boolean): MetricValue[] => one(isSo ? 1 : 0);

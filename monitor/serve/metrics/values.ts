@@ -1,23 +1,32 @@
 import type { GroupName } from '../../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import { finish, mapped, STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { finish, mapped, type Work } from '../../../common/work.ts';
 import type { GroupView } from '../../groups/groups-view.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
-import { POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
-import type { RequestTally } from '../http/request-tally.ts';
+import type { HistogramTally } from '../../poll/histogram-tally.ts';
+import { type CachegroupTally, POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
+import { newestVitals } from '../cache-statuses.ts';
+import type { RequestTally } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
 import { lostPathsOf } from '../lost-paths.ts';
-import { newestVitals } from '../newest-vitals.ts';
-import { assignedServices } from './assigned-services.ts';
-import { cachegroupLoads } from './cachegroup-load.ts';
-import type { MetricName } from './declared.ts';
-import { FLAPPING_CHANGES, failuresOf, MOST_NAMED_CACHES, MOST_NAMED_SERVICES } from './named-failures.ts';
-import { histogramValues, tallyValues } from './poll-values.ts';
-import { flag, one } from './shown.ts';
-import type { MetricValue } from './text.ts';
+import {
+  assignedServices,
+  type CachegroupSums,
+  cachegroupLoads,
+  cachegroupSums,
+  failuresOf,
+} from './aggregates.ts';
+import {
+  type CacheMetricName,
+  FLAPPING_CHANGES,
+  type MetricName,
+  MOST_NAMED_CACHES,
+  MOST_NAMED_SERVICES,
+} from './definitions.ts';
+import { flag, type MetricValue, one } from './text.ts';
 
 /** The values for the metrics of distributed mode. */
 export interface GroupFigures {
@@ -96,7 +105,7 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
   const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = figures;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
   const assigned = yield* assignedServices(figures.caches);
-  const sumsOf = yield* byCachegroup(figures);
+  const sumsOf = yield* cachegroupSums(figures.caches, figures.isAvailable, figures.isOverridden);
   const lostPaths = lostPathsOf(figures.caches);
   yield;
   const cachegroups = [...sumsOf];
@@ -239,22 +248,6 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
 /** Never negative, even if a clock is changed. */
 const ageSeconds = (nowMs: number, thenMs: number): number => Math.max(0, nowMs - thenMs) / 1000;
 
-interface CachegroupSums {
-  caches: number;
-  available: number;
-  down: number;
-  /** Caches that any monitor polls: all except ONLINE ones. */
-  polled: number;
-  /** Caches that this monitor has polled. */
-  measured: number;
-  /** Caches that this monitor has to poll. */
-  direct: number;
-  unknown: number;
-  overridden: number;
-  kbps: number;
-  capacityKbps: number;
-}
-
 /** How many of these cachegroups belong to no group. */
 function unassigned({ groups }: GroupFigures, cachegroups: readonly (readonly [string, unknown])[]): number {
   const left = new Set(cachegroups.map(([name]) => name));
@@ -262,42 +255,60 @@ function unassigned({ groups }: GroupFigures, cachegroups: readonly (readonly [s
   return left.size;
 }
 
-/** Computes all sums in one loop over the caches. */
-function* byCachegroup({
-  caches,
-  isAvailable,
-  isOverridden,
-}: MonitorFigures): Work<ReadonlyMap<string, CachegroupSums>> {
-  const sums = new Map<string, CachegroupSums>();
-  for (const [index, state] of caches.entries()) {
-    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-    const { cachegroup } = state.subject.server;
-    let own = sums.get(cachegroup);
-    if (own === undefined) {
-      own = {
-        caches: 0,
-        available: 0,
-        down: 0,
-        polled: 0,
-        measured: 0,
-        kbps: 0,
-        capacityKbps: 0,
-        direct: 0,
-        unknown: 0,
-        overridden: 0,
-      };
-      sums.set(cachegroup, own);
+/** The values of a metric for each poller and cachegroup. There are many, so each is made when it is read. */
+export function* tallyValues(
+  polls: ReadonlyMap<PollerName, PollCounters>,
+  isTold: (cachegroup: string) => boolean,
+  valuesOf: (tally: CachegroupTally, labels: MetricValue['labels']) => readonly MetricValue[],
+): Generator<MetricValue> {
+  for (const [poller, { cachegroups }] of polls) {
+    for (const [cachegroup, tally] of cachegroups) {
+      if (isTold(cachegroup)) yield* valuesOf(tally, { cachegroup, poller });
     }
-    own.caches++;
-    if (isAvailable(state)) own.available++;
-    else if (state.subject.status === 'REPORTED') own.down++;
-    if (state.subject.status !== 'ONLINE') own.polled++;
-    if (state.isDirect && state.polled) own.measured++;
-    if (state.isDirect) own.direct++;
-    if (!state.isKnown) own.unknown++;
-    if (isOverridden(state)) own.overridden++;
-    own.kbps += newestVitals(state)?.kbpsOut ?? 0;
-    own.capacityKbps += state.capacityKbps;
   }
-  return sums;
+}
+
+export function histogramValues(tally: HistogramTally, labels: MetricValue['labels']): MetricValue[] {
+  const counts = tally.cumulative();
+  const buckets = counts.map((value, place): MetricValue => {
+    const bound = tally.bounds[place];
+    return {
+      labels: { le: bound === undefined ? '+Inf' : String(bound), ...labels },
+      value,
+      suffix: '_bucket',
+    };
+  });
+  return [
+    ...buckets,
+    { labels, value: tally.sum, suffix: '_sum' },
+    { labels, value: counts.at(-1) ?? 0, suffix: '_count' },
+  ];
+}
+
+type Availability = (cache: CacheState) => boolean;
+
+/** null: not known. */
+type Reading = (cache: CacheState, isAvailable: Availability) => number | null;
+
+const readings: Readonly<Record<CacheMetricName, Reading>> = {
+  tm_cache_available: (cache, isAvailable) => (isAvailable(cache) ? 1 : 0),
+  tm_cache_load_average: (cache) => newestVitals(cache)?.loadAverage ?? null,
+  tm_cache_bandwidth_kbps: (cache) => newestVitals(cache)?.kbpsOut ?? null,
+  tm_cache_poll_duration_seconds: ({ health }) =>
+    health.last === null ? null : health.last.durationMs / 1000,
+};
+
+/** The values of one metric, one for each cache that has it. */
+export function* cacheValues(
+  name: CacheMetricName,
+  caches: readonly CacheState[],
+  isAvailable: Availability,
+): Generator<MetricValue> {
+  for (const cache of caches) {
+    const value = readings[name](cache, isAvailable);
+    if (value === null) continue;
+    const { subject } = cache;
+    const labels = { cache: subject.name, cachegroup: subject.server.cachegroup, type: subject.type };
+    yield { labels, value };
+  }
 }

@@ -8,9 +8,9 @@ import type { CacheHistory } from '../../stats/cache-history.ts';
 import type { ComputedContext } from '../../stats/computed-texts.ts';
 import type { StatHistory } from '../../stats/stat-history.ts';
 import { commonDate } from '../http/json-text.ts';
-import { type Query, queryText } from '../http/query.ts';
+import { TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
-import { TextPieces } from '../http/text-pieces.ts';
+import { type Query, queryText } from '../http/url.ts';
 import { type AskedMonitor, type Frame, mergedPieces } from './merged-pieces.ts';
 import { type CacheFilter, cacheFilter, type NameFilter, passes } from './stat-filters.ts';
 

@@ -5,8 +5,8 @@ import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
 import { StatHistory } from '../../stats/stat-history.ts';
 import { statInfoOf } from '../../stats/stat-info.ts';
 import { sampleOf, stateWith, subjectWith } from '../../stats/testing/samples.ts';
-import { parseQuery } from '../http/query.ts';
 import type { Reply } from '../http/reply.ts';
+import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import {
   type CacheDocument,
@@ -16,9 +16,7 @@ import {
   type ServedCache,
   servedCache,
 } from './cache-document.ts';
-import { cacheStats } from './cache-stats.ts';
-import { cacheStatsNew } from './cache-stats-new.ts';
-import { statSummary } from './stat-summary.ts';
+import { cacheStats, cacheStatsNew, statSummary } from './cache-stats.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 7, 4, 5, 6);
 const context = { stateUrl: 'http://${hostname}/', status: 'REPORTED', isAvailable: true, isHealthy: true };

@@ -1,9 +1,106 @@
-import { computedNames } from '../../stats/computed-texts.ts';
+import type { CacheHistory } from '../../stats/cache-history.ts';
+import { type ComputedContext, computedNames, computedText } from '../../stats/computed-texts.ts';
+import { int64 } from '../../stats/go-numbers.ts';
+import { type HistoryEntry, numericValue } from '../../stats/history-value.ts';
 import { interfaceStats } from '../../stats/interface-history.ts';
-import { Members } from '../http/text-pieces.ts';
-import type { CacheDocument } from './cache-document.ts';
-import { addComputed, interfaceText, writePayloadStats } from './cache-stats-new.ts';
-import { passes } from './stat-filters.ts';
+import type { StatInfo } from '../../stats/stat-info.ts';
+import { lossyNumber, valueText } from '../../stats/value-text.ts';
+import { Members, type TextPieces } from '../http/pieces.ts';
+import { type CacheDocument, PAUSE, slotsAskedFor } from './cache-document.ts';
+import { type CacheFilter, passes } from './stat-filters.ts';
+
+/** `/publish/CacheStatsNew`: reference 9.7. Caches without data are there too, empty. */
+export const cacheStatsNew: CacheDocument = {
+  path: '/publish/CacheStatsNew',
+  commonPlace: 'first',
+  tellsOf: () => true,
+  *write(text, { name: cache, context }, history, filter) {
+    const stats = history.of(cache);
+    text.add(`{"interfaces":{${stats === null ? '' : interfacesText(stats, filter)}},"stats":{`);
+    const members = new Members(text);
+    yield* writePayloadStats(text, members, stats, filter);
+    for (const name of computedNames) {
+      if (passes(filter.stats, name)) addComputed(members, name, history.infos(cache), context, filter);
+    }
+    text.add('}}');
+  },
+};
+
+/** The payload's statistics, as `ats.<name>`, in the order of their names. */
+export function* writePayloadStats(
+  text: TextPieces,
+  members: Members,
+  stats: CacheHistory | null,
+  filter: CacheFilter,
+): Generator<string> {
+  if (stats === null) return;
+  for (const slot of slotsAskedFor(stats, filter.stats, 'ats.')) {
+    if (slot === PAUSE) yield '';
+    else members.add(`ats.${stats.layout.names[slot] ?? ''}`, entriesText(stats, slot, filter.historyCount));
+    if (text.isFull) yield text.take();
+  }
+}
+
+/** One element for each of the newest polls; all of them have a span of 1. */
+export function addComputed(
+  members: Members,
+  name: string,
+  infos: readonly StatInfo[],
+  context: ComputedContext,
+  { historyCount }: CacheFilter,
+): void {
+  if (infos.length === 0) return;
+  const elements: string[] = [];
+  for (const info of infos) {
+    if (elements.length >= historyCount) break;
+    elements.push(element(computedText(name, info, context), info.timeMs, 1));
+  }
+  members.add(name, `[${elements.join(',')}]`);
+}
+
+/** The list of an interface statistic. */
+export function interfaceText(entries: readonly HistoryEntry[], historyCount: number): string {
+  const elements: string[] = [];
+  let shown = 0;
+  for (const { value, timeMs, span } of entries) {
+    if (1 + shown > historyCount) break;
+    elements.push(element(String(typeof value === 'number' ? int64(value) : value), timeMs, span));
+    shown += span;
+  }
+  return `[${elements.join(',')}]`;
+}
+
+function interfacesText(
+  { interfaces }: CacheHistory,
+  { interfaceStats: wanted, historyCount }: CacheFilter,
+): string {
+  return interfaces.names
+    .map((name) => {
+      const lists = interfaceStats
+        .filter((stat) => passes(wanted, stat))
+        .map((stat) => `"${stat}":${interfaceText(interfaces.entries(name, stat), historyCount)}`);
+      return `${JSON.stringify(name)}:{${lists.join(',')}}`;
+    })
+    .join(',');
+}
+
+/** Adds values until the spans of those before them reach `historyCount`: reference 9.6. */
+function entriesText(stats: CacheHistory, slot: number, historyCount: number): string {
+  let text = '';
+  let shown = 0;
+  stats.visit(slot, (value, timeMs, span) => {
+    if (1 + shown > historyCount) return false;
+    // Numbers need no escapes, and most values are numbers.
+    const quoted = typeof value === 'number' ? `"${valueText(value)}"` : JSON.stringify(valueText(value));
+    text += `${shown === 0 ? '' : ','}{"value":${quoted},"time":${timeMs},"span":${span}}`;
+    shown += span;
+    return true;
+  });
+  return `[${text}]`;
+}
+
+const element = (value: string, timeMs: number, span: number): string =>
+  `{"value":${JSON.stringify(value)},"time":${timeMs},"span":${span}}`;
 
 const interfaceNames: ReadonlySet<string> = new Set(interfaceStats);
 
@@ -43,3 +140,77 @@ export const cacheStats: CacheDocument = {
     text.add('}');
   },
 };
+
+/**
+ * `/publish/StatSummary`: reference 9.10. Caches without data are there too, empty; so without stat polling,
+ * all are. Caches that are no longer configured are not (D39). `stats` takes names without `ats.`, and
+ * restricts only the payload's statistics.
+ */
+export const statSummary: CacheDocument = {
+  path: '/publish/StatSummary',
+  commonPlace: 'last',
+  tellsOf: () => true,
+  *write(text, { name: cache }, history, filter) {
+    const stats = history.of(cache);
+    text.add(`{"interfaceStats":{${stats === null ? '' : interfaceSummaries(stats, filter)}},"stats":{`);
+    if (stats !== null) {
+      const members = new Members(text);
+      for (const slot of slotsAskedFor(stats, filter.stats, '')) {
+        const summed = slot === PAUSE ? null : summary(entriesOf(stats, slot));
+        if (summed !== null) members.add(`ats.${stats.layout.names[slot] ?? ''}`, summed);
+        // Texts add nothing to the answer, but take time too.
+        if (text.isFull) yield text.take();
+        else if (summed === null) yield '';
+      }
+    }
+    text.add('}}');
+  },
+};
+
+function interfaceSummaries({ interfaces }: CacheHistory, filter: CacheFilter): string {
+  return interfaces.names
+    .map((name) => {
+      const members = interfaceStats
+        .filter((stat) => passes(filter.interfaceStats, stat))
+        .map((stat) => `"ats.${stat}":${summary(interfaces.entries(name, stat)) ?? '{}'}`);
+      return `${JSON.stringify(name)}:{${members.join(',')}}`;
+    })
+    .join(',');
+}
+
+function entriesOf(stats: CacheHistory, slot: number): HistoryEntry[] {
+  const entries: HistoryEntry[] = [];
+  stats.visit(slot, (value, timeMs, span) => {
+    entries.push({ value, timeMs, span });
+    return true;
+  });
+  return entries;
+}
+
+/** null: the newest or the oldest value is not a number. Other values that are not numbers are ignored. */
+function summary(newestFirst: readonly HistoryEntry[]): string | null {
+  const [newest] = newestFirst;
+  const oldest = newestFirst.at(-1);
+  if (newest === undefined || oldest === undefined) return null;
+  const end = numericValue(newest.value);
+  const start = numericValue(oldest.value);
+  // JSON has no infinite numbers.
+  if (end === undefined || start === undefined || !Number.isFinite(end) || !Number.isFinite(start))
+    return null;
+  let count = 0;
+  let total = 0;
+  let high = end;
+  let low = end;
+  for (const { value, span } of newestFirst) {
+    const number = numericValue(value);
+    if (number === undefined || !Number.isFinite(number)) continue;
+    count += span;
+    total += number * span;
+    high = Math.max(high, number);
+    low = Math.min(low, number);
+  }
+  // Huge values of both signs have no total. With equal values, a rounding error must not make the average
+  // differ from them.
+  const average = Number.isNaN(total) ? end : Math.min(Math.max(total / count, low), high);
+  return `{"average":${lossyNumber(average)},"dpCount":${count},"end":${lossyNumber(end)},"endTime":${newest.timeMs},"high":${lossyNumber(high)},"low":${lossyNumber(low)},"start":${lossyNumber(start)},"startTime":${oldest.timeMs}}`;
+}

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import { DsStatistics } from '../../stats/ds-statistics.ts';
 import { figuresOf, polledOf, serviceWith, subjectWith } from '../../stats/testing/samples.ts';
-import { parseQuery } from '../http/query.ts';
+import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { dsStats } from './ds-stats.ts';
 

@@ -4,9 +4,9 @@ import type { DsStatistics } from '../../stats/ds-statistics.ts';
 import type { ServicePart } from '../../stats/service-part.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
 import { commonDate } from '../http/json-text.ts';
-import { type Query, queryText } from '../http/query.ts';
+import { Members, TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
-import { Members, TextPieces } from '../http/text-pieces.ts';
+import { type Query, queryText } from '../http/url.ts';
 import { type NameFilter, passes, type ServiceFilter, serviceFilter } from './stat-filters.ts';
 
 /** `/publish/DsStats`: reference 9.9, with the delivery services that have caches or traffic (8.1). */

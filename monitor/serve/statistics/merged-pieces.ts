@@ -1,6 +1,6 @@
 import { requestProblem } from '../../../common/connection-attempts.ts';
 import type { CacheName } from '../../../common/ids.ts';
-import { TextPieces } from '../http/text-pieces.ts';
+import { TextPieces } from '../http/pieces.ts';
 
 /** The text before and after the members of a document, without the last brace. */
 export interface Frame {

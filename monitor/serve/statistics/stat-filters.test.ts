@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseQuery } from '../http/query.ts';
+import { parseQuery } from '../http/url.ts';
 import { cacheFilter, filterQuery, passes, peerFilter, serviceFilter } from './stat-filters.ts';
 
 const ofCaches = (text: string, argument = '') => cacheFilter(parseQuery(text), argument);

@@ -1,6 +1,6 @@
 import { type CacheType, cacheTypeOf } from '../../../common/traffic-ops/monitoring.ts';
 import { type DeliveryServiceType, typeOf } from '../../stats/snapshot-regexes.ts';
-import { type Query, queryProblem } from '../http/query.ts';
+import { type Query, queryProblem } from '../http/url.ts';
 
 /** Which statistics an answer holds. */
 export interface NameFilter {

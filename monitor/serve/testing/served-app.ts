@@ -4,7 +4,7 @@ import { type Answer, ask, type Question } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { createApp, type Route, type RouteRequest } from '../http/app.ts';
 import { json, type Reply } from '../http/reply.ts';
-import { RequestTally } from '../http/request-tally.ts';
+import { RequestTally } from '../http/request-counters.ts';
 
 const PAGE: Reply = {
   status: 200,

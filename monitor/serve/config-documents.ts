@@ -1,0 +1,115 @@
+import { withoutCredentials } from '../../common/secrets.ts';
+import type { CacheServer, MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import type { OpsSettings } from '../config/settings.ts';
+import { int64 } from '../stats/go-numbers.ts';
+import { objectParts } from './http/pieces.ts';
+
+/** `/publish/ConfigDoc`: reference 9.14. User name and password are replaced by asterisks. */
+export function configDoc(ops: OpsSettings, cdn: string, usingDummyTO: boolean): string {
+  return JSON.stringify({
+    cdnName: cdn,
+    certFile: ops.certFile,
+    httpListener: ops.httpListener,
+    httpsListener: ops.httpsListener,
+    insecure: ops.insecure,
+    keyFile: ops.keyFile,
+    password: masked(ops.password),
+    url: withoutCredentials(ops.url),
+    username: masked(ops.username),
+    usingDummyTO,
+  });
+}
+
+const masked = (text: string): string => (text === '' ? '' : '*****');
+
+/** `/api/monitor-config`: the monitoring config in force, in the Go monitor's shape, reference 9.15. */
+export function* monitorConfigParts(config: MonitoringConfig): Generator<string> {
+  yield '{"TrafficServer":';
+  yield* mapped(config.caches, cacheServer);
+  yield ',"CacheGroup":';
+  yield* mapped(config.cachegroups, (coordinates, name) => ({ name, coordinates }));
+  yield `,"Config":${JSON.stringify(Object.fromEntries(config.parameters))},"TrafficMonitor":`;
+  yield* mapped(config.monitors, ({ name, port, ip6, ip, fqdn, profile, cachegroup, status }) => ({
+    port,
+    ip6,
+    ip,
+    hostName: name,
+    fqdn,
+    profile,
+    cachegroup,
+    status,
+  }));
+  yield ',"DeliveryService":';
+  yield* mapped(config.deliveryServices, (deliveryService) => ({
+    xmlId: deliveryService.xmlId,
+    TotalTpsThreshold: deliveryService.totalTpsThreshold,
+    status: deliveryService.status,
+    TotalKbpsThreshold: deliveryService.totalKbpsThreshold,
+    topology: deliveryService.topology,
+    type: deliveryService.type,
+    ...unlessEmpty('hostRegexes', deliveryService.hostRegexes),
+  }));
+  yield ',"Profile":';
+  yield* mapped(config.profiles, profile);
+  yield ',"Topology":';
+  yield* config.topologies.size === 0 ? ['null'] : mapped(config.topologies, (nodes) => ({ nodes }));
+  yield '}';
+}
+
+export const monitorConfig = (config: MonitoringConfig): string => [...monitorConfigParts(config)].join('');
+
+function cacheServer(server: CacheServer): unknown {
+  const { name, fqdn, status, cachegroup, port, httpsPort, type, hashId, deliveryServices, interfaces } =
+    server;
+  return {
+    cachegroup,
+    ...unlessEmpty(
+      'deliveryServices',
+      deliveryServices.map((xmlId) => ({ xmlId })),
+    ),
+    fqdn,
+    hashId,
+    hostName: name,
+    ...(httpsPort === 0 ? {} : { httpsPort }),
+    interfaces: interfaces.map(({ addresses, maxBandwidth, monitor, mtu, name: interfaceName }) => ({
+      ipAddresses: addresses,
+      maxBandwidth,
+      monitor,
+      mtu,
+      name: interfaceName,
+    })),
+    port,
+    profile: server.profile,
+    status,
+    type,
+  };
+}
+
+function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
+  const byStat = thresholds.map(({ stat, value, comparator }) => [
+    stat,
+    { Val: value, Comparator: comparator },
+  ]);
+  const free = thresholds.find(({ stat }) => stat === 'availableBandwidthInKbps');
+  return {
+    parameters: {
+      'health.connection.timeout': parameters.connectionTimeoutMs,
+      'health.polling.url': parameters.pollingUrl,
+      'health.polling.format': parameters.pollingFormat,
+      'health.polling.type': parameters.pollingType,
+      'history.count': parameters.historyCount,
+      MinFreeKbps: int64(free?.value ?? 0),
+      ...(byStat.length === 0 ? {} : { health_threshold: Object.fromEntries(byStat) }),
+    },
+    name,
+    type,
+  };
+}
+
+const mapped = <K extends string, V>(
+  map: ReadonlyMap<K, V>,
+  convert: (value: V, key: K) => unknown,
+): Iterable<string> => objectParts(map, ([key, value]) => [key, convert(value, key)]);
+
+const unlessEmpty = (key: string, list: readonly unknown[]): Record<string, unknown> =>
+  list.length === 0 ? {} : { [key]: list };

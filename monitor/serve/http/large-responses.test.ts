@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { LargeAnswers, MOST_SHARED_BYTES, STREAMS } from './large-responses.ts';
+
+function* endless(): Generator<string> {
+  for (;;) yield 'x'.repeat(MOST_SHARED_BYTES + 1);
+}
+
+describe('large answers', () => {
+  const { signal: ended } = new AbortController();
+
+  it('of moderate size are made once for equal requests, and share their buffer', async (t) => {
+    t.mock.method(performance, 'now', () => 0);
+    const answers = new LargeAnswers();
+    const made: string[] = [];
+    function* pieces(key: string): Generator<string> {
+      made.push(key);
+      yield* [key, '!'];
+    }
+    const keys = [...Array(500).fill('a'), 'b'];
+    const bodies = await Promise.all(
+      keys.map((key) => answers.answer({ key, client: 'c', ended }, pieces(key))),
+    );
+    assert.deepEqual([made, new Set(bodies).size], [['a', 'b'], 2]);
+  });
+
+  it('are limited for each client and for all, until one ends', async () => {
+    const answers = new LargeAnswers();
+    const first = new AbortController();
+    const accepted = async (client: string, requests: number, signal = ended) => {
+      let count = 0;
+      for (let request = 0; request < requests; request++)
+        if ((await answers.answer({ key: 'all', client, ended: signal }, endless())) !== null) count++;
+      return count;
+    };
+    assert.equal(await accepted('one', 1, first.signal), 1);
+    assert.equal(await accepted('one', 20), STREAMS.ofClient - 1);
+    assert.equal(await accepted('two', 20, new AbortController().signal), STREAMS.all - STREAMS.ofClient);
+    assert.equal(await accepted('three', 1), 0);
+    first.abort();
+    assert.equal(await accepted('three', 2), 1);
+  });
+});

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { describe, it } from 'node:test';
+import { cachegroupName } from '../../../common/ids.ts';
+import { Slicer } from '../../../common/slicer.ts';
+import { reportTime } from '../../../common/testing/timings.ts';
+import { cacheServer, recordGood } from '../../testing/configs.ts';
+import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
+import { textOf } from '../testing/reply-text.ts';
+import { MetricsRegistry, processMetrics } from './registry.ts';
+import type { MonitorFigures } from './values.ts';
+
+const registryOf = (figures: () => MonitorFigures): MetricsRegistry =>
+  new MetricsRegistry({ figures, perCache: () => true });
+
+const countOf = (text: string, name: string): number => text.split(`\n${name}{`).length - 1;
+
+describe('a scrape', () => {
+  it('is answered piece by piece, so that polls and routers have their turn', async () => {
+    const caches = Array.from({ length: 500 }, (_, i) =>
+      cacheServer(`edge-${i}`, { cachegroup: cachegroupName(`cachegroup-${i}`) }),
+    );
+    const { body } = await registryOf(monitorOf(caches).figures).reply();
+    assert.ok(typeof body === 'object' && 'pieces' in body);
+    const sizes: number[] = [];
+    for await (const piece of body.pieces) sizes.push(piece.length);
+    assert.ok(sizes.reduce((sum, size) => sum + size, 0) > 1_000_000, `${sizes}`);
+    assert.ok(Math.max(...sizes) < 70_000, `${sizes}`);
+  });
+
+  it('survives a hostile name', async () => {
+    const { figures } = monitorOf([cacheServer('edge-1', { cachegroup: cachegroupName('a"b\\c\nd') })]);
+    const text = textOf(await registryOf(figures).reply());
+    for (const name of ['tm_cache_available', 'tm_cachegroup_caches']) {
+      assert.match(text, new RegExp(String.raw`^${name}{.*cachegroup="a\\"b\\\\c\\nd"`, 'm'), name);
+    }
+  });
+
+  it('has every one of 10,000 caches in 200 cachegroups', async () => {
+    const caches = Array.from({ length: 10_000 }, (_, i) =>
+      cacheServer(`edge-${i}.a-rather-long-name`, { cachegroup: cachegroupName(`cachegroup-${i % 200}`) }),
+    );
+    const { states, figures } = monitorOf(caches);
+    for (const { name } of caches) {
+      recordGood(states, name, NOW_MS - 2000);
+      recordGood(states, name, NOW_MS, 12_345_678n);
+    }
+    const registry = registryOf(figures);
+    const startMs = performance.now();
+    const text = textOf(await registry.reply());
+    reportTime('a scrape of 10,000 caches', performance.now() - startMs);
+    assert.equal(countOf(text, 'tm_cache_available'), 10_000);
+  });
+});
+
+for (const [name, type] of [
+  ['nodejs_active_handles', 'Server'],
+  ['nodejs_active_resources', 'TCPServerWrap'],
+] as const) {
+  it(`${name} counts each type, and its total is their sum`, async (t) => {
+    const registry = processMetrics(new Slicer());
+    const read = async (metric: string) => (await registry.getSingleMetric(metric)?.get())?.values ?? [];
+    const servers = Array.from({ length: 300 }, () => createServer().listen(0, '127.0.0.1'));
+    t.after(() => Promise.all(servers.map((server) => once(server.close(), 'close'))));
+    await Promise.all(servers.map((server) => once(server, 'listening')));
+
+    const byType = await read(name);
+    const [total] = await read(`${name}_total`);
+    // Other tests of this process may have servers, too.
+    assert.ok((byType.find(({ labels }) => labels['type'] === type)?.value ?? 0) >= 300);
+    assert.equal(
+      total?.value,
+      byType.reduce((sum, { value }) => sum + value, 0),
+    );
+  });
+}

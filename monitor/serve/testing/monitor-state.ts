@@ -1,0 +1,60 @@
+import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import { PollCounters } from '../../poll/poll-counters.ts';
+import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
+import type { MonitorFigures } from '../metrics/values.ts';
+
+export const NOW_MS = Date.UTC(2026, 4, 7, 4, 5, 6);
+
+/** A working monitor of these caches that has polled nothing yet. The caller may change its states. */
+export function monitorOf(
+  caches: readonly CacheServer[] = [cacheServer('edge-1')],
+  changes: Partial<MonitorFigures> = {},
+) {
+  const states = statesOf({ caches, deliveryServices: ['ds-1', 'ds-2'] });
+  const health = new PollCounters();
+  health.retain(new Set(caches.map(({ cachegroup }) => cachegroup)));
+  const figures = (): MonitorFigures => ({
+    nowMs: NOW_MS,
+    identity: {
+      version: '1.2.3',
+      gitRevision: '0123456789',
+      buildTimestamp: 'today',
+      program: 'traffic_monitor',
+      directory: '/opt',
+      startedMs: NOW_MS - 60_000,
+    },
+    nodeVersion: 'v24.0.0',
+    cdn: 'test-cdn',
+    gateOpen: true,
+    ready: true,
+    errors: 0,
+    events: 0,
+    caches: states.sorted,
+    isAvailable: ({ subject }) => states.combined.get(subject.name)?.isAvailable ?? false,
+    isOverridden: ({ subject }) => states.combined.get(subject.name)?.isOverridden ?? false,
+    peers: [],
+    groups: null,
+    quorum: true,
+    quorumMinimum: 0,
+    deliveryServices: states.combined.deliveryServices,
+    bandwidthKbps: 0,
+    capacityKbps: 0,
+    answers: new Map([['/publish/CrStates', new Map([[200, 7]])]]),
+    polls: new Map([['health', health]]),
+    pollsForOthers: 0,
+    pollIntervalMs: 2000,
+    snapshot: snapshotOf({ caches }),
+    trafficOps: {
+      cdn: undefined,
+      usingDummyTo: false,
+      lastError: null,
+      lastingProblem: null,
+      trafficOpsReachable: true,
+      acceptedAt: NOW_MS - 3000,
+      remoteAddress: '',
+      heldBackCaches: 0,
+    },
+    ...changes,
+  });
+  return { states, health, figures };
+}

@@ -1,0 +1,106 @@
+import type { DeliveryServiceId } from '../../../common/ids.ts';
+import { STEP_ITEMS } from '../../../common/work.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import type { Since } from '../../peers/since.ts';
+import type { ServiceStatistics } from '../../stats/service-statistics.ts';
+import { batchedArrayParts } from '../http/pieces.ts';
+
+export interface ServiceTableSource {
+  readonly ids: readonly DeliveryServiceId[];
+  readonly caches: readonly CacheState[];
+  readonly isCacheAvailable: (state: CacheState) => boolean;
+  readonly isAvailable: (id: DeliveryServiceId) => boolean;
+  /** Since when routers get this state; null: not known yet. */
+  readonly sinceOf?: (id: DeliveryServiceId) => Since | null;
+  /** undefined: there are no statistics of it. */
+  readonly statistics: (id: DeliveryServiceId) => ServiceStatistics | undefined;
+}
+
+interface Count {
+  configured: number;
+  available: number;
+}
+
+/** Most names to list of the caches that are down: in a mass failure there may be thousands. */
+const MOST_NAMES = 5;
+
+/** REPORTED caches of a delivery service that are not available. */
+class Down {
+  count = 0;
+  readonly first: string[] = [];
+
+  add(name: string): void {
+    if (this.count++ < MOST_NAMES) this.first.push(name);
+  }
+}
+
+/**
+ * `/api/delivery-services`: each delivery service with its caches, and with its traffic if statistics are
+ * polled. Without statistics, `/publish/DsStats` has no delivery services. Not in Go, never gated.
+ */
+export function* serviceTableParts(source: ServiceTableSource): Generator<string> {
+  const { ids, caches, isCacheAvailable, isAvailable, statistics } = source;
+  const totals = new Map(ids.map((id) => [id, new Total()]));
+  const byCachegroup = new Map<string, Map<readonly DeliveryServiceId[], Count>>();
+  for (const [index, state] of caches.entries()) {
+    const { name, status, server, deliveryServices } = state.subject;
+    // The caches of a cachegroup mostly share one list, so each list is counted once.
+    const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
+    const count = lists.get(deliveryServices) ?? { configured: 0, available: 0 };
+    byCachegroup.set(server.cachegroup, lists.set(deliveryServices, count));
+    count.configured++;
+    if (isCacheAvailable(state)) count.available++;
+    else if (status === 'REPORTED') {
+      for (const id of deliveryServices) totals.get(id)?.down.add(name);
+      yield '';
+    }
+    if (index % STEP_ITEMS === 0) yield '';
+  }
+  for (const [cachegroup, lists] of byCachegroup) {
+    for (const [list, count] of lists) {
+      for (const id of list) totals.get(id)?.add(cachegroup, count);
+      yield '';
+    }
+  }
+  yield '{"deliveryServices":';
+  yield* batchedArrayParts([...totals], ([id, total]) => {
+    const known = statistics(id);
+    return {
+      xmlId: id,
+      type: known?.config.type ?? null,
+      isAvailable: isAvailable(id),
+      since: source.sinceOf?.(id),
+      reason: known?.error ?? '',
+      caches: total.configured,
+      cachesAvailable: total.available,
+      cachesDown: total.down,
+      kbps: known?.total.sums.kbps ?? null,
+      tps: known?.total.sums.tpsTotal ?? null,
+      cachegroups: total.cachegroups,
+      cachegroupsDown: total.cachegroupsDown,
+    };
+  });
+  yield '}';
+}
+
+export const serviceTable = (source: ServiceTableSource): string => [...serviceTableParts(source)].join('');
+
+/** The caches of one delivery service. They must be added cachegroup by cachegroup. */
+class Total implements Count {
+  configured = 0;
+  available = 0;
+  cachegroups = 0;
+  readonly cachegroupsDown: string[] = [];
+  readonly down = new Down();
+  #cachegroup: string | null = null;
+
+  add(cachegroup: string, { configured, available }: Count): void {
+    this.configured += configured;
+    this.available += available;
+    if (cachegroup !== this.#cachegroup) {
+      this.#cachegroup = cachegroup;
+      this.cachegroups++;
+      if (available === 0) this.cachegroupsDown.push(cachegroup);
+    } else if (available > 0 && this.cachegroupsDown.at(-1) === cachegroup) this.cachegroupsDown.pop();
+  }
+}

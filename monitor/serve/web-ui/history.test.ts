@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { ChangeLog } from '../../history/change-log.ts';
+import { parseQuery } from '../http/url.ts';
+import { textOf } from '../testing/reply-text.ts';
+import { changesReply, incidentsReply } from './history.ts';
+
+const log = new ChangeLog();
+for (const [timeMs, name] of ['edge-1', 'edge-2', 'mid-1'].entries())
+  log.add({ timeMs, subject: 'cache', name, cachegroup: 'london', kind: 'down', reason: 'Refused' });
+
+it('/api/changes has the newest changes that match, and counts all of them', () => {
+  const { count, changes } = JSON.parse(textOf(changesReply(parseQuery('q=EDGE+refused&limit=1'), log)));
+  assert.deepEqual([count, changes.length, changes[0].name], [2, 1, 'edge-2']);
+});
+
+it('/api/incidents has only the changes that match in an incident', () => {
+  const { count, incidents } = JSON.parse(textOf(incidentsReply(parseQuery('q=edge&only=down'), log)));
+  assert.deepEqual([count, incidents[0].count], [1, 2]);
+});
+
+for (const [query, text] of [
+  ['only=up', /"only" must be/],
+  ['limit=-1', /"limit" must be/],
+  [`q=${'a+'.repeat(21)}`, /20 words at most/],
+] as const) {
+  it(`${query} is refused`, () => {
+    const reply = incidentsReply(parseQuery(query), log);
+    assert.equal(reply.status, 400);
+    assert.match(String(reply.body), text);
+  });
+}
