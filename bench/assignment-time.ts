@@ -18,19 +18,19 @@ export function measureAssignment(groups: number, cachegroups: number): Assignme
   const size = `${cachegroups} cachegroups, ${groups} groups`;
   for (const strategy of ['closest', 'buckets'] as const) {
     const all = Array.from({ length: groups }, (_, i) => groupOf(i, strategy));
-    const anew = timed(() => assign({ groups: all, cachegroups: places, previous: null }));
-    times.push({ what: `${size}, ${strategy}, anew`, ms: anew.ms });
+    const initial = timed(() => assign({ groups: all, cachegroups: places, previous: null }));
+    times.push({ what: `${size}, ${strategy}, from scratch`, ms: initial.ms });
     const added = [...all, groupOf(groups, strategy)];
-    const again = timed(() => assign({ groups: added, cachegroups: places, previous: anew.result }));
+    const again = timed(() => assign({ groups: added, cachegroups: places, previous: initial.result }));
     times.push({ what: `${size}, ${strategy}, one group added`, ms: again.ms });
     const tenDown = all.map((group, i) => ({ ...group, onDuty: i % 20 !== 0 }));
-    const down = timed(() => assign({ groups: tenDown, cachegroups: places, previous: anew.result }));
+    const down = timed(() => assign({ groups: tenDown, cachegroups: places, previous: initial.result }));
     times.push({ what: `${size}, ${strategy}, every 20th group down`, ms: down.ms });
     if (strategy === 'buckets') continue;
     const progress = new Map<GroupName, GroupProgress>(
       added.map(({ name }) => [name, { live: true, polledRevision: 1, handoverTimeoutMs: 30_000 }]),
     );
-    const owners = new Map([...anew.result.owners].map(([name, owner]) => [name, [owner]]));
+    const owners = new Map([...initial.result.owners].map(([name, owner]) => [name, [owner]]));
     const step = timed(() =>
       planHandover({
         current: { revision: 1, owners, pending: [] },

@@ -1,7 +1,7 @@
 // Loaded into the monitor with --import. Answers each message with the longest block since the previous one.
 import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 
-export interface LoopFigures {
+export interface LoopStats {
   /** The longest time between two runs of a timer of 1 ms: one turn of the event loop, with all its callbacks. */
   readonly blockMs: number;
   /** The most CPU time between two runs of that timer, which excludes time spent waiting for a core. */
@@ -31,12 +31,12 @@ new PerformanceObserver((list) => {
 }).observe({ type: 'gc' });
 
 process.on('message', () => {
-  const figures: LoopFigures = {
+  const values: LoopStats = {
     blockMs: delays.max / 1e6,
     blockCpuMs,
     collectionMs,
   };
-  process.send?.(figures);
+  process.send?.(values);
   delays.reset();
   blockCpuMs = 0;
   collectionMs = 0;

@@ -29,7 +29,7 @@ export interface LostCaches {
     /** Polls of its own caches that the other group has missed. */
     readonly missedPolls: number;
     /** The time from the end of the cut until all statuses are back to normal. */
-    readonly mended: number;
+    readonly recoveryMs: number;
   };
   /** The time for a cache that dies together with all monitors of its group. */
   readonly deadGroup: number;
@@ -156,7 +156,7 @@ class Sites {
     await this.#watch.until((states) =>
       this.#names.every((name) => states[name]?.status === 'REPORTED - available'),
     );
-    return { unavailable, extraPolls, missedPolls, mended: performance.now() - startMs };
+    return { unavailable, extraPolls, missedPolls, recoveryMs: performance.now() - startMs };
   }
 
   async killMonitors(): Promise<number> {

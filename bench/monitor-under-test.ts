@@ -7,12 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { writeMonitorFiles } from '../sim/monitor-files.ts';
 import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
-import type { LoopFigures } from './loop-probe.ts';
+import type { LoopStats } from './loop-probe.ts';
 
 /** The program to measure: the monitor, or the baseline in `bare.ts`. */
 export type Program = 'monitor' | 'bare';
 
-const START_LIMIT_MS = 300_000;
+const START_TIMEOUT_MS = 300_000;
 
 interface StartOptions {
   readonly program?: Program;
@@ -87,10 +87,10 @@ export class MonitorUnderTest {
   }
 
   /** Returns the event loop's worst values since the last call. */
-  async loopFigures(): Promise<LoopFigures> {
-    this.#child.send('figures');
-    const [figures] = await once(this.#child, 'message');
-    return figures;
+  async loopStats(): Promise<LoopStats> {
+    this.#child.send('report');
+    const [values] = await once(this.#child, 'message');
+    return values;
   }
 
   /**
@@ -109,7 +109,7 @@ export class MonitorUnderTest {
   }
 
   async #untilReady(): Promise<void> {
-    const end = performance.now() + START_LIMIT_MS;
+    const end = performance.now() + START_TIMEOUT_MS;
     while (performance.now() < end && this.#child.exitCode === null) {
       const status = await fetch(`${this.url}/publish/CrStates`).then(
         (response) => response.text().then(() => response.status),
@@ -119,6 +119,6 @@ export class MonitorUnderTest {
       await sleep(100);
     }
     await this.stop();
-    throw new Error(`the program was not ready within ${START_LIMIT_MS / 1000} s`);
+    throw new Error(`the program was not ready within ${START_TIMEOUT_MS / 1000} s`);
   }
 }

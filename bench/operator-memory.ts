@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ControlPlane } from '../e2e/api/control-plane.ts';
 import { OperatorGround } from '../e2e/api/operator-ground.ts';
-import { residentMb } from './process-figures.ts';
+import { residentMb } from './process-usage.ts';
 
 export interface OperatorMemory {
   readonly caches: number;
@@ -9,11 +9,11 @@ export interface OperatorMemory {
   readonly monitoringMb: number;
   readonly snapshotMb: number;
   /** The peak resident memory; `lastMb` is the final value. */
-  readonly mostMb: number;
+  readonly peakMb: number;
   readonly lastMb: number;
 }
 
-const LOOK_EVERY_MS = 100;
+const CHECK_INTERVAL_MS = 100;
 const SNAPSHOTS = 3;
 /** Ten times as often as by default. */
 const TRAFFIC_OPS_MS = 1000;
@@ -26,12 +26,12 @@ export async function measureOperatorMemory(caches: number, cachegroups: number)
   const ground = await OperatorGround.open(plane, world);
   try {
     const operator = await ground.startOperator();
-    let [mostMb, lastMb] = [0, 0];
+    let [peakMb, lastMb] = [0, 0];
     const look = setInterval(() => {
       if (!operator.running) return;
       lastMb = residentMb(operator.pid);
-      mostMb = Math.max(mostMb, lastMb);
-    }, LOOK_EVERY_MS);
+      peakMb = Math.max(peakMb, lastMb);
+    }, CHECK_INTERVAL_MS);
     await ground.applyGroup('emea');
     await ground.untilSettled('emea');
     for (let snapshot = 1; snapshot <= SNAPSHOTS; snapshot++) {
@@ -45,7 +45,7 @@ export async function measureOperatorMemory(caches: number, cachegroups: number)
       caches,
       monitoringMb: sizeMb(ground.world.monitoring),
       snapshotMb: sizeMb(ground.world.snapshot),
-      mostMb,
+      peakMb,
       lastMb,
     };
   } finally {

@@ -4,7 +4,7 @@ import { FaultProxy } from '../e2e/api/fault-proxy.ts';
 import { OperatorGround } from '../e2e/api/operator-ground.ts';
 import type { OperatorProcess } from '../e2e/api/operator-process.ts';
 import type { KubeObject } from '../e2e/api/rest.ts';
-import { cpuSeconds, residentMb } from './process-figures.ts';
+import { cpuSeconds, residentMb } from './process-usage.ts';
 
 const QUIET_MS = 30_000;
 /** The operator writes repeated events once a minute, so this covers the last of them. */
@@ -16,7 +16,7 @@ const RENEW_EVERY_MS = 6000;
 const TRAFFIC_OPS_MS = 10_000;
 const LIMIT_MS = 300_000;
 /** Kept low, because large lists load the API server too. */
-const LOOK_EVERY_MS = 300;
+const CHECK_INTERVAL_MS = 300;
 
 /**
  * Measures the operator with many groups on a real API server. The monitors are simulated: only their Leases
@@ -74,13 +74,13 @@ class ScaleRun {
     });
     if (operator === null) throw new Error('no operator');
     await this.#timed('until all groups are settled', () => this.#untilSettled());
-    this.#tellProcess(operator);
+    this.#printUsage(operator);
     await this.#quietTime();
     await this.#resync(operator);
-    this.#tellProcess(operator);
+    this.#printUsage(operator);
     await this.#changes();
     await this.#failover();
-    this.#tellProcess(operator);
+    this.#printUsage(operator);
   }
 
   end(): void {
@@ -97,7 +97,7 @@ class ScaleRun {
   async #resync(operator: OperatorProcess): Promise<void> {
     this.#endUpkeep();
     await operator.stop();
-    await this.#timed('full resync: start of the operator to every group looked at', async () => {
+    await this.#timed('full resync: start of the operator until every group is reconciled', async () => {
       operator.restart();
       this.#endUpkeep = operator.keepRunning();
       await this.#until('all groups to be reconciled', async () => {
@@ -127,12 +127,12 @@ class ScaleRun {
         return set?.spec?.replicas === replicas;
       });
       own.push(performance.now() - startMs);
-      await this.#until('all documents to be told', () => this.#areNewerThan(versions));
+      await this.#until('all documents to be updated', () => this.#areNewerThan(versions));
       all.push(performance.now() - startMs);
       await this.#untilSettled();
     }
-    tell('from a changed resource to its StatefulSet', own);
-    tell('from a changed resource to the documents of all groups', all);
+    printTimes('from a changed resource to its StatefulSet', own);
+    printTimes('from a changed resource to the documents of all groups', all);
     console.log(`requests for ${CHANGES} changes:\n${this.#proxy.counts.since(earlier).describe()}`);
   }
 
@@ -141,19 +141,19 @@ class ScaleRun {
     const versions = await this.#versions();
     this.#ground.members.die(`tm-${second}`);
     const lastMs = Math.max(...(await this.#renewals(second)));
-    const toldMs = new Map<string, number>();
-    await this.#until('all to be told', async () => {
+    const updatedAtMs = new Map<string, number>();
+    await this.#until('all documents to be updated', async () => {
       for (const [name, version] of await this.#versions()) {
-        if (version !== versions.get(name) && !toldMs.has(name)) toldMs.set(name, Date.now());
+        if (version !== versions.get(name) && !updatedAtMs.has(name)) updatedAtMs.set(name, Date.now());
       }
-      return toldMs.size === versions.size;
+      return updatedAtMs.size === versions.size;
     });
     const failovers = (await this.#ground.assignment(second))?.failovers ?? [];
     const standIns = new Set(failovers.map(({ standIn }) => `tm-${standIn}`));
     const seconds = (names: Iterable<string>): string =>
-      ((Math.max(...[...names].map((name) => toldMs.get(name) ?? 0)) - lastMs) / 1000).toFixed(1);
+      ((Math.max(...[...names].map((name) => updatedAtMs.get(name) ?? 0)) - lastMs) / 1000).toFixed(1);
     console.log(
-      `from the last sign of life of a group to its ${standIns.size} stand-ins being told: ${seconds(standIns)} s, everybody: ${seconds(toldMs.keys())} s; ${failovers.length} cachegroups`,
+      `from a group's last heartbeat to new documents for the ${standIns.size} groups that take over: ${seconds(standIns)} s, for all groups: ${seconds(updatedAtMs.keys())} s; ${failovers.length} cachegroups`,
     );
   }
 
@@ -205,7 +205,7 @@ class ScaleRun {
     );
   }
 
-  #tellProcess(operator: OperatorProcess): void {
+  #printUsage(operator: OperatorProcess): void {
     const { pid } = operator;
     console.log(
       `  operator: ${residentMb(pid).toFixed(0)} MB, ${cpuSeconds(pid).toFixed(1)} s of CPU so far`,
@@ -219,7 +219,7 @@ class ScaleRun {
         const words = this.#ground.operators.map(({ lastWords }) => lastWords).join('\n');
         throw new Error(`timed out waiting for ${what}\n${words}`);
       }
-      await sleep(LOOK_EVERY_MS);
+      await sleep(CHECK_INTERVAL_MS);
     }
   }
 }
@@ -227,7 +227,7 @@ class ScaleRun {
 type SetObject = KubeObject & { readonly spec?: { readonly replicas?: number } };
 type StatusObject = { readonly conditions?: readonly { readonly reason: string }[] };
 
-function tell(what: string, times: readonly number[]): void {
+function printTimes(what: string, times: readonly number[]): void {
   const sorted = [...times].sort((a, b) => a - b);
   const median = sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
   console.log(`${what}: median ${median.toFixed(0)} ms, longest ${sorted.at(-1)?.toFixed(0)} ms`);

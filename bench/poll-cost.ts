@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MonitorUnderTest, type Program } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
-import { cpuSeconds, residentMb } from './process-figures.ts';
+import { cpuSeconds, residentMb } from './process-usage.ts';
 
 export interface PollCost {
   readonly program: Program;

@@ -9,7 +9,13 @@ import { measureOperator } from './operator-scale.ts';
 import { measurePollCost, type PollCost } from './poll-cost.ts';
 import { measureAssignmentBlock, measureBlocks, measureSize, measureSoak, type Scenario } from './scale.ts';
 import { measureServeRate } from './serve-rate.ts';
-import { type MonitorShare, measureIdle, measureSharedGroup, reckonedMb, underWay } from './shared-group.ts';
+import {
+  budgetMb,
+  concurrentChecks,
+  type MonitorShare,
+  measureIdle,
+  measureSharedGroup,
+} from './shared-group.ts';
 import { measureStatCost } from './stat-cost.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
 import { measureWebUi } from './web-ui.ts';
@@ -49,7 +55,7 @@ async function statCosts(): Promise<void> {
   try {
     console.log('| caches | µs CPU per poll | polls done of due | memory, MB |');
     console.log('| --- | --- | --- | --- |');
-    const told: string[] = [];
+    const summaries: string[] = [];
     for (const caches of [200, 1000]) {
       const { microseconds, done, residentMb, whole } = await measureStatCost(
         caches,
@@ -60,11 +66,11 @@ async function statCosts(): Promise<void> {
       console.log(
         `| ${caches} | ${microseconds.toFixed(0)} | ${(done * 100).toFixed(1)} % | ${residentMb.toFixed(0)} |`,
       );
-      told.push(
+      summaries.push(
         `All statistics of ${caches} caches: ${(whole.bytes / 1e6).toFixed(0)} MB in ${(whole.tookMs / 1000).toFixed(1)} s, with ${(whole.done * 100).toFixed(1)} % of due polls; /healthz meanwhile p99 ${whole.p99Ms.toFixed(0)} ms`,
       );
     }
-    for (const line of told) console.log(line);
+    for (const line of summaries) console.log(line);
   } finally {
     await nginx.stop();
   }
@@ -130,12 +136,12 @@ async function sharedGroup(): Promise<void> {
     console.log(`| ${cells.join(' | ')} |`);
   }
   const most = Math.max(...shares.map(beyondIdle));
-  const limit = reckonedMb(options);
+  const limit = budgetMb(options);
   console.log(
-    `Beyond what an idle monitor takes: ${most.toFixed(1)} MB at most, ${most <= limit ? 'within' : 'OVER'} the limit of ${limit.toFixed(1)} MB`,
+    `Beyond an idle monitor: ${most.toFixed(1)} MB at most, ${most <= limit ? 'within' : 'OVER'} the limit of ${limit.toFixed(1)} MB`,
   );
   console.log(
-    `(the design reckons 2 KB for each of all ${options.targets} targets and 2 KB for each of ${underWay(options)} checks under way, in each monitor; 1 MB = 1024 KB)`,
+    `(the budget is 2 KB for each of ${options.targets} targets and 2 KB for each of ${concurrentChecks(options)} running checks, per monitor; 1 MB = 1024 KB)`,
   );
 }
 
@@ -147,9 +153,9 @@ async function operatorMemory(): Promise<void> {
     [5000, 500],
     [20_000, 2000],
   ] as const) {
-    const { monitoringMb, snapshotMb, lastMb, mostMb } = await measureOperatorMemory(caches, cachegroups);
-    const figures = [monitoringMb.toFixed(1), snapshotMb.toFixed(1), lastMb.toFixed(0), mostMb.toFixed(0)];
-    console.log(`| ${[caches, ...figures].join(' | ')} |`);
+    const { monitoringMb, snapshotMb, lastMb, peakMb } = await measureOperatorMemory(caches, cachegroups);
+    const values = [monitoringMb.toFixed(1), snapshotMb.toFixed(1), lastMb.toFixed(0), peakMb.toFixed(0)];
+    console.log(`| ${[caches, ...values].join(' | ')} |`);
   }
 }
 
@@ -161,7 +167,7 @@ async function lostCaches(): Promise<void> {
   for (const opinionMs of [0, 1000]) {
     const { deadCaches, deadCachegroups, cutPath, deadGroup } = await measureLostCaches(opinionMs, cutMs);
     const mean = deadCaches.reduce((sum, ms) => sum + ms, 0) / deadCaches.length;
-    const { unavailable, extraPolls, missedPolls, mended } = cutPath;
+    const { unavailable, extraPolls, missedPolls, recoveryMs } = cutPath;
     const extra = deadCachegroups.map((each) => each.extraPolls).join(' / ');
     console.log(`second_opinion_ms ${opinionMs}`);
     console.log(`  a dead cache: mean ${seconds(mean)}, longest ${seconds(Math.max(...deadCaches))}`);
@@ -169,7 +175,7 @@ async function lostCaches(): Promise<void> {
       `  a dead cachegroup: ${seconds(...deadCachegroups.map(({ ms }) => ms))}, ${extra} extra polls`,
     );
     console.log(
-      `  a path cut for ${seconds(cutMs)}: ${unavailable} caches unavailable, ${extraPolls} extra polls, ${missedPolls} own polls missed; as before after ${seconds(mended)}`,
+      `  a path cut for ${seconds(cutMs)}: ${unavailable} caches unavailable, ${extraPolls} extra polls, ${missedPolls} own polls missed; recovered after ${seconds(recoveryMs)}`,
     );
     console.log(`  a cache that dies with the monitors of its group: ${seconds(deadGroup)}`);
   }

@@ -8,7 +8,7 @@ import type { World } from '../sim/world.ts';
 import { type LargeCdnOptions, largeCdn, polledCaches } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
-import { cpuSeconds, peakMb, residentMb } from './process-figures.ts';
+import { cpuSeconds, peakMb, residentMb } from './process-usage.ts';
 
 const ROUTES = [
   '/metrics',
@@ -222,14 +222,14 @@ async function step(
   cores: number | null,
   action: () => Promise<number | null>,
 ): Promise<number> {
-  await tested.loopFigures();
+  await tested.loopStats();
   const before = { cpu: cpuSeconds(tested.pid), ms: performance.now() };
   const bytes = await action();
   const seconds = (performance.now() - before.ms) / 1000;
   const cpu = cpuSeconds(tested.pid) - before.cpu;
   // A block shows in the probe only when its timer has run again.
   await sleep(20);
-  const { blockMs, blockCpuMs, collectionMs } = await tested.loopFigures();
+  const { blockMs, blockCpuMs, collectionMs } = await tested.loopStats();
   const cells = [
     name,
     blockMs.toFixed(0),

@@ -10,7 +10,7 @@ import { encodeAssignment } from '../common/assignment/encode-document.ts';
 import { cdnName, groupName, monitorName } from '../common/ids.ts';
 import { writeMonitorFiles } from '../sim/monitor-files.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
-import { cpuSeconds, privateMb, residentMb } from './process-figures.ts';
+import { cpuSeconds, privateMb, residentMb } from './process-usage.ts';
 
 /** The members of one group share this many targets. Each target is checked once in an interval. */
 export interface SharedGroupOptions {
@@ -51,14 +51,15 @@ const LEAN = {
   },
 };
 
-type Reckoning = Pick<SharedGroupOptions, 'targets' | 'monitors' | 'intervalMs' | 'checkMs'>;
+type BudgetInputs = Pick<SharedGroupOptions, 'targets' | 'monitors' | 'intervalMs' | 'checkMs'>;
 
 /** Estimates one monitor's concurrent checks, from its whole checks per second. */
-export const underWay = ({ targets, monitors, intervalMs, checkMs }: Reckoning): number =>
+export const concurrentChecks = ({ targets, monitors, intervalMs, checkMs }: BudgetInputs): number =>
   Math.floor(targets / monitors / (intervalMs / 1000)) * (checkMs / 1000);
 
 /** Returns a monitor's memory budget in MiB: 2 KiB for each target and each running check. */
-export const reckonedMb = (options: Reckoning): number => (2 * (options.targets + underWay(options))) / 1024;
+export const budgetMb = (options: BudgetInputs): number =>
+  (2 * (options.targets + concurrentChecks(options))) / 1024;
 
 interface Member {
   readonly name: string;
@@ -176,7 +177,7 @@ async function untilAllKnow(members: readonly Member[], limitMs: number): Promis
 }
 
 async function measure(members: readonly Member[], measureMs: number): Promise<MonitorShare[]> {
-  const before = await Promise.all(members.map(figuresOf));
+  const before = await Promise.all(members.map(readMember));
   const startMs = performance.now();
   const inFlight = new Map<Member, number>();
   while (performance.now() - startMs < measureMs) {
@@ -184,11 +185,11 @@ async function measure(members: readonly Member[], measureMs: number): Promise<M
       inFlight.set(member, Math.max(inFlight.get(member) ?? 0, socketsOf(pidOf(member))));
     await sleep(250);
   }
-  const after = await Promise.all(members.map(figuresOf));
+  const after = await Promise.all(members.map(readMember));
   const seconds = (performance.now() - startMs) / 1000;
   return members.map((member, index) => {
     const [from, to] = [before[index], after[index]];
-    if (from === undefined || to === undefined) throw new Error('a monitor without figures');
+    if (from === undefined || to === undefined) throw new Error('a monitor returned no metrics');
     return {
       polled: to.polled,
       checksPerSecond: (to.polls - from.polls) / seconds,
@@ -200,7 +201,7 @@ async function measure(members: readonly Member[], measureMs: number): Promise<M
   });
 }
 
-interface Figures {
+interface Reading {
   readonly polls: number;
   readonly polled: number;
   readonly residentMb: number;
@@ -208,14 +209,14 @@ interface Figures {
   readonly cpuSeconds: number;
 }
 
-async function figuresOf(member: Member): Promise<Figures> {
+async function readMember(member: Member): Promise<Reading> {
   const pid = pidOf(member);
   // Memory first, because reading the answers below needs memory too.
-  const figures = { residentMb: residentMb(pid), privateMb: privateMb(pid), cpuSeconds: cpuSeconds(pid) };
+  const values = { residentMb: residentMb(pid), privateMb: privateMb(pid), cpuSeconds: cpuSeconds(pid) };
   const metrics = await textOf(`${member.url}/metrics`);
   const read = (metric: RegExp): number => Number(metric.exec(metrics)?.[1] ?? Number.NaN);
   return {
-    ...figures,
+    ...values,
     polls: read(/^tm_polls_due_total\{poller="health"\} (\S+)$/m),
     polled: read(/^tm_caches_polled_here (\S+)$/m),
   };

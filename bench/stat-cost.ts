@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
 import type { Window } from './poll-cost.ts';
-import { cpuSeconds, residentMb } from './process-figures.ts';
+import { cpuSeconds, residentMb } from './process-usage.ts';
 
 export interface StatCost {
   /** CPU, user and system, per poll; every other poll is a stat poll. */

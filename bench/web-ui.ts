@@ -7,14 +7,14 @@ import { portOf } from '../monitor/testing/servers.ts';
 import { largeCdn } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
-import { cpuSeconds } from './process-figures.ts';
+import { cpuSeconds } from './process-usage.ts';
 
 const LOADS = 7;
 const ROUNDS = 5;
 const SETTLE_MS = 10_000;
 const WINDOW_MS = 30_000;
 
-/** What the ten pages show. */
+/** The URL fragments of the ten open pages. */
 const fragments = (cache: string): readonly string[] => [
   '#caches',
   '#caches?state=down',
@@ -31,7 +31,7 @@ const fragments = (cache: string): readonly string[] => [
 const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
-/** How soon a page shows its first rows, and how much CPU time ten open pages cost the monitor. */
+/** Measures the time to a page's first rows, and the monitor's CPU cost for ten open pages. */
 export async function measureWebUi(caches: number, nginx: NginxCaches, port: number): Promise<void> {
   if (missingBrowser !== null) throw new Error(missingBrowser);
   // The worst case: a peer takes one cache down and up in turn, so the verdicts change every second.
@@ -82,7 +82,7 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
   }
 }
 
-/** From the start of the navigation, with an empty browser cache. */
+/** Measures from the start of navigation, with an empty browser cache. */
 async function firstRowsMs(browser: Browser, url: string): Promise<number> {
   const page = await browser.newPage();
   await page.goto(url, { waitUntil: 'commit' });
@@ -98,7 +98,7 @@ async function firstRowsMs(browser: Browser, url: string): Promise<number> {
 interface PageRequest {
   readonly page: string;
   readonly url: string;
-  /** Since the recording began. */
+  /** The time since the recording began. */
   readonly atMs: number;
 }
 

@@ -16,7 +16,7 @@ for (const [what, text] of Object.entries({
     assert.deepEqual({ httpListener, httpsListener, cdnName }, { ...keys, cdnName: 'cdn' });
   });
 
-test('an empty file gets only the own keys', () => {
+test('an empty file gets only the added keys', () => {
   assert.equal(withKeys('{ }\n', keys), `{ ${JSON.stringify(keys).slice(1)}`);
 });
 

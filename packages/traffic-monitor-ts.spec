@@ -7,7 +7,7 @@ License:  Apache-2.0
 Requires(pre):  shadow-utils
 Requires(post): systemd, coreutils
 
-# Nothing in it is compiled here, and what comes with it stays as it is.
+# Nothing is compiled here, and the bundled files must stay unmodified.
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none
@@ -61,7 +61,7 @@ if [ "$2" -eq 0 ]; then
   rmdir /opt/traffic_monitor/conf/kept /opt/traffic_monitor/backup/kept || :
   mkdir -p /opt/traffic_monitor/var
   [ -e /opt/traffic_monitor/var/log ] || ln -s /var/log/traffic_monitor /opt/traffic_monitor/var/log
-  # The logs are no longer those of root.
+  # The logs belong to the monitor's user, not to root.
   rotation=/etc/logrotate.d/traffic_monitor
   grep -q 'su traffic_monitor' $rotation || sed -i 's/{$/{\n        su traffic_monitor traffic_monitor/' $rotation || :
 fi

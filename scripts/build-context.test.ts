@@ -4,7 +4,7 @@ import { RUNBOOKS_FOLDER } from '../common/runbook-pages.ts';
 import { podPrograms } from './image-files.ts';
 import { readProjectFile } from './project-files.ts';
 
-test('.dockerignore leaves all that the image is built from', () => {
+test('.dockerignore keeps everything that the image is built from', () => {
   const kept = readProjectFile('.dockerignore')
     .split('\n')
     .filter((line) => line.startsWith('!'))

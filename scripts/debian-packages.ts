@@ -12,14 +12,14 @@ export const debianPackages: readonly DebianPackage[] = [
   { name: 'openssl', neededBy: 'certificates of the HTTPS tests' },
   { name: 'trafficserver', neededBy: 'e2e/trafficserver: a real cache' },
   { name: 'trafficserver-experimental-plugins', neededBy: 'e2e/trafficserver: system_stats and remap_stats' },
-  { name: 'chromium-headless-shell', neededBy: 'e2e/ui: the page in a browser' },
+  { name: 'chromium-headless-shell', neededBy: 'e2e/ui: the web UI in a browser' },
   { name: 'fonts-inter', neededBy: 'e2e/ui: screenshots that look like those in docs/' },
-  { name: 'fonts-dejavu-core', neededBy: 'e2e/ui: text of a fixed width, and signs' },
+  { name: 'fonts-dejavu-core', neededBy: 'e2e/ui: monospace text and symbols' },
   { name: 'prometheus', neededBy: 'e2e/rules: promtool, which tests the alert rules' },
-  { name: 'curl', neededBy: 'e2e/chart: commands of the documents' },
-  { name: 'jq', neededBy: 'e2e/chart: commands of the documents' },
+  { name: 'curl', neededBy: 'e2e/chart: commands from the docs' },
+  { name: 'jq', neededBy: 'e2e/chart: commands from the docs' },
   { name: 'rpm', neededBy: 'e2e/packages: builds the .rpm, and installs it' },
-  { name: 'systemd', neededBy: 'e2e/packages: the first process of a server' },
+  { name: 'systemd', neededBy: 'e2e/packages: init of a test server' },
   { name: 'containerd', neededBy: 'e2e/cluster: runs the containers of nodes' },
   { name: 'runc', neededBy: 'e2e/cluster: runs the containers of nodes' },
   { name: 'containernetworking-plugins', neededBy: 'e2e/cluster: network of pods' },
@@ -27,11 +27,11 @@ export const debianPackages: readonly DebianPackage[] = [
   { name: 'conntrack', neededBy: 'e2e/cluster: Services' },
   { name: 'iproute2', neededBy: 'e2e/cluster, e2e/packages: networks of nodes and servers' },
   { name: 'buildah', neededBy: 'e2e/cluster: builds the images' },
-  { name: 'gcc', neededBy: 'e2e/cluster: compiles the image that holds pods' },
-  { name: 'libc6-dev', neededBy: 'e2e/cluster: compiles the image that holds pods' },
+  { name: 'gcc', neededBy: 'e2e/cluster: compiles the pause image' },
+  { name: 'libc6-dev', neededBy: 'e2e/cluster: compiles the pause image' },
   { name: 'pngquant', neededBy: 'npm run screenshots: small pictures' },
-  { name: 'nginx-light', neededBy: 'bench: caches that cost little' },
-  { name: 'wrk', neededBy: 'bench: a crowd of routers' },
+  { name: 'nginx-light', neededBy: 'bench: cheap simulated caches' },
+  { name: 'wrk', neededBy: 'bench: load on CrStates' },
 ];
 
 const missingPackages = (): readonly DebianPackage[] =>
@@ -74,7 +74,7 @@ async function install(names: readonly string[]): Promise<void> {
     return (await runProgram('apt-get', [...quiet, ...args], { environment, isShown: true })).succeeded;
   };
   // The local package lists may still be good enough, so a failed update is only a warning.
-  if (!(await apt('update'))) console.log('apt-get update failed; trying with the lists that are here');
+  if (!(await apt('update'))) console.log('apt-get update failed; trying with the existing package lists');
   await withoutServiceStarts(() => apt('install', '-y', '--no-install-recommends', ...names));
 }
 

@@ -30,7 +30,7 @@ test('decisions are numbered without a gap, in file names and titles', () => {
   }
 });
 
-test('every link of a document leads to a file, and to a title in it', () => {
+test('every link of a document leads to an existing file and heading', () => {
   const dead: string[] = [];
   for (const document of documents) {
     for (const [, target = ''] of withoutCode(readProjectFile(document)).matchAll(/\]\(([^)\s]+)\)/g)) {

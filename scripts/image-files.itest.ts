@@ -8,7 +8,7 @@ import { basePackages, writeImageBase } from './image-base.ts';
 import { writeImageFiles } from './image-files.ts';
 import { listPrograms } from './image-programs.ts';
 
-describe('what the image holds', () => {
+describe('the image', () => {
   const image = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-image-files-'));
   let files: readonly string[] = [];
 

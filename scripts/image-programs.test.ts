@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { listPrograms, refusePrograms } from './image-programs.ts';
 
-test('a program is found by its permission, its content or setuid; a library is none', (t) => {
+test('a program is found by its permission, its content or setuid; a library does not count', (t) => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-programs-'));
   t.after(() => fs.rmSync(folder, { recursive: true }));
   const write = (name: string, mode: number, content = ''): void => {

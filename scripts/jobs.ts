@@ -36,7 +36,7 @@ export interface JobRun {
 /** Runs `concurrency` jobs at a time, and prints the full output of those that fail. */
 export async function runJobs(
   jobs: readonly Job[],
-  atOnce: number,
+  concurrency: number,
   options: ProgramOptions = {},
 ): Promise<readonly JobRun[]> {
   const waiting = [...jobs];
@@ -56,7 +56,7 @@ export async function runJobs(
       runs.push({ job, seconds, results });
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, work));
+  await Promise.all(Array.from({ length: concurrency }, work));
   return runs;
 }
 
@@ -121,13 +121,13 @@ export function program(name: string, file: string, args: readonly string[]): Jo
     name,
     async run(options) {
       const { succeeded, output } = await runProgram(file, args, options);
-      const tally = readClosingLine(output) ?? { passed: succeeded ? 1 : 0, failed: 0, skipped: 0 };
-      const { passed, skipped } = tally;
-      const hasFailed = !succeeded || tally.failed > 0;
+      const counts = readClosingLine(output) ?? { passed: succeeded ? 1 : 0, failed: 0, skipped: 0 };
+      const { passed, skipped } = counts;
+      const hasFailed = !succeeded || counts.failed > 0;
       const results = [
         ...several(passed, { ...failed(name), outcome: 'passed' }),
         ...several(skipped, { ...failed(name), outcome: 'skipped' }),
-        ...several(hasFailed ? Math.max(1, tally.failed) : 0, failed(name)),
+        ...several(hasFailed ? Math.max(1, counts.failed) : 0, failed(name)),
       ];
       return { results, output };
     },

@@ -1,8 +1,8 @@
 import fs from 'node:fs';
 import path from 'node:path';
+import { type SharedControlPlane, startSharedControlPlane } from '../e2e/api/shared-control-plane.ts';
 import { type Job, program, testFiles } from './jobs.ts';
 import { projectRoot } from './project-files.ts';
-import { findTestFiles } from './test-files.ts';
 
 /** A part of the tests that can be run by its name. */
 export interface Phase {
@@ -86,8 +86,7 @@ export const phases: readonly Phase[] = [
   },
   {
     name: 'cluster',
-    about:
-      'operator and monitors on a Kubernetes of three nodes, which needs root; or on the one of KUBECONFIG',
+    about: 'operator and monitors on three local nodes (needs root), or on the cluster in KUBECONFIG',
     isOnRequest: true,
     jobs: () =>
       findTestFiles(inProject('e2e/cluster'), 'itest').map((file) =>
@@ -116,4 +115,32 @@ function quickJobs(): readonly Job[] {
     folders.set(folder, [...(folders.get(folder) ?? []), file]);
   }
   return [...jobs, ...[...folders].map(([folder, files]) => testFiles(`quick tests of ${folder}`, files))];
+}
+
+/**
+ * The name of a test file shows its kind. `*.test.ts` is quick: functions, and servers within the process;
+ * all of them together take seconds. `*.itest.ts` runs whole programs.
+ */
+export type TestKind = 'test' | 'itest';
+
+const ignored: ReadonlySet<string> = new Set(['node_modules', '.git', '.cache']);
+
+/** The test files of a kind below a folder, by path; none when there is no such folder. */
+export function findTestFiles(folder: string, kind: TestKind): string[] {
+  if (!fs.existsSync(folder)) return [];
+  return fs
+    .readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => !ignored.has(entry.name))
+    .flatMap((entry) => {
+      const name = path.join(folder, entry.name);
+      if (entry.isDirectory()) return findTestFiles(name, kind);
+      return entry.name.endsWith(`.${kind}.ts`) ? [name] : [];
+    })
+    .sort();
+}
+
+/** Starts the servers that several files of these phases use. */
+export async function startSharedServers(phases: readonly string[]): Promise<SharedControlPlane> {
+  const needsApiServer = phases.includes('api') || phases.includes('chart');
+  return needsApiServer ? startSharedControlPlane() : { environment: {}, stop: async () => {} };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listProjectFiles, readProjectFile } from './project-files.ts';
 
-const mostLines = 400;
+const maxLines = 400;
 
 /** Files from another project, which stay unchanged. */
 const recordings = 'e2e/conformance/scenarios/';
@@ -22,7 +22,7 @@ test('source files are short', () => {
   const long = files
     .filter((file) => file.endsWith('.ts'))
     .map((file) => ({ file, lines: readProjectFile(file).split('\n').length - 1 }))
-    .filter(({ lines }) => lines > mostLines);
+    .filter(({ lines }) => lines > maxLines);
   assert.deepEqual(long, []);
 });
 

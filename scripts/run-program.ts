@@ -55,16 +55,16 @@ export function runProgram(
   };
   running.add(endGroup);
   const chunks: Buffer[] = [];
-  const take = (chunk: Buffer): void => {
+  const collect = (chunk: Buffer): void => {
     chunks.push(chunk);
     if (isShown) process.stdout.write(chunk);
   };
   const limit = setTimeout(() => {
-    take(Buffer.from(`ENDED: ${program} was still running after ${limitMs / 1000} s\n`));
+    collect(Buffer.from(`ENDED: ${program} was still running after ${limitMs / 1000} s\n`));
     endGroup('SIGKILL');
   }, limitMs);
-  child.stdout.on('data', take);
-  child.stderr.on('data', take);
+  child.stdout.on('data', collect);
+  child.stderr.on('data', collect);
   child.on('error', reject);
   child.on('exit', () => endGroup('SIGKILL'));
   child.on('close', (code) => {

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import {
   closingLine,
   countResults,
+  mergeRerun,
   readClosingLine,
-  settle,
   type TestResult,
   UNFINISHED,
 } from './test-results.ts';
@@ -17,11 +17,11 @@ const result = (name: string, outcome: TestResult['outcome']): TestResult => ({
 });
 
 test('the closing line reads back as it was written', () => {
-  for (const tally of [
+  for (const counts of [
     { passed: 12, failed: 0, skipped: 0 },
     { passed: 3, failed: 1, skipped: 2 },
   ]) {
-    assert.deepEqual(readClosingLine(`talk\n${closingLine(tally)}\n`), tally);
+    assert.deepEqual(readClosingLine(`talk\n${closingLine(counts)}\n`), counts);
   }
 });
 
@@ -33,26 +33,26 @@ test('only a closing line alone at the end counts', () => {
 
 test('a test that fails once is named, and passes', () => {
   const first = [result('a', 'passed'), result('b', 'failed'), result('c', 'skipped')];
-  const { results, unstable } = settle(first, [result('a', 'passed'), result('b', 'passed')]);
+  const { results, unstable } = mergeRerun(first, [result('a', 'passed'), result('b', 'passed')]);
   assert.deepEqual(countResults(results), { passed: 2, failed: 0, skipped: 1 });
   assert.deepEqual(unstable, [result('b', 'failed')]);
 });
 
 test('a test that fails twice fails', () => {
   const first = [result('a', 'failed'), result('b', 'failed')];
-  const { results, unstable } = settle(first, [result('a', 'failed'), result('b', 'passed')]);
+  const { results, unstable } = mergeRerun(first, [result('a', 'failed'), result('b', 'passed')]);
   assert.deepEqual(countResults(results), { passed: 1, failed: 1, skipped: 0 });
   assert.deepEqual(unstable, [result('b', 'failed')]);
 });
 
-test('tests of a table with the same name are told apart', () => {
+test('tests of a table with the same name are distinguished', () => {
   const first = [result('row', 'passed'), result('row', 'failed')];
   assert.equal(
-    countResults(settle(first, [result('row', 'failed'), result('row', 'passed')]).results).failed,
+    countResults(mergeRerun(first, [result('row', 'failed'), result('row', 'passed')]).results).failed,
     0,
   );
   assert.equal(
-    countResults(settle(first, [result('row', 'passed'), result('row', 'failed')]).results).failed,
+    countResults(mergeRerun(first, [result('row', 'passed'), result('row', 'failed')]).results).failed,
     1,
   );
 });
@@ -60,10 +60,10 @@ test('tests of a table with the same name are told apart', () => {
 test('tests that only the second run reaches count too', () => {
   const first = [result('a', 'passed'), result(UNFINISHED, 'failed')];
   const second = [result('a', 'passed'), result('b', 'failed'), result('c', 'passed')];
-  assert.deepEqual(countResults(settle(first, second).results), { passed: 3, failed: 1, skipped: 0 });
+  assert.deepEqual(countResults(mergeRerun(first, second).results), { passed: 3, failed: 1, skipped: 0 });
 });
 
-test('a second run that breaks off is a failure', () => {
-  const { results } = settle([result('a', 'failed')], [result(UNFINISHED, 'failed')]);
+test('a second run that ends early is a failure', () => {
+  const { results } = mergeRerun([result('a', 'failed')], [result(UNFINISHED, 'failed')]);
   assert.deepEqual(countResults(results), { passed: 1, failed: 1, skipped: 0 });
 });

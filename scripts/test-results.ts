@@ -9,20 +9,20 @@ export interface TestResult {
   readonly reason: string;
 }
 
-export interface Tally {
+export interface TestCounts {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
 }
 
 /** The last line of a test run: `3 passed, 1 failed, 2 skipped`. CI reads it. */
-export function closingLine({ passed, failed, skipped }: Tally): string {
+export function closingLine({ passed, failed, skipped }: TestCounts): string {
   const line = `${passed} passed, ${failed} failed`;
   return skipped > 0 ? `${line}, ${skipped} skipped` : line;
 }
 
 /** Reads a closing line back from the end of a program's output; null when there is none. */
-export function readClosingLine(output: string): Tally | null {
+export function readClosingLine(output: string): TestCounts | null {
   const last = output.trimEnd().split('\n').at(-1) ?? '';
   const found = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/.exec(last);
   if (found === null) return null;
@@ -30,7 +30,7 @@ export function readClosingLine(output: string): Tally | null {
   return { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) };
 }
 
-export function countResults(results: readonly TestResult[]): Tally {
+export function countResults(results: readonly TestResult[]): TestCounts {
   const count = (outcome: TestResult['outcome']): number =>
     results.filter((result) => result.outcome === outcome).length;
   return { passed: count('passed'), failed: count('failed'), skipped: count('skipped') };
@@ -40,7 +40,7 @@ export const failuresOf = (results: readonly TestResult[]): readonly TestResult[
   results.filter(({ outcome }) => outcome === 'failed');
 
 /** The combined results of a run and the rerun of its failures. */
-export interface Settled {
+export interface MergedResults {
   readonly results: readonly TestResult[];
   /** Tests that failed once and passed once. */
   readonly unstable: readonly TestResult[];
@@ -50,7 +50,7 @@ export interface Settled {
 export const UNFINISHED = 'the test process runs to its end';
 
 /** A test fails if it fails in both runs, or in the second if the first did not reach it. */
-export function settle(first: readonly TestResult[], second: readonly TestResult[]): Settled {
+export function mergeRerun(first: readonly TestResult[], second: readonly TestResult[]): MergedResults {
   const failedAgain = new Set(
     identified(second)
       .filter(([, { outcome }]) => outcome === 'failed')

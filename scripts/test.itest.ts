@@ -20,7 +20,7 @@ async function runFiles(
     fs.writeFileSync(file, `import { after, describe, test } from 'node:test';\n${text}`);
     return testFiles(String(index), [file]);
   });
-  // Without this variable Node does not treat the inner run as a part of this one.
+  // Drop this variable, or Node treats the inner run as part of this one.
   const { NODE_TEST_CONTEXT: _, ...environment } = process.env;
   return runJobs(jobs, jobs.length, { environment });
 }
@@ -69,8 +69,8 @@ test('skipped suites, failed hooks and broken files are counted', async (t) => {
     `test('a', () => {}); test('b', () => process.exit(0));`,
     `syntax error`,
   ]);
-  const tallies = new Map(runs.map(({ job, results }) => [job.name, countResults(results)]));
-  assert.deepEqual(tallies.get('0'), { passed: 0, failed: 0, skipped: 1 });
-  assert.deepEqual(tallies.get('1'), { passed: 1, failed: 1, skipped: 0 });
-  for (const broken of ['2', '3', '4', '5']) assert.equal(tallies.get(broken)?.failed, 1, broken);
+  const counts = new Map(runs.map(({ job, results }) => [job.name, countResults(results)]));
+  assert.deepEqual(counts.get('0'), { passed: 0, failed: 0, skipped: 1 });
+  assert.deepEqual(counts.get('1'), { passed: 1, failed: 1, skipped: 0 });
+  for (const broken of ['2', '3', '4', '5']) assert.equal(counts.get(broken)?.failed, 1, broken);
 });

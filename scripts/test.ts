@@ -9,22 +9,24 @@ import os from 'node:os';
 import path from 'node:path';
 import { printMissingPackages } from './debian-packages.ts';
 import { type JobRun, runJobs } from './jobs.ts';
-import { type Phase, phases } from './phases.ts';
+import { type Phase, phases, startSharedServers } from './phases.ts';
 import { projectRoot } from './project-files.ts';
 import { endProgramsOnInterrupt, isInterrupted } from './run-program.ts';
-import { startSharedServers } from './shared-servers.ts';
-import { closingLine, countResults, failuresOf, settle, type TestResult } from './test-results.ts';
+import { closingLine, countResults, failuresOf, mergeRerun, type TestResult } from './test-results.ts';
 
 /** Many tests wait most of their time. */
 const JOBS_PER_PROCESSOR = 2;
 
-interface Verdict {
+interface FinalResults {
   readonly results: readonly TestResult[];
   readonly unstable: readonly string[];
 }
 
 /** Runs each job that failed again, one at a time. */
-async function repeatFailures(runs: readonly JobRun[], environment: NodeJS.ProcessEnv): Promise<Verdict> {
+async function repeatFailures(
+  runs: readonly JobRun[],
+  environment: NodeJS.ProcessEnv,
+): Promise<FinalResults> {
   const unstable: string[] = [];
   const results: TestResult[] = [];
   for (const run of runs) {
@@ -33,9 +35,9 @@ async function repeatFailures(runs: readonly JobRun[], environment: NodeJS.Proce
       results.push(...run.results);
       continue;
     }
-    console.log(`\n=== second run of what failed in ${run.job.name}`);
+    console.log(`\n=== rerunning the failures of ${run.job.name}`);
     const second = await runJobs(run.job.repeat(failures), 1, { environment });
-    const settled = settle(
+    const settled = mergeRerun(
       run.results,
       second.flatMap((one) => one.results),
     );
@@ -94,9 +96,9 @@ async function main(names: readonly string[]): Promise<number> {
   };
   try {
     const isOnRequest = chosen.some((phase) => phase.isOnRequest === true);
-    const atOnce = isOnRequest ? 1 : os.availableParallelism() * JOBS_PER_PROCESSOR;
+    const concurrency = isOnRequest ? 1 : os.availableParallelism() * JOBS_PER_PROCESSOR;
     const jobs = chosen.flatMap((phase) => phase.jobs());
-    const runs = await runJobs(jobs, atOnce, { environment, isShown: isOnRequest });
+    const runs = await runJobs(jobs, concurrency, { environment, isShown: isOnRequest });
     const { results, unstable } = await repeatFailures(runs, environment);
     if (!isInterrupted()) writeTimings(runs, timings);
     return report(results, unstable);
@@ -113,11 +115,11 @@ function report(results: readonly TestResult[], unstable: readonly string[]): nu
   for (const { name, file } of failuresOf(results)) {
     console.log(`FAILED TWICE: ${path.relative(projectRoot, file)}: ${name}`);
   }
-  const tally = countResults(results);
-  const mustNotSkip = tally.skipped > 0 && process.env['ALL_MUST_RUN'] === 'yes';
+  const counts = countResults(results);
+  const mustNotSkip = counts.skipped > 0 && process.env['ALL_MUST_RUN'] === 'yes';
   if (mustNotSkip) console.log('tests were skipped although ALL_MUST_RUN is set');
-  console.log(closingLine(tally));
-  return mustNotSkip || tally.failed > 0 ? 1 : 0;
+  console.log(closingLine(counts));
+  return mustNotSkip || counts.failed > 0 ? 1 : 0;
 }
 
 endProgramsOnInterrupt();

@@ -9,7 +9,7 @@ import { kill } from './processes.ts';
 /** The cluster's files. The folder is on disk, outside the folders that are private to each machine. */
 export const clusterFolder = '/var/tmp/tmo-cluster';
 
-const endLimitMs = 60_000;
+const killTimeoutMs = 60_000;
 
 /** Stops the cluster in any state and removes all of it. Names are fixed, so no records are needed. */
 export async function cleanUp(): Promise<void> {
@@ -33,7 +33,7 @@ async function removeNamespaceFolder(): Promise<void> {
 
 /** Killing a machine's PID 1 makes the kernel kill its other processes and drop its mounts. */
 async function endProcesses(namespace: string): Promise<void> {
-  const end = performance.now() + endLimitMs;
+  const end = performance.now() + killTimeoutMs;
   for (;;) {
     const pids = (await run('ip', 'netns', 'pids', namespace)).split('\n').filter((line) => line !== '');
     if (pids.length === 0) return;

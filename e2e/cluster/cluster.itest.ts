@@ -9,7 +9,7 @@ import { closeServer } from '../../sim/listening.ts';
 import type { KubeObject } from '../api/rest.ts';
 import { clusterFolder, findTraces } from './clean-up.ts';
 import { Cluster } from './cluster.ts';
-import { foundCluster, spared } from './found/found-by.ts';
+import { foundCluster, skipIfExternal } from './found/settings.ts';
 import { programArchive, programImage } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
 
@@ -77,7 +77,7 @@ interface Pod extends KubeObject {
   };
 }
 
-describe(title, { skip: spared(title) || (missing ?? false) }, () => {
+describe(title, { skip: skipIfExternal(title) || (missing ?? false) }, () => {
   let cluster: Cluster;
 
   const readyPods = async (): Promise<readonly Pod[]> =>
@@ -97,7 +97,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     cluster.until(`${name} to answer`, async () => (await ask(`http://${status.podIP}:8080/`)) === name);
 
   before(async () => {
-    assert.deepEqual(await findTraces(), [], 'another cluster is up: npm run cluster:down ends it');
+    assert.deepEqual(await findTraces(), [], 'another cluster is up: stop it with npm run cluster:down');
     const archive = await programArchive();
     const started = performance.now();
     cluster = await Cluster.up([archive]);
@@ -143,7 +143,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     assert.equal(logs, 'serving as uid 65532\n');
   });
 
-  test('this machine reaches every pod, and a Service over all of them', async () => {
+  test('this machine reaches every pod, and a Service that balances over them', async () => {
     const found = await readyPods();
     for (const pod of found) await untilAnswers(pod);
     const service = await cluster.admin.get(`/api/v1/namespaces/${namespace}/services/echo`);
@@ -181,7 +181,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     await cluster.until('the node', async () => (await cluster.readyNodes()).includes('node-2'));
   });
 
-  test('pods continue during a restart of their kubelet', async () => {
+  test('pods keep running during a restart of their kubelet', async () => {
     const pod = await onNode('node-3');
     await cluster.restartKubelet('node-3');
     assert.equal((await cluster.readyNodes()).length, 3);
@@ -190,7 +190,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     assert.equal(again.metadata.uid, pod.metadata.uid);
   });
 
-  test('pods continue without the API server, which keeps its data', async () => {
+  test('pods keep running without the API server, which keeps its data', async () => {
     const pod = await onNode('node-1');
     await cluster.stopApiServer();
     await assert.rejects(cluster.admin.ask('GET', '/readyz'));
@@ -204,7 +204,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     assert.equal((await cluster.admin.list(pods)).length, 6);
   });
 
-  test('names cannot be resolved without DNS, and can be again when it is back', async () => {
+  test('name resolution fails without DNS, and recovers with it', async () => {
     const pod = await onNode('node-1');
     const looking = (): Promise<string> =>
       inPod(
@@ -217,7 +217,7 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     await cluster.until('the name', async () => /^198\.19\./.test(await looking()));
   });
 
-  test('ends, and leaves nothing', async () => {
+  test('stops and leaves nothing behind', async () => {
     const started = performance.now();
     await cluster.down();
     reportTime('cluster down', performance.now() - started);
@@ -238,16 +238,16 @@ describe(title, { skip: spared(title) || (missing ?? false) }, () => {
     assert.deepEqual(await findTraces(), []);
   });
 
-  test('leaves nothing when it cannot start', async () => {
+  test('leaves nothing behind when it cannot start', async () => {
     await assert.rejects(Cluster.up(['/no/such/archive.tar']), /no such file/);
     assert.deepEqual(await findTraces(), []);
   });
 
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
-    test(`leaves nothing when its program ends by ${signal}`, async () => {
+    test(`leaves nothing behind when its owner gets ${signal}`, async () => {
       const main = path.join(import.meta.dirname, 'main.ts');
       const program = spawn(process.execPath, [main, 'up'], { stdio: 'ignore', detached: true });
-      // In the middle of the start: the control plane runs, and nodes are starting.
+      // Interrupt the startup while the control plane runs and the nodes are starting.
       const kubelet = path.join(clusterFolder, 'tmo-node-1', 'kubelet.log');
       await cluster.until('a kubelet', async () => fs.existsSync(kubelet));
       assert.ok(program.kill(signal), 'it was up already');

@@ -5,13 +5,12 @@ import { promisify } from 'node:util';
 import { Rest } from '../api/rest.ts';
 import { type Access, kubeconfig } from '../api/users.ts';
 import { type KubernetesVersion, programSets } from '../tools/programs.ts';
-import { alone } from '../tools/tool-cache.ts';
+import { withLock } from '../tools/tool-cache.ts';
 import { findTools, type Tools } from '../tools/tools.ts';
 import { cleanUp, clusterFolder, findTraces } from './clean-up.ts';
-import { ControlMachine } from './control-machine.ts';
+import { ControlMachine, publishDns } from './control-machine.ts';
 import { diagnosis } from './diagnosis.ts';
-import { publishDns } from './dns.ts';
-import { clusterLock, Guarding } from './guarding.ts';
+import { ClusterGuard, clusterLock } from './guarding.ts';
 import { controlPlaneName, machineName, type NodePlace, network, nodeNamed, nodes } from './layout.ts';
 import { Machine } from './machine.ts';
 import { createNetwork, plugIn, routeServices, unplug } from './network.ts';
@@ -24,7 +23,7 @@ import { untilHolds } from './until-holds.ts';
 type ClusterTools = Tools<(typeof programSets.cluster)[number]>;
 
 /** Generous, because the host may be busy. */
-const startLimitMs = 300_000;
+const startTimeoutMs = 300_000;
 /** An API server with open watches does not exit on its own. */
 const stopGraceMs = 2000;
 /** Programs that exit when they lose leader election. */
@@ -49,10 +48,10 @@ export class Cluster {
   readonly tools: ClusterTools;
   readonly #control: ControlMachine;
   readonly #nodes: ReadonlyMap<string, NodeMachine>;
-  #guarding: Guarding | null;
+  #guarding: ClusterGuard | null;
   #admin: Rest | null = null;
 
-  private constructor(tools: ClusterTools, guarding: Guarding | null) {
+  private constructor(tools: ClusterTools, guarding: ClusterGuard | null) {
     this.tools = tools;
     this.#guarding = guarding;
     const processes = new Processes(path.join(clusterFolder, 'processes.json'));
@@ -78,10 +77,10 @@ export class Cluster {
     const found = findTools(programSets.cluster, version);
     if (found.missing !== null) throw new Error(found.missing);
     const pause = await pauseArchive();
-    const guarding = await Guarding.begin();
+    const guarding = await ClusterGuard.begin();
     if (fs.existsSync(keptFile)) {
       await guarding.keep();
-      throw new Error('a cluster is up already: npm run cluster:down ends it');
+      throw new Error('a cluster is up already: stop it with npm run cluster:down');
     }
     try {
       // Also removes a cluster whose guard was killed.
@@ -178,7 +177,7 @@ export class Cluster {
     // Keep their caches and settings in a folder that is removed with the cluster.
     const home = path.join(clusterFolder, 'home');
     const env = { ...process.env, HOME: home, KUBECONFIG: kubeconfigFile };
-    const options = { env, maxBuffer: 2 ** 26, timeout: startLimitMs };
+    const options = { env, maxBuffer: 2 ** 26, timeout: startTimeoutMs };
     return (await promisify(execFile)(this.tools[name], args, options)).stdout;
   }
 
@@ -211,13 +210,16 @@ export class Cluster {
     const { name } = nodeNamed(node);
     const machine = this.#nodes.get(name);
     await machine?.stopKubelet();
-    const before = await this.#lastSign(name);
+    const before = await this.#lastHeartbeat(name);
     machine?.startKubelet();
-    await this.until(`a sign of the kubelet of ${name}`, async () => (await this.#lastSign(name)) !== before);
+    await this.until(
+      `a heartbeat from the kubelet of ${name}`,
+      async () => (await this.#lastHeartbeat(name)) !== before,
+    );
   }
 
   /** Returns the time of the last renewal of a node's Lease. */
-  async #lastSign(node: string): Promise<unknown> {
+  async #lastHeartbeat(node: string): Promise<unknown> {
     const lease = await this.admin.get(
       `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${node}`,
     );
@@ -255,7 +257,7 @@ export class Cluster {
 
   async #untilApiServer(): Promise<void> {
     await this.until('the API server to be ready', async () => {
-      if (!this.#control.machine.runs('kube-apiserver')) throw new Error('it ended');
+      if (!this.#control.machine.runs('kube-apiserver')) throw new Error('kube-apiserver exited');
       if (!this.#control.hasCertificate) return false;
       return (await this.admin.ask('GET', '/readyz')).status === 200;
     });
@@ -265,8 +267,8 @@ export class Cluster {
    * Waits until `check` returns true; an error counts as false. After the timeout it prints a diagnosis and
    * throws.
    */
-  until(what: string, check: () => Promise<boolean>, limitMs = startLimitMs): Promise<void> {
-    return untilHolds(what, check, limitMs, async () => {
+  until(what: string, check: () => Promise<boolean>, timeoutMs = startTimeoutMs): Promise<void> {
+    return untilHolds(what, check, timeoutMs, async () => {
       await this.printDiagnosis();
       return 'the state of the cluster is above';
     });
@@ -295,8 +297,8 @@ export class Cluster {
 
   /** Removes a cluster left by `npm run cluster:up` or a killed guard. Returns true if there was one. */
   static async endKept(): Promise<boolean> {
-    const waiting = (): void => console.log('waiting for the program that has the cluster');
-    return alone(clusterLock, waiting, async () => {
+    const waiting = (): void => console.log('waiting for the process that owns the cluster');
+    return withLock(clusterLock, waiting, async () => {
       const any = (await findTraces()).length > 0;
       await cleanUp();
       return any;

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from './host-command.ts';
 
 const root = '/sys/fs/cgroup';
-const limitMs = 60_000;
+const timeoutMs = 60_000;
 /**
  * The CPU weight of eight normal processes, for cgroup v1 and v2. Otherwise all pods of a node together would
  * get the share of one process.
@@ -44,7 +44,7 @@ export function createControlGroup(name: string): void {
 
 /** Removes a cgroup and its children. Their processes must have exited or be exiting. */
 export async function removeControlGroup(name: string): Promise<void> {
-  const end = performance.now() + limitMs;
+  const end = performance.now() + timeoutMs;
   // If both versions exist, runc creates groups in version 2 as well.
   for (const hierarchy of hierarchies('cgroup', 'cgroup2')) {
     const folder = path.join(hierarchy, name);

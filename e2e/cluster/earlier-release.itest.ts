@@ -7,12 +7,12 @@ import { chartFolder, type Values } from '../chart/helm.ts';
 import { imageValues } from './image-name.ts';
 import { programArchive } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
-import { intervals, isReady, type Pod } from './testing/cdn-ground.ts';
+import { intervals, isReady, type Pod } from './testing/cdn-fixture.ts';
+import { raisePriority } from './testing/cpu-scheduling.ts';
 import { buildEarlierRelease, type EarlierRelease } from './testing/earlier-release.ts';
-import { type FailingCaches, watchFailingCaches } from './testing/faults/failing-caches.ts';
+import { type FailingCaches, watchFailingCaches } from './testing/faults/router-view.ts';
 import { objectsWithIds } from './testing/inventory.ts';
-import { OwnCluster } from './testing/own-cluster.ts';
-import { goFirst } from './testing/priority.ts';
+import { LocalCluster } from './testing/local-cluster.ts';
 
 /** Commit or tag of the release to upgrade from. */
 const commit = process.env['EARLIER_RELEASE'];
@@ -21,11 +21,11 @@ if (missing !== null) console.log(`SKIPPED: an upgrade from an earlier release: 
 
 const earlierImage = 'localhost/traffic-monitor-operator:earlier';
 const groups = { amer: 'new-york', apac: 'tokyo', emea: 'london' };
-const limitMs = 300_000;
+const timeoutMs = 300_000;
 
 describe('an upgrade from an earlier release', { skip: missing ?? false, timeout: 1_800_000 }, () => {
   let earlier: EarlierRelease;
-  let cluster: OwnCluster;
+  let cluster: LocalCluster;
   let cdn: SimulatedCdn;
   let failing: FailingCaches;
 
@@ -41,7 +41,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     const isRollback = args[0] === 'rollback';
     const line = [...args, '--namespace', cluster.namespace, '--wait'];
     await cluster.helm.run(line, isRollback ? null : values);
-    await cluster.until(`monitors of ${image}`, () => isSettled(image), limitMs);
+    await cluster.until(`monitors of ${image}`, () => isSettled(image), timeoutMs);
   };
 
   const isSettled = async (image: string): Promise<boolean> => {
@@ -62,11 +62,11 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
   before(async () => {
     earlier = await buildEarlierRelease(commit ?? '');
     const present = await programArchive();
-    cluster = await OwnCluster.open(undefined, earlier.archive);
+    cluster = await LocalCluster.open(undefined, earlier.archive);
     // Both images have the same name.
-    await cluster.own.tagImage(cluster.image.name, earlierImage);
-    await cluster.own.importImage(present);
-    goFirst();
+    await cluster.local.tagImage(cluster.image.name, earlierImage);
+    await cluster.local.importImage(present);
+    raisePriority();
     cdn = await SimulatedCdn.start({
       address: cluster.hostAddress,
       world: { edges: 150, cachegroups: 30, intervals, profile: { connectionTimeoutMs: intervals.timeout } },
@@ -84,7 +84,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
   });
 
   after(async () => {
-    await failing?.mend();
+    await failing?.restore();
     await failing?.view.stop();
     await cdn?.close();
     await cluster?.close();
@@ -97,24 +97,24 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     failing.view.begin();
     await step();
     const now = await objectsWithIds(cluster);
-    const { samples, refusals, wrongWhere, longestGapMs } = failing.view.sight();
+    const { samples, refusals, falseDownExamples, longestGapMs } = failing.view.observations();
     console.log(`${what}: ${samples} requests, longest gap ${longestGapMs.toFixed(0)} ms`);
-    assert.deepEqual([refusals, wrongWhere], [[], []]);
+    assert.deepEqual([refusals, falseDownExamples], [[], []]);
     return [...before].filter(([name, uid]) => now.get(name) !== uid).map(([name]) => name);
   };
   const upgrade = () => run(cluster.image.name, 'upgrade', 'tm', chartFolder);
 
-  test('routers notice nothing of it, and only pods and Jobs are created again', async () => {
+  test('does not affect routers, and recreates only pods and Jobs', async () => {
     const changed = await watched('upgrade', upgrade);
     // Early releases named the leader Lease differently.
-    const isMeant = /^(Pod|Job) |^Lease tm-traffic-monitor-operator$/;
+    const isExpected = /^(Pod|Job) |^Lease tm-traffic-monitor-operator$/;
     assert.deepEqual(
-      changed.filter((name) => !isMeant.test(name)),
+      changed.filter((name) => !isExpected.test(name)),
       [],
     );
   });
 
-  test('routers notice nothing of the way back, and of the next upgrade', async () => {
+  test('can be rolled back and repeated without affecting routers', async () => {
     await watched('rollback', () => run(earlierImage, 'rollback', 'tm', '1'));
     await watched('upgrade', upgrade);
   });

@@ -2,7 +2,7 @@
  * Cleans up the cluster when its owning process exits, unless the owner asked to keep it. The IPC channel
  * closes on any kind of exit, including SIGKILL. The guard also holds the host-wide cluster lock.
  */
-import { alone } from '../tools/tool-cache.ts';
+import { withLock } from '../tools/tool-cache.ts';
 import { cleanUp } from './clean-up.ts';
 import { clusterLock, type GuardMessage, type OwnerMessage } from './guarding.ts';
 
@@ -16,17 +16,17 @@ process.on('message', (message: OwnerMessage) => {
 // Ctrl-C is meant for the owner.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
 
-function tell(message: GuardMessage): void {
+function send(message: GuardMessage): void {
   // The owner may have ended already.
   if (process.connected) process.send?.(message);
 }
 
-await alone(
+await withLock(
   clusterLock,
-  () => console.log('waiting for another program that has a cluster'),
+  () => console.log('waiting for another process that owns a cluster'),
   async () => {
     if (!process.connected) return;
-    tell('yours');
+    send('yours');
     await ownerGone;
     if (!kept) await cleanUp();
   },

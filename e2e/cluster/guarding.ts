@@ -10,7 +10,7 @@ export type OwnerMessage = 'keep';
 export type GuardMessage = 'yours';
 
 /** The owner's handle on a guard process, which cleans up after it: `guard.ts` or `found/guard.ts`. */
-export class Guarding {
+export class ClusterGuard {
   readonly #guard: ChildProcess;
 
   private constructor(guard: ChildProcess) {
@@ -22,7 +22,7 @@ export class Guarding {
     program = ownGuard,
     args: readonly string[] = [],
     environment = process.env,
-  ): Promise<Guarding> {
+  ): Promise<ClusterGuard> {
     const guard = spawn(process.execPath, [program, ...args], {
       // Shared output makes a caller that reads it wait for the cleanup too.
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
@@ -31,11 +31,11 @@ export class Guarding {
     });
     const [answer] = (await Promise.race([once(guard, 'message'), once(guard, 'exit')])) as [unknown];
     if (answer !== ('yours' satisfies GuardMessage))
-      throw new Error('the guard of the cluster ended; its words are above');
+      throw new Error('the cluster guard exited; see its output above');
     // The guard must not keep this program alive.
     guard.unref();
     guard.channel?.unref();
-    return new Guarding(guard);
+    return new ClusterGuard(guard);
   }
 
   /** Keeps the cluster without an owner. */
@@ -48,7 +48,7 @@ export class Guarding {
   async cleanUp(): Promise<void> {
     await this.#end();
     if (this.#guard.exitCode !== 0)
-      throw new Error('its guard could not remove all of the cluster; its words are above');
+      throw new Error('the guard could not remove the whole cluster; see its output above');
   }
 
   async #end(): Promise<void> {

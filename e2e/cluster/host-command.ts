@@ -2,12 +2,12 @@ import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
 /** Generous, because the host may be busy. */
-const limitMs = 300_000;
+const timeoutMs = 300_000;
 
 /** Runs a program on the host and returns its stdout. On failure, the error includes its stderr. */
 export async function run(command: string, ...args: readonly string[]): Promise<string> {
   try {
-    const { stdout } = await promisify(execFile)(command, args, { timeout: limitMs, maxBuffer: 2 ** 26 });
+    const { stdout } = await promisify(execFile)(command, args, { timeout: timeoutMs, maxBuffer: 2 ** 26 });
     return stdout;
   } catch (error) {
     const { stderr = '', message } = error as { stderr?: string; message: string };

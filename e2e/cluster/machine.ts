@@ -5,8 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from './host-command.ts';
 import type { Processes } from './processes.ts';
 
-const startLimitMs = 300_000;
-const lookEveryMs = 20;
+const startTimeoutMs = 300_000;
+const checkIntervalMs = 20;
 
 /**
  * A simulated machine with its own network, PID and mount namespaces. Killing its PID 1 kills all its
@@ -47,10 +47,10 @@ export class Machine {
       ...['unshare', '--mount', '--uts', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'],
       ...['bash', '-c', script, 'bash', this.name, logs, ready],
     ]);
-    const end = performance.now() + startLimitMs;
+    const end = performance.now() + startTimeoutMs;
     while (!fs.existsSync(ready)) {
       if (performance.now() > end) throw new Error(`${this.name} did not boot:\n${readEnd(this.#bootLog)}`);
-      await sleep(lookEveryMs);
+      await sleep(checkIntervalMs);
     }
   }
 
@@ -97,7 +97,7 @@ export class Machine {
     return run('nsenter', ...this.#inside(), command, ...args);
   }
 
-  lastWords(program: string): string {
+  logTail(program: string): string {
     return readEnd(this.logOf(program));
   }
 

@@ -23,14 +23,14 @@ async function up(withImage: boolean): Promise<void> {
   if (withImage) console.log(`image on every node: ${programImage}`);
   console.log(`logs and files: ${clusterFolder}`);
   console.log(`pods reach servers of this machine at ${cluster.hostAddress}`);
-  console.log('npm run cluster:down ends it and leaves nothing');
+  console.log('npm run cluster:down removes it');
 }
 
 async function main([command, option]: readonly string[]): Promise<number> {
   try {
     if (command === 'up' && (option === undefined || option === '--image')) await up(option === '--image');
     else if (command === 'down' && option === undefined)
-      console.log((await Cluster.endKept()) ? 'the cluster is gone' : 'there is none');
+      console.log((await Cluster.endKept()) ? 'cluster removed' : 'no cluster is running');
     else {
       console.error('usage: main.ts up [--image] | down');
       return 2;

@@ -93,6 +93,6 @@ async function refuseTakenAddresses(): Promise<void> {
   const routes = await run('ip', '-4', 'route', 'show', 'table', 'all');
   const taken = routes.split('\n').find(hasOwnAddress);
   if (taken !== undefined) {
-    throw new Error(`this machine uses addresses of the cluster itself (198.18.0.0/15): ${taken.trim()}`);
+    throw new Error(`this machine already uses the cluster's address range (198.18.0.0/15): ${taken.trim()}`);
   }
 }

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { type CacheName, cachegroupName } from '../../common/ids.ts';
-import { breakAndMend } from '../distributed/testing/break-and-mend.ts';
-import { Sampler, type Unseen } from '../distributed/testing/sampler.ts';
-import { Truth } from '../distributed/testing/truth.ts';
-import { spared } from './found/found-by.ts';
-import type { ProvingNode } from './proving-cluster.ts';
-import { boundMs, CdnGround, intervals, isReady } from './testing/cdn-ground.ts';
-import { MachineHoldUps } from './testing/machine-hold-ups.ts';
-import { whyNoProvingCluster } from './testing/open-cluster.ts';
+import { CacheFaults, cycleFaults } from '../distributed/testing/cache-faults.ts';
+import { type PollingGap, Sampler } from '../distributed/testing/sampler.ts';
+import { skipIfExternal } from './found/settings.ts';
+import type { TestNode } from './test-cluster.ts';
+import { CdnFixture, detectionLimitMs, intervals, isReady } from './testing/cdn-fixture.ts';
+import { CpuWaitMeter } from './testing/cpu-scheduling.ts';
+import { whyNoTestCluster } from './testing/open-cluster.ts';
 
-const missing = whyNoProvingCluster();
+const missing = whyNoTestCluster();
 if (missing !== null) console.log(`SKIPPED: operator and monitors on a cluster: ${missing}`);
 
 const size = { edges: 300, cachegroups: 30 };
@@ -21,39 +20,39 @@ const locationOf = (group: string) =>
 /** `failoverAfterSeconds` is 10; then the operator has to plan, and the others have to start polling. */
 const takeoverLimitMs = 15_000;
 /** Monitors ask Traffic Ops every 0.5 s and poll caches every second. */
-const newsLimitMs = 2000;
+const newCacheLimitMs = 2000;
 
 describe('operator and monitors on a cluster', { skip: missing ?? false, timeout: 600_000 }, () => {
-  let ground: CdnGround;
-  let truth: Truth;
+  let fixture: CdnFixture;
+  let truth: CacheFaults;
   let sampler: Sampler;
-  let machine: MachineHoldUps;
+  let machine: CpuWaitMeter;
   let isOver = false;
   /** The period in which a cache was not polled because its group was down. */
-  const unseen = new Map<CacheName, Unseen>();
+  const unseen = new Map<CacheName, PollingGap>();
   let faults: Promise<void> = Promise.resolve();
 
   /** Returns the node for a group, or undefined for any node. */
-  const nodeOf = (group: string): ProvingNode | undefined => {
-    const { nodes } = ground.cluster;
+  const nodeOf = (group: string): TestNode | undefined => {
+    const { nodes } = fixture.cluster;
     return nodes[groups.indexOf(group) % nodes.length];
   };
   const cachesOf = async (group: string): Promise<CacheName[]> => {
-    const status = (await ground.group(group))?.['status'] as { cachegroups?: string[] } | undefined;
+    const status = (await fixture.group(group))?.['status'] as { cachegroups?: string[] } | undefined;
     const owned = new Set<string>(status?.cachegroups ?? []);
-    return ground.cdn.world.caches.filter(({ cachegroup }) => owned.has(cachegroup)).map(({ name }) => name);
+    return fixture.cdn.world.caches.filter(({ cachegroup }) => owned.has(cachegroup)).map(({ name }) => name);
   };
-  const until = (what: string, check: () => Promise<boolean>, limitMs = 60_000): Promise<void> =>
-    ground.cluster.until(what, check, limitMs);
+  const until = (what: string, check: () => Promise<boolean>, timeoutMs = 60_000): Promise<void> =>
+    fixture.cluster.until(what, check, timeoutMs);
   /** Waits for the check. Returns how long it took, in ms. */
-  const timed = async (what: string, check: () => Promise<boolean>, limitMs: number): Promise<number> => {
+  const timed = async (what: string, check: () => Promise<boolean>, timeoutMs: number): Promise<number> => {
     const startMs = performance.now();
-    await until(what, check, limitMs);
+    await until(what, check, timeoutMs);
     return performance.now() - startMs;
   };
   const settled = async (): Promise<boolean> => {
     for (const group of groups) {
-      const status = (await ground.group(group))?.['status'] as
+      const status = (await fixture.group(group))?.['status'] as
         | { appliedMembers?: string; handovers?: unknown[]; failovers?: unknown[] }
         | undefined;
       if (
@@ -67,10 +66,10 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
   };
   /** Returns true if monitors of other groups poll all these caches directly. */
   const areTakenOver = async (caches: readonly CacheName[], from: string): Promise<boolean> => {
-    const pods = ground.pods.filter(
+    const pods = fixture.pods.filter(
       (pod) => isReady(pod) && pod.metadata.labels?.['trafficcontrol.cdn/group'] !== from,
     );
-    const views = await Promise.all(pods.map(({ metadata }) => ground.groupsView(metadata.name)));
+    const views = await Promise.all(pods.map(({ metadata }) => fixture.groupsView(metadata.name)));
     return caches.every((cache) => views.some((view) => view.caches[cache]?.direct === true));
   };
 
@@ -90,9 +89,9 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     (await settled()) && (await cachesOf(group)).length === caches;
 
   before(async () => {
-    ground = await CdnGround.open(size);
-    truth = new Truth(ground.cdn);
-    machine = new MachineHoldUps();
+    fixture = await CdnFixture.open(size);
+    truth = new CacheFaults(fixture.cdn);
+    machine = new CpuWaitMeter();
   });
 
   after(async () => {
@@ -100,122 +99,127 @@ describe('operator and monitors on a cluster', { skip: missing ?? false, timeout
     await faults;
     await sampler?.stop();
     await machine?.stop();
-    await ground?.close();
+    await fixture?.close();
   });
 
   test('three groups of two monitors, spread over the nodes, monitor a CDN of 300 caches', async () => {
     const startMs = performance.now();
-    for (const group of groups) await ground.applyGroup(group, nodeOf(group), locationOf(group));
-    await until('six ready monitors', async () => ground.pods.filter(isReady).length === 6, 120_000);
+    for (const group of groups) await fixture.applyGroup(group, nodeOf(group), locationOf(group));
+    await until('six ready monitors', async () => fixture.pods.filter(isReady).length === 6, 120_000);
     await until('the groups to settle', settled);
     console.log(`six monitors ready and settled after ${seconds(performance.now() - startMs)}`);
     for (const group of groups) {
       assert.equal((await cachesOf(group)).length, size.edges / groups.length, group);
       const node = nodeOf(group);
       if (node === undefined) continue;
-      for (const pod of ground.podsOf(group)) assert.equal(pod.spec.nodeName, node.name);
+      for (const pod of fixture.podsOf(group)) assert.equal(pod.spec.nodeName, node.name);
     }
-    const caches = ground.cdn.world.caches.map(({ name }) => name);
-    const monitors = ground.pods.map(({ metadata }) => ground.sampled(metadata.name));
+    const caches = fixture.cdn.world.caches.map(({ name }) => name);
+    const monitors = fixture.pods.map(({ metadata }) => fixture.sampled(metadata.name));
     sampler = new Sampler({
       monitors,
       truth,
       caches,
-      recoveredAfterMs: boundMs,
+      recoveredAfterMs: detectionLimitMs,
       pollTimeoutMs: intervals.timeout,
       unseen: (cache) => unseen.get(cache) ?? null,
     });
     sampler.start();
-    faults = breakAndMend(truth, caches, () => isOver);
+    faults = cycleFaults(truth, caches, () => isOver);
   });
 
   test('a new cache in the snapshot is polled by the right monitors within two seconds', async () => {
     const [cache] = await cachesOf('apac');
-    const cachegroup = ground.cdn.world.caches.find(({ name }) => name === cache)?.cachegroup;
+    const cachegroup = fixture.cdn.world.caches.find(({ name }) => name === cache)?.cachegroup;
     assert.ok(cachegroup !== undefined);
-    const added = await ground.cdn.addEdge(cachegroup);
+    const added = await fixture.cdn.addEdge(cachegroup);
     const took = await timed(
       'the new cache to be polled',
       async () => {
-        const { healthPolls } = ground.cdn.farm.cache(added);
-        return healthPolls >= ground.podsOf('apac').length && ground.polls('apac', added);
+        const { healthPolls } = fixture.cdn.farm.cache(added);
+        return healthPolls >= fixture.podsOf('apac').length && fixture.polls('apac', added);
       },
-      newsLimitMs * 3,
+      newCacheLimitMs * 3,
     );
     console.log(`a new cache was polled by its group's monitors after ${seconds(took)}`);
-    assert.ok(took <= newsLimitMs + sampler.stalledMs, `${took} ms`);
-    assert.equal(await ground.polls('emea', added), false);
+    assert.ok(took <= newCacheLimitMs + sampler.stalledMs, `${took} ms`);
+    assert.equal(await fixture.polls('emea', added), false);
   });
 
-  test('a group whose monitors are killed and cannot restart has stand-ins, and gets everything back later', async () => {
+  test('a group whose monitors cannot restart fails over, and later gets its caches back', async () => {
     const caches = await cachesOf('emea');
-    const admitNewPods = await ground.refuseNewPods();
+    const admitNewPods = await fixture.refuseNewPods();
     let took = Number.POSITIVE_INFINITY;
     try {
-      await ground.killPodsOf('emea');
+      await fixture.killPodsOf('emea');
       took = await takenOver(caches, 'emea');
-      console.log(`a group without pods was stood in for after ${seconds(took)}`);
+      console.log(`a group without pods failed over after ${seconds(took)}`);
     } finally {
       await admitNewPods();
     }
-    await until('it to have everything back', () => hasBack('emea', caches.length), 120_000);
+    await until('the group to get its caches back', () => hasBack('emea', caches.length), 120_000);
     assert.ok(took <= takeoverLimitMs, `${took} ms`);
   });
 
-  const title = 'so is a group whose node is cut off from the network';
-  test(title, { skip: spared(title) }, async () => {
+  const title = 'a group whose node is cut off fails over too';
+  test(title, { skip: skipIfExternal(title) }, async () => {
     const caches = await cachesOf('amer');
     const node = nodeOf('amer')?.name ?? '';
-    await ground.ownCluster.cutOff(node);
+    await fixture.localCluster.cutOff(node);
     let took = Number.POSITIVE_INFINITY;
     try {
       took = await takenOver(caches, 'amer');
-      console.log(`a group on a node that is cut off was stood in for after ${seconds(took)}`);
+      console.log(`a group on a node that is cut off failed over after ${seconds(took)}`);
     } finally {
-      await ground.ownCluster.join(node);
+      await fixture.localCluster.join(node);
     }
-    await until('it to have everything back', () => hasBack('amer', caches.length), 120_000);
+    await until('the group to get its caches back', () => hasBack('amer', caches.length), 120_000);
     assert.ok(took <= takeoverLimitMs, `${took} ms`);
   });
 
   test('a new group gets its share, and hands it over before it is deleted', async () => {
-    await ground.applyGroup('south', undefined, locationOf('south'));
+    await fixture.applyGroup('south', undefined, locationOf('south'));
     await until(
       'its monitors to poll',
-      async () => (await cachesOf('south')).length > 0 && ground.podsOf('south').filter(isReady).length === 2,
+      async () =>
+        (await cachesOf('south')).length > 0 && fixture.podsOf('south').filter(isReady).length === 2,
       120_000,
     );
-    for (const pod of ground.podsOf('south')) sampler.add(ground.sampled(pod.metadata.name));
+    for (const pod of fixture.podsOf('south')) sampler.add(fixture.sampled(pod.metadata.name));
     await until('the groups to settle', settled);
-    await ground.deleteGroup('south');
+    await fixture.deleteGroup('south');
     await until(
       'it to be gone',
-      async () => (await ground.group('south')) === null && ground.podsOf('south').length === 0,
+      async () => (await fixture.group('south')) === null && fixture.podsOf('south').length === 0,
       120_000,
     );
     await until('the groups to settle', settled);
     const shares = await Promise.all(groups.map(async (group) => (await cachesOf(group)).length));
     assert.equal(
       shares.reduce((sum, one) => sum + one, 0),
-      ground.cdn.world.caches.length,
+      fixture.cdn.world.caches.length,
     );
   });
 
-  test('during all this no healthy cache was reported as unavailable, and failed ones were reported in time', async () => {
+  test('throughout, no healthy cache was reported unavailable, and failed caches were reported in time', async () => {
     isOver = true;
     await faults;
     await sampler.stop();
-    const { verdicts, answers, wrongs, longestMs, longestWhere, refusals } = sampler;
+    const { verdicts, answers, falseDowns, longestMs, longestWhere, refusals } = sampler;
     const stalledMs = machine.longestMs;
     console.log(`${verdicts} verdicts in ${answers} answers; ${truth.changes} faults and recoveries`);
     console.log(
-      `a failed cache was told as available for ${longestMs.toFixed(0)} ms at the longest (${longestWhere}); bound ${boundMs} ms; an ordinary program was held up for ${stalledMs.toFixed(0)} ms at most`,
+      `a failed cache was reported available for ${longestMs.toFixed(0)} ms at most (${longestWhere}); bound ${detectionLimitMs} ms; longest CPU wait of a normal process: ${stalledMs.toFixed(0)} ms at most`,
     );
     console.log(
       `not answered with 200: ${[...refusals].map(([what, count]) => `${what} ${count}×`).join(', ') || 'never'}`,
     );
-    assert.equal(wrongs.length, 0, `healthy caches told as unavailable: ${wrongs.slice(0, 10).join('\n')}`);
-    assert.ok(longestMs <= boundMs + stalledMs, `${longestMs} ms at ${longestWhere}`);
+    assert.equal(
+      falseDowns.length,
+      0,
+      `healthy caches reported unavailable: ${falseDowns.slice(0, 10).join('\n')}`,
+    );
+    assert.ok(longestMs <= detectionLimitMs + stalledMs, `${longestMs} ms at ${longestWhere}`);
     assert.ok(answers > 1000);
   });
 });

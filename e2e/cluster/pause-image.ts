@@ -5,7 +5,7 @@ import path from 'node:path';
 import { cacheFolder } from '../tools/tool-cache.ts';
 import { Buildah } from './buildah.ts';
 import { run } from './host-command.ts';
-import { pauseImage } from './node-files.ts';
+import { pauseImage } from './node-machine.ts';
 
 const source = path.join(import.meta.dirname, 'pause');
 

@@ -8,8 +8,8 @@ interface Identity {
   readonly started: string;
 }
 
-const lookEveryMs = 20;
-const killLimitMs = 60_000;
+const checkIntervalMs = 20;
+const killTimeoutMs = 60_000;
 
 /** The cluster's processes by name, stored in a file so that another program can stop them. */
 export class Processes {
@@ -49,14 +49,14 @@ export class Processes {
     if (await this.#ended(name, graceMs)) return;
     const victims = [this.childOf(name), this.#pidOf(name)];
     for (const pid of victims) if (pid !== null) kill(pid);
-    if (!(await this.#ended(name, killLimitMs))) throw new Error(`${name} cannot be killed`);
+    if (!(await this.#ended(name, killTimeoutMs))) throw new Error(`${name} cannot be killed`);
   }
 
   async #ended(name: string, withinMs: number): Promise<boolean> {
     const end = performance.now() + withinMs;
     while (this.isRunning(name)) {
       if (performance.now() >= end) return false;
-      await sleep(lookEveryMs);
+      await sleep(checkIntervalMs);
     }
     return true;
   }
@@ -92,5 +92,23 @@ function readText(file: string): string | null {
     return fs.readFileSync(file, 'utf8');
   } catch {
     return null;
+  }
+}
+
+/** Returns the host PIDs of our programs in a pod. The kubelet puts the pod's uid into its cgroup names. */
+export function podProcesses(uid: string): readonly number[] {
+  return fs
+    .readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number)
+    .filter((pid) => read(pid, 'cgroup').includes(`pod${uid}`) && read(pid, 'cmdline').includes('main.ts'));
+}
+
+/** Empty if the process has ended. */
+function read(pid: number, what: string): string {
+  try {
+    return fs.readFileSync(`/proc/${pid}/${what}`, 'utf8');
+  } catch {
+    return '';
   }
 }

@@ -19,11 +19,11 @@ const programs: Readonly<Record<string, string>> = {
 /** Returns the reason why this host cannot run a cluster of this version, or null if it can. */
 export function whyNoCluster(version?: KubernetesVersion): string | null {
   if (process.platform !== 'linux') return 'needs Linux';
-  if (process.getuid?.() !== 0) return 'needs root: it makes network namespaces and control groups';
+  if (process.getuid?.() !== 0) return 'needs root: it creates network namespaces and cgroups';
   const absent = Object.keys(programs).filter((name) => !hasProgram(name));
   if (absent.length > 0) {
     const packages = new Set(absent.map((name) => programs[name]));
-    return `not here: ${absent.join(', ')}; on Debian: apt-get install ${[...packages].join(' ')}`;
+    return `missing: ${absent.join(', ')}; on Debian: apt-get install ${[...packages].join(' ')}`;
   }
   return whyMissing(programSets.cluster, version);
 }

@@ -6,18 +6,18 @@ import { routerServiceName } from '../../operator/resources/names.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder } from '../chart/helm.ts';
 import { kubernetesVersions } from '../tools/programs.ts';
-import { spared } from './found/found-by.ts';
+import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
 import { programArchive } from './program-image.ts';
 import { whyNoCluster } from './requirements.ts';
 import { inventory } from './testing/inventory.ts';
-import { OwnCluster } from './testing/own-cluster.ts';
+import { LocalCluster } from './testing/local-cluster.ts';
 import { untilHolds } from './until-holds.ts';
 
 /** Long enough for a simulated cache to answer on an overloaded host. */
 const pollTimeoutMs = 10_000;
-const requestLimitMs = 30_000;
-const waitLimitMs = 300_000;
+const requestTimeoutMs = 30_000;
+const waitTimeoutMs = 300_000;
 
 interface CrStates {
   readonly caches: Readonly<Record<string, { readonly isAvailable: boolean }>>;
@@ -35,12 +35,12 @@ let archive: Promise<string> | null = null;
 
 for (const version of kubernetesVersions) {
   const title = `Kubernetes ${version}: routers get CrStates after helm install, and helm uninstall leaves nothing`;
-  const skip = spared(title) || (whyNoCluster(version) ?? false);
+  const skip = skipIfExternal(title) || (whyNoCluster(version) ?? false);
   test(title, { skip }, async () => {
     archive ??= programArchive();
     const image = await archive;
     const startMs = performance.now();
-    const cluster = await OwnCluster.open(version, image);
+    const cluster = await LocalCluster.open(version, image);
     let cdn: SimulatedCdn | null = null;
     try {
       reportTime(`cluster of Kubernetes ${version} up`, performance.now() - startMs);
@@ -55,7 +55,7 @@ for (const version of kubernetesVersions) {
       });
       await installAndRemove(cluster, cdn);
     } catch (error) {
-      await cluster.own.printDiagnosis();
+      await cluster.local.printDiagnosis();
       throw error;
     } finally {
       await cdn?.close();
@@ -66,9 +66,9 @@ for (const version of kubernetesVersions) {
 }
 
 const until = (what: string, check: () => Promise<boolean>): Promise<void> =>
-  untilHolds(what, check, waitLimitMs, async () => 'the state of the cluster is above');
+  untilHolds(what, check, waitTimeoutMs, async () => 'the state of the cluster is above');
 
-async function installAndRemove(cluster: OwnCluster, cdn: SimulatedCdn): Promise<void> {
+async function installAndRemove(cluster: LocalCluster, cdn: SimulatedCdn): Promise<void> {
   const { namespace } = cluster;
   const { cachegroups, caches, deliveryServices } = cdn.world;
   const [broken] = caches;
@@ -97,7 +97,7 @@ async function installAndRemove(cluster: OwnCluster, cdn: SimulatedCdn): Promise
 
   const ask = async (): Promise<CrStates | null> => {
     const service = await cluster.reachService(routerServiceName(cdnName(cdn.world.cdn)), 80);
-    const answer = await service?.('/publish/CrStates', requestLimitMs);
+    const answer = await service?.('/publish/CrStates', requestTimeoutMs);
     return answer?.status === 200 ? (JSON.parse(answer.text) as CrStates) : null;
   };
   let states: CrStates | null = null;

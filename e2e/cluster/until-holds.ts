@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const lookEveryMs = 100;
+const checkIntervalMs = 100;
 
 /**
  * Waits until `check` returns true; an error counts as false. After the timeout it throws an error with the
@@ -9,10 +9,10 @@ const lookEveryMs = 100;
 export async function untilHolds(
   what: string,
   check: () => Promise<boolean>,
-  limitMs: number,
+  timeoutMs: number,
   hint: () => Promise<string>,
 ): Promise<void> {
-  const end = performance.now() + limitMs;
+  const end = performance.now() + timeoutMs;
   let last: unknown = null;
   while (performance.now() < end) {
     try {
@@ -20,7 +20,7 @@ export async function untilHolds(
     } catch (error) {
       last = error;
     }
-    await sleep(lookEveryMs);
+    await sleep(checkIntervalMs);
   }
-  throw new Error(`waited ${limitMs / 1000} s for ${what}; ${await hint()}`, { cause: last });
+  throw new Error(`waited ${timeoutMs / 1000} s for ${what}; ${await hint()}`, { cause: last });
 }

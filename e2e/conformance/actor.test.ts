@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { Actor, type ActorSpec } from './actor.ts';
-import { releasePort, takePort } from './ports.ts';
+import { releasePort, reservePort } from './loopback.ts';
 
 let close: (() => Promise<void>) | null = null;
 afterEach(async () => {
@@ -10,7 +10,7 @@ afterEach(async () => {
 });
 
 async function open(spec: ActorSpec): Promise<{ actor: Actor; url: string }> {
-  const port = await takePort();
+  const port = await reservePort();
   const actor = new Actor('edge-1', spec, '.', port);
   await actor.open();
   close = async () => {
@@ -22,7 +22,7 @@ async function open(spec: ActorSpec): Promise<{ actor: Actor; url: string }> {
 
 const ask = async (url: string): Promise<string> => (await fetch(url)).text();
 
-test('answers as its phase says, with counters that it remembers', async () => {
+test('responds according to its phase, and records the counter values served', async () => {
   const { actor, url } = await open({
     counters: { tx: { start: 5 } },
     phases: { ok: { body: 'sent {{tx}}' }, bad: { status: 503, set: { tx: 9 }, body: 'sent {{tx}}' } },

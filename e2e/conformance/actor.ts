@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { messageOf } from '../../common/message-of.ts';
 import { Counter, type CounterSpec } from './counter.ts';
-import { LoopbackServer } from './loopback-server.ts';
+import { LoopbackServer } from './loopback.ts';
 import { type BodySpec, renderBody } from './payloads.ts';
 
 export type Fault = 'hang' | 'reset' | 'close' | 'truncate' | 'stall';

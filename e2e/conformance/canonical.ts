@@ -36,7 +36,7 @@ export function canonicalText(text: string, context: RunContext): string {
   });
 }
 
-interface Story {
+interface GroupingOptions {
   /** Only events with a higher index. */
   readonly after?: number;
   /** Only the last event of each host. */
@@ -49,17 +49,17 @@ const clockSlackMs = 300_000;
  * Groups an event log by host. Events of different hosts interleave at random, and a host may repeat an event
  * before it settles. So only the sequence of each host counts, or (during the start) only its last event.
  */
-export function tellEvents(document: Json, { after = -1, lastOnly = false }: Story = {}): Json {
+export function groupEvents(document: Json, { after = -1, lastOnly = false }: GroupingOptions = {}): Json {
   if (!isObject(document) || !Array.isArray(document['events'])) return document;
   const events = document['events'].filter(isObject).filter((event) => !(Number(event['index']) <= after));
   const hosts: Record<string, JsonObject[]> = {};
   for (const { time: _time, index: _index, ...event } of [...events].reverse()) {
     hosts[String(event['hostname'])] ??= [];
-    const story = hosts[String(event['hostname'])] ?? [];
-    const last = story.at(-1);
-    if (lastOnly) story.length = 0;
+    const sequence = hosts[String(event['hostname'])] ?? [];
+    const last = sequence.at(-1);
+    if (lastOnly) sequence.length = 0;
     else if (last !== undefined && signature(last) === signature(event)) continue;
-    story.push(event);
+    sequence.push(event);
   }
   return {
     keys: [...new Set(events.map((event) => Object.keys(event).sort().join(' ')))],

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunContext } from './canonical.ts';
-import { compare, describe, type Misfit } from './compare.ts';
+import { compare, describe, type Mismatch } from './compare.ts';
 import type { Json, JsonObject } from './json.ts';
 import type { Check } from './scenario.ts';
 import { runScenario } from './steps.ts';
@@ -22,7 +22,7 @@ export interface Problem {
   readonly lines: readonly string[];
 }
 
-export interface Verdict {
+export interface ScenarioResult {
   readonly checks: number;
   readonly problems: readonly Problem[];
   /** The checks that differ as documented, each with its number in DIFFERENCES.md. */
@@ -39,12 +39,12 @@ export interface Difference {
 }
 
 /** Long, because on a busy machine polls fail and verdicts recover later. Only failing checks wait for it. */
-const settleLimitMs = 20_000;
+const settleTimeoutMs = 20_000;
 const retryEveryMs = 150;
-const misfitsShown = 15;
+const maxMismatchesShown = 15;
 
 /** Runs a scenario and compares each check with its recording. */
-export async function checkScenario(directory: string, options: CheckOptions): Promise<Verdict> {
+export async function checkScenario(directory: string, options: CheckOptions): Promise<ScenarioResult> {
   let checks = 0;
   const problems: Problem[] = [];
   const differences: string[] = [];
@@ -60,19 +60,19 @@ export async function checkScenario(directory: string, options: CheckOptions): P
     const difference = readDifference(options.differences, path.basename(directory), check.id);
     const expectations = difference === null ? recorded : [...recorded, difference.expected];
     // A monitor's answers need time to settle, so a check that fails is repeated for a while.
-    const end = performance.now() + (check.retryMs ?? settleLimitMs);
+    const end = performance.now() + (check.retryMs ?? settleTimeoutMs);
     let best = closest(check, expectations, await observe(), world.context);
-    while (best.misfits.length > 0 && check.do !== 'sample' && performance.now() <= end) {
+    while (best.mismatches.length > 0 && check.do !== 'sample' && performance.now() <= end) {
       await sleep(retryEveryMs, undefined, { signal: world.abort.signal });
       best = closest(check, expectations, await observe(), world.context);
     }
-    if (best.misfits.length > 0) {
-      problems.push({ id: check.id, route, lines: tell(check, best.misfits) });
+    if (best.mismatches.length > 0) {
+      problems.push({ id: check.id, route, lines: describeMismatches(check, best.mismatches) });
     } else if (difference !== null && best.expected === difference.expected) {
       differences.push(`${check.id} (${difference.defect})`);
     }
   });
-  if (failure !== null) problems.push({ id: '(run)', route: '', lines: tellFailure(failure, options) });
+  if (failure !== null) problems.push({ id: '(run)', route: '', lines: describeFailure(failure, options) });
   return { checks, problems, differences, output };
 }
 
@@ -82,20 +82,20 @@ function closest(
   expectations: readonly Json[],
   actual: JsonObject,
   context: RunContext,
-): { readonly expected: Json | undefined; readonly misfits: readonly Misfit[] } {
+): { readonly expected: Json | undefined; readonly mismatches: readonly Mismatch[] } {
   const compareOne = check.do === 'sample' ? compareSample : compare;
   return expectations
-    .map((expected) => ({ expected, misfits: compareOne(expected, actual, context) }))
-    .reduce((best, one) => (one.misfits.length < best.misfits.length ? one : best));
+    .map((expected) => ({ expected, mismatches: compareOne(expected, actual, context) }))
+    .reduce((best, one) => (one.mismatches.length < best.mismatches.length ? one : best));
 }
 
 /** All sampled values must be allowed ones, and the last must fit. */
-function compareSample(expected: Json, actual: JsonObject, context: RunContext): Misfit[] {
+function compareSample(expected: Json, actual: JsonObject, context: RunContext): Mismatch[] {
   const { allowed, last } = expected as { allowed: Json[]; last: Json };
   const sampled = actual as { allowed: Json[]; last: Json };
-  const strange = sampled.allowed.flatMap((value, i): Misfit[] => {
+  const strange = sampled.allowed.flatMap((value, i): Mismatch[] => {
     const fits = allowed.some((one) => compare(one, value, context).length === 0);
-    const why = 'is none of the allowed states';
+    const why = 'is not one of the allowed states';
     return fits ? [] : [{ path: `/allowed/${i}`, why, expected: allowed, actual: value }];
   });
   return [...compare(last, sampled.last, context, '/last'), ...strange];
@@ -128,14 +128,15 @@ function readJson(file: string): Json {
   return JSON.parse(fs.readFileSync(file, 'utf8')) as Json;
 }
 
-function tell(check: Check, misfits: readonly Misfit[]): string[] {
-  const lines = misfits.slice(0, misfitsShown).flatMap(describe);
+function describeMismatches(check: Check, mismatches: readonly Mismatch[]): string[] {
+  const lines = mismatches.slice(0, maxMismatchesShown).flatMap(describe);
   if (check.quirk !== undefined) lines.unshift(`(a quirk of the recorded monitor: ${check.quirk})`);
-  if (misfits.length > misfitsShown) lines.push(`… and ${misfits.length - misfitsShown} more`);
+  if (mismatches.length > maxMismatchesShown)
+    lines.push(`… and ${mismatches.length - maxMismatchesShown} more`);
   return lines;
 }
 
-function tellFailure(failure: Error, { verbose }: CheckOptions): string[] {
+function describeFailure(failure: Error, { verbose }: CheckOptions): string[] {
   // These messages are enough; any other error may be a bug of this program and needs its stack.
   const plain = /ms for: |longer than|ended early/.test(failure.message);
   return verbose && !plain && failure.stack !== undefined ? [failure.stack] : [failure.message];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { canonical, type RunContext, tellEvents } from './canonical.ts';
+import { canonical, groupEvents, type RunContext } from './canonical.ts';
 import { compare, describe } from './compare.ts';
 import type { Json } from './json.ts';
 
@@ -9,11 +9,11 @@ const context: RunContext = { ports: new Map([[14001, 'edge-1']]), dir: '/scratc
 const paths = (expected: Json, actual: Json): string[] =>
   compare(expected, actual, context).map(({ path, why }) => `${path} ${why}`);
 
-test('what fits gives no misfits', () => {
+test('a matching response has no mismatches', () => {
   assert.deepEqual(paths({ a: [1, '@int 0..'], b: '@@x' }, { b: '@x', a: [1, 5] }), []);
 });
 
-test('misfits say where and why', () => {
+test('a mismatch has a path and a reason', () => {
   assert.deepEqual(paths({ a: 1, 'b/c': { d: 2 } }, { 'b/c': { d: 3 }, e: 4 }), [
     '/a is missing',
     '/b~1c/d differs',
@@ -43,17 +43,23 @@ test('@unordered takes members in any order', () => {
   assert.deepEqual(paths(expected, [1, 2]), [' lacks this member', ' has an unexpected member']);
 });
 
-test('a misfit is described in lines, with long values shortened', () => {
-  const [misfit] = compare('x', 'y'.repeat(1000), context);
-  assert.ok(misfit !== undefined);
-  const [first, expected, actual] = describe(misfit);
+test('a mismatch is described in lines, with long values shortened', () => {
+  const [mismatch] = compare('x', 'y'.repeat(1000), context);
+  assert.ok(mismatch !== undefined);
+  const [first, expected, actual] = describe(mismatch);
   assert.deepEqual([first, expected], ['/ differs', '  expected "x"']);
   assert.equal(actual?.length, '  actual   '.length + 301);
 });
 
 test('ports and the scratch directory are replaced by their names, and `pp` is sorted', () => {
-  const told = { url: 'http://h:14001/ :14002', port: 14001, size: 14001, file: '/scratch/x', pp: 'b, a' };
-  assert.deepEqual(canonical(told, context), {
+  const response = {
+    url: 'http://h:14001/ :14002',
+    port: 14001,
+    size: 14001,
+    file: '/scratch/x',
+    pp: 'b, a',
+  };
+  assert.deepEqual(canonical(response, context), {
     url: 'http://h:{edge-1}/ :14002',
     port: '{edge-1}',
     size: 14001,
@@ -78,16 +84,16 @@ test('events are grouped by host, and immediate repeats are merged', () => {
       event(1, 'a', 'x (health) '),
     ],
   };
-  const story = (hostname: string, ...texts: string[]): Json =>
+  const sequence = (hostname: string, ...texts: string[]): Json =>
     texts.map((description) => ({ hostname, description }));
-  assert.deepEqual(tellEvents(log), {
+  assert.deepEqual(groupEvents(log), {
     keys: ['description hostname index time'],
     indexesFallByOne: true,
     timesInSeconds: true,
-    hosts: { a: story('a', 'x (health) ', 'up'), b: story('b', 'down') },
+    hosts: { a: sequence('a', 'x (health) ', 'up'), b: sequence('b', 'down') },
   });
-  const last = tellEvents(log, { lastOnly: true }) as { hosts: Json };
-  assert.deepEqual(last.hosts, { a: story('a', 'up'), b: story('b', 'down') });
-  const marked = tellEvents(log, { after: 2 }) as { hosts: Json };
-  assert.deepEqual(marked.hosts, { a: story('a', 'up'), b: story('b', 'down') });
+  const last = groupEvents(log, { lastOnly: true }) as { hosts: Json };
+  assert.deepEqual(last.hosts, { a: sequence('a', 'up'), b: sequence('b', 'down') });
+  const marked = groupEvents(log, { after: 2 }) as { hosts: Json };
+  assert.deepEqual(marked.hosts, { a: sequence('a', 'up'), b: sequence('b', 'down') });
 });

@@ -3,7 +3,7 @@ import { isEqual, isObject, type Json, type JsonObject } from './json.ts';
 import { followsTokens, hasTokens, match } from './matchers.ts';
 
 /** A place where a response does not match its expectation. */
-export interface Misfit {
+export interface Mismatch {
   /** JSON pointer into the answer. */
   readonly path: string;
   readonly why: string;
@@ -21,34 +21,34 @@ export function compare(
   context: RunContext,
   path = '',
   parent?: Json,
-): Misfit[] {
-  const misfit = (why: string): Misfit => ({ path: path || '/', why, expected, actual });
+): Mismatch[] {
+  const mismatch = (why: string): Mismatch => ({ path: path || '/', why, expected, actual });
   if (typeof expected === 'string') {
     const why = compareText(expected, actual, context, parent);
-    return why === null ? [] : [misfit(why)];
+    return why === null ? [] : [mismatch(why)];
   }
   if (Array.isArray(expected)) {
-    if (!Array.isArray(actual)) return [misfit('is not an array')];
-    const misfits =
+    if (!Array.isArray(actual)) return [mismatch('is not an array')];
+    const mismatches =
       actual.length === expected.length
         ? []
-        : [misfit(`has ${actual.length} members, not ${expected.length}`)];
+        : [mismatch(`has ${actual.length} members, not ${expected.length}`)];
     const shared = expected.slice(0, actual.length);
-    return misfits.concat(
+    return mismatches.concat(
       shared.flatMap((one, i) => compare(one, actual[i], context, `${path}/${i}`, actual)),
     );
   }
   if (isObject(expected)) {
     if ('@each' in expected || '@unordered' in expected) {
-      if (!Array.isArray(actual)) return [misfit('is not an array')];
+      if (!Array.isArray(actual)) return [mismatch('is not an array')];
       return '@each' in expected
         ? compareEach(expected, actual, context, path)
         : compareUnordered(expected['@unordered'] as Json[], actual, context, path);
     }
-    if (!isObject(actual)) return [misfit('is not an object')];
+    if (!isObject(actual)) return [mismatch('is not an object')];
     return compareObjects(expected, actual, context, path);
   }
-  return isEqual(expected, actual) ? [] : [misfit('differs')];
+  return isEqual(expected, actual) ? [] : [mismatch('differs')];
 }
 
 function compareText(
@@ -71,15 +71,17 @@ function compareEach(
   actual: readonly Json[],
   context: RunContext,
   path: string,
-): Misfit[] {
+): Mismatch[] {
   const [low, high] = expected['@len'] as [number, number];
   const each = expected['@each'] as Json;
-  const misfits = actual.flatMap((member, i) => compare(each, member, context, `${path}/${i}`, [...actual]));
+  const mismatches = actual.flatMap((member, i) =>
+    compare(each, member, context, `${path}/${i}`, [...actual]),
+  );
   if (actual.length < low || actual.length > high) {
     const why = `has ${actual.length} members, not ${low}..${high}`;
-    misfits.unshift({ path: path || '/', why, expected, actual: [...actual] });
+    mismatches.unshift({ path: path || '/', why, expected, actual: [...actual] });
   }
-  return misfits;
+  return mismatches;
 }
 
 function compareUnordered(
@@ -87,16 +89,16 @@ function compareUnordered(
   actual: readonly Json[],
   context: RunContext,
   path: string,
-): Misfit[] {
-  const misfits: Misfit[] = [];
+): Mismatch[] {
+  const mismatches: Mismatch[] = [];
   const left = [...actual];
   for (const one of expected) {
     const index = left.findIndex((member) => compare(one, member, context).length === 0);
     if (index >= 0) left.splice(index, 1);
-    else misfits.push({ path, why: 'lacks this member', expected: one, actual: [...actual] });
+    else mismatches.push({ path, why: 'lacks this member', expected: one, actual: [...actual] });
   }
   const unexpected = { path, why: 'has an unexpected member', expected: undefined };
-  return misfits.concat(left.map((member) => ({ ...unexpected, actual: member })));
+  return mismatches.concat(left.map((member) => ({ ...unexpected, actual: member })));
 }
 
 function compareObjects(
@@ -104,30 +106,30 @@ function compareObjects(
   actual: JsonObject,
   context: RunContext,
   path: string,
-): Misfit[] {
-  const misfits: Misfit[] = [];
+): Mismatch[] {
+  const mismatches: Mismatch[] = [];
   const at = (key: string): string => `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
   for (const [key, one] of Object.entries(expected)) {
     const optional = isObject(one) ? one['@optional'] : undefined;
     if (key in actual)
-      misfits.push(
+      mismatches.push(
         ...compare(optional === undefined ? one : optional, actual[key], context, at(key), actual),
       );
     else if (optional === undefined) {
-      misfits.push({ path: at(key), why: 'is missing', expected: one, actual: undefined });
+      mismatches.push({ path: at(key), why: 'is missing', expected: one, actual: undefined });
     }
   }
   for (const [key, value] of Object.entries(actual)) {
     if (key in expected) continue;
-    misfits.push({ path: at(key), why: 'is unexpected', expected: undefined, actual: value });
+    mismatches.push({ path: at(key), why: 'is unexpected', expected: undefined, actual: value });
   }
-  return misfits;
+  return mismatches;
 }
 
-const longestShown = 300;
+const maxLengthShown = 300;
 
 /** Formats a mismatch for the report. */
-export function describe({ path, why, expected, actual }: Misfit): string[] {
+export function describe({ path, why, expected, actual }: Mismatch): string[] {
   const lines = [`${path} ${why}`];
   if (expected !== undefined) lines.push(`  expected ${shorten(expected)}`);
   return [...lines, `  actual   ${shorten(actual)}`];
@@ -135,5 +137,5 @@ export function describe({ path, why, expected, actual }: Misfit): string[] {
 
 function shorten(value: Json | undefined): string {
   const text = value === undefined ? 'nothing' : JSON.stringify(value);
-  return text.length > longestShown ? `${text.slice(0, longestShown)}…` : text;
+  return text.length > maxLengthShown ? `${text.slice(0, maxLengthShown)}…` : text;
 }

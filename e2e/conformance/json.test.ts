@@ -31,14 +31,14 @@ test('lookUp follows JSON pointers with escapes', () => {
   assert.equal(lookUp(document, ''), document);
 });
 
-test('isEqual ignores key order and minds array order', () => {
+test('isEqual ignores key order and respects array order', () => {
   assert.ok(isEqual({ a: 1, b: [1, { c: null }] }, { b: [1, { c: null }], a: 1 }));
   assert.ok(!isEqual([1, 2], [2, 1]));
   assert.ok(!isEqual({ a: 1 }, { a: 1, b: undefined }));
   assert.ok(!isEqual({}, []));
 });
 
-test('parseJson gives undefined for what is not JSON', () => {
+test('parseJson returns undefined for invalid JSON', () => {
   assert.equal(parseJson('<html>'), undefined);
   assert.equal(parseJson('null'), null);
 });

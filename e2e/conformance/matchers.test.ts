@@ -44,7 +44,8 @@ const fitting: [string, Json][] = [
   ['@oneof ["a <num>",[1]]', [1]],
 ];
 for (const [matcher, value] of fitting) {
-  test(`${matcher} takes ${JSON.stringify(value)}`, () => assert.equal(match(matcher, value, context), null));
+  test(`${matcher} accepts ${JSON.stringify(value)}`, () =>
+    assert.equal(match(matcher, value, context), null));
 }
 
 const unfitting: [string, Json | undefined][] = [
@@ -76,7 +77,7 @@ test('@between looks at the keys next to it', () => {
   assert.notEqual(match('@between low high', 4, context, parent), null);
 });
 
-test('an invalid expectation is an error, not a misfit', () => {
+test('an invalid expectation is an error, not a mismatch', () => {
   assert.throws(() => match('@nonsense', 1, context), /unknown matcher/);
   assert.throws(() => match('@served edge-9:tx d', '1', context), /no counter edge-9:tx/);
 });

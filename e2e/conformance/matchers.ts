@@ -125,7 +125,7 @@ function matchServed(
 ): string | null {
   const { served } = counterOf(reference, context);
   if (served.some((number) => writeNumber(number, form) === value)) return null;
-  return `is no value that ${reference} served (form ${form}; last ${served.slice(-3).join(', ')})`;
+  return `is not a value that ${reference} served (form ${form}; last ${served.slice(-3).join(', ')})`;
 }
 
 function matchSum(
@@ -139,7 +139,7 @@ function matchSum(
   const lately = references.map((reference) => [...new Set(counterOf(reference, context).served.slice(-6))]);
   return canSumTo(number, lately)
     ? null
-    : `is not a sum of values that ${references.join(' + ')} served lately`;
+    : `is not a sum of values that ${references.join(' + ')} served recently`;
 }
 
 function matchBetween(
@@ -159,7 +159,7 @@ function matchOneOf(value: Json | undefined, allowed: readonly Json[]): string |
       isEqual(one, value) ||
       (typeof one === 'string' && typeof value === 'string' && hasTokens(one) && followsTokens(one, value)),
   );
-  return fits ? null : 'is none of the allowed values';
+  return fits ? null : 'is not one of the allowed values';
 }
 
 /** The counter that `CACHE:COUNTER` names. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readNumber, shortest, writeNumber } from './numbers.ts';
 
-test('shortest form takes an exponent from a million on and below a ten-thousandth', () => {
+test('the shortest form has an exponent from 1e6 up and below 1e-4', () => {
   const table: [number, string][] = [
     [0, '0'],
     [999999, '999999'],
@@ -18,7 +18,7 @@ test('shortest form takes an exponent from a million on and below a ten-thousand
   for (const [value, text] of table) assert.equal(shortest(value), text);
 });
 
-test('a number reads only from its own form', () => {
+test('a number is parsed only in its own form', () => {
   assert.equal(readNumber(12, 'n'), 12);
   assert.equal(readNumber('12', 'd'), 12);
   assert.equal(readNumber('12.500000', 'f6'), 12.5);

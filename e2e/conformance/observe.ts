@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import zlib from 'node:zlib';
-import { canonical, canonicalText, tellEvents } from './canonical.ts';
+import { canonical, canonicalText, groupEvents } from './canonical.ts';
 import { isEqual, type Json, type JsonObject, lookUp, parseJson } from './json.ts';
 import type { Fetch, FileCheck, LinesCheck, Sample, Seen, ToSeen } from './scenario.ts';
 import type { World } from './world.ts';
@@ -21,13 +21,13 @@ export async function observeAnswer(world: World, check: Fetch, mark: number): P
       .filter(([, value]) => value !== undefined);
     answer['headers'] = Object.fromEntries(shown) as JsonObject;
   }
-  const body = unpack(reply.body, reply.headers['content-encoding']);
+  const body = decodeBody(reply.body, reply.headers['content-encoding']);
   if (body === null) answer['text'] = 'broken gzip';
   else if (!check.bodyless) {
     const text = body.toString('utf8');
     const document = /^\s*[[{]/.test(text) ? parseJson(text) : undefined;
     if (document === undefined) answer['text'] = text;
-    else answer['json'] = tell(document, check, mark);
+    else answer['json'] = withGroupedEvents(document, check, mark);
   }
   return canonical(answer, world.context) as JsonObject;
 }
@@ -35,7 +35,7 @@ export async function observeAnswer(world: World, check: Fetch, mark: number): P
 const failures: Readonly<Record<string, string>> = { ECONNREFUSED: 'refused', timeout: 'timeout' };
 
 /** Decodes the body, or returns null if it is invalid gzip. */
-function unpack(body: Buffer, encoding: string | undefined): Buffer | null {
+function decodeBody(body: Buffer, encoding: string | undefined): Buffer | null {
   if (encoding !== 'gzip' || body.length === 0) return body;
   try {
     return zlib.gunzipSync(body);
@@ -44,9 +44,9 @@ function unpack(body: Buffer, encoding: string | undefined): Buffer | null {
   }
 }
 
-function tell(document: Json, { events }: Fetch, mark: number): Json {
+function withGroupedEvents(document: Json, { events }: Fetch, mark: number): Json {
   if (events === undefined) return document;
-  return tellEvents(document, events === 'last' ? { lastOnly: true } : { after: mark });
+  return groupEvents(document, events === 'last' ? { lastOnly: true } : { after: mark });
 }
 
 /** The distinct requests that a cache or peer got. */

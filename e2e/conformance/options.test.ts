@@ -15,7 +15,7 @@ describe('the command line', () => {
     assert.deepEqual(options.scenarios, ['vstats']);
   });
 
-  test('says what is wrong with it', () => {
+  test('is rejected with the reason', () => {
     assert.throws(() => parseOptions(['--jobs']), /--jobs needs a value/);
     assert.throws(() => parseOptions(['--jobs', '0']), /--jobs needs a positive whole number/);
     assert.throws(() => parseOptions(['--nonsense']), /unknown option --nonsense/);
@@ -40,12 +40,12 @@ describe('pending scenarios', () => {
 
 describe('a documented difference', () => {
   test('names the defect, the reason and the answer', () => {
-    const document = { defect: 'D39', why: 'a cache that is gone no longer counts', expected: null };
+    const document = { defect: 'D39', why: 'a removed cache is not counted', expected: null };
     assert.deepEqual(parseDifference(document, 'x.json'), document);
   });
 
   test('is refused without them', () => {
-    const why = 'a cache that is gone no longer counts';
+    const why = 'a removed cache is not counted';
     for (const document of [
       { defect: '39', why, expected: 1 },
       { defect: 'D39', why: 'short', expected: 1 },

@@ -23,7 +23,7 @@ export const usage = `usage: node e2e/conformance/run.ts [options] [scenario…]
   --differences DIR  the documented differences: DIR/SCENARIO/ID.json (default: the project's)
   --pending          also run the scenarios of pending.json; they may fail
   --skip-quirks      leave out the checks that scenarios mark as quirks of the recorded monitor
-  --list             name the scenarios and end
+  --list             list the scenarios and exit
   --verbose          also show the monitor's output when a scenario fails
   --keep             keep the scratch directories`;
 

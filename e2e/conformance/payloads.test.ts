@@ -12,7 +12,7 @@ test('counters are filled as text and as numbers', () => {
   assert.equal(render({ json: { x: '{{tx}}', y: 'is {{tx}}' } }), '{"x":7,"y":"is 7"}');
 });
 
-test('astats gives interface, load and, but for a health poll, traffic', () => {
+test('astats has interface, load and traffic, but no traffic for a health poll', () => {
   const body = { astats: { rx: '{{rx}}', tx: '{{tx}}', ats: { out: '{{d}}' }, omit: ['inf.speed'] } };
   const full = JSON.parse(render(body));
   assert.deepEqual(full.ats, { out: 9, server: '9.2.1' });
@@ -22,17 +22,17 @@ test('astats gives interface, load and, but for a health poll, traffic', () => {
 });
 
 test('stats_over_http gives numbers, or strings when asked', () => {
-  const figures = { load: [1, 2, 3], interfaces: { lo: { rx_bytes: '{{rx}}' } }, stats: { d: '{{d}}' } };
-  const { global } = JSON.parse(render({ soh: { ...figures, timestamp: true } }));
+  const spec = { load: [1, 2, 3], interfaces: { lo: { rx_bytes: '{{rx}}' } }, stats: { d: '{{d}}' } };
+  const { global } = JSON.parse(render({ soh: { ...spec, timestamp: true } }));
   assert.equal(global['plugin.system_stats.net.lo.rx_bytes'], 5);
   assert.equal(global.d, 9);
   assert.ok(Math.abs(global['plugin.system_stats.timestamp_ms'] - Date.now()) < 5000);
-  const asText = JSON.parse(render({ soh: { ...figures, strings: true } })).global;
+  const asText = JSON.parse(render({ soh: { ...spec, strings: true } })).global;
   assert.equal(asText['plugin.system_stats.net.lo.rx_bytes'], '5');
   assert.equal(asText['plugin.system_stats.loadavg.one'], '1');
 });
 
-test('CSV has a row for each figure and the extra lines', () => {
+test('CSV has a row for each value and the extra lines', () => {
   const lines = render({ sohCsv: { stats: { d: '{{d}}' }, extraLines: ['odd'] } }).split('\n');
   assert.ok(lines.includes('d,9'));
   assert.deepEqual(lines.slice(-2), ['odd', '']);

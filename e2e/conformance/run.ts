@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../common/message-of.ts';
-import { type CheckOptions, checkScenario, type Verdict } from './check.ts';
+import { type CheckOptions, checkScenario, type ScenarioResult } from './check.ts';
 import { splitCommand } from './command-line.ts';
 import { type Options, parseOptions, usage } from './options.ts';
 import { type Pending, readPending } from './pending.ts';
@@ -14,7 +14,7 @@ const here = import.meta.dirname;
 const ownMonitor = [process.execPath, path.join(here, '../../monitor/main.ts')];
 const outputLinesShown = 25;
 
-interface Tally {
+interface ScenarioCounts {
   passed: number;
   failed: number;
   skipped: number;
@@ -51,12 +51,12 @@ async function main(): Promise<number> {
   const names = all.map((directory) => path.basename(directory));
   const pending = readPending(path.join(here, 'pending.json'), names);
   const started = performance.now();
-  const tally = await runAll(chosen, options, pending);
+  const counts = await runAll(chosen, options, pending);
   console.log(`${seconds(started)} s`);
-  if (tally.differing > 0) console.log(`${tally.differing} checks differ as documented`);
-  const skipped = tally.skipped > 0 ? `, ${tally.skipped} skipped` : '';
-  console.log(`${tally.passed} passed, ${tally.failed} failed${skipped}`);
-  return tally.failed > 0 ? 1 : 0;
+  if (counts.differing > 0) console.log(`${counts.differing} checks differ as documented`);
+  const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : '';
+  console.log(`${counts.passed} passed, ${counts.failed} failed${skipped}`);
+  return counts.failed > 0 ? 1 : 0;
 }
 
 function isChosen(name: string, { scenarios, only }: Options): boolean {
@@ -66,8 +66,12 @@ function isChosen(name: string, { scenarios, only }: Options): boolean {
   );
 }
 
-async function runAll(directories: readonly string[], options: Options, pending: Pending): Promise<Tally> {
-  const tally: Tally = { passed: 0, failed: 0, skipped: 0, differing: 0 };
+async function runAll(
+  directories: readonly string[],
+  options: Options,
+  pending: Pending,
+): Promise<ScenarioCounts> {
+  const counts: ScenarioCounts = { passed: 0, failed: 0, skipped: 0, differing: 0 };
   const checkOptions: CheckOptions = {
     command: commandOf(options.monitor),
     differences: path.resolve(options.differences ?? path.join(here, 'differences')),
@@ -81,16 +85,16 @@ async function runAll(directories: readonly string[], options: Options, pending:
     const name = path.basename(directory);
     const reason = pending.get(name) ?? null;
     const started = performance.now();
-    const verdict = await checkScenario(directory, checkOptions);
-    report(name, verdict, seconds(started), reason, options.verbose);
-    if (verdict.problems.length > 0 && reason === null && !isSecond) {
+    const result = await checkScenario(directory, checkOptions);
+    report(name, result, seconds(started), reason, options.verbose);
+    if (result.problems.length > 0 && reason === null && !isSecond) {
       again.push(directory);
       return;
     }
-    tally.differing += verdict.differences.length;
-    if (verdict.problems.length === 0) tally.passed++;
-    else if (reason === null) tally.failed++;
-    else tally.skipped++;
+    counts.differing += result.differences.length;
+    if (result.problems.length === 0) counts.passed++;
+    else if (reason === null) counts.failed++;
+    else counts.skipped++;
   };
   const work = directories.flatMap((directory) => Array.from({ length: options.repeat }, () => directory));
   const worker = async (): Promise<void> => {
@@ -98,7 +102,7 @@ async function runAll(directories: readonly string[], options: Options, pending:
       const why = whySkipped(directory, options, pending);
       if (why === null) await run(directory, false);
       else {
-        tally.skipped++;
+        counts.skipped++;
         console.log(`SKIP ${path.basename(directory)} (${why})`);
       }
     }
@@ -109,7 +113,7 @@ async function runAll(directories: readonly string[], options: Options, pending:
     console.log(`needed a second run: ${path.basename(directory)}`);
     await run(directory, true);
   }
-  return tally;
+  return counts;
 }
 
 /** Returns the reason to skip a scenario, or null to run it. */
@@ -121,7 +125,7 @@ function whySkipped(directory: string, options: Options, pending: Pending): stri
 /** Describes a missing prerequisite of a scenario, or returns null. */
 function unmetNeed(directory: string): string | null {
   if (readScenario(directory).https && spawnSync('openssl', ['version']).status !== 0) {
-    return 'makes a certificate, and openssl is not installed';
+    return 'needs openssl to create a certificate';
   }
   return null;
 }
@@ -139,16 +143,16 @@ function commandOf(monitor: string | null): string[] {
 
 function report(
   name: string,
-  verdict: Verdict,
+  result: ScenarioResult,
   took: string,
   pending: string | null,
   verbose: boolean,
 ): void {
-  const { checks, problems, differences, output } = verdict;
+  const { checks, problems, differences, output } = result;
   const about = `${name} (${checks} checks, ${took} s)`;
   if (problems.length === 0) {
     const differs = differences.length > 0 ? `; differs as documented: ${differences.join(', ')}` : '';
-    const surprise = pending === null ? '' : '; passes, so take it off pending.json';
+    const surprise = pending === null ? '' : '; passes, so remove it from pending.json';
     console.log(`PASS ${about}${differs}${surprise}`);
     return;
   }
@@ -158,7 +162,7 @@ function report(
   }
   if (verbose && output !== '') {
     const end = output.trimEnd().split('\n').slice(-outputLinesShown);
-    lines.push('  the monitor said:', ...end.map((line) => `    | ${line}`));
+    lines.push('  monitor output:', ...end.map((line) => `    | ${line}`));
   }
   console.log(lines.join('\n'));
 }

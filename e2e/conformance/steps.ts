@@ -25,9 +25,9 @@ export type Observe = () => Promise<JsonObject>;
 /** Called for each check when its turn comes. */
 export type OnCheck = (check: Check, observe: Observe, world: World) => Promise<void>;
 
-const defaultTimeLimitMs = 300_000;
+const scenarioTimeoutMs = 300_000;
 /** The default timeout of a wait, long enough for a very busy host. */
-const eventLimitMs = 60_000;
+const waitTimeoutMs = 60_000;
 const pollEveryMs = 50;
 const settleMs = 80;
 
@@ -38,7 +38,7 @@ export async function runScenario(
   onCheck: OnCheck,
 ): Promise<{ output: string; failure: Error | null }> {
   const world = await World.create(directory, options);
-  const limitMs = world.scenario.timeoutMs ?? defaultTimeLimitMs;
+  const limitMs = world.scenario.timeoutMs ?? scenarioTimeoutMs;
   const { promise: late, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
     const error = new Error(`the scenario took longer than ${limitMs} ms`);
@@ -47,7 +47,7 @@ export async function runScenario(
   }, limitMs);
   let failure: Error | null = null;
   try {
-    await Promise.race([walk(world, onCheck), late]);
+    await Promise.race([runSteps(world, onCheck), late]);
   } catch (error) {
     failure = error instanceof Error ? error : new Error(String(error));
   } finally {
@@ -57,17 +57,17 @@ export async function runScenario(
   return { output: world.output, failure };
 }
 
-async function walk(world: World, onCheck: OnCheck): Promise<void> {
+async function runSteps(world: World, onCheck: OnCheck): Promise<void> {
   await world.build();
   if (world.scenario.autostart !== false) world.startMonitor();
-  const walker = new Walker(world, onCheck);
+  const runner = new StepRunner(world, onCheck);
   for (const step of world.scenario.steps) {
     world.checkAlive();
-    await walker.take(step);
+    await runner.run(step);
   }
 }
 
-class Walker {
+class StepRunner {
   readonly #world: World;
   readonly #onCheck: OnCheck;
   /** The highest event index at the last `markEvents`. */
@@ -78,7 +78,7 @@ class Walker {
     this.#onCheck = onCheck;
   }
 
-  async take(step: Step): Promise<void> {
+  async run(step: Step): Promise<void> {
     const world = this.#world;
     switch (step.do) {
       case 'start':
@@ -95,7 +95,7 @@ class Walker {
       case 'toPolls':
         return this.#trafficOpsPolls(
           step.count ?? 1,
-          step.timeoutMs ?? eventLimitMs,
+          step.timeoutMs ?? waitTimeoutMs,
           step.settleMs ?? settleMs,
         );
       case 'sleep':
@@ -176,7 +176,7 @@ class Walker {
     const wanted = step.status ?? 200;
     return this.#pollUntil(
       `${request.route} to answer ${wanted}`,
-      step.timeoutMs ?? eventLimitMs,
+      step.timeoutMs ?? waitTimeoutMs,
       async () => {
         const reply = await this.#world.request(request);
         if (reply.failed !== undefined) return reply.failed;
@@ -188,7 +188,7 @@ class Walker {
   #until(step: Until): Promise<void> {
     const wanted = step.matches ?? JSON.stringify(step.equals);
     const what = `${step.route} ${step.pointer} to be ${wanted}`;
-    return this.#pollUntil(what, step.timeoutMs ?? eventLimitMs, async () => {
+    return this.#pollUntil(what, step.timeoutMs ?? waitTimeoutMs, async () => {
       const reply = await this.#world.request(step);
       if (reply.failed !== undefined) return reply.failed;
       const document = parseJson(reply.body.toString());
@@ -211,7 +211,7 @@ class Walker {
         return more === undefined ? [] : [{ actor, kind, goal: actor.polls(kind) + more }];
       });
     });
-    await this.#pollUntil(`polls of ${names.join(', ')}`, step.timeoutMs ?? eventLimitMs, async () => {
+    await this.#pollUntil(`polls of ${names.join(', ')}`, step.timeoutMs ?? waitTimeoutMs, async () => {
       const short = goals.filter(({ actor, kind, goal }) => actor.polls(kind) < goal);
       if (short.length === 0) return null;
       return short
@@ -224,7 +224,7 @@ class Walker {
   async #trafficOpsPolls(count: number, limitMs: number, settle: number): Promise<void> {
     const asked = (): number => this.#world.trafficOps.counts.get('monitoring') ?? 0;
     const goal = asked() + count;
-    await this.#pollUntil('Traffic Ops to be asked', limitMs, async () =>
+    await this.#pollUntil('Traffic Ops to be polled', limitMs, async () =>
       asked() >= goal ? null : `${asked()}/${goal}`,
     );
     await this.#sleep(settle);
@@ -246,8 +246,8 @@ class Walker {
 function eachFetch({ prefix, routes, ...common }: FetchAll): Fetch[] {
   return routes.map((one) => {
     const { id, ...request } = typeof one === 'string' ? { route: one } : one;
-    const told = request.method === undefined ? request.route : `${request.method} ${request.route}`;
-    return { ...common, ...request, do: 'fetch', id: `${prefix}${id ?? slug(told)}` };
+    const label = request.method === undefined ? request.route : `${request.method} ${request.route}`;
+    return { ...common, ...request, do: 'fetch', id: `${prefix}${id ?? slug(label)}` };
   });
 }
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { releasePort, takePort } from './ports.ts';
+import { releasePort, reservePort } from './loopback.ts';
 import { serverRecord, TrafficOps } from './traffic-ops.ts';
 
 let trafficOps: TrafficOps;
 let port: number;
 
 before(async () => {
-  port = await takePort();
+  port = await reservePort();
   trafficOps = new TrafficOps({ cdn: 'kit', user: 'u', password: 'p' }, port);
   trafficOps.servers = [serverRecord({ hostName: 'tm-self' }, 0, 'kit')];
   trafficOps.monitoring = { a: 1 };

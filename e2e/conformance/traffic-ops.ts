@@ -1,6 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { type Json, type JsonObject, parseJson } from './json.ts';
-import { LoopbackServer } from './loopback-server.ts';
+import { LoopbackServer } from './loopback.ts';
 
 export type TrafficOpsMode = 'up' | 'refuse' | 'error' | 'garbage' | 'denyLogin';
 

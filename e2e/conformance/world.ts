@@ -7,9 +7,9 @@ import path from 'node:path';
 import { Actor, type ActorSpec } from './actor.ts';
 import type { RunContext } from './canonical.ts';
 import { isObject, type Json, type JsonObject, mapValues } from './json.ts';
+import { releasePort, reservePort } from './loopback.ts';
 import { type MonitorFiles, writeMonitorFiles } from './monitor-files.ts';
 import { killMonitors, MonitorProcess } from './monitor-process.ts';
-import { releasePort, takePort } from './ports.ts';
 import { type MonitorRequest, readScenario, type Scenario } from './scenario.ts';
 import { serverRecord, TrafficOps } from './traffic-ops.ts';
 
@@ -79,11 +79,11 @@ export class World {
     const scenario = readScenario(scenarioDirectory);
     const ports = new Map<string, number>();
     for (const [name, spec] of Object.entries({ ...scenario.caches, ...scenario.peers })) {
-      ports.set(name, await takePort(spec.listen));
+      ports.set(name, await reservePort(spec.listen));
     }
     // Nothing listens on `nobody`, for scenarios that need such a port.
     const own = ['tm', 'to', 'nobody', ...(scenario.https ? ['tm-https'] : [])];
-    for (const name of own) ports.set(name, await takePort(loopback));
+    for (const name of own) ports.set(name, await reservePort(loopback));
     return new World(scenarioDirectory, scenario, ports, options);
   }
 
@@ -140,7 +140,7 @@ export class World {
 
   port(name: string): number {
     const port = this.#ports.get(name);
-    if (port === undefined) throw new Error(`nothing here has a port called ${name}`);
+    if (port === undefined) throw new Error(`unknown port name ${name}`);
     return port;
   }
 

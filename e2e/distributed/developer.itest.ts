@@ -80,7 +80,7 @@ for (const statPolling of [false, true]) {
       String((await downNow()).toSorted()) === String([...expected].sort());
     // The running monitor reports `broken` up and `busy` down. Only `broken` is polled here.
     await until(
-      'own verdicts on chosen caches, those of the running monitor on others',
+      'local verdicts for the chosen caches, and relayed ones for the rest',
       areDown([broken, busy]),
     );
     assert.match(

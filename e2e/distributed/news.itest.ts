@@ -8,7 +8,7 @@ import { Fleet } from './testing/fleet.ts';
 /** Longer than the test, so that no regular peer poll takes place. */
 const peersMs = 600_000;
 
-it('if a group loses most of its caches at once, the others believe it, and keep believing it', async (t) => {
+it('if a group loses most of its caches at the same time, the others report them down and keep them down', async (t) => {
   const cdn = await SimulatedCdn.start({
     world: {
       edges: 40,
@@ -41,7 +41,7 @@ it('if a group loses most of its caches at once, the others believe it, and keep
   await Promise.all(dying.map((name) => cdn.farm.update(name, { behaviour: { kind: 'hang' } })));
   const know = async (names: readonly CacheName[]): Promise<boolean> =>
     (await countDown(names)).every((count) => count === dying.length);
-  await until('all observers know of all', () => know(all));
+  await until('all observers to report all of them down', () => know(all));
   const before = dying.map((name) => cdn.farm.cache(name).healthPolls);
   const members = fleet.monitors.length - observers.length;
   await until('these caches are polled twice more by each member of their group', async () => {

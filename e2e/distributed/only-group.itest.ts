@@ -13,7 +13,7 @@ const world = {
   profile: { connectionTimeoutMs: 4000 },
 };
 
-it('monitors of the only group that reach the caches late never report all as down', async (t) => {
+it('the only group stays not ready while it reaches no cache, and never reports all down', async (t) => {
   const cdn = await SimulatedCdn.start({ world, state: { behaviour: { kind: 'hang' } } });
   t.after(() => cdn.close());
   const { caches } = cdn.world;

@@ -38,44 +38,44 @@ async function twoSites(t: TestContext) {
   const fleet = await Fleet.start(t, cdn, options, owners);
   await fleet.untilOpen();
   /** Waits until all monitors report a status with this prefix for every cache of the cachegroup. */
-  const untilTold = async (cachegroup: CachegroupName, beginning: string): Promise<void> => {
+  const untilReported = async (cachegroup: CachegroupName, beginning: string): Promise<void> => {
     const names = cdn.world.caches.filter((cache) => cache.cachegroup === cachegroup).map(({ name }) => name);
     await until(`all monitors to report: ${beginning}`, async () => {
-      const told = await Promise.all(fleet.monitors.map(({ folder }) => folder.states()));
-      return told.every((states) => names.every((name) => states[name]?.status.startsWith(beginning)));
+      const responses = await Promise.all(fleet.monitors.map(({ folder }) => folder.states()));
+      return responses.every((states) => names.every((name) => states[name]?.status.startsWith(beginning)));
     });
   };
-  return { cdn, network, fleet, untilTold, cutOff: cachegroups[0] };
+  return { cdn, network, fleet, untilReported, cutOff: cachegroups[0] };
 }
 
-it('a path that is cut from one site to a cachegroup takes no cache out of service', async (t) => {
-  const { cdn, network, fleet, untilTold, cutOff } = await twoSites(t);
+it('a broken path from one site to a cachegroup takes no cache out of service', async (t) => {
+  const { cdn, network, fleet, untilReported, cutOff } = await twoSites(t);
   const cache = cdn.world.caches.find(({ cachegroup }) => cachegroup === cutOff)?.name;
   assert.ok(cutOff !== undefined && cache !== undefined);
   const verdicts = new KnownVerdicts(t, cdn, fleet);
   await verdicts.untilAllUp();
   network.set(cutOff, 'reset');
-  await untilTold(cutOff, CUT);
+  await untilReported(cutOff, CUT);
   const before = network.refused;
   await until('all paths to be tried several times more', () => network.refused > before + 30);
   const { text: metrics } = (await fleet.monitors[0]?.folder.get('/metrics')) ?? { text: '' };
   const lost = `tm_cachegroup_caches_path_lost{cachegroup="${cutOff}",up_from="amer"} 3`;
   assert.ok(metrics.includes(lost), metrics.match(/.*path_lost.*/g)?.join('\n'));
-  await verdicts.turn(cache, { loadAverage: 60 }, false);
-  await verdicts.turn(cache, { loadAverage: 0.2 }, true);
+  await verdicts.change(cache, { loadAverage: 60 }, false);
+  await verdicts.change(cache, { loadAverage: 0.2 }, true);
   network.set(cutOff, null);
-  await untilTold(cutOff, 'REPORTED - available');
+  await untilReported(cutOff, 'REPORTED - available');
   network.set(cutOff, 'silence');
-  await untilTold(cutOff, CUT);
+  await untilReported(cutOff, CUT);
   t.diagnostic(`${await verdicts.stop()} answers read`);
 
   const { text } = (await fleet.monitors[0]?.folder.get('/publish/EventLog')) ?? { text: '' };
   const { events }: { events: { name: string; description: string; isAvailable: boolean }[] } =
     JSON.parse(text);
-  const told = events.filter(({ name }) => name === cache).map(({ description }) => description);
+  const descriptions = events.filter(({ name }) => name === cache).map(({ description }) => description);
   assert.ok(
-    told.some((description) => description.startsWith(`Protocol (IPv4) ${CUT}`)),
-    told.join('\n'),
+    descriptions.some((description) => description.startsWith(`Protocol (IPv4) ${CUT}`)),
+    descriptions.join('\n'),
   );
-  assert.ok(told.includes('Protocol (IPv4) REPORTED - available (health) '), told.join('\n'));
+  assert.ok(descriptions.includes('Protocol (IPv4) REPORTED - available (health) '), descriptions.join('\n'));
 });

@@ -9,10 +9,10 @@ import {
 } from '../../common/ids.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import { CacheFaults } from './testing/cache-faults.ts';
 import { Fleet, type Owners } from './testing/fleet.ts';
 import { KnownVerdicts } from './testing/known-verdicts.ts';
 import { Sampler } from './testing/sampler.ts';
-import { Truth } from './testing/truth.ts';
 
 const POLL_MS = 2000;
 const POLL_TIMEOUT_MS = 300;
@@ -73,14 +73,14 @@ describe('six monitors of three groups, while caches fail and recover', () => {
     const verdicts = new KnownVerdicts(t, cdn, fleet, victim);
     await verdicts.untilAllUp();
 
-    await verdicts.turn(moving, { httpStatus: 500 }, false);
-    await verdicts.turn(another, { loadAverage: 60 }, false);
+    await verdicts.change(moving, { httpStatus: 500 }, false);
+    await verdicts.change(another, { loadAverage: 60 }, false);
     fleet.assign(ownersOf(cachegroups, 1));
     await untilSettled(cdn, fleet, ownersOf(cachegroups, 1));
-    await verdicts.turn(moving, { httpStatus: 200 }, true);
+    await verdicts.change(moving, { httpStatus: 200 }, true);
 
     await fleet.kill(victim);
-    await verdicts.turn(ofVictim, { notAvailable: true }, false);
+    await verdicts.change(ofVictim, { notAvailable: true }, false);
     const { owners, both, handovers } = stepsOfMove(cachegroups, 2);
     fleet.assign(both, handovers);
     await untilSettled(cdn, fleet, both);
@@ -90,8 +90,8 @@ describe('six monitors of three groups, while caches fail and recover', () => {
     fleet.restart(victim);
     await fleet.untilOpen();
     await untilSettled(cdn, fleet, owners);
-    await verdicts.turn(ofVictim, { notAvailable: false }, true);
-    await verdicts.turn(another, { loadAverage: 0.2 }, true);
+    await verdicts.change(ofVictim, { notAvailable: false }, true);
+    await verdicts.change(another, { loadAverage: 0.2 }, true);
     t.diagnostic(`${await verdicts.stop()} answers read`);
   });
 
@@ -113,7 +113,7 @@ describe('six monitors of three groups, while caches fail and recover', () => {
     const fleet = await Fleet.start(t, cdn, options, ownersOf(cachegroups, 0));
     await fleet.untilOpen();
 
-    const truth = new Truth(cdn);
+    const truth = new CacheFaults(cdn);
     const monitors = fleet.monitors.map(({ name, folder }) => ({
       name,
       read: () => folder.get('/publish/CrStates'),
@@ -132,12 +132,12 @@ describe('six monitors of three groups, while caches fail and recover', () => {
     const isOver = (): boolean => elapsedMs() >= DURATION_MS;
     let assignments = 0;
 
-    const breakAndMend = async (): Promise<void> => {
+    const cycleFaults = async (): Promise<void> => {
       for (let step = 0; !isOver(); step++) {
         // Every cache has its turn; at most a third is broken.
         const cache = caches[(step * 7) % caches.length];
         const isBroken = cache !== undefined && truth.brokenForMs(cache, performance.now()) !== null;
-        if (cache !== undefined && (isBroken || truth.broken < EDGES / 3)) await truth.turn(cache);
+        if (cache !== undefined && (isBroken || truth.broken < EDGES / 3)) await truth.toggle(cache);
         await sleep(700);
       }
     };
@@ -158,20 +158,20 @@ describe('six monitors of three groups, while caches fail and recover', () => {
       await sleep(Math.min(20_000, DURATION_MS / 4));
       fleet.restart(victim);
     };
-    await Promise.all([breakAndMend(), reassign(), killOne()]);
+    await Promise.all([cycleFaults(), reassign(), killOne()]);
     await sampler.stop();
 
-    const { verdicts, answers, wrongs, longestMs, longestWhere, stalledMs, refusals } = sampler;
+    const { verdicts, answers, falseDowns, longestMs, longestWhere, stalledMs, refusals } = sampler;
     t.diagnostic(
       `${verdicts} verdicts in ${answers} answers; ${truth.changes} faults and recoveries; ${assignments} assignments`,
     );
     t.diagnostic(
-      `a failed cache was told as available for ${longestMs.toFixed(0)} ms at the longest (${longestWhere}); bound ${BOUND_MS} ms; the test itself was held up for ${stalledMs.toFixed(0)} ms at most`,
+      `a failed cache was reported available for ${longestMs.toFixed(0)} ms at most (${longestWhere}); bound ${BOUND_MS} ms; the test itself stalled for ${stalledMs.toFixed(0)} ms at most`,
     );
     t.diagnostic(
       `not answered with 200: ${[...refusals].map(([what, count]) => `${what} ${count}×`).join(', ')}`,
     );
-    assert.deepEqual(wrongs, [], 'healthy caches that were told as unavailable');
+    assert.deepEqual(falseDowns, [], 'healthy caches that were reported unavailable');
     assert.ok(longestMs <= BOUND_MS + stalledMs, `${longestMs} ms`);
     const victim = fleet.monitors[3]?.name ?? '';
     assert.deepEqual(

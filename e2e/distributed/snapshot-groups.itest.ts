@@ -118,7 +118,7 @@ it('a parameter in Traffic Ops gives all cachegroups to one group; a developer s
   laptop.write({ monitor: { developer_caches: other } });
   child.signal('SIGHUP');
   await until(
-    'the developer polls other caches, and no more those from before',
+    'the developer polls other caches, instead of the previous ones',
     async () => String(await polledBy(laptop)) === String(cachesOf(other)),
   );
 });

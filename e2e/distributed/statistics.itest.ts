@@ -49,21 +49,21 @@ async function start(t: TestContext, redundancy: Redundancy) {
   return { fleet, legacy, owners };
 }
 
-type Figures = Readonly<Record<string, string>>;
+type StatValues = Readonly<Record<string, string>>;
 
 /** Returns the published values by delivery service and name, except counters, which keep growing. */
-async function ratesOf(monitor: MonitorFolder): Promise<Figures> {
-  const figures: Record<string, string> = {};
+async function ratesOf(monitor: MonitorFolder): Promise<StatValues> {
+  const values: Record<string, string> = {};
   const { text } = await monitor.get('/publish/DsStats');
   const services: Record<string, Record<string, [{ value: unknown }]>> = JSON.parse(text).deliveryService;
   for (const [id, stats] of Object.entries(services)) {
     for (const [name, [{ value }]] of Object.entries(stats)) {
-      if (!/bytes|status_/.test(name)) figures[`${id} ${name}`] = String(value);
+      if (!/bytes|status_/.test(name)) values[`${id} ${name}`] = String(value);
     }
   }
   for (const route of ['/api/bandwidth-kbps', '/api/bandwidth-capacity-kbps'])
-    figures[route] = (await monitor.get(route)).text;
-  return figures;
+    values[route] = (await monitor.get(route)).text;
+  return values;
 }
 
 /** Sums `out_bytes` over all delivery services. */
@@ -77,7 +77,7 @@ async function outBytesOf(monitor: MonitorFolder): Promise<number> {
 }
 
 /** Lists the values that differ by more than the tolerance. */
-function differences(ours: Figures, theirs: Figures): string[] {
+function differences(ours: StatValues, theirs: StatValues): string[] {
   const found: string[] = [];
   for (const name of new Set([...Object.keys(ours), ...Object.keys(theirs)])) {
     const [one, other] = [ours[name], theirs[name]];
@@ -132,7 +132,7 @@ async function assertAgreement(t: TestContext, fleet: Fleet, legacy: MonitorFold
     assert.ok(Math.abs(ours - theirs) < TOLERANCE * theirs, `${ours} bytes, should be ${theirs}`);
   }
   t.diagnostic(
-    `${Object.keys(await ratesOf(legacy)).length} figures of ${fleet.monitors.length} monitors agree`,
+    `${Object.keys(await ratesOf(legacy)).length} values of ${fleet.monitors.length} monitors agree`,
   );
 
   const paths = [
@@ -176,7 +176,7 @@ async function assertWithoutGroup(fleet: Fleet, lost: string): Promise<void> {
     const services: Record<string, Record<string, [{ value: string }]>> = JSON.parse(text).deliveryService;
     return Math.max(...Object.values(services).map((stats) => Number(stats['caches-reporting']?.[0].value)));
   };
-  await until('rates that nobody confirms do not count', async () => (await reporting()) === (EDGES * 2) / 3);
+  await until('unconfirmed rates to expire', async () => (await reporting()) === (EDGES * 2) / 3);
   assert.ok((await outBytesOf(watcher.folder)) >= bytes, 'counters stay');
 }
 

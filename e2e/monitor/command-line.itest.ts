@@ -24,7 +24,7 @@ describe('every program', () => {
   ];
   const { version, revision } = readBuildInfo();
   for (const [module, command] of programs) {
-    it(`${module} explains itself, and names its version`, () => {
+    it(`${module} prints its help and its version`, () => {
       const help = run(module, '--help');
       assert.match(help.stdout, new RegExp(`^(usage: )?node ${module}.*\n\n`));
       assert.match(help.stdout, /\n {2}--version +show the version\n/);

@@ -41,7 +41,7 @@ async function monitor(t: TestContext) {
   const monitor = { isAvailable: true, status: 200 };
   const { port } = await httpServer(t, (_request, response: ServerResponse) => {
     const { isAvailable, status } = monitor;
-    const cache = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: 'told' };
+    const cache = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: 'test' };
     response.writeHead(status);
     response.end(
       status === 200 ? JSON.stringify({ caches: { 'edge-1': cache }, deliveryServices: {} }) : 'not now',
@@ -63,7 +63,7 @@ describe('node monitor/compare.ts', { concurrency: 2 }, () => {
     const comparison = new Comparison(
       t,
       ...['--ours', `${ours}`, '--theirs', `${theirs}`, '--interval', '100', '--metrics-port', `${port}`],
-      // On a busy machine one of them may notice it seconds later.
+      // One monitor may lag by seconds on a busy host.
       ...['--tolerance', '60000'],
     );
     const agreed = async (): Promise<number> => {
@@ -99,16 +99,18 @@ describe('node monitor/compare.ts', { concurrency: 2 }, () => {
     await until('metrics are served', () => comparison.output.includes('metrics at port'));
     await until('samples agree', () => metric(/^tm_compare_samples_total{result="agreed"} [1-9]/m));
     theirs.monitor.isAvailable = false;
-    await until('it is told', () => comparison.output.includes('DISAGREE cache edge-1 isAvailable since '));
+    await until('the disagreement is printed', () =>
+      comparison.output.includes('DISAGREE cache edge-1 isAvailable since '),
+    );
     assert.ok(await metric(/^tm_compare_open_disagreements{kind="cache"} 1$/m));
     theirs.monitor.isAvailable = true;
-    await until('its end is told', () =>
+    await until('its end is printed', () =>
       comparison.output.includes('OVER     cache edge-1 isAvailable, after'),
     );
     assert.ok(await metric(/^tm_compare_disagreements_total{kind="cache",length="long"} 1$/m));
 
     theirs.monitor.status = 503;
-    await until('a monitor that does not answer is told', () =>
+    await until('the failing monitor is reported', () =>
       comparison.output.includes('NOT COMPARED theirs does not answer: status 503: not now'),
     );
     assert.ok(await metric(/^tm_compare_side_up{side="theirs"} 0$/m));
@@ -117,18 +119,27 @@ describe('node monitor/compare.ts', { concurrency: 2 }, () => {
     assert.match(comparison.output, /^DISAGREED: tolerance 0\.2 s$/m);
   });
 
-  it('ends with 2 when a monitor never answers', async (t) => {
+  it('exits with 2 when a monitor never answers', async (t) => {
     const ours = await monitor(t);
-    const nobody = await freePort();
+    const closedPort = await freePort();
     const comparison = new Comparison(
       t,
-      ...['--ours', ours.url, '--theirs', `http://127.0.0.1:${nobody}`, '--interval', '50', '--seconds', '1'],
+      ...[
+        '--ours',
+        ours.url,
+        '--theirs',
+        `http://127.0.0.1:${closedPort}`,
+        '--interval',
+        '50',
+        '--seconds',
+        '1',
+      ],
     );
     assert.equal(await comparison.ended, 2);
     assert.match(comparison.output, /theirs does not answer: .*ECONNREFUSED/);
   });
 
-  it('ends with 2 and prints its usage for wrong arguments', async (t) => {
+  it('exits with 2 and prints its usage for wrong arguments', async (t) => {
     const comparison = new Comparison(t, '--ours', 'http://127.0.0.1:1');
     assert.equal(await comparison.ended, 2);
     assert.match(comparison.output, /^the argument --theirs is required[\s\S]*--tolerance MS/);

@@ -29,7 +29,7 @@ async function overTls(
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-test('a running monitor uses a new authority and password when their files are replaced', async (t) => {
+test('a running monitor uses a new CA and password when their files are replaced', async (t) => {
   const [right, wrong] = [makeCertificates(t, 'localhost'), makeCertificates(t, 'localhost')];
   if (right === null || wrong === null) return;
   const cdn = await SimulatedCdn.start({ world: { edges: 2, cachegroups: 1, intervals: { health: 300 } } });
@@ -54,7 +54,7 @@ test('a running monitor uses a new authority and password when their files are r
   assert.doesNotMatch(child.stdout + child.stderr, /a wrong one/);
 });
 
-test('a monitor with a mistyped password goes on with its old session', async (t) => {
+test('a monitor with a mistyped password keeps using its old session', async (t) => {
   const intervals = { health: 300, trafficOps: 500 };
   const cdn = await SimulatedCdn.start({ world: { edges: 2, cachegroups: 1, intervals } });
   t.after(() => cdn.close());
@@ -75,7 +75,7 @@ test('a monitor with a mistyped password goes on with its old session', async (t
   await until('another login', () => accepted(trafficOps.counts) > accepted(before));
 });
 
-test('caches over HTTPS are up as soon as cache_polling_ca_file has their authority', async (t) => {
+test('caches over HTTPS are up as soon as cache_polling_ca_file has their CA', async (t) => {
   const cdn = await SimulatedCdn.start({ world: { edges: 2, cachegroups: 1, intervals: { health: 300 } } });
   t.after(() => cdn.close());
   const [cache] = cdn.world.caches;

@@ -17,7 +17,7 @@ class HeldFile {
   }
 
   async read(): Promise<void> {
-    await until(`somebody reads ${this.#path}`, () => {
+    await until(`the monitor opens ${this.#path}`, () => {
       try {
         this.#descriptor = openSync(this.#path, constants.O_WRONLY | constants.O_NONBLOCK);
         return true;
@@ -34,7 +34,7 @@ class HeldFile {
 }
 
 describe('SIGHUP before the monitor runs', { concurrency: 2 }, () => {
-  it('does not end it while it reads its settings', async (t) => {
+  it('does not kill it while it reads its settings', async (t) => {
     const folder = await MonitorFolder.create(t, null);
     const settings = readFileSync(folder.opsCfg, 'utf8');
     rmSync(folder.opsCfg);
@@ -64,7 +64,7 @@ describe('SIGHUP before the monitor runs', { concurrency: 2 }, () => {
   });
 });
 
-it('SIGTERM before the monitor runs ends it at once', async (t) => {
+it('SIGTERM before the monitor runs stops it immediately', async (t) => {
   const folder = await MonitorFolder.create(t, null);
   const held = new HeldFile(join(folder.path, 'crconfig.json.gz'));
   folder.write({ monitor: { snapshot_seed_dir: folder.path } });

@@ -5,7 +5,7 @@ import { everyAnswer } from '../../monitor/testing/every-answer.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-test('every answer tells browsers not to guess its type', async (t) => {
+test('every response forbids MIME sniffing', async (t) => {
   const cdn = await SimulatedCdn.start({
     world: { edges: 2, cachegroups: 1, intervals: { health: 300, trafficOps: 500 } },
     trafficOps: { mode: 'refuse' },

@@ -17,7 +17,7 @@ describe('a start that cannot succeed prints one line and exits with 1', { concu
     ['no --config', (_t, { opsCfg }) => ['--opsCfg', opsCfg], /--config/],
     ['an unknown argument', (_t, folder) => [...both(folder), '--verbose'], /--verbose/],
     [
-      'a traffic_monitor.cfg that is no JSON',
+      'a traffic_monitor.cfg that is not valid JSON',
       (_t, folder) => {
         writeFileSync(folder.config, '{"max_events":');
         return both(folder);
@@ -41,7 +41,7 @@ describe('a start that cannot succeed prints one line and exits with 1', { concu
       /traffic_ops\.cfg: "url" is missing or empty/,
     ],
     [
-      'a traffic_ops.cfg that is not there',
+      'a traffic_ops.cfg that does not exist',
       (_t, folder) => ['--opsCfg', join(folder.path, 'gone.cfg'), '--config', folder.config],
       /gone\.cfg/,
     ],

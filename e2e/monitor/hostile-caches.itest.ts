@@ -14,13 +14,13 @@ const INTERVAL_MS = 500;
 /** The poll timeout for hostile caches. Most of them fail much sooner. */
 const TIMEOUT_MS = 1000;
 /** The poll timeout for good caches, long enough to survive a stall of this process. */
-const PATIENT_MS = 60_000;
+const LONG_TIMEOUT_MS = 60_000;
 /** Polls of each good cache that the test watches. */
 const WATCHED_POLLS = 10;
 const MIB = 2 ** 20;
 
 /** Each kind of misbehaviour, and the status that the monitor publishes for it. */
-const ways: readonly (readonly [state: Partial<CacheState>, status: RegExp])[] = [
+const misbehaviours: readonly (readonly [state: Partial<CacheState>, status: RegExp])[] = [
   [
     behaving({ kind: 'hang' }),
     /context deadline exceeded \(Client\.Timeout exceeded while awaiting headers\)/,
@@ -52,7 +52,10 @@ function behaving(behaviour: Behaviour): Partial<CacheState> {
 }
 
 /** The monitoring document in which only these caches have a short timeout. */
-function impatientWith({ monitoring }: World, hostile: ReadonlyMap<CacheName, unknown>): MonitoringDocument {
+function withShortTimeout(
+  { monitoring }: World,
+  hostile: ReadonlyMap<CacheName, unknown>,
+): MonitoringDocument {
   const profiles = monitoring.profiles.flatMap((profile) => {
     if (profile.parameters === null) return [profile];
     const parameters = { ...profile.parameters, 'health.connection.timeout': TIMEOUT_MS };
@@ -67,9 +70,9 @@ function impatientWith({ monitoring }: World, hostile: ReadonlyMap<CacheName, un
 test('hostile caches are down with the right reason; the others are not affected', async (t) => {
   const cdn = await SimulatedCdn.start({
     world: {
-      edges: 3 * ways.length,
+      edges: 3 * misbehaviours.length,
       cachegroups: 3,
-      profile: { connectionTimeoutMs: PATIENT_MS },
+      profile: { connectionTimeoutMs: LONG_TIMEOUT_MS },
       intervals: { health: INTERVAL_MS },
     },
   });
@@ -77,15 +80,15 @@ test('hostile caches are down with the right reason; the others are not affected
   const hostile = new Map<CacheName, RegExp>();
   const good: CacheName[] = [];
   for (const [i, { name }] of cdn.world.caches.entries()) {
-    const way = ways[i / 3];
+    const way = misbehaviours[i / 3];
     if (way === undefined) good.push(name);
     else {
       hostile.set(name, way[1]);
       await cdn.farm.update(name, way[0]);
     }
   }
-  assert.deepEqual([hostile.size, good.length], [ways.length, 2 * ways.length]);
-  cdn.trafficOps.serveVerbatim({ monitoring: impatientWith(cdn.world, hostile) });
+  assert.deepEqual([hostile.size, good.length], [misbehaviours.length, 2 * misbehaviours.length]);
+  cdn.trafficOps.serveVerbatim({ monitoring: withShortTimeout(cdn.world, hostile) });
 
   const folder = await MonitorFolder.create(t, cdn);
   folder.write({ monitor: { max_body_bytes: MIB, log_location_info: 'null' } });
@@ -100,24 +103,26 @@ test('hostile caches are down with the right reason; the others are not affected
   const before = new Map(good.map((name) => [name, pollsOf(name)]));
   const started = performance.now();
   const memory: number[] = [];
-  const unnamed = new Map(hostile);
-  await until('each good cache is polled on, and each hostile one has its reason', async () => {
+  const unreported = new Map(hostile);
+  await until('each good cache is polled again, and each hostile one has its reason', async () => {
     const states = await folder.states();
     const wrong = Object.entries(states).filter(
       ([name, { isAvailable }]) => isAvailable === hostile.has(name as CacheName),
     );
     assert.deepEqual(wrong, []);
     for (const [name, status] of hostile) {
-      const told = states[name]?.status ?? '';
-      if (status.test(told)) unnamed.delete(name);
+      const reported = states[name]?.status ?? '';
+      if (status.test(reported)) unreported.delete(name);
       // On a busy machine, the poll may time out before it meets the fault.
-      else assert.match(told, /context deadline exceeded/, name);
+      else assert.match(reported, /context deadline exceeded/, name);
     }
     const residentMib = child.residentMib;
     if (residentMib !== null) memory.push(residentMib);
     const isPolled = good.every((name) => pollsOf(name) >= (before.get(name) ?? 0) + WATCHED_POLLS);
-    return isPolled && unnamed.size === 0;
-  }).catch((error: Error) => assert.fail(`${error.message}; without their reason: ${[...unnamed.keys()]}`));
+    return isPolled && unreported.size === 0;
+  }).catch((error: Error) =>
+    assert.fail(`${error.message}; without their reason: ${[...unreported.keys()]}`),
+  );
   reportTime(
     `${WATCHED_POLLS} polls beside hostile caches, one each ${INTERVAL_MS} ms`,
     performance.now() - started,

@@ -20,7 +20,7 @@ const POLLS_PER_INTERVAL = 1.5;
 const WATCHED_POLLS = IS_MEASURING ? 90 : 12;
 const CLIENTS = 300;
 /** Long enough that no poll or wait times out on a busy host. */
-const PATIENT_MS = 240_000;
+const LONG_TIMEOUT_MS = 240_000;
 
 /** All kinds together exceed the memory for bodies, so the largest answers may never be read. */
 const CROWDED_OUT = /too many large answers are in memory/;
@@ -35,7 +35,7 @@ async function cdnWith(t: TestContext, kinds: readonly CostlyKind[]) {
     world: {
       edges: HEALTHY + costlyCount,
       formats: ['astats', 'stats_over_http'],
-      profile: { connectionTimeoutMs: PATIENT_MS, thresholds: { loadavg: '25.0' } },
+      profile: { connectionTimeoutMs: LONG_TIMEOUT_MS, thresholds: { loadavg: '25.0' } },
       intervals: { health: INTERVAL_MS, stat: 2 * INTERVAL_MS },
     },
     state: { extraStats: 500 },
@@ -66,8 +66,8 @@ async function cdnWith(t: TestContext, kinds: readonly CostlyKind[]) {
 async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number) {
   const { cdn, healthy, costly } = await cdnWith(t, kinds);
   const folder = await MonitorFolder.create(t, cdn);
-  const patience = IS_MEASURING ? {} : { serve_write_timeout_ms: PATIENT_MS };
-  folder.write({ monitor: { stat_polling: true, log_location_warning: 'stdout', ...patience } });
+  const timeouts = IS_MEASURING ? {} : { serve_write_timeout_ms: LONG_TIMEOUT_MS };
+  folder.write({ monitor: { stat_polling: true, log_location_warning: 'stdout', ...timeouts } });
   const child = folder.start(t);
   await folder.untilOpen(child);
   const heads = clientsThatDoNotRead(t, folder.port, clients);
@@ -77,35 +77,41 @@ async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number
   const sum = (numbers: readonly number[]) => numbers.reduce((all, one) => all + one, 0);
   const [before, startMs] = [polls(), performance.now()];
   const times: number[] = [];
-  let mostMib = 0;
-  const unnamed = new Set(kinds);
+  let peakMib = 0;
+  const unreported = new Set(kinds);
   const isDone = async () => {
     const askedMs = performance.now();
     const states = await folder.states();
     times.push(performance.now() - askedMs);
-    mostMib = Math.max(mostMib, child.residentMib ?? 0);
+    peakMib = Math.max(peakMib, child.residentMib ?? 0);
     const down = healthy.filter((name) => states[name]?.isAvailable !== true);
     assert.deepEqual(down, []);
     const lines = child.stdout.split('\n');
     for (const [name, { kind }] of costly) {
-      const told = [states[name]?.status, ...lines.filter((line) => line.includes(`cache ${name}: `))].join();
-      if (kind.notice.test(told) || (kinds.length > 1 && CROWDED_OUT.test(told))) unnamed.delete(kind);
+      const reported = [
+        states[name]?.status,
+        ...lines.filter((line) => line.includes(`cache ${name}: `)),
+      ].join();
+      if (kind.notice.test(reported) || (kinds.length > 1 && CROWDED_OUT.test(reported)))
+        unreported.delete(kind);
     }
     const isPolled = polls().every((count, index) => count >= (before[index] ?? 0) + WATCHED_POLLS);
-    return isPolled && unnamed.size === 0 && heads.length === clients;
+    return isPolled && unreported.size === 0 && heads.length === clients;
   };
-  await until('the healthy caches are polled on, and the others are named', isDone, PATIENT_MS).catch(
-    (error: Error) => {
-      const missing = [...unnamed].map(({ name }) => name);
-      assert.fail(`${error.message}; not named: ${missing}; ${heads.length} clients have an answer`);
-    },
-  );
+  await until(
+    'the healthy caches are polled again, and the others are reported',
+    isDone,
+    LONG_TIMEOUT_MS,
+  ).catch((error: Error) => {
+    const missing = [...unreported].map(({ name }) => name);
+    assert.fail(`${error.message}; not reported: ${missing}; ${heads.length} clients have an answer`);
+  });
 
   const due = (HEALTHY * POLLS_PER_INTERVAL * (performance.now() - startMs)) / (INTERVAL_MS * EAGERNESS);
   const missed = Math.max(0, 1 - (sum(polls()) - sum(before)) / due);
   const slowMs = times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)] ?? 0;
   reportTime(`CrStates at the 99th percentile ${t.name}`, slowMs);
-  t.diagnostic(`missed polls: ${(missed * 100).toFixed(1)} %; memory: at most ${mostMib.toFixed(0)} MiB`);
+  t.diagnostic(`missed polls: ${(missed * 100).toFixed(1)} %; memory: at most ${peakMib.toFixed(0)} MiB`);
   if (IS_MEASURING) {
     assert.ok(missed <= 0.02, `${missed} of the polls were missed`);
     assert.ok(slowMs <= 250, `CrStates took ${slowMs} ms`);
@@ -117,10 +123,11 @@ async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number
 }
 
 if (IS_MEASURING) {
-  for (const kind of COSTLY_KINDS) test(`beside ${kind.name}`, (t) => run(t, [kind], 0));
-  test(`beside ${CLIENTS} clients that do not read`, (t) => run(t, [], CLIENTS));
-  test('beside all costly caches and clients together', (t) => run(t, COSTLY_KINDS, CLIENTS));
+  for (const kind of COSTLY_KINDS) test(`healthy caches beside ${kind.name}`, (t) => run(t, [kind], 0));
+  test(`healthy caches beside ${CLIENTS} clients that do not read`, (t) => run(t, [], CLIENTS));
+  test('healthy caches beside all costly caches and clients together', (t) => run(t, COSTLY_KINDS, CLIENTS));
 } else {
   const oneOfEach = COSTLY_KINDS.map((kind) => ({ ...kind, caches: 1 }));
-  test('beside a costly cache of each kind and clients that do not read', (t) => run(t, oneOfEach, CLIENTS));
+  test('healthy caches beside a costly cache of each kind and clients that do not read', (t) =>
+    run(t, oneOfEach, CLIENTS));
 }

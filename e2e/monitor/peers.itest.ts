@@ -59,7 +59,7 @@ async function hasPeers(folder: MonitorFolder, count: number): Promise<boolean> 
 }
 
 /** The documents with a wrong port for the cache, so that a monitor cannot reach it. */
-async function withoutWayTo(content: TrafficOpsContent, cache: CacheName): Promise<TrafficOpsContent> {
+async function withWrongPort(content: TrafficOpsContent, cache: CacheName): Promise<TrafficOpsContent> {
   const port = await freePort();
   const trafficServers = content.monitoring.trafficServers.map((server) =>
     server.hostname === cache ? { ...server, port } : server,
@@ -111,15 +111,15 @@ async function descriptions({ folder }: Monitor, name: string): Promise<string[]
   return events.filter((event) => event.name === name).map(({ description }) => description);
 }
 
-test('a cache that one of three monitors cannot reach stays up; one that nobody reaches goes down', async (t) => {
+test('a cache that one of three monitors cannot reach stays up; one that no monitor reaches goes down', async (t) => {
   const { cdn, ownTrafficOps, first, second, third } = await threeMonitors(t, {});
   const [cut, failing] = cdn.world.caches.map(({ name }) => name);
   assert.ok(cut !== undefined && failing !== undefined);
   const routers = routersOf([first, second, third]);
-  ownTrafficOps.replace(await withoutWayTo(ownTrafficOps.content, cut));
+  ownTrafficOps.replace(await withWrongPort(ownTrafficOps.content, cut));
   await until('the first sees it down', async () => (await isUp(first, cut, '?raw')) === false);
   const enough = routers.samples + 100;
-  await until('routers have asked on', () => routers.samples > enough);
+  await until('routers have sent more requests', () => routers.samples > enough);
   assert.equal(await isUp(first, cut), true);
   assert.match(
     String(await descriptions(first, cut)),
@@ -136,7 +136,7 @@ test('a cache that one of three monitors cannot reach stays up; one that nobody 
   const { samples, down } = await routers.stop();
   assert.ok(samples > 100);
   t.diagnostic(`${samples} answers read`);
-  assert.deepEqual(down, [], 'no healthy cache was told down by anybody');
+  assert.deepEqual(down, [], 'no monitor may report a healthy cache down');
 
   await cdn.farm.update(failing, { httpStatus: 500 });
   for (const monitor of [first, third])
@@ -153,7 +153,7 @@ test('a monitor that has lost all its peers gives routers no verdicts, instead o
   const [cut] = cdn.world.caches.map(({ name }) => name);
   assert.ok(cut !== undefined);
   const routers = routersOf([first]);
-  ownTrafficOps.replace(await withoutWayTo(ownTrafficOps.content, cut));
+  ownTrafficOps.replace(await withWrongPort(ownTrafficOps.content, cut));
   await until('the first sees it down', async () => (await isUp(first, cut, '?raw')) === false);
   for (const { child } of [second, third]) {
     child.signal('SIGKILL');
@@ -164,7 +164,7 @@ test('a monitor that has lost all its peers gives routers no verdicts, instead o
   const { status: readiness, text: why } = await first.folder.get('/readyz');
   assert.equal(readiness, 503, 'a Service sends routers to others');
   assert.match(why, /^not ready: number of peers available \(0\/2\)/);
-  assert.equal(await isUp(first, cut, '?raw'), false, 'monitors are still told what it sees');
+  assert.equal(await isUp(first, cut, '?raw'), false, 'peers still get its local states');
   const logged =
     /number of peers available \(0\/2\) is less than the minimum number of 1 required for optimistic peer quorum/;
   await until('the log says why', () => logged.test(first.child.stderr));
@@ -175,10 +175,10 @@ test('a monitor that has lost all its peers gives routers no verdicts, instead o
   const { samples, down } = await routers.stop();
   assert.ok(samples > 0);
   t.diagnostic(`${samples} answers read`);
-  assert.deepEqual(down, [], 'whenever it answered, it answered well');
+  assert.deepEqual(down, [], 'every response must be correct');
 });
 
-test('the others get a new verdict of one monitor at once, even with long peer intervals', async (t) => {
+test('peers get a new verdict immediately, even with long peer intervals', async (t) => {
   const { cdn, first, second, third } = await threeMonitors(t, {}, 600_000);
   const [failing] = cdn.world.caches.map(({ name }) => name);
   assert.ok(failing !== undefined);

@@ -44,7 +44,7 @@ async function start(t: TestContext) {
   return { planted, cdn, folder };
 }
 
-test('no secret of Traffic Ops is shown anywhere, whatever the server repeats', async (t) => {
+test('no secret of Traffic Ops leaks, even if the server echoes it', async (t) => {
   const { planted, cdn, folder } = await start(t);
   cdn.trafficOps.repetition = 'login-refused';
   const child = folder.start(t);

@@ -7,7 +7,7 @@ import { until } from '../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 
-test('with the default log settings, a monitor logs what it is, and when it is ready', async (t) => {
+test('with the default log settings, a monitor logs its version and settings, and when it is ready', async (t) => {
   const intervals = { health: 300, trafficOps: 500 };
   const cdn = await SimulatedCdn.start({ world: { edges: 6, cachegroups: 2, intervals } });
   t.after(() => cdn.close());

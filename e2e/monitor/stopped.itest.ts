@@ -36,7 +36,7 @@ test('a monitor that is paused and resumed reports no healthy cache as down', as
   await sleep(STOPPED_MS);
   const before = new Map(cdn.farm.caches().map((cache) => [cache, cache.healthPolls]));
   child.signal('SIGCONT');
-  await until('each cache is polled on', async () => {
+  await until('each cache is polled again', async () => {
     assert.deepEqual(await down(), []);
     return [...before].every(([cache, polls]) => cache.healthPolls >= polls + POLLS_AFTER);
   });

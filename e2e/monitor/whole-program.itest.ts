@@ -29,7 +29,7 @@ async function startOpen(t: TestContext, cdn: SimulatedCdn, monitor: Record<stri
   return { folder, child };
 }
 
-interface Asking {
+interface RequestLoop {
   /** Waits until this many more answers have come. */
   answered(count: number): Promise<void>;
   /** Returns the answers other than 200. */
@@ -37,7 +37,7 @@ interface Asking {
 }
 
 /** Requests CrStates in a tight loop. */
-function askOn(folder: MonitorFolder): Asking {
+function startRequests(folder: MonitorFolder): RequestLoop {
   let going = true;
   let good = 0;
   const bad: string[] = [];
@@ -66,7 +66,7 @@ function askOn(folder: MonitorFolder): Asking {
   };
 }
 
-describe('a monitor that starts', { concurrency: 2 }, () => {
+describe('a starting monitor', { concurrency: 2 }, () => {
   it('answers 503 until it knows its caches, then 200; it is alive all the time', async (t) => {
     const cdn = await startCdn(t);
     await cdn.trafficOps.setMode('refuse');
@@ -113,7 +113,7 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     await until('one is down', async () => (await overIpv6()).filter((isUp) => !isUp).length === 1);
   });
 
-  it('shows its own page while static_file_dir cannot be read, after a SIGHUP too', async (t) => {
+  it('serves the built-in web UI while static_file_dir cannot be read, after a SIGHUP too', async (t) => {
     const folder = await MonitorFolder.create(t, null);
     folder.write({ monitor: { static_file_dir: join(folder.path, 'gone') } });
     const child = folder.start(t);
@@ -121,7 +121,7 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     await until('it serves', async () => (await folder.statusOf('/')) === 200);
     assert.equal(errors(), 1);
     child.signal('SIGHUP');
-    await until('it is told again', () => errors() === 2);
+    await until('the error is logged again', () => errors() === 2);
     assert.equal(await folder.statusOf('/page/format.js'), 200);
   });
 
@@ -140,16 +140,17 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     await folder.untilOpen(child);
     const [cache] = cdn.world.caches;
     assert.ok(cache);
-    const told = async (line: RegExp): Promise<boolean> => line.test((await folder.get('/metrics')).text);
-    await until('the gate is open', () => told(/^tm_gate_open 1$/m));
+    const hasMetric = async (line: RegExp): Promise<boolean> =>
+      line.test((await folder.get('/metrics')).text);
+    await until('the monitor is ready', () => hasMetric(/^tm_gate_open 1$/m));
     await until('the cache is up', () =>
-      told(new RegExp(`^tm_cache_available{cache="${cache.name}",.*} 1$`, 'm')),
+      hasMetric(new RegExp(`^tm_cache_available{cache="${cache.name}",.*} 1$`, 'm')),
     );
     await cdn.farm.update(cache.name, {
       behaviour: { kind: 'redirect', location: 'http://elsewhere.test/' },
     });
     await until('the failure is counted', () =>
-      told(
+      hasMetric(
         new RegExp(
           `^tm_poll_failures_total{cachegroup="${cache.cachegroup}",poller="health",reason="status"} [1-9]`,
           'm',
@@ -157,7 +158,7 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
       ),
     );
     await until('the cache is down', () =>
-      told(new RegExp(`^tm_cache_available{cache="${cache.name}",.*} 0$`, 'm')),
+      hasMetric(new RegExp(`^tm_cache_available{cache="${cache.name}",.*} 0$`, 'm')),
     );
   });
 
@@ -174,10 +175,10 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     const { statsd_address } = first;
     const { folder, child } = await startOpen(t, cdn, { statsd_address, statsd_interval_ms: 100 });
     const open = 'tm_gate_open:1|g|#monitor:tm-01';
-    await until('the first statsd is told', () => first.lines.includes(open));
+    await until('the first statsd gets metrics', () => first.lines.includes(open));
     folder.write({ monitor: { statsd_address: second.statsd_address } });
     child.signal('SIGHUP');
-    await until('the second statsd is told', () => second.lines.includes(open));
+    await until('the second statsd gets metrics', () => second.lines.includes(open));
   });
 
   it('works with a Traffic Ops that has only API 4.x (D9)', async (t) => {
@@ -187,7 +188,7 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     assert.ok(cdn.trafficOps.counts.unsupportedVersion > 0);
   });
 
-  it('gets ready although all caches are ONLINE and never polled, and notices the first that is not (D4)', async (t) => {
+  it('becomes ready although all caches are ONLINE and never polled, and notices the first that is not (D4)', async (t) => {
     const { caches } = buildWorld({ ...world, cachePort: 1 });
     const statuses = new Map(caches.map(({ name }) => [name, 'ONLINE'] as const));
     const cdn = await startCdn(t, { world: { ...world, statuses } });
@@ -198,7 +199,7 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     await until('the REPORTED one is polled', () => cdn.farm.polls > 0);
   });
 
-  it('gets ready although a cache cannot be polled, which is down with the reason (D5)', async (t) => {
+  it('becomes ready although a cache cannot be polled, which is down with the reason (D5)', async (t) => {
     const cdn = await startCdn(t);
     const monitoring = buildMonitoring(
       { ...cdn.world, caches: cdn.world.caches },
@@ -224,21 +225,21 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     assert.ok(cachegroup !== undefined);
     const added = await cdn.addEdge(cachegroupName(cachegroup.cachegroup));
     await until('the new cache to be known', async () => {
-      assert.ok((await polledHere()).length > 0, 'what is told now could be kept for a second');
+      assert.ok((await polledHere()).length > 0, 'this response could be cached for a second');
       return added in (await folder.states());
     });
     // Changes are collected for 10 ms. This counts answers, not time, because the monitor may be slow.
     let stale = 0;
     while (!(await polledHere()).includes(added)) {
-      assert.ok(++stale < 4, 'an old answer is kept');
+      assert.ok(++stale < 4, 'a stale response is served');
       await sleep(20);
     }
   });
 
-  it('starts from the copies of an earlier run, with thresholds, while Traffic Ops is down (D10, D11)', async (t) => {
+  it('starts from its backup files, with thresholds, while Traffic Ops is down (D10, D11)', async (t) => {
     const cdn = await startCdn(t);
     const { folder, child } = await startOpen(t, cdn);
-    await until('copies are written', () =>
+    await until('backup files are written', () =>
       ['crconfig.backup', 'tmconfig.backup'].every((name) => existsSync(join(folder.path, name))),
     );
     child.signal('SIGTERM');
@@ -256,7 +257,7 @@ describe('a monitor that starts', { concurrency: 2 }, () => {
     assert.equal(JSON.parse((await folder.get('/publish/ConfigDoc')).text).usingDummyTO, true);
   });
 
-  it('on an empty disk while Traffic Ops is down uses the packed snapshot beside its settings', async (t) => {
+  it('on an empty disk while Traffic Ops is down uses the gzipped snapshot in snapshot_seed_dir', async (t) => {
     const cdn = await startCdn(t);
     const first = await startOpen(t, cdn);
     const backups = ['crconfig', 'tmconfig'];
@@ -277,16 +278,16 @@ describe('SIGHUP', { concurrency: 2 }, () => {
     const cdn = await startCdn(t);
     const { folder, child } = await startOpen(t, cdn);
     const log = join(folder.path, 'info.log');
-    const asking = askOn(folder);
+    const requests = startRequests(folder);
     const reloads = (): number =>
       existsSync(log) ? readFileSync(log, 'utf8').split('reloaded both config files').length - 1 : 0;
     for (let i = 1; i <= 3; i++) {
       folder.write({ monitor: { log_location_info: log, max_events: 100 + i } });
       child.signal('SIGHUP');
-      await until('it is taken over', () => reloads() === i);
+      await until('the config is applied', () => reloads() === i);
     }
-    await asking.answered(20);
-    assert.deepEqual(await asking.stop(), []);
+    await requests.answered(20);
+    assert.deepEqual(await requests.stop(), []);
     assert.ok(child.running);
   });
 
@@ -311,21 +312,21 @@ describe('SIGHUP', { concurrency: 2 }, () => {
     const cdn = await startCdn(t);
     const { folder, child } = await startOpen(t, cdn);
     const taken = await tcpServer(t, () => {});
-    const asking = askOn(folder);
+    const requests = startRequests(folder);
     const refusals = (): number => child.stderr.split('the new config is refused').length - 1;
-    const spoil: readonly (() => void)[] = [
+    const breakages: readonly (() => void)[] = [
       () => writeFileSync(folder.config, '{'),
       () => folder.write({ ops: { httpListener: `127.0.0.1:${taken.port}` } }),
       () => folder.write({ ops: { httpListener: `127.0.0.1:${folder.port}`, url: 'ftp://x' } }),
       () => folder.write({ ops: { url: cdn.trafficOps.url }, monitor: { stat_polling: true } }),
     ];
-    for (const [i, spoilt] of spoil.entries()) {
-      spoilt();
+    for (const [i, breakConfig] of breakages.entries()) {
+      breakConfig();
       child.signal('SIGHUP');
       await until('it is refused', () => refusals() === i + 1);
     }
-    await asking.answered(20);
-    assert.deepEqual(await asking.stop(), []);
+    await requests.answered(20);
+    assert.deepEqual(await requests.stop(), []);
     assert.match(child.stderr, /EADDRINUSE/);
     assert.match(child.stderr, /stat_polling cannot be changed while the monitor runs; restart it/);
   });
@@ -339,15 +340,15 @@ it('SIGHUP with a bad config still reopens the logs, because log rotation needs 
   folder.write({ monitor: { log_location_error: log } });
   const child = folder.start(t);
   await until('it serves', async () => (await folder.statusOf('/healthz')) === 200);
-  const spoil: readonly (() => void)[] = [
+  const breakages: readonly (() => void)[] = [
     () => folder.write({ monitor: { stat_polling: true } }),
     () => writeFileSync(folder.opsCfg, '{'),
   ];
-  for (const spoilt of spoil) {
+  for (const breakConfig of breakages) {
     renameSync(log, `${log}.1`);
-    spoilt();
+    breakConfig();
     child.signal('SIGHUP');
-    await until('it is told in a new file', isRefused);
+    await until('the error is logged to a new file', isRefused);
   }
   assert.ok(child.running);
 });
@@ -356,16 +357,16 @@ describe('SIGTERM', { concurrency: 2 }, () => {
   const unexpected = ({ stderr }: MonitorChild): readonly string[] =>
     stderr.split('\n').filter((line) => /unexpected/.test(line));
 
-  it('ends readiness at once, and serves on until a second one', async (t) => {
+  it('makes the monitor not ready, but it serves until a second SIGTERM', async (t) => {
     const cdn = await startCdn(t);
     const { folder, child } = await startOpen(t, cdn, { drain_ms: 300_000 });
     child.signal('SIGTERM');
     await until('it is not ready', async () => (await folder.statusOf('/readyz')) === 503);
-    const asking = askOn(folder);
-    await asking.answered(10);
+    const requests = startRequests(folder);
+    await requests.answered(10);
     assert.equal(await folder.statusOf('/readyz'), 503);
     assert.equal(await folder.statusOf('/healthz'), 200);
-    assert.deepEqual(await asking.stop(), []);
+    assert.deepEqual(await requests.stop(), []);
     assert.ok(child.running);
     assert.deepEqual(unexpected(child), []);
     child.signal('SIGTERM');

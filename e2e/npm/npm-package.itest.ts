@@ -38,11 +38,11 @@ describe('the npm package', () => {
     for (const file of kept) fs.cpSync(path.join(projectRoot, file), path.join(clone, file));
     fs.symlinkSync(path.join(projectRoot, 'node_modules'), path.join(clone, 'node_modules'));
     const here = path.dirname(process.execPath);
-    const [packed = ''] = run(clone, here, 'npm', 'pack', '--silent').trim().split('\n').slice(-1);
+    const [tarball = ''] = run(clone, here, 'npm', 'pack', '--silent').trim().split('\n').slice(-1);
     const user = path.join(folder, 'user');
     fs.mkdirSync(user);
     // Works without a registry, because the package needs no others.
-    run(user, here, 'npm', 'install', '--offline', '--no-audit', path.join(clone, packed));
+    run(user, here, 'npm', 'install', '--offline', '--no-audit', path.join(clone, tarball));
   });
   after(() => fs.rmSync(folder, { recursive: true, force: true }));
 
@@ -65,12 +65,12 @@ describe('the npm package', () => {
 
     describe(`on Node.js ${version}`, { skip: missing }, () => {
       for (const name of Object.keys(commands))
-        test(`${name} says its version`, () => {
-          const said = run(folder, nodeFolder, commandFile(name), '--version');
-          assert.equal(said.split(' ').slice(0, 2).join(' ').trim(), `${name} ${readBuildInfo().version}`);
+        test(`${name} prints its version`, () => {
+          const output = run(folder, nodeFolder, commandFile(name), '--version');
+          assert.equal(output.split(' ').slice(0, 2).join(' ').trim(), `${name} ${readBuildInfo().version}`);
         });
 
-      test('the monitor polls a CDN, and serves its page and CrStates', async (t) => {
+      test('the monitor polls a CDN, and serves the web UI and CrStates', async (t) => {
         const cdn = await SimulatedCdn.start({ world });
         t.after(() => cdn.close());
         const files = await MonitorFolder.create(t, cdn);
@@ -88,7 +88,7 @@ describe('the npm package', () => {
 
   test('the demo starts monitors from the package', () => {
     const here = path.dirname(process.execPath);
-    const said = run(folder, here, commandFile('traffic-monitor-demo'), '--legacy', '--seconds', '1');
-    assert.match(said, / counts +66 caches, /);
+    const output = run(folder, here, commandFile('traffic-monitor-demo'), '--legacy', '--seconds', '1');
+    assert.match(output, / counts +66 caches, /);
   });
 });

@@ -2,7 +2,7 @@
 Name:     traffic_monitor
 Version:  8.1.0
 Release:  1
-Summary:  Stands in for the Go Traffic Monitor
+Summary:  Fake Go Traffic Monitor for tests
 License:  Apache-2.0
 AutoReqProv: no
 %global debug_package %{nil}

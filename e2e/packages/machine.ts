@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { removeControlGroup } from '../cluster/control-groups.ts';
 import { hasProgram, run } from '../cluster/host-command.ts';
 
-const startLimitMs = 60_000;
-const lookEveryMs = 100;
+const startTimeoutMs = 60_000;
+const checkIntervalMs = 100;
 
 /**
  * `$1` is a scratch folder, `$2` a cgroup. The machine sees the host's files, but changes stay in memory.
@@ -41,7 +41,7 @@ export function whyNoMachine(): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs Linux and root';
   if (!/ cgroup2 /.test(fs.readFileSync('/proc/self/mounts', 'utf8'))) return 'needs cgroup2';
   const absent = ['rpm', 'rpmbuild', 'systemctl', 'ip', 'curl'].filter((name) => !hasProgram(name));
-  return absent.length === 0 ? null : `not here: ${absent.join(', ')}`;
+  return absent.length === 0 ? null : `missing: ${absent.join(', ')}`;
 }
 
 /** A machine with systemd as PID 1 and an isolated network. */
@@ -55,14 +55,14 @@ export class Machine {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     process.on('exit', this.#kill);
-    const end = performance.now() + startLimitMs;
+    const end = performance.now() + startTimeoutMs;
     for (;;) {
       try {
         await this.run('systemctl', 'is-active', 'basic.target');
         return;
       } catch (error) {
         if (performance.now() > end) throw error;
-        await sleep(lookEveryMs);
+        await sleep(checkIntervalMs);
       }
     }
   }

@@ -52,7 +52,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     fs.rmSync(folder, { recursive: true });
   });
 
-  test('compares a shadow monitor with the Go monitor, and changes no file of it', async () => {
+  test('compares a shadow monitor with the Go monitor, without changing its files', async () => {
     const list = () => server.run('find', home, '-type', 'f', '-printf', '%p %u %m %s %T@\n');
     await server.follow('Install');
     const before = await list();
@@ -67,7 +67,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     await untilGoMonitor();
   });
 
-  test('lets only its own host ask the shadow monitor', async () => {
+  test('the shadow monitor listens only on loopback', async () => {
     const listening = await server.run('ss', '--tcp', '--listening', '--numeric', '--no-header');
     assert.deepEqual(listening.match(/\S+:8080\b/g), ['127.0.0.1:8080']);
   });
@@ -79,7 +79,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     assert.notEqual(await server.propertyOf(shadow, 'MainPID'), pid);
   });
 
-  test('takes over from the Go monitor: its files, port and log, and another page', async () => {
+  test('takes over from the Go monitor: its files, port and log, with the new web UI', async () => {
     const settings = server.read(settingsFile);
     await server.follow('Switch');
     await server.untilWatched();
@@ -90,7 +90,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     assert.equal(owner, 'traffic_monitor\n');
   });
 
-  test('runs without the rights of root', async () => {
+  test('does not run as root', async () => {
     const pid = await server.propertyOf(service, 'MainPID');
     const status = await server.run('cat', `/proc/${pid}/status`);
     const user = (await server.run('id', '--user', 'traffic_monitor')).trim();
@@ -108,7 +108,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     assert.equal(await isRunning(service), false);
   });
 
-  test('can replace the Go monitor for good, and needs no file of its package', async () => {
+  test('can replace the Go monitor permanently, and needs no file of its package', async () => {
     await server.systemctl('start', service);
     await server.follow('Stay');
     assert.equal(await server.propertyOf(service, 'UnitFileState'), 'enabled');
@@ -122,7 +122,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     assert.ok(fs.existsSync(server.file(`${home}/backup`)));
   });
 
-  test('reads its configuration again, and continues', async () => {
+  test('reloads its configuration without a restart', async () => {
     await server.follow('Start');
     await server.untilWatched();
     const pid = await server.propertyOf(service, 'MainPID');
@@ -134,7 +134,10 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     fs.writeFileSync(server.file(settingsFile), changed, { mode: 0o600 });
     await server.follow('Run it');
     const hasLog = () => fs.existsSync(server.file(log));
-    await until('it says so', () => hasLog() && server.read(log).includes('reloaded both config files'));
+    await until(
+      'the reload is logged',
+      () => hasLog() && server.read(log).includes('reloaded both config files'),
+    );
     assert.equal(await server.propertyOf(service, 'MainPID'), pid);
   });
 
@@ -157,7 +160,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     assert.deepEqual(server.left, []);
   });
 
-  test('leaves the Go monitor a log rotation by root if that is installed later', async () => {
+  test('restores log rotation as root for a Go monitor that is installed later', async () => {
     const rotation = '/etc/logrotate.d/traffic_monitor';
     assert.match(server.read(rotation), /su traffic_monitor/);
     await server.run('rpm', '--install', `/${service}-NEW.x86_64.rpm`);

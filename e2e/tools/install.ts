@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { type KubernetesVersion, packages } from './programs.ts';
-import { alone, toolFolder } from './tool-cache.ts';
+import { toolFolder, withLock } from './tool-cache.ts';
 
-const limitMs = 600_000;
+const installTimeoutMs = 600_000;
 
 /**
  * Installs Kubernetes and the other programs of the tests with micromamba, unless they are installed already.
@@ -14,7 +14,7 @@ const limitMs = 600_000;
 export function installTools(version: KubernetesVersion): Promise<string> {
   const folder = toolFolder(version);
   const waiting = (): void => console.log('waiting for another installation');
-  return alone('install-tools', waiting, async () => {
+  return withLock('install-tools', waiting, async () => {
     if (fs.existsSync(folder)) return folder;
     // An interrupted installation leaves this folder behind, never a part of the final one.
     const unfinished = `${folder}.unfinished`;
@@ -47,7 +47,7 @@ function runMicromamba(folder: string, wanted: readonly string[]): void {
   const { error, status, signal } = spawnSync(
     'micromamba',
     ['create', ...settings, '--prefix', folder, ...wanted],
-    { stdio: ['ignore', 'inherit', 'inherit'], timeout: limitMs },
+    { stdio: ['ignore', 'inherit', 'inherit'], timeout: installTimeoutMs },
   );
   if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT')
     throw new Error(`micromamba not found. Install it, ${otherWay}`);

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { readProjectFile } from '../../scripts/project-files.ts';
-import { alone, cacheFolder } from './tool-cache.ts';
+import { cacheFolder, withLock } from './tool-cache.ts';
 
 const { engines } = JSON.parse(readProjectFile('package.json')) as { engines: { node: string } };
 
@@ -20,7 +20,7 @@ export const oldestNodeFolder = path.join(folder, 'node_modules', platform, 'bin
  * @throws {Error} if npm fails
  */
 export function installOldestNode(): Promise<string> {
-  return alone(
+  return withLock(
     'install-oldest-node',
     () => {},
     async () => {

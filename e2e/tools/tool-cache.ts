@@ -20,19 +20,19 @@ export function toolFolder(version: KubernetesVersion): string {
   return path.join(cacheFolder(), 'tools', `kubernetes-${version}-${hash}`);
 }
 
-const lookEveryMs = 100;
+const checkIntervalMs = 100;
 
 /**
  * Runs `action` under a host-wide lock of this name. The lock is a socket, so the kernel releases it when its
  * process dies.
  */
-export async function alone<T>(name: string, onWait: () => void, action: () => Promise<T>): Promise<T> {
+export async function withLock<T>(name: string, onWait: () => void, action: () => Promise<T>): Promise<T> {
   // Only Linux has abstract sockets. Elsewhere two processes may repeat the work, which is harmless.
   if (process.platform !== 'linux') return action();
   let lock = await tryLock(name);
   if (lock === null) onWait();
   while (lock === null) {
-    await sleep(lookEveryMs);
+    await sleep(checkIntervalMs);
     lock = await tryLock(name);
   }
   try {

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { installTools } from './install.ts';
 import { kubernetesVersions } from './programs.ts';
-import { alone, cacheFolder, toolFolder } from './tool-cache.ts';
+import { cacheFolder, toolFolder, withLock } from './tool-cache.ts';
 import { findTools, whyMissing } from './tools.ts';
 
 const noPackages = process.platform !== 'linux' || process.arch !== 'x64';
@@ -13,17 +13,17 @@ const noPackages = process.platform !== 'linux' || process.arch !== 'x64';
 describe('the cache', () => {
   const home = path.join(os.homedir(), '.cache', 'traffic-monitor-operator');
   const table: readonly (readonly [what: string, environment: NodeJS.ProcessEnv, folder: string])[] = [
-    ['nothing is said', {}, home],
-    ['XDG says where', { XDG_CACHE_HOME: '/xdg' }, '/xdg/traffic-monitor-operator'],
-    ['XDG says a relative path, which is to be ignored', { XDG_CACHE_HOME: 'xdg' }, home],
+    ['no variable is set', {}, home],
+    ['XDG_CACHE_HOME is set', { XDG_CACHE_HOME: '/xdg' }, '/xdg/traffic-monitor-operator'],
+    ['XDG_CACHE_HOME is relative, and so ignored', { XDG_CACHE_HOME: 'xdg' }, home],
     [
-      'the project says where, which goes first',
+      'TRAFFIC_MONITOR_OPERATOR_CACHE overrides XDG_CACHE_HOME',
       { XDG_CACHE_HOME: '/xdg', TRAFFIC_MONITOR_OPERATOR_CACHE: '/own' },
       '/own',
     ],
   ];
   for (const [what, environment, folder] of table) {
-    test(`where it is when ${what}`, () => assert.equal(cacheFolder(environment), folder));
+    test(`has the right folder when ${what}`, () => assert.equal(cacheFolder(environment), folder));
   }
 
   test('each version has its own folder', () => {
@@ -55,7 +55,7 @@ describe('the programs', () => {
     fs.rmSync(scratch, { recursive: true, force: true });
   });
 
-  test('of KUBEBUILDER_ASSETS are preferred, for the newest version', () => {
+  test('in KUBEBUILDER_ASSETS are preferred, for the newest version', () => {
     for (const name of ['etcd', 'kubectl']) fs.writeFileSync(path.join(scratch, name), '');
     process.env['KUBEBUILDER_ASSETS'] = scratch;
     assert.deepEqual(findTools(['etcd', 'kubectl']), {
@@ -93,7 +93,7 @@ describe('the programs', () => {
     assert.equal(whyMissing(['helm']), null);
   });
 
-  test('cannot be installed without micromamba, and the error names the other way', {
+  test('cannot be installed without micromamba, and the error names the alternative', {
     skip: noPackages,
   }, async () => {
     process.env['PATH'] = scratch;
@@ -111,13 +111,13 @@ test('two actions with the same name run one after the other', {
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   const { promise: waited, resolve: wait } = Promise.withResolvers<void>();
   const name = `test-${process.pid}`;
-  const first = alone(name, assert.fail, async () => {
+  const first = withLock(name, assert.fail, async () => {
     begin();
     await waited;
     events.push('first');
   });
   await begun;
-  const second = alone(name, wait, async () => {
+  const second = withLock(name, wait, async () => {
     events.push('second');
   });
   await Promise.all([first, second]);

@@ -9,16 +9,16 @@ const modules = '/usr/lib/trafficserver/modules';
 const defaultConfig = '/etc/trafficserver';
 const plugins = ['system_stats.so', 'stats_over_http.so', 'remap_stats.so'] as const;
 
-const startLimitMs = 120_000;
-const stopLimitMs = 10_000;
-const lookEveryMs = 100;
+const startTimeoutMs = 120_000;
+const stopTimeoutMs = 10_000;
+const checkIntervalMs = 100;
 
 /** Returns a message that lists the missing files, or null if all are installed. */
 export function missingParts(): string | null {
   const files = [program, defaultConfig, ...plugins.map((plugin) => path.join(modules, plugin))];
   const missing = files.filter((file) => !fs.existsSync(file));
   if (missing.length === 0) return null;
-  return `needs Debian's trafficserver and trafficserver-experimental-plugins; not here: ${missing.join(', ')}`;
+  return `needs Debian's trafficserver and trafficserver-experimental-plugins; missing: ${missing.join(', ')}`;
 }
 
 /** A real Apache Traffic Server on loopback, with its own run root; it never outlives this process. */
@@ -53,12 +53,12 @@ export class TrafficServer {
     const child = spawn(program, [`--run-root=${runRoot}`], { stdio: ['ignore', log, log] });
     fs.closeSync(log);
     this.#child = child;
-    const end = performance.now() + startLimitMs;
+    const end = performance.now() + startTimeoutMs;
     while (!(await this.#answers())) {
       if (hasEnded(child) || performance.now() > end) {
-        throw new Error(`traffic_server did not start:\n${this.#lastWords()}`);
+        throw new Error(`traffic_server did not start:\n${this.#logTail()}`);
       }
-      await sleep(lookEveryMs);
+      await sleep(checkIntervalMs);
     }
   }
 
@@ -70,7 +70,7 @@ export class TrafficServer {
     const { promise: gone, resolve } = Promise.withResolvers<void>();
     child.once('exit', () => resolve());
     child.kill('SIGTERM');
-    const timer = setTimeout(() => child.kill('SIGKILL'), stopLimitMs);
+    const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs);
     await gone;
     clearTimeout(timer);
   }
@@ -129,7 +129,7 @@ export class TrafficServer {
     }
   }
 
-  #lastWords(): string {
+  #logTail(): string {
     const logs = ['output.log', 'log/diags.log'].map((name) => path.join(this.#root, name));
     const texts = logs.filter((file) => fs.existsSync(file)).map((file) => fs.readFileSync(file, 'utf8'));
     return texts.join('').trim().split('\n').slice(-20).join('\n');

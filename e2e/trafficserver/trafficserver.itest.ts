@@ -26,7 +26,7 @@ describe('a real Apache Traffic Server as a cache', { skip: missing ?? false }, 
   after(() => cache.destroy());
 
   for (const accept of ['application/json', 'text/csv']) {
-    test(`its own statistics as ${accept}`, async () => {
+    test(`serves its statistics as ${accept}`, async () => {
       const host = { headers: { Host: remapped } };
       await (await fetch(`${cache.origin}/`, host)).arrayBuffer();
       // system_stats reads the system every five seconds; until then all values are 0.
@@ -39,7 +39,7 @@ describe('a real Apache Traffic Server as a cache', { skip: missing ?? false }, 
       }
     });
 
-    test(`watched by the monitor with polls that accept ${accept}`, async () => {
+    test(`is monitored with polls that accept ${accept}`, async () => {
       const monitorPort = await freePort();
       const cachePort = cache.port;
       const monitor = await WatchingMonitor.start({ cachePort, monitorPort, interfaceName, accept });
@@ -55,7 +55,7 @@ describe('a real Apache Traffic Server as a cache', { skip: missing ?? false }, 
 
         await cache.stop();
         // While it stops, it may still reset connections that it has accepted.
-        const down = await monitor.until('down, nobody listens', ({ status }) =>
+        const down = await monitor.until('down, with connection refused', ({ status }) =>
           status.includes('connection refused'),
         );
         assert.match(down.status, /^REPORTED - .*fetch error: .*connection refused/);

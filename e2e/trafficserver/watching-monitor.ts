@@ -29,8 +29,8 @@ export interface WatchOptions {
   readonly accept: string;
 }
 
-const patienceMs = 90_000;
-const lookEveryMs = 100;
+const waitTimeoutMs = 90_000;
+const checkIntervalMs = 100;
 
 /** Our monitor, and a Traffic Ops with one cache in the format `stats_over_http`. */
 export class WatchingMonitor {
@@ -75,18 +75,18 @@ export class WatchingMonitor {
 
   /** Waits until the cache has the wanted status, and returns it. */
   async until(what: string, wanted: (status: CacheStatus) => boolean): Promise<CacheStatus> {
-    const end = performance.now() + patienceMs;
+    const end = performance.now() + waitTimeoutMs;
     let last: unknown = 'nothing';
     while (performance.now() < end && this.#monitor.running) {
       const statuses = (await this.#get('/api/cache-statuses')) as Record<string, CacheStatus> | null;
       const status = statuses?.[this.#cache];
       if (status !== undefined && wanted(status)) return status;
       last = status ?? last;
-      await sleep(lookEveryMs);
+      await sleep(checkIntervalMs);
     }
-    const said = this.#monitor.lastOutput;
+    const output = this.#monitor.lastOutput;
     throw new Error(
-      `timed out waiting for: ${what}; last ${JSON.stringify(last)}; the monitor said:\n${said}`,
+      `timed out waiting for: ${what}; last ${JSON.stringify(last)}; monitor output:\n${output}`,
     );
   }
 

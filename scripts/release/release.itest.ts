@@ -15,7 +15,7 @@ import { writeRelease } from './release.ts';
 import { projectVersion } from './version.ts';
 
 /** Helm stores a chart in a Secret of at most 1 MiB, where its size doubles. */
-const mostChartBytes = 300_000;
+const maxChartBytes = 300_000;
 
 const missing = whyMissing(['helm']) ?? (hasProgram('buildah') ? null : 'buildah not found');
 
@@ -77,7 +77,7 @@ describe('a release', { skip: missing ?? false }, () => {
     assert.equal(documents['chart']?.appVersion, version);
   });
 
-  test('has documents whose links lead to files in the same package, as the runbooks of alerts do', () => {
+  test('has docs and alerts whose links stay within their package', () => {
     run('tar', '--extract', `--file=${npmPackage}`, `--directory=${scratch}`);
     assert.deepEqual([deadLinks(chart), deadLinks(path.join(scratch, 'package'))], [[], []]);
     assert.ok(fs.existsSync(path.join(chart, 'docs/runbooks/TrafficMonitorCachegroupDown.md')));
@@ -85,7 +85,7 @@ describe('a release', { skip: missing ?? false }, () => {
 
   test('has a chart that Helm can store', () => {
     const { size } = fs.statSync(path.join(folder, chartPackage));
-    assert.ok(size < mostChartBytes, `${size} bytes`);
+    assert.ok(size < maxChartBytes, `${size} bytes`);
   });
 
   test('has an image that can be loaded, with the name in the values of the chart', () => {

@@ -8,8 +8,8 @@ import { findCluster } from '../../../operator/kube/kube-config.ts';
 import { type KubeObject, Rest } from '../../api/rest.ts';
 import { Helm } from '../../chart/helm.ts';
 import type { Tools } from '../../tools/tools.ts';
-import { Guarding } from '../guarding.ts';
-import type { Asking, ClusterImage, ProvingCluster, ProvingNode } from '../proving-cluster.ts';
+import { ClusterGuard } from '../guarding.ts';
+import type { ClusterImage, HttpGet, TestCluster, TestNode } from '../test-cluster.ts';
 import { untilHolds } from '../until-holds.ts';
 import { hostAddress } from './host-address.ts';
 import { nodePlaces } from './node-places.ts';
@@ -31,7 +31,7 @@ interface Findings {
   readonly environment: NodeJS.ProcessEnv;
   readonly tools: FoundTools;
   readonly hostAddress: string;
-  readonly nodes: readonly ProvingNode[];
+  readonly nodes: readonly TestNode[];
   readonly needsDefinition: boolean;
 }
 
@@ -40,20 +40,20 @@ interface Findings {
  * both, even if this process is killed. Requests to pods and Services go through the API server's proxy,
  * because their addresses may be unreachable from here.
  */
-export class FoundCluster implements ProvingCluster {
-  readonly own = null;
+export class FoundCluster implements TestCluster {
+  readonly local = null;
   readonly admin: Rest;
   readonly helm: Helm;
   readonly namespace: string;
   readonly image: ClusterImage;
   readonly hostAddress: string;
-  readonly nodes: readonly ProvingNode[];
+  readonly nodes: readonly TestNode[];
   readonly needsDefinition: boolean;
   readonly #findings: Findings;
   readonly #run: Run;
-  readonly #guarding: Guarding;
+  readonly #guarding: ClusterGuard;
 
-  private constructor(admin: Rest, findings: Findings, run: Run, guarding: Guarding) {
+  private constructor(admin: Rest, findings: Findings, run: Run, guarding: ClusterGuard) {
     this.admin = admin;
     this.helm = new Helm(findings.tools.helm, null, findings.environment);
     this.namespace = run.namespace;
@@ -88,17 +88,20 @@ export class FoundCluster implements ProvingCluster {
       };
       const id = randomBytes(4).toString('hex');
       const run: Run = { id, namespace: `tmo-e2e-${id}` };
-      const guarding = await Guarding.begin(guardProgram, [run.id, run.namespace], environment);
+      const guarding = await ClusterGuard.begin(guardProgram, [run.id, run.namespace], environment);
       const cluster = new FoundCluster(admin, findings, run, guarding);
       console.log(
-        `found ${credentials.server}: namespace ${run.namespace}, image ${settings.image}, this machine is ${findings.hostAddress}`,
+        `using ${credentials.server}: namespace ${run.namespace}, image ${settings.image}, this machine is ${findings.hostAddress}`,
       );
       return cluster;
     } catch (error) {
       await admin.close();
-      throw new Error(`the cluster at ${credentials.server}, of KUBECONFIG: ${messageOf(error)}`, {
-        cause: error,
-      });
+      throw new Error(
+        `cannot use the cluster at ${credentials.server} (from KUBECONFIG): ${messageOf(error)}`,
+        {
+          cause: error,
+        },
+      );
     }
   }
 
@@ -121,34 +124,33 @@ export class FoundCluster implements ProvingCluster {
     await probe(this.admin, this);
   }
 
-  reachPod({ name }: { readonly name: string }, port: number): Asking {
+  reachPod({ name }: { readonly name: string }, port: number): HttpGet {
     return this.#through(`pods/${name}:${port}`);
   }
 
-  async reachService(name: string, port: number): Promise<Asking | null> {
+  async reachService(name: string, port: number): Promise<HttpGet | null> {
     const service = await this.admin.get(`/api/v1/namespaces/${this.namespace}/services/${name}`);
     return service === null ? null : this.#through(`services/${name}:${port}`);
   }
 
-  #through(what: string): Asking {
+  #through(what: string): HttpGet {
     const proxy = `/api/v1/namespaces/${this.namespace}/${what}/proxy`;
     return (where, timeoutMs) => this.admin.askThrough(`${proxy}${where}`, timeoutMs);
   }
 
   async nextImage(): Promise<string> {
     const { nextImage, image } = this.#findings.settings;
-    if (nextImage === null)
-      console.log('E2E_NEXT_IMAGE is not set: pods are replaced by such of the same image');
+    if (nextImage === null) console.log('E2E_NEXT_IMAGE is not set: the upgrade uses the same image');
     return nextImage ?? image;
   }
 
   /** The tests do not wait for the nodes of an external cluster. */
-  async isWhole(): Promise<boolean> {
+  async allNodesReady(): Promise<boolean> {
     return true;
   }
 
-  until(what: string, check: () => Promise<boolean>, limitMs = waitMs): Promise<void> {
-    return untilHolds(what, check, limitMs, () => this.#describePods());
+  until(what: string, check: () => Promise<boolean>, timeoutMs = waitMs): Promise<void> {
+    return untilHolds(what, check, timeoutMs, () => this.#describePods());
   }
 
   /** Describes the pods for the error message, because the namespace is deleted right afterwards. */

@@ -22,7 +22,7 @@ describe('the address at which pods reach this machine', () => {
   const refused: readonly [why: string, server: string, wanted: string | null, message: RegExp][] = [
     ['an API server on loopback', 'https://127.0.0.1:6443', null, /from 127\.0\.0\.1.*E2E_HOST_ADDRESS/],
     ['loopback', 'https://192.0.2.1', '127.0.0.1', /127\.0\.0\.1.*no pod can reach/],
-    ["another machine's address", 'https://192.0.2.1', '192.0.2.7', /192\.0\.2\.7 is no address of this/],
+    ["another machine's address", 'https://192.0.2.1', '192.0.2.7', /192\.0\.2\.7 is not an address of this/],
   ];
   for (const [why, server, wanted, message] of refused)
     test(`is not ${why}`, () => assert.rejects(hostAddress(server, wanted), message));

@@ -11,7 +11,9 @@ export async function hostAddress(server: string, wanted: string | null): Promis
   if (wanted === null) return usable(await addressTowards(server), 'the API server is reached from');
   const own = Object.values(os.networkInterfaces()).flatMap((all) => all ?? []);
   if (!own.some(({ address }) => address === wanted))
-    throw new Error(`E2E_HOST_ADDRESS: ${wanted} is no address of this machine, so nothing can listen there`);
+    throw new Error(
+      `E2E_HOST_ADDRESS: ${wanted} is not an address of this machine, so nothing can listen there`,
+    );
   return usable(wanted, 'E2E_HOST_ADDRESS is');
 }
 

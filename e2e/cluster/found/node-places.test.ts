@@ -31,7 +31,8 @@ describe('nodes for groups', () => {
   const closed: readonly [why: string, KubeObject][] = [
     ['not ready', node('x', 'a', {}, [{ type: 'Ready', status: 'Unknown' }])],
     ['cordoned', node('x', 'a', { unschedulable: true })],
-    ['kept for others', node('x', 'a', { taints: [{ effect: 'NoSchedule' }] })],
+    ['tainted', node('x', 'a', { taints: [{ effect: 'NoSchedule' }] })],
   ];
-  for (const [why, one] of closed) test(`are none that are ${why}`, () => assert.equal(names([one]), ''));
+  for (const [why, one] of closed)
+    test(`exclude those that are ${why}`, () => assert.equal(names([one]), ''));
 });

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../api/rest.ts';
-import type { ProvingNode } from '../proving-cluster.ts';
+import type { TestNode } from '../test-cluster.ts';
 
 interface NodeSpec {
   readonly unschedulable?: boolean;
@@ -11,8 +11,8 @@ interface NodeStatus {
 }
 
 /** Returns the schedulable nodes, alternating between zones. */
-export function nodePlaces(nodes: readonly KubeObject[]): readonly ProvingNode[] {
-  const zones = new Map<string, ProvingNode[]>();
+export function nodePlaces(nodes: readonly KubeObject[]): readonly TestNode[] {
+  const zones = new Map<string, TestNode[]>();
   for (const node of nodes.filter(isOpen)) {
     const { name, labels = {} } = node.metadata;
     const zone = labels['topology.kubernetes.io/zone'] ?? '';

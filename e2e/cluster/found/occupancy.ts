@@ -26,12 +26,12 @@ export async function needsDefinition(admin: Rest): Promise<boolean> {
   if (found.length > 0)
     throw new Error(
       `it is in use: ${found.slice(0, 5).join(', ')}${found.length > 5 ? ', …' : ''}. ` +
-        'Nothing was changed. Take another cluster; what an earlier run has left goes with its namespace (tmo-e2e-…)',
+        'Nothing was changed. Use another cluster, or delete the namespace of an earlier run (tmo-e2e-…)',
     );
   if (definition !== null && !isOurs(definition))
     throw new Error(
-      `${definition.metadata.name} is there in another version than crds/ has, so that nothing would be proven. ` +
-        'Nothing was changed. If nobody needs it: kubectl delete customresourcedefinition, or apply the one in crds/',
+      `${definition.metadata.name} is installed in another version than the one in crds/, so the tests would be meaningless. ` +
+        'Nothing was changed. Delete the CRD if it is unused, or apply the one in crds/',
     );
   return definition === null;
 }

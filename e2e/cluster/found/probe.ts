@@ -2,12 +2,11 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { closeServer } from '../../../sim/listening.ts';
 import type { KubeObject, Rest } from '../../api/rest.ts';
-import type { ClusterImage } from '../proving-cluster.ts';
-import { restrictedPod } from '../restricted-pod.ts';
+import { type ClusterImage, restrictedPod } from '../test-cluster.ts';
 import { untilHolds } from '../until-holds.ts';
 
 const name = 'probe';
-const limitMs = 120_000;
+const timeoutMs = 120_000;
 
 /** Exit status 0 if the server answers; otherwise the container's termination message has the error. */
 const script = (url: string): string =>
@@ -41,17 +40,17 @@ export async function probe(
       );
       return true;
     };
-    await untilHolds('a pod to be let in', create, 30_000, async () => `see namespace ${namespace}`);
+    await untilHolds('a pod to be admitted', create, 30_000, async () => `see namespace ${namespace}`);
     let last: ContainerStatus['state'] = {};
     const ended = async (): Promise<boolean> => {
       last = stateOf(await admin.get(`${pods}/${name}`));
       return last.terminated !== undefined;
     };
-    await untilHolds(`a pod of ${image.name} to run`, ended, limitMs, async () => describeWaiting(last));
+    await untilHolds(`a pod of ${image.name} to run`, ended, timeoutMs, async () => describeWaiting(last));
     if (last.terminated?.exitCode !== 0)
       throw new Error(
         `pods do not reach this machine at ${hostAddress}:${port}: ${last.terminated?.message ?? 'no answer'}. ` +
-          'The simulated caches are here: let pods in through the firewall (TCP, any port), or set ' +
+          'The simulated caches run here: open the firewall for pods (TCP, any port), or set ' +
           'E2E_HOST_ADDRESS to another address of this machine',
       );
   } finally {
@@ -61,7 +60,7 @@ export async function probe(
 }
 
 function describeWaiting({ waiting }: ContainerStatus['state']): string {
-  if (waiting === undefined) return 'no node took it';
+  if (waiting === undefined) return 'not scheduled';
   return `${waiting.reason ?? 'waiting'}: ${waiting.message ?? 'the nodes have to be able to pull it'}`;
 }
 

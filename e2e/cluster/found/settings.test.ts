@@ -26,7 +26,7 @@ describe('the settings for an existing cluster', () => {
     assert.deepEqual([pullConfig, nextImage, hostAddress], ['config.json', 'registry/tm:2', '192.0.2.1']);
   });
 
-  test('without an image lead to a message: how to build and push one, and what else is possible', () => {
+  test('require an image, and the error explains how to build and push one', () => {
     assert.throws(() => foundSettings({ KUBECONFIG }), /E2E_IMAGE.*docker build.*push.*Without KUBECONFIG/s);
   });
 });

@@ -1,3 +1,16 @@
+const { KUBECONFIG = '' } = process.env;
+
+/** The kubeconfig of an external cluster, or null if the tests start a local one. */
+export const foundCluster: string | null = KUBECONFIG === '' ? null : KUBECONFIG;
+
+/** On an external cluster, prints and returns the reason to skip a test. Otherwise returns false. */
+export function skipIfExternal(what: string): string | false {
+  if (foundCluster === null) return false;
+  const reason = `not run on an external cluster (${foundCluster})`;
+  console.log(`SKIPPED: ${what}: ${reason}`);
+  return reason;
+}
+
 /** Settings for tests on an external cluster. */
 export interface FoundSettings {
   /** One or more files, as in Kubernetes' own clients. */
@@ -17,16 +30,16 @@ const example = 'registry.example.net/traffic-monitor-operator:e2e';
 export function foundSettings(environment: Readonly<Record<string, string | undefined>>): FoundSettings {
   const { KUBECONFIG = '', E2E_IMAGE = '' } = environment;
   const optional = (name: string): string | null => environment[name] || null;
-  if (KUBECONFIG === '') throw new Error('KUBECONFIG names no cluster');
+  if (KUBECONFIG === '') throw new Error('KUBECONFIG is not set');
   if (E2E_IMAGE === '')
     throw new Error(
       [
-        `KUBECONFIG names a cluster (${KUBECONFIG}), so that operator and monitors are proven there. ` +
+        `KUBECONFIG names a cluster (${KUBECONFIG}), so the tests run there. ` +
           'E2E_IMAGE has to name their image, in a registry that its nodes pull from:',
         `  docker build -t ${example} .  &&  docker push ${example}`,
         `  (or: buildah build -t ${example} .  &&  buildah push ${example})`,
         `  E2E_IMAGE=${example} npm run e2e`,
-        'Without KUBECONFIG, three nodes are brought up on this machine instead.',
+        'Without KUBECONFIG, the tests start three nodes on this machine.',
       ].join('\n'),
     );
   return {

@@ -4,7 +4,7 @@ import { allGroups, definitionPath } from './occupancy.ts';
 
 /** Distinguishes our namespace from another one with the same name. */
 const runLabel = 'trafficcontrol.cdn/e2e';
-const limitMs = 240_000;
+const timeoutMs = 240_000;
 
 /** The namespace also identifies the objects that a run creates outside of it. */
 export interface Run {
@@ -23,9 +23,9 @@ export async function removeTraces(admin: Rest, { id, namespace }: Run): Promise
   const path = `/api/v1/namespaces/${namespace}`;
   const groups = `${allGroups.replace('/trafficmonitorgroups', '')}/namespaces/${namespace}/trafficmonitorgroups`;
   const gone = (what: string, check: () => Promise<boolean>): Promise<void> =>
-    untilHolds(what, check, limitMs, async () => `look at namespace ${namespace}, and delete it by hand`);
+    untilHolds(what, check, timeoutMs, async () => `look at namespace ${namespace}, and delete it by hand`);
 
-  await gone(`namespace ${namespace} to go`, async () => {
+  await gone(`namespace ${namespace} to be deleted`, async () => {
     const found = await admin.get(path);
     if (found === null) return true;
     if (found.metadata.labels?.[runLabel] !== id) return true;
@@ -33,13 +33,13 @@ export async function removeTraces(admin: Rest, { id, namespace }: Run): Promise
     if (found.metadata['deletionTimestamp'] === undefined) await admin.delete(path);
     return false;
   });
-  const isBroughtByUs = (definition: KubeObject): boolean =>
+  const isInstalledByRun = (definition: KubeObject): boolean =>
     definition.metadata.annotations?.['meta.helm.sh/release-namespace'] === namespace;
-  await gone('the definition of TrafficMonitorGroup to go', async () => {
+  await gone('the CRD to be deleted', async () => {
     const definition = await admin.get(definitionPath);
-    if (definition === null || !isBroughtByUs(definition)) return true;
+    if (definition === null || !isInstalledByRun(definition)) return true;
     if ((await admin.list(allGroups)).length > 0) {
-      console.log('the definition of TrafficMonitorGroup stays: somebody has made groups meanwhile');
+      console.log('keeping the CRD: other groups were created during the run');
       return true;
     }
     await admin.delete(definitionPath);

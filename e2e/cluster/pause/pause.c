@@ -1,4 +1,4 @@
-/* The first process of a pod: it holds the pod's namespaces, and reaps what others leave to it. */
+/* The first process of a pod: it holds the pod's namespaces, and reaps orphaned processes. */
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>

@@ -38,7 +38,7 @@ export class KnownVerdicts {
   }
 
   /** Changes a cache, and waits until all running monitors report the expected availability. */
-  async turn(cache: CacheName, state: Partial<CacheState>, isAvailable: boolean): Promise<void> {
+  async change(cache: CacheName, state: Partial<CacheState>, isAvailable: boolean): Promise<void> {
     this.#known.delete(cache);
     await this.#cdn.farm.update(cache, state);
     await this.#untilKnown(cache, isAvailable);
@@ -70,10 +70,12 @@ export class KnownVerdicts {
         const states = await monitor.folder.states();
         this.#answers++;
         for (const [cache, isAvailable] of known) {
-          const told = states[cache];
+          const reported = states[cache];
           // The test may have changed the cache since the request.
-          if (told?.isAvailable === isAvailable || this.#known.get(cache) !== isAvailable) continue;
-          this.#wrongs.push(`${monitor.name} on ${cache}, which is ${isAvailable}: ${JSON.stringify(told)}`);
+          if (reported?.isAvailable === isAvailable || this.#known.get(cache) !== isAvailable) continue;
+          this.#wrongs.push(
+            `${monitor.name} on ${cache}, which is ${isAvailable}: ${JSON.stringify(reported)}`,
+          );
         }
       } catch (error) {
         if (!mayRefuse) this.#wrongs.push(`${monitor.name}: ${error}`);

@@ -13,20 +13,20 @@ type Row = readonly [sinceMs: number, nowMs: number, unseen: typeof gap, visible
 
 const rows: readonly Row[] = [
   [90_000, 105_000, goesOn, 15_000, 'seen before the gap'],
-  [Number.NEGATIVE_INFINITY, 105_000, goesOn, Number.POSITIVE_INFINITY, 'always so'],
-  [98_000, 105_000, goesOn, Number.NEGATIVE_INFINITY, 'too shortly before the gap'],
-  [103_000, 108_000, goesOn, Number.NEGATIVE_INFINITY, 'within the gap, which goes on'],
+  [Number.NEGATIVE_INFINITY, 105_000, goesOn, Number.POSITIVE_INFINITY, 'never changed'],
+  [98_000, 105_000, goesOn, Number.NEGATIVE_INFINITY, 'just before the gap'],
+  [103_000, 108_000, goesOn, Number.NEGATIVE_INFINITY, 'within the gap, which continues'],
   [103_000, 113_000, gap, 3000, 'within the gap, which has ended'],
   [112_000, 113_000, gap, 1000, 'after the gap'],
 ];
 
-describe('how long the state of a cache was visible if nobody polled it for a while', () => {
+describe('how long the state of a cache was visible around a gap in polling', () => {
   for (const [sinceMs, nowMs, unseen, visible, why] of rows)
     it(`${why}: ${visible} ms`, () =>
       assert.equal(visibleForMs(nowMs - sinceMs, unseen, noticeMs, nowMs), visible));
 });
 
-test('a healthy cache may be reported as unavailable only if this program, which simulates it, was held up', async (t) => {
+test('a healthy cache may be reported as unavailable only after the simulating process stalled', async (t) => {
   const cache = cacheName('edge-1');
   let isAvailable = true;
   const read = async () => ({ status: 200, text: JSON.stringify({ caches: { [cache]: { isAvailable } } }) });
@@ -43,7 +43,7 @@ test('a healthy cache may be reported as unavailable only if this program, which
     sampler.start();
     const endMs = performance.now() + 300;
     while (performance.now() < endMs);
-    await until('the hold-up to be noticed', () => sampler.stalledMs > 200);
+    await until('the stall to be noticed', () => sampler.stalledMs > 200);
     isAvailable = false;
     // The next response may predate the change, and the second is checked only once the third arrives.
     const judged = sampler.answers + 3;
@@ -51,6 +51,6 @@ test('a healthy cache may be reported as unavailable only if this program, which
     return sampler;
   };
   // A stall much shorter than the poll timeout excuses nothing.
-  assert.equal((await sampled(3_600_000)).wrongs.length, 1);
-  assert.equal((await sampled(400)).wrongs.length, 0);
+  assert.equal((await sampled(3_600_000)).falseDowns.length, 1);
+  assert.equal((await sampled(400)).falseDowns.length, 0);
 });

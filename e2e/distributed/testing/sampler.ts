@@ -1,8 +1,8 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { sleep } from '../../../common/testing/waiting.ts';
 import type { PublishedState } from '../../../monitor/testing/monitor-child.ts';
-import { HoldUps } from './hold-ups.ts';
-import type { Truth } from './truth.ts';
+import type { CacheFaults } from './cache-faults.ts';
+import { StallMeter } from './stall-meter.ts';
 
 const EVERY_MS = 100;
 
@@ -17,18 +17,18 @@ export interface SampledMonitor {
 
 export interface SamplerOptions {
   readonly monitors: readonly SampledMonitor[];
-  readonly truth: Pick<Truth, 'brokenForMs' | 'workingForMs'>;
+  readonly truth: Pick<CacheFaults, 'brokenForMs' | 'workingForMs'>;
   readonly caches: readonly CacheName[];
   /** A cache must be reported available after being healthy for this long, plus any stall of this process. */
   readonly recoveredAfterMs: number;
   /** The monitors' timeout for a cache poll. */
   readonly pollTimeoutMs: number;
   /** Returns the period in which a cache was not polled because its monitors were down, if any. */
-  readonly unseen?: (cache: CacheName) => Unseen | null;
+  readonly unseen?: (cache: CacheName) => PollingGap | null;
 }
 
 /** A period in which no monitor polled a cache, so its last verdict stayed. Monotonic times. */
-export interface Unseen {
+export interface PollingGap {
   readonly fromMs: number;
   /** Infinity while the period lasts. */
   readonly untilMs: number;
@@ -42,12 +42,12 @@ export class Sampler {
   /** Answers other than 200. */
   readonly refusals = new Map<string, number>();
   /** One line for each response that newly reports healthy caches unavailable. */
-  readonly wrongs: string[] = [];
+  readonly falseDowns: string[] = [];
   /** Longest time that a broken cache was reported as available, in ms. */
   longestMs = 0;
   longestWhere = '';
   readonly #options: SamplerOptions;
-  readonly #holdUps: HoldUps;
+  readonly #stalls: StallMeter;
   /** The monitor and cache pairs whose verdict is currently wrong. */
   readonly #wrong = new Set<string>();
   #startMs = 0;
@@ -56,12 +56,12 @@ export class Sampler {
 
   constructor(options: SamplerOptions) {
     this.#options = options;
-    this.#holdUps = new HoldUps(options.pollTimeoutMs / 2);
+    this.#stalls = new StallMeter(options.pollTimeoutMs / 2);
   }
 
   /** The longest stall of this process. Measured times may be off by this much. */
   get stalledMs(): number {
-    return this.#holdUps.longestMs;
+    return this.#stalls.longestMs;
   }
 
   start(): void {
@@ -76,7 +76,7 @@ export class Sampler {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all(this.#loops);
-    this.#holdUps.stop();
+    this.#stalls.stop();
   }
 
   async #loop(monitor: SampledMonitor): Promise<void> {
@@ -88,7 +88,7 @@ export class Sampler {
   }
 
   async #sample(monitor: SampledMonitor): Promise<void> {
-    const askedMs = performance.now();
+    const sentMs = performance.now();
     let caches: Readonly<Record<string, PublishedState>>;
     try {
       const answer = await monitor.read();
@@ -104,26 +104,28 @@ export class Sampler {
       return;
     }
     this.answers++;
-    const wronged = this.#options.caches.filter((cache) =>
-      this.#isNewlyWrong(monitor, cache, caches[cache], askedMs),
+    const misreported = this.#options.caches.filter((cache) =>
+      this.#isNewlyWrong(monitor, cache, caches[cache], sentMs),
     );
-    const [first] = wronged;
+    const [first] = misreported;
     if (first === undefined) return;
-    const after = ((askedMs - this.#startMs) / 1000).toFixed(1);
+    const after = ((sentMs - this.#startMs) / 1000).toFixed(1);
     const why = await monitor.explain(first).catch((error: Error) => error.message);
-    this.wrongs.push(`after ${after} s ${monitor.name} on ${wronged.length}: ${wronged.join(' ')}; ${why}`);
+    this.falseDowns.push(
+      `after ${after} s ${monitor.name} on ${misreported.length}: ${misreported.join(' ')}; ${why}`,
+    );
   }
 
   /** Records one verdict. @returns whether the monitor newly reports a working cache as unavailable */
   #isNewlyWrong(
     monitor: SampledMonitor,
     cache: CacheName,
-    told: PublishedState | undefined,
+    reported: PublishedState | undefined,
     nowMs: number,
   ): boolean {
     this.verdicts++;
     const { truth, recoveredAfterMs } = this.#options;
-    const isAvailable = told?.isAvailable ?? false;
+    const isAvailable = reported?.isAvailable ?? false;
     const unseen = this.#options.unseen?.(cache) ?? null;
     const seenForMs = (forMs: number | null): number | null =>
       forMs === null || unseen === null ? forMs : visibleForMs(forMs, unseen, recoveredAfterMs, nowMs);
@@ -133,7 +135,7 @@ export class Sampler {
       this.longestWhere = `${monitor.name} on ${cache}`;
     }
     const workingMs = seenForMs(truth.workingForMs(cache, nowMs));
-    const servedMs = nowMs - this.#holdUps.endedMs;
+    const servedMs = nowMs - this.#stalls.endedMs;
     const occasion = `${monitor.name} on ${cache}`;
     const noticedMs = recoveredAfterMs + this.stalledMs;
     if (isAvailable || workingMs === null || Math.min(workingMs, servedMs) <= noticedMs) {
@@ -158,7 +160,7 @@ export class Sampler {
  */
 export function visibleForMs(
   forMs: number,
-  { fromMs, untilMs }: Unseen,
+  { fromMs, untilMs }: PollingGap,
   noticeMs: number,
   nowMs: number,
 ): number {

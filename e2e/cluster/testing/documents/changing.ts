@@ -4,17 +4,17 @@ import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { chartFolder, type Values } from '../../../chart/helm.ts';
 import { commandsOf } from '../../../documents/runners.ts';
 import { imageValues } from '../../image-name.ts';
-import { restrictedPod } from '../../restricted-pod.ts';
-import type { CdnGround } from '../cdn-ground.ts';
+import { restrictedPod } from '../../test-cluster.ts';
+import type { CdnFixture } from '../cdn-fixture.ts';
+import { AdminShell } from './admin-shell.ts';
 import { changingCommands } from './command-kinds.ts';
-import { Desk } from './desk.ts';
 
 /** Name of the namespace, release and node that the commands may destroy. */
 const spare = 'spare';
 const group = 'emea';
 /** Named like a monitor pod. */
 const pod = `tm-${group}-0`;
-const logPatienceMs = 60_000;
+const logTimeoutMs = 60_000;
 /** Starts its own pod, which is called `compare`. */
 const comparison = /^kubectl run compare /;
 
@@ -25,18 +25,18 @@ type Run = (which: RegExp | string) => Promise<void>;
  * Runs the commands that change something or inspect a failure, and returns the problems. They run in a
  * separate namespace without an operator, so they cannot affect other tests.
  */
-export async function changeThings(
-  ground: CdnGround,
+export async function runChangingCommands(
+  fixture: CdnFixture,
   commands: readonly string[],
 ): Promise<readonly string[]> {
-  const { cdn, cluster } = ground;
+  const { cdn, cluster } = fixture;
   const { admin } = cluster;
   const [namespaces, nodes] = ['/api/v1/namespaces', '/api/v1/nodes'];
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   await admin.create(namespaces, { metadata: { name: spare, labels } });
   await admin.create(nodes, { metadata: { name: spare }, spec: { unschedulable: true } });
   const service = `http://${routerServiceName(cdnName(cdn.world.cdn))}.${cluster.namespace}`;
-  const desk = await Desk.open(cluster, {
+  const adminShell = await AdminShell.open(cluster, {
     names: [
       ['registry.example.net/traffic-monitor-operator:0.1.0', cluster.image.name],
       ['http://traffic-monitor-my-cdn.traffic-control', service],
@@ -56,29 +56,32 @@ export async function changeThings(
       typeof which === 'string' ? one === which : which.test(one),
     )) {
       left.delete(command);
-      const problem = await desk.attempt(command, command.startsWith('kubectl logs') ? logPatienceMs : 0);
+      const problem = await adminShell.attempt(
+        command,
+        command.startsWith('kubectl logs') ? logTimeoutMs : 0,
+      );
       if (problem !== null) problems.push(problem);
     }
   };
   try {
-    const groups = tryGroup(ground, run, commands);
-    const errands = [
+    const groups = tryGroup(fixture, run, commands);
+    const tasks = [
       groups,
-      tryRelease(ground, run, groups),
+      tryRelease(fixture, run, groups),
       run(comparison).then(() => run(changingCommands.comparisonLog)),
       run(changingCommands.deleteNode),
       admin
         .create(`${namespaces}/${spare}/pods`, restrictedPod(pod, cluster.image, ['--version']))
         .then(() => run(changingCommands.deletePod)),
     ];
-    for (const one of await Promise.allSettled(errands))
+    for (const one of await Promise.allSettled(tasks))
       if (one.status === 'rejected') problems.push(messageOf(one.reason));
     return [
       ...problems,
       ...[...left].map((command) => `${command}: changing.ts does not say when to run it`),
     ];
   } finally {
-    desk.close();
+    adminShell.close();
     await admin.delete('/api/v1/namespaces/default/pods/compare', { gracePeriodSeconds: 0 });
     await admin.delete(`${nodes}/${spare}`);
     await admin.delete(`${namespaces}/${spare}`);
@@ -86,7 +89,7 @@ export async function changeThings(
 }
 
 /** Runs the commands for a refused upgrade: examine it, roll it back, uninstall the release. */
-async function tryRelease({ cluster }: CdnGround, run: Run, groupsGone: Promise<void>): Promise<void> {
+async function tryRelease({ cluster }: CdnFixture, run: Run, groupsGone: Promise<void>): Promise<void> {
   const { image, helm } = cluster;
   const values = (groups: Values): Values => ({
     cdn: spare,
@@ -111,7 +114,7 @@ async function tryRelease({ cluster }: CdnGround, run: Run, groupsGone: Promise<
 /**
  * Runs the commands for a group that is stuck in deletion, with a StatefulSet named as the operator would.
  */
-async function tryGroup({ cluster, cdn }: CdnGround, run: Run, commands: readonly string[]): Promise<void> {
+async function tryGroup({ cluster, cdn }: CdnFixture, run: Run, commands: readonly string[]): Promise<void> {
   const { admin, namespace } = cluster;
   const sets = (where: string): string => `/apis/apps/v1/namespaces/${where}/statefulsets`;
   const selector = encodeURIComponent(`trafficcontrol.cdn/group=${group}`);

@@ -1,12 +1,12 @@
 /** Returns true if the command is read-only and works on a healthy cluster. */
-export const onlyLooks = (command: string): boolean =>
+export const isReadOnly = (command: string): boolean =>
   /^(curl|kubectl (auth|describe|exec|explain|get|logs|port-forward)) /.test(command) &&
   !/ job\/| --namespace default /.test(command);
 
 /** Returns true if the command already ran when the shell was opened. */
 export const isDone = (command: string): boolean => command.includes('set-context');
 
-/** The commands that `changeThings` runs. It prepares the cluster for each kind. */
+/** The commands that `runChangingCommands` runs. It prepares the cluster for each kind. */
 export const changingCommands = {
   comparisonLog: /^kubectl logs .* compare$/,
   jobLog: /^kubectl logs .*job\//,

@@ -1,24 +1,24 @@
 import { messageOf } from '../../../../common/message-of.ts';
 import { commandsOf } from '../../../documents/runners.ts';
-import { spared } from '../../found/found-by.ts';
-import type { CdnGround } from '../cdn-ground.ts';
-import { changeThings } from './changing.ts';
-import { isDone, onlyLooks } from './command-kinds.ts';
-import { lookAround } from './looking.ts';
+import { skipIfExternal } from '../../found/settings.ts';
+import type { CdnFixture } from '../cdn-fixture.ts';
+import { runChangingCommands } from './changing.ts';
+import { isDone, isReadOnly } from './command-kinds.ts';
+import { runReadOnlyCommands } from './read-only.ts';
 
 /** Runs every inline command in the docs without harming the release. Returns one line per problem. */
-export async function tryInlineCommands(ground: CdnGround): Promise<readonly string[]> {
+export async function tryInlineCommands(fixture: CdnFixture): Promise<readonly string[]> {
   const startMs = performance.now();
   const commands = commandsOf('e2e/cluster/faults.itest.ts')
     .map(({ text }) => text)
     .filter((command) => !isDone(command));
-  const looking = commands.filter(onlyLooks);
-  const changing = commands.filter((command) => !onlyLooks(command) && spared(command) === false);
+  const looking = commands.filter(isReadOnly);
+  const changing = commands.filter((command) => !isReadOnly(command) && skipIfExternal(command) === false);
   const ended = await Promise.allSettled([
-    lookAround(ground, looking),
-    changing.length === 0 ? [] : changeThings(ground, changing),
+    runReadOnlyCommands(fixture, looking),
+    changing.length === 0 ? [] : runChangingCommands(fixture, changing),
   ]);
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
-  console.log(`${looking.length + changing.length} commands of the documents in ${seconds} s`);
+  console.log(`${looking.length + changing.length} commands from the docs in ${seconds} s`);
   return ended.flatMap((one) => (one.status === 'fulfilled' ? one.value : [messageOf(one.reason)]));
 }

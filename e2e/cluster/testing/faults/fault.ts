@@ -8,17 +8,17 @@ export interface Allowed {
   readonly withinMs: number;
 }
 
-export const nothing: Allowed = { share: 0, withinMs: 0 };
+export const noFailures: Allowed = { share: 0, withinMs: 0 };
 
 /** A disruption of the monitors, the operator, Traffic Ops or the cluster. */
 export interface Fault {
   readonly name: string;
-  /** Describes the fault and its recovery for the report. */
+  /** Describes the fault and its recovery for the report. Empty if it only repeats another fault. */
   readonly about: string;
   /** Monitors stop during the fault, so peer polls may run into their timeout. */
-  readonly takesMonitors?: true;
+  readonly stopsMonitors?: true;
   /** Affects nodes, processes or the control plane, so it is skipped on an external cluster. */
-  readonly onlyOnOwn?: true;
+  readonly localOnly?: true;
   /** Restricts the fault to the short or the full run. */
   readonly only?: Length;
   /** Injects the fault and reverts it, even after an error. Returns the failures that are allowed. */

@@ -1,24 +1,56 @@
 import type { CacheName } from '../../../../common/ids.ts';
 import type { PublishedState } from '../../../../monitor/testing/monitor-child.ts';
-import { HoldUps } from '../../../distributed/testing/hold-ups.ts';
-import type { Truth } from '../../../distributed/testing/truth.ts';
-import type { Asking } from '../../proving-cluster.ts';
+import type { SimulatedCdn } from '../../../../sim/simulated-cdn.ts';
+import { CacheFaults, cycleFaults } from '../../../distributed/testing/cache-faults.ts';
+import { StallMeter } from '../../../distributed/testing/stall-meter.ts';
+import type { HttpGet } from '../../test-cluster.ts';
+import { detectionLimitMs, intervals } from '../cdn-fixture.ts';
+
+/** A router's view of a CDN whose caches keep failing and recovering. */
+export interface FailingCaches {
+  readonly view: RouterView;
+  /** Restores all caches and stops breaking them. Idempotent. */
+  restore(): Promise<void>;
+}
+
+/** Starts breaking caches and sampling CrStates through `ask`. */
+export function watchFailingCaches(cdn: SimulatedCdn, ask: HttpGet): FailingCaches {
+  const truth = new CacheFaults(cdn);
+  const caches = cdn.world.caches.map(({ name }) => name);
+  const view = new RouterView({
+    ask,
+    truth,
+    caches,
+    recoveredAfterMs: detectionLimitMs,
+    pollTimeoutMs: intervals.timeout,
+  });
+  view.start();
+  let isOver = false;
+  const breaking = cycleFaults(truth, caches, () => isOver);
+  return {
+    view,
+    restore() {
+      isOver = true;
+      return breaking;
+    },
+  };
+}
 
 const EVERY_MS = 100;
 /** The timeout of Traffic Router. */
-const PATIENCE_MS = 2000;
+const REQUEST_TIMEOUT_MS = 2000;
 
 /** A router's observations during one fault. */
-export interface Sight {
+export interface Observations {
   samples: number;
   /** The requests that got no 200, with their start time relative to the fault. */
   readonly refusals: { readonly afterMs: number; readonly what: string }[];
   /** Longest time between two answers with 200, in ms. */
   longestGapMs: number;
   /** The number of times a healthy cache was reported unavailable. */
-  wrongs: number;
+  falseDowns: number;
   /** The first few of those reports. */
-  readonly wrongWhere: string[];
+  readonly falseDownExamples: string[];
   /** Longest time that a broken cache was reported as available, in ms. */
   slowestMs: number;
   slowestWhere: string;
@@ -28,8 +60,8 @@ export interface Sight {
 
 export interface RouterViewOptions {
   /** Sends requests to the Service. */
-  readonly ask: Asking;
-  readonly truth: Truth;
+  readonly ask: HttpGet;
+  readonly truth: CacheFaults;
   /** Caches that must be in the answer. */
   readonly caches: readonly CacheName[];
   /** A cache must be reported available after being healthy for this long, plus any stall of this process. */
@@ -43,16 +75,16 @@ export interface RouterViewOptions {
  */
 export class RouterView {
   readonly #options: RouterViewOptions;
-  readonly #holdUps: HoldUps;
+  readonly #stalls: StallMeter;
   readonly #open = new Set<Promise<void>>();
   #timer: NodeJS.Timeout | null = null;
   #beganMs = 0;
   #lastGoodMs = 0;
-  #sight: Sight = nothingSeen();
+  #observations: Observations = emptyObservations();
 
   constructor(options: RouterViewOptions) {
     this.#options = options;
-    this.#holdUps = new HoldUps(options.pollTimeoutMs / 2);
+    this.#stalls = new StallMeter(options.pollTimeoutMs / 2);
   }
 
   start(): void {
@@ -62,7 +94,7 @@ export class RouterView {
 
   async stop(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer);
-    this.#holdUps.stop();
+    this.#stalls.stop();
     await Promise.all(this.#open);
   }
 
@@ -70,15 +102,15 @@ export class RouterView {
   begin(): void {
     this.#beganMs = performance.now();
     this.#lastGoodMs = this.#beganMs;
-    this.#holdUps.takeLongestMs();
-    this.#sight = nothingSeen();
+    this.#stalls.takeLongestMs();
+    this.#observations = emptyObservations();
   }
 
   /** Returns the observations since `begin`. */
-  sight(): Sight {
+  observations(): Observations {
     this.#endGap(performance.now());
-    this.#sight.stalledMs = Math.max(this.#sight.stalledMs, this.#holdUps.takeLongestMs());
-    return this.#sight;
+    this.#observations.stalledMs = Math.max(this.#observations.stalledMs, this.#stalls.takeLongestMs());
+    return this.#observations;
   }
 
   #sample(): void {
@@ -86,64 +118,66 @@ export class RouterView {
     this.#open.add(sampling);
   }
 
-  async #ask(askedMs: number): Promise<void> {
-    this.#sight.samples++;
+  async #ask(sentMs: number): Promise<void> {
+    this.#observations.samples++;
     try {
-      const answer = await this.#options.ask('/publish/CrStates', PATIENCE_MS);
+      const answer = await this.#options.ask('/publish/CrStates', REQUEST_TIMEOUT_MS);
       if (answer.status !== 200) {
-        this.#refused(askedMs, `${answer.status} ${answer.text.trim().slice(0, 200)}`);
+        this.#refused(sentMs, `${answer.status} ${answer.text.trim().slice(0, 200)}`);
         return;
       }
       const { caches } = JSON.parse(answer.text) as { caches: Readonly<Record<string, PublishedState>> };
       this.#endGap(performance.now());
-      for (const cache of this.#options.caches) this.#judge(cache, caches[cache], askedMs);
+      for (const cache of this.#options.caches) this.#checkVerdict(cache, caches[cache], sentMs);
     } catch (error) {
       // After a stall, timers fire before sockets are read, so the response may have arrived in time.
-      if (this.#holdUps.endedMs >= askedMs) return;
+      if (this.#stalls.endedMs >= sentMs) return;
       const { name, message } = error as Error;
-      this.#refused(askedMs, `${name}: ${message}`);
+      this.#refused(sentMs, `${name}: ${message}`);
     }
   }
 
   /** A request that was running when a fault began counts for that fault. */
-  #refused(askedMs: number, what: string): void {
-    this.#sight.refusals.push({ afterMs: Math.max(0, askedMs - this.#beganMs), what });
+  #refused(sentMs: number, what: string): void {
+    this.#observations.refusals.push({ afterMs: Math.max(0, sentMs - this.#beganMs), what });
   }
 
   #endGap(nowMs: number): void {
-    this.#sight.longestGapMs = Math.max(this.#sight.longestGapMs, nowMs - this.#lastGoodMs);
+    this.#observations.longestGapMs = Math.max(this.#observations.longestGapMs, nowMs - this.#lastGoodMs);
     this.#lastGoodMs = nowMs;
   }
 
-  #judge(cache: CacheName, told: PublishedState | undefined, askedMs: number): void {
-    const sight = this.#sight;
+  #checkVerdict(cache: CacheName, reported: PublishedState | undefined, sentMs: number): void {
+    const observations = this.#observations;
     const { truth, recoveredAfterMs } = this.#options;
-    const isAvailable = told?.isAvailable ?? false;
-    const brokenMs = truth.brokenForMs(cache, askedMs);
-    if (brokenMs !== null && isAvailable && brokenMs > sight.slowestMs) {
-      sight.slowestMs = brokenMs;
-      sight.slowestWhere = `${cache}, at ${this.#seconds(askedMs)} (${told?.status ?? 'missing'})`;
+    const isAvailable = reported?.isAvailable ?? false;
+    const brokenMs = truth.brokenForMs(cache, sentMs);
+    if (brokenMs !== null && isAvailable && brokenMs > observations.slowestMs) {
+      observations.slowestMs = brokenMs;
+      observations.slowestWhere = `${cache}, at ${this.#seconds(sentMs)} (${reported?.status ?? 'missing'})`;
     }
-    const workingMs = Math.min(truth.workingForMs(cache, askedMs) ?? 0, askedMs - this.#holdUps.endedMs);
-    if (isAvailable || workingMs <= recoveredAfterMs + this.#holdUps.longestMs) return;
-    sight.wrongs++;
-    if (sight.wrongWhere.length < 5)
-      sight.wrongWhere.push(`${cache}, at ${this.#seconds(askedMs)} (${told?.status ?? 'missing'})`);
+    const workingMs = Math.min(truth.workingForMs(cache, sentMs) ?? 0, sentMs - this.#stalls.endedMs);
+    if (isAvailable || workingMs <= recoveredAfterMs + this.#stalls.longestMs) return;
+    observations.falseDowns++;
+    if (observations.falseDownExamples.length < 5)
+      observations.falseDownExamples.push(
+        `${cache}, at ${this.#seconds(sentMs)} (${reported?.status ?? 'missing'})`,
+      );
   }
 
   /** Time since the beginning. */
-  #seconds(askedMs: number): string {
-    return `${((askedMs - this.#beganMs) / 1000).toFixed(1)} s`;
+  #seconds(sentMs: number): string {
+    return `${((sentMs - this.#beganMs) / 1000).toFixed(1)} s`;
   }
 }
 
-function nothingSeen(): Sight {
+function emptyObservations(): Observations {
   return {
     samples: 0,
     refusals: [],
     longestGapMs: 0,
-    wrongs: 0,
-    wrongWhere: [],
+    falseDowns: 0,
+    falseDownExamples: [],
     slowestMs: 0,
     slowestWhere: '',
     stalledMs: 0,

@@ -8,11 +8,11 @@ import { writeMonitorFiles } from '../../../../sim/monitor-files.ts';
 import { MonitorProcess } from '../../../../sim/monitor-process.ts';
 import type { SimulatedTrafficOps } from '../../../../sim/traffic-ops.ts';
 import type { WorldMonitor } from '../../../../sim/world-parts.ts';
-import { goBesidePods } from '../priority.ts';
+import { matchPodPriority } from '../cpu-scheduling.ts';
 
 const main = path.join(import.meta.dirname, '../../../../monitor/main.ts');
 const firstPort = 23_500;
-const patienceMs = 2000;
+const requestTimeoutMs = 2000;
 
 /**
  * Two peer monitors outside the cluster that each poll all caches, in place of Go monitors. The tests in
@@ -59,7 +59,7 @@ export class SingleMonitors {
       ),
     );
     this.#processes = files.map((written) => new MonitorProcess(main, written));
-    for (const { pid } of this.#processes) if (pid !== undefined) goBesidePods(pid);
+    for (const { pid } of this.#processes) if (pid !== undefined) matchPodPriority(pid);
   }
 
   /** Returns true if all of them serve CrStates. */
@@ -68,7 +68,7 @@ export class SingleMonitors {
   }
 
   /** Returns true if all of them receive states from this peer. */
-  async hear(peer: MonitorName): Promise<boolean> {
+  async receivesFrom(peer: MonitorName): Promise<boolean> {
     const answers = await this.#ask('/publish/PeerStates');
     return answers.every(({ text }) => {
       const { peers } = JSON.parse(text) as { readonly peers: Readonly<Record<string, object>> };
@@ -78,7 +78,7 @@ export class SingleMonitors {
 
   #ask(where: string): Promise<readonly Answer[]> {
     return Promise.all(
-      this.records.map(({ ip: host, port }) => ask({ host, port, path: where, timeoutMs: patienceMs })),
+      this.records.map(({ ip: host, port }) => ask({ host, port, path: where, timeoutMs: requestTimeoutMs })),
     );
   }
 

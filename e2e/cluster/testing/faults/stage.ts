@@ -4,8 +4,8 @@ import { routerServiceName } from '../../../../operator/resources/names.ts';
 import type { KubeObject } from '../../../api/rest.ts';
 import type { Values } from '../../../chart/helm.ts';
 import { imageValues } from '../../image-name.ts';
-import type { Asking } from '../../proving-cluster.ts';
-import { CdnGround, isReady, type Pod } from '../cdn-ground.ts';
+import type { HttpGet } from '../../test-cluster.ts';
+import { CdnFixture, isReady, type Pod } from '../cdn-fixture.ts';
 import { inventory } from '../inventory.ts';
 
 /** `short` keeps faults brief; `full` makes them last as long as in production. */
@@ -13,7 +13,7 @@ export type Length = 'short' | 'full';
 
 /** The number of caches. Two cores run everything, so the short run has fewer to avoid delays. */
 export const edges: Readonly<Record<Length, number>> = { short: 150, full: 300 };
-const settleLimitMs = 180_000;
+const settleTimeoutMs = 180_000;
 const routerPort = 80;
 /**
  * Longest time until kubelets and kube-proxy reconnect to an API server that was down. Until then they apply
@@ -52,21 +52,21 @@ const firstState: ReleaseState = {
 
 /** The target of the faults: a CDN with a release of the chart, as a user would install it. */
 export class Stage {
-  readonly ground: CdnGround;
+  readonly fixture: CdnFixture;
   /** Routers that pick their own monitors, used round-robin. If empty, requests go to the Service. */
-  routers: readonly Asking[] = [];
-  #questions = 0;
+  routers: readonly HttpGet[] = [];
+  #requestCount = 0;
   #state: ReleaseState = firstState;
   /** The monotonic time from which kubelets and kube-proxy apply changes again. */
-  #heededFromMs = 0;
+  #reconnectedAtMs = 0;
 
-  private constructor(ground: CdnGround) {
-    this.ground = ground;
+  private constructor(fixture: CdnFixture) {
+    this.fixture = fixture;
   }
 
   static async open(length: Length): Promise<Stage> {
     const size = { edges: edges[length], cachegroups: 30 };
-    return new Stage(await CdnGround.open(size, valuesOf(firstState)));
+    return new Stage(await CdnFixture.open(size, valuesOf(firstState)));
   }
 
   get state(): ReleaseState {
@@ -76,53 +76,53 @@ export class Stage {
   /** Runs `helm upgrade` with this change. @param args more arguments for Helm */
   async upgrade(change: Partial<ReleaseState>, args?: readonly string[]): Promise<void> {
     this.#state = { ...this.#state, ...change };
-    await this.ground.upgrade(valuesOf(this.#state), args);
+    await this.fixture.upgrade(valuesOf(this.#state), args);
   }
 
   /** Runs `helm rollback` to the previous revision, which had this state. */
   async rollBack(state: ReleaseState): Promise<void> {
     this.#state = state;
-    await this.ground.helm('rollback', '--wait');
+    await this.fixture.helm('rollback', '--wait');
   }
 
   /** Runs `helm uninstall` and waits until the pods have ended. */
   async uninstall(): Promise<void> {
     this.#state = { ...this.#state, groups: {} };
-    await this.ground.helm('uninstall', '--wait');
-    const pods = `/api/v1/namespaces/${this.ground.namespace}/pods`;
+    await this.fixture.helm('uninstall', '--wait');
+    const pods = `/api/v1/namespaces/${this.fixture.namespace}/pods`;
     await this.until(
       'all pods to end',
-      async () => (await this.ground.cluster.admin.list(pods)).length === 0,
+      async () => (await this.fixture.cluster.admin.list(pods)).length === 0,
     );
   }
 
   /** Kinds and names of objects that did not exist before the test. */
   async leftovers(): Promise<readonly string[]> {
-    const before = new Set(this.ground.inventoryBefore);
-    return (await inventory(this.ground.cluster)).filter((one) => !before.has(one));
+    const before = new Set(this.fixture.inventoryBefore);
+    return (await inventory(this.fixture.cluster)).filter((one) => !before.has(one));
   }
 
   async scaleOperator(replicas: number): Promise<void> {
-    const path = `/apis/apps/v1/namespaces/${this.ground.namespace}/deployments/${operatorName}`;
-    await this.ground.cluster.admin.mergePatch(path, { spec: { replicas } });
+    const path = `/apis/apps/v1/namespaces/${this.fixture.namespace}/deployments/${operatorName}`;
+    await this.fixture.cluster.admin.mergePatch(path, { spec: { replicas } });
     await this.until(`${replicas} operators`, async () => {
       const selector = 'labelSelector=app.kubernetes.io%2Fcomponent%3Doperator';
-      const pods = await this.ground.cluster.admin.list(
-        `/api/v1/namespaces/${this.ground.namespace}/pods?${selector}`,
+      const pods = await this.fixture.cluster.admin.list(
+        `/api/v1/namespaces/${this.fixture.namespace}/pods?${selector}`,
       );
       return pods.length === replicas;
     });
   }
 
   /** Returns the routers' Service, or null if it does not exist yet. */
-  routerService(): Promise<Asking | null> {
-    const { cluster, cdn } = this.ground;
+  routerService(): Promise<HttpGet | null> {
+    const { cluster, cdn } = this.fixture;
     return cluster.reachService(routerServiceName(cdnName(cdn.world.cdn)), routerPort);
   }
 
   /** Address of that Service in the cluster. */
   async routerServiceAddress(): Promise<string> {
-    const { cluster, cdn, namespace } = this.ground;
+    const { cluster, cdn, namespace } = this.fixture;
     const name = routerServiceName(cdnName(cdn.world.cdn));
     const service = await cluster.admin.get(`/api/v1/namespaces/${namespace}/services/${name}`);
     const { clusterIP } = (service?.['spec'] ?? {}) as { readonly clusterIP?: string };
@@ -131,22 +131,22 @@ export class Stage {
   }
 
   /** Sends a request as one of the routers. */
-  askAsRouter(service: Asking): Asking {
+  askAsRouter(service: HttpGet): HttpGet {
     return (path, timeoutMs) =>
-      (this.routers[this.#questions++ % this.routers.length] ?? service)(path, timeoutMs);
+      (this.routers[this.#requestCount++ % this.routers.length] ?? service)(path, timeoutMs);
   }
 
   apiServerIsBack(): void {
-    this.#heededFromMs = performance.now() + noticedMs;
+    this.#reconnectedAtMs = performance.now() + noticedMs;
   }
 
   /** Waits until kubelets and kube-proxy have had time to reconnect to the API server. */
-  untilHeeded(): Promise<void> {
-    return sleep(Math.max(0, this.#heededFromMs - performance.now()));
+  untilReconnected(): Promise<void> {
+    return sleep(Math.max(0, this.#reconnectedAtMs - performance.now()));
   }
 
   readyPods(): readonly Pod[] {
-    return this.ground.pods.filter(isReady);
+    return this.fixture.pods.filter(isReady);
   }
 
   /** Share of the requests that goes to the ready monitors on this node. */
@@ -157,18 +157,18 @@ export class Stage {
 
   /** Waits until this holds for all monitors. */
   untilAllPods(what: string, holds: (pod: Pod) => boolean): Promise<void> {
-    return this.until(`all monitors to ${what}`, async () => this.ground.pods.every(holds));
+    return this.until(`all monitors to ${what}`, async () => this.fixture.pods.every(holds));
   }
 
-  until(what: string, check: () => Promise<boolean>, limitMs = settleLimitMs): Promise<void> {
-    return this.ground.cluster.until(what, check, limitMs);
+  until(what: string, check: () => Promise<boolean>, timeoutMs = settleTimeoutMs): Promise<void> {
+    return this.fixture.cluster.until(what, check, timeoutMs);
   }
 
   /** Waits until the message of a condition of each of these groups matches. */
-  untilTold(groups: readonly string[], type: string, pattern: RegExp): Promise<void> {
+  untilCondition(groups: readonly string[], type: string, pattern: RegExp): Promise<void> {
     return this.until(`${type} of ${groups} to match ${pattern}`, async () => {
       for (const name of groups) {
-        const { conditions = [] } = ((await this.ground.group(name))?.['status'] ?? {}) as {
+        const { conditions = [] } = ((await this.fixture.group(name))?.['status'] ?? {}) as {
           readonly conditions?: readonly { readonly type: string; readonly message: string }[];
         };
         if (!conditions.some((condition) => condition.type === type && pattern.test(condition.message)))
@@ -181,11 +181,11 @@ export class Stage {
   /** Waits until nodes, operators and groups are in the desired state, and there are no handovers. */
   settle(): Promise<void> {
     return this.until('everything to settle', async () => {
-      if (!(await this.ground.cluster.isWhole())) return false;
+      if (!(await this.fixture.cluster.allNodesReady())) return false;
       const wanted = Object.values(this.#state.groups).reduce((sum, replicas) => sum + replicas, 0);
-      if (this.ground.pods.length !== wanted || this.readyPods().length !== wanted) return false;
+      if (this.fixture.pods.length !== wanted || this.readyPods().length !== wanted) return false;
       for (const [name, replicas] of Object.entries(this.#state.groups)) {
-        if (!isSettled(await this.ground.group(name), replicas)) return false;
+        if (!isSettled(await this.fixture.group(name), replicas)) return false;
       }
       return true;
     });

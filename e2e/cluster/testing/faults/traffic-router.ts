@@ -1,7 +1,7 @@
 import { ask } from '../../../../monitor/testing/asking.ts';
-import type { Asking } from '../../proving-cluster.ts';
+import type { HttpGet } from '../../test-cluster.ts';
 
-const patienceMs = 2000;
+const requestTimeoutMs = 2000;
 /** A real router polls once a minute. */
 const snapshotEveryMs = 500;
 
@@ -40,7 +40,7 @@ export class TrafficRouter {
     return this.#isLocal || this.#online.length === 0 ? this.#bootstrap : this.#online;
   }
 
-  readonly ask: Asking = (path, timeoutMs) => {
+  readonly ask: HttpGet = (path, timeoutMs) => {
     const { monitors } = this;
     const [host = '', port] = (monitors[this.#turn++ % monitors.length] ?? '').split(':');
     return ask({ host, port: Number(port), path, timeoutMs });
@@ -54,8 +54,8 @@ export class TrafficRouter {
   async #readSnapshots(): Promise<void> {
     while (!this.#isClosed) {
       try {
-        const { status, text } = await this.ask('/publish/CrConfig', patienceMs);
-        if (status === 200) this.#take(JSON.parse(text));
+        const { status, text } = await this.ask('/publish/CrConfig', requestTimeoutMs);
+        if (status === 200) this.#apply(JSON.parse(text));
       } catch {
         // It continues with the last snapshot.
       }
@@ -64,7 +64,7 @@ export class TrafficRouter {
   }
 
   /** Ignores a snapshot that is not newer, or that names no monitor. */
-  #take({ monitors, stats }: Snapshot): void {
+  #apply({ monitors, stats }: Snapshot): void {
     const online = Object.values(monitors)
       .filter(({ status }) => status === 'ONLINE')
       .map(({ fqdn, port }) => `${fqdn}:${port}`);

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../../common/ids.ts';
+import { sleep } from '../../../common/testing/waiting.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import type { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 
@@ -13,7 +14,7 @@ const faults: readonly Partial<CacheState>[] = [
   { behaviour: { kind: 'garbage-body' } },
 ];
 
-const sound: Partial<CacheState> = {
+const healthyState: Partial<CacheState> = {
   httpStatus: 200,
   notAvailable: false,
   loadAverage: 0.2,
@@ -21,10 +22,10 @@ const sound: Partial<CacheState> = {
 };
 
 /** Tracks which simulated caches really work, and since when. Monotonic times. */
-export class Truth {
+export class CacheFaults {
   readonly #cdn: SimulatedCdn;
   readonly #broken = new Map<CacheName, number>();
-  readonly #mended = new Map<CacheName, number>();
+  readonly #restored = new Map<CacheName, number>();
   changes = 0;
 
   constructor(cdn: SimulatedCdn) {
@@ -32,15 +33,15 @@ export class Truth {
   }
 
   /** Breaks a healthy cache, cycling through the faults, or restores a broken one. */
-  async turn(cache: CacheName): Promise<void> {
+  async toggle(cache: CacheName): Promise<void> {
     this.changes++;
     if (this.#broken.has(cache)) {
-      await this.#cdn.farm.update(cache, sound);
+      await this.#cdn.farm.update(cache, healthyState);
       this.#broken.delete(cache);
-      this.#mended.set(cache, performance.now());
+      this.#restored.set(cache, performance.now());
     } else {
       await this.#cdn.farm.update(cache, faults[this.changes % faults.length] ?? {});
-      this.#mended.delete(cache);
+      this.#restored.delete(cache);
       this.#broken.set(cache, performance.now());
     }
   }
@@ -54,10 +55,33 @@ export class Truth {
   /** Returns how long the cache has worked, or null if it is broken. */
   workingForMs(cache: CacheName, nowMs: number): number | null {
     if (this.#broken.has(cache)) return null;
-    return nowMs - (this.#mended.get(cache) ?? Number.NEGATIVE_INFINITY);
+    return nowMs - (this.#restored.get(cache) ?? Number.NEGATIVE_INFINITY);
   }
 
   get broken(): number {
     return this.#broken.size;
   }
+}
+
+const EVERY_MS = 200;
+/** A prime step, so that neighbouring caches do not fail together. */
+const STRIDE = 7;
+/** Each cache stays broken for twice this many steps (12 s), longer than any monitor needs to notice. */
+const MAX_BROKEN = 30;
+
+/** Keeps breaking caches, and restores the oldest when 30 are broken. Restores all at the end. */
+export async function cycleFaults(
+  truth: CacheFaults,
+  caches: readonly CacheName[],
+  isOver: () => boolean,
+): Promise<void> {
+  const broken: CacheName[] = [];
+  for (let step = 0; !isOver(); await sleep(EVERY_MS)) {
+    const oldest = broken.length >= MAX_BROKEN ? broken.shift() : undefined;
+    const cache = oldest ?? caches[(step++ * STRIDE) % caches.length];
+    if (cache === undefined) return;
+    if (oldest === undefined) broken.push(cache);
+    await truth.toggle(cache);
+  }
+  for (const cache of broken) await truth.toggle(cache);
 }

@@ -1,7 +1,7 @@
 import { cachegroupName } from '../../../../common/ids.ts';
 import type { Values } from '../../../chart/helm.ts';
-import { isReady, type Pod } from '../cdn-ground.ts';
-import { type Fault, nothing } from './fault.ts';
+import { isReady, type Pod } from '../cdn-fixture.ts';
+import { type Fault, noFailures } from './fault.ts';
 import type { Stage } from './stage.ts';
 
 const mark = 'example.net/release';
@@ -10,11 +10,11 @@ export const upgradeAndBack: Fault = {
   name: 'helm upgrade, rollback',
   about:
     'to a new image and another value of the chart, with all pods replaced, and back (short: before all are)',
-  takesMonitors: true,
+  stopsMonitors: true,
   only: 'full',
   async run(stage, length) {
     const before = stage.state;
-    const { cluster } = stage.ground;
+    const { cluster } = stage.fixture;
     const has = (image: string, marked: string | undefined) => (pod: Pod) =>
       pod.metadata.annotations?.[mark] === marked &&
       (pod.spec.containers?.every((container) => container.image === image) ?? false);
@@ -28,12 +28,12 @@ export const upgradeAndBack: Fault = {
     } else {
       const groups = Object.keys(before.groups);
       const hasBegun = (group: string) =>
-        stage.ground.podsOf(group).some((pod) => isNew(pod) && isReady(pod));
+        stage.fixture.podsOf(group).some((pod) => isNew(pod) && isReady(pod));
       await stage.until('every group to have a new monitor', async () => groups.every(hasBegun));
     }
     await stage.rollBack(before);
     await stage.untilAllPods('have the old image', has(cluster.image.name, undefined));
-    return nothing;
+    return noFailures;
   },
 };
 
@@ -44,27 +44,27 @@ const mistakes: readonly (readonly [Values, RegExp])[] = [
   [{ podTemplate: { spec: { nodeSelector: { 'example.net/no-such': 'node' } } } }, /Unschedulable/],
 ];
 
-export const faultsOfRelease: readonly Fault[] = [
+export const releaseFaults: readonly Fault[] = [
   {
     name: 'mistakes in the values, corrected',
     about:
       '`helm upgrade` with an image that does not exist, then back; full: the same with a Secret and a node selector',
-    takesMonitors: true,
+    stopsMonitors: true,
     async run(stage, length) {
       const groups = Object.keys(stage.state.groups);
       for (const [groupDefaults, cause] of length === 'full' ? mistakes : mistakes.slice(0, 1)) {
         await stage.upgrade({ groupDefaults });
-        await stage.untilTold(groups, 'Available', cause);
+        await stage.untilCondition(groups, 'Available', cause);
         await stage.upgrade({ groupDefaults: {} });
         await stage.settle();
       }
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'rolling update',
     about: '`helm upgrade` with a new annotation for all monitor pods',
-    takesMonitors: true,
+    stopsMonitors: true,
     only: 'full',
     async run(stage) {
       // A new value each time, because this fault runs twice.
@@ -74,13 +74,13 @@ export const faultsOfRelease: readonly Fault[] = [
         'have the annotation',
         ({ metadata }) => metadata.annotations?.['example.net/changed'] === changed,
       );
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'group scaled',
     about: '`helm upgrade`: a group from 2 monitors to 1, to 3, to 1 and back',
-    takesMonitors: true,
+    stopsMonitors: true,
     only: 'full',
     async run(stage) {
       const { groups } = stage.state;
@@ -89,13 +89,13 @@ export const faultsOfRelease: readonly Fault[] = [
         await stage.settle();
       }
       await stage.upgrade({ groups });
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'group added, deleted',
     about: '`helm upgrade` with one more group, then without it',
-    takesMonitors: true,
+    stopsMonitors: true,
     only: 'full',
     async run(stage) {
       const { groups } = stage.state;
@@ -103,13 +103,13 @@ export const faultsOfRelease: readonly Fault[] = [
       await stage.settle();
       await stage.upgrade({ groups });
       await untilGone(stage, 'south');
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'group scaled, another added, deleted',
     about: '`helm upgrade`: a group from 2 monitors to 1 while another one is added, and back',
-    takesMonitors: true,
+    stopsMonitors: true,
     only: 'short',
     async run(stage) {
       const { groups } = stage.state;
@@ -117,7 +117,7 @@ export const faultsOfRelease: readonly Fault[] = [
       await stage.settle();
       await stage.upgrade({ groups });
       await untilGone(stage, 'south');
-      return nothing;
+      return noFailures;
     },
   },
   upgradeAndBack,
@@ -125,24 +125,27 @@ export const faultsOfRelease: readonly Fault[] = [
 
 /** Installs a release in a separate namespace, then deletes that namespace. */
 async function deleteNamespace(stage: Stage): Promise<void> {
-  const { ground } = stage;
+  const { fixture } = stage;
   const namespace = 'cdn-deleted';
   const where = `/api/v1/namespaces/${namespace}`;
-  await ground.installIn(namespace, cachegroupName('london'));
-  await ground.cluster.admin.delete(where);
-  await stage.until('the end of the namespace', async () => (await ground.cluster.admin.get(where)) === null);
+  await fixture.installIn(namespace, cachegroupName('london'));
+  await fixture.cluster.admin.delete(where);
+  await stage.until(
+    'the end of the namespace',
+    async () => (await fixture.cluster.admin.get(where)) === null,
+  );
 }
 
 export const namespaceDeleted: Fault = {
   name: 'namespace deleted',
   about:
     'ten times in a row (short: once), another release is installed and its namespace is deleted; each deletion has to finish',
-  onlyOnOwn: true,
+  localOnly: true,
   async run(stage, length) {
     for (let left = length === 'full' ? 10 : 1; left > 0; left--) await deleteNamespace(stage);
-    return nothing;
+    return noFailures;
   },
 };
 
 const untilGone = (stage: Stage, group: string): Promise<void> =>
-  stage.until('the group to be gone', async () => (await stage.ground.group(group)) === null);
+  stage.until('the group to be gone', async () => (await stage.fixture.group(group)) === null);

@@ -4,18 +4,18 @@ import { ask } from '../../../../monitor/testing/asking.ts';
 import { freePort } from '../../../../monitor/testing/servers.ts';
 import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { startCommand } from '../../../documents/shell.ts';
-import { restrictedPod } from '../../restricted-pod.ts';
-import type { CdnGround } from '../cdn-ground.ts';
-import { Desk, type Meaning } from './desk.ts';
+import { restrictedPod } from '../../test-cluster.ts';
+import type { CdnFixture } from '../cdn-fixture.ts';
+import { AdminShell, type Placeholders } from './admin-shell.ts';
 
 /** A pod that crash-loops because its files are missing, so that some commands have a log to read. */
-const troubled = 'troubled';
-const atOnce = 3;
-const patienceMs = 60_000;
+const crashingPod = 'troubled';
+const concurrency = 3;
+const commandTimeoutMs = 60_000;
 const graceMs = 2000;
 
 /** Returns real values for the placeholders in the docs. `port` is the local forwarded port. */
-function meaningOf({ cluster, cdn }: CdnGround, port: number): Meaning {
+function placeholdersOf({ cluster, cdn }: CdnFixture, port: number): Placeholders {
   const { namespace } = cluster;
   const [cache] = cdn.world.caches;
   const monitor = `127.0.0.1:${port}`;
@@ -34,7 +34,7 @@ function meaningOf({ cluster, cdn }: CdnGround, port: number): Meaning {
       NAME: 'emea',
       NAMESPACE: namespace,
       NODE: cluster.nodes[0]?.name ?? '',
-      POD: troubled,
+      POD: crashingPod,
       RELEASE: 'tm',
       URL: cdn.trafficOps.url,
     },
@@ -43,33 +43,40 @@ function meaningOf({ cluster, cdn }: CdnGround, port: number): Meaning {
 }
 
 /** Runs commands that only read, as they are written. @returns the problems */
-export async function lookAround(ground: CdnGround, commands: readonly string[]): Promise<readonly string[]> {
-  const { admin, namespace, image } = ground.cluster;
+export async function runReadOnlyCommands(
+  fixture: CdnFixture,
+  commands: readonly string[],
+): Promise<readonly string[]> {
+  const { admin, namespace, image } = fixture.cluster;
   const port = await freePort();
-  const desk = await Desk.open(ground.cluster, meaningOf(ground, port));
+  const adminShell = await AdminShell.open(fixture.cluster, placeholdersOf(fixture, port));
   const isForward = (command: string): boolean => command.startsWith('kubectl port-forward');
-  const forward = startCommand('forward', desk.here(commands.find(isForward) ?? ''), desk.shell);
+  const forward = startCommand(
+    'forward',
+    adminShell.resolve(commands.find(isForward) ?? ''),
+    adminShell.shell,
+  );
   const pods = `/api/v1/namespaces/${namespace}/pods`;
   try {
     const args = ['monitor/main.ts', '--opsCfg', '/none', '--config', '/none'];
-    await admin.create(pods, restrictedPod(troubled, image, args, 'Always'));
+    await admin.create(pods, restrictedPod(crashingPod, image, args, 'Always'));
     await until(
       'the Service on this machine',
       async () => (await ask({ port, path: '/healthz' }).catch(() => null))?.status === 200,
     );
-    return await inTurns(
+    return await runConcurrently(
       commands.filter((command) => !isForward(command)),
-      (command) => desk.attempt(command, patienceMs),
+      (command) => adminShell.attempt(command, commandTimeoutMs),
     );
   } finally {
     await forward.stop(graceMs);
-    await admin.delete(`${pods}/${troubled}`, { gracePeriodSeconds: 0 });
-    desk.close();
+    await admin.delete(`${pods}/${crashingPod}`, { gracePeriodSeconds: 0 });
+    adminShell.close();
   }
 }
 
 /** Runs a few commands at a time. */
-async function inTurns(
+async function runConcurrently(
   commands: readonly string[],
   attempt: (command: string) => Promise<string | null>,
 ): Promise<readonly string[]> {
@@ -81,6 +88,6 @@ async function inTurns(
       if (problem !== null) problems.push(problem);
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, work));
+  await Promise.all(Array.from({ length: concurrency }, work));
   return problems;
 }

@@ -8,12 +8,12 @@ import { commandsOf } from '../../../documents/runners.ts';
 import { runCommands, type Shell } from '../../../documents/shell.ts';
 import { programSets } from '../../../tools/programs.ts';
 import { findTools } from '../../../tools/tools.ts';
-import type { ProvingCluster } from '../../proving-cluster.ts';
+import type { TestCluster } from '../../test-cluster.ts';
 
-const againAfterMs = 500;
+const retryIntervalMs = 500;
 
 /** Real values for the placeholders in the docs. */
-export interface Meaning {
+export interface Placeholders {
   /** Names in the examples. */
   readonly names: readonly (readonly [written: string, here: string])[];
   readonly filling: Filling;
@@ -22,17 +22,17 @@ export interface Meaning {
 }
 
 /** An administrator's shell with kubectl and helm, set to the namespace of a release. */
-export class Desk {
+export class AdminShell {
   readonly shell: Shell;
-  readonly #meaning: Meaning;
+  readonly #placeholders: Placeholders;
 
-  private constructor(shell: Shell, meaning: Meaning) {
+  private constructor(shell: Shell, placeholders: Placeholders) {
     this.shell = shell;
-    this.#meaning = meaning;
+    this.#placeholders = placeholders;
   }
 
   /** Opens the shell and sets its namespace with the command from the docs. */
-  static async open(cluster: ProvingCluster, meaning: Meaning): Promise<Desk> {
+  static async open(cluster: TestCluster, placeholders: Placeholders): Promise<AdminShell> {
     const { tools, missing } = findTools(programSets.found);
     if (tools === null) throw new Error(missing);
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-desk-'));
@@ -41,18 +41,21 @@ export class Desk {
     fs.writeFileSync(kubeconfig, text, { mode: 0o600 });
     for (const [name, file] of Object.entries(tools)) fs.symlinkSync(file, path.join(folder, name));
     // curl must fail if the answer has an error status.
-    const curl = ['fail', ...(meaning.hosts ?? []).map((host) => `resolve = ${host}`)];
+    const curl = ['fail', ...(placeholders.hosts ?? []).map((host) => `resolve = ${host}`)];
     fs.writeFileSync(path.join(folder, '.curlrc'), `${curl.join('\n')}\n`);
-    const desk = new Desk({ folder, environment: environmentOf(folder, kubeconfig) }, meaning);
+    const adminShell = new AdminShell(
+      { folder, environment: environmentOf(folder, kubeconfig) },
+      placeholders,
+    );
     const advice = commandsOf('e2e/cluster/faults.itest.ts').find(({ text }) => text.includes('set-context'));
     if (advice === undefined) throw new Error('no document says how to set the namespace of the context');
-    await runCommands(desk.here(advice.text), desk.shell);
-    return desk;
+    await runCommands(adminShell.resolve(advice.text), adminShell.shell);
+    return adminShell;
   }
 
   /** Returns the command with real values filled in. */
-  here(command: string): string {
-    const { names, filling } = this.#meaning;
+  resolve(command: string): string {
+    const { names, filling } = this.#placeholders;
     return fillIn(
       names.reduce((text, [written, here]) => text.replaceAll(written, here), command),
       filling,
@@ -63,19 +66,19 @@ export class Desk {
    * Runs a command until it succeeds and prints something, for at most `timeoutMs`.
    * @returns the problem, or null on success
    */
-  async attempt(command: string, patienceMs = 0): Promise<string | null> {
-    const endMs = performance.now() + patienceMs;
+  async attempt(command: string, timeoutMs = 0): Promise<string | null> {
+    const endMs = performance.now() + timeoutMs;
     for (;;) {
       const problem = await this.#run(command);
       if (problem === null) return null;
       if (performance.now() >= endMs) return `${command}: ${problem}`;
-      await sleep(againAfterMs);
+      await sleep(retryIntervalMs);
     }
   }
 
   async #run(command: string): Promise<string | null> {
     try {
-      const printed = await runCommands(this.here(command), this.shell);
+      const printed = await runCommands(this.resolve(command), this.shell);
       return printed.trim() === '' || /^items: \[\]$/m.test(printed) ? 'finds nothing' : null;
     } catch (error) {
       return messageOf(error);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Fault, nothing } from './fault.ts';
+import { type Fault, noFailures } from './fault.ts';
 
-export const faultsOfControlPlane: readonly Fault[] = [
+export const controlPlaneFaults: readonly Fault[] = [
   {
     name: 'operator down',
     about: 'its Deployment is scaled to 0 for 15 s (full: 3 min), then back to 2',
@@ -13,15 +13,15 @@ export const faultsOfControlPlane: readonly Fault[] = [
       } finally {
         await stage.scaleOperator(2);
       }
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'API server down',
     about: 'it is stopped for 20 s (full: 80 s)',
-    onlyOnOwn: true,
+    localOnly: true,
     async run(stage, length) {
-      const { ownCluster: cluster } = stage.ground;
+      const { localCluster: cluster } = stage.fixture;
       await cluster.stopApiServer();
       try {
         await sleep(length === 'full' ? 80_000 : 20_000);
@@ -29,31 +29,31 @@ export const faultsOfControlPlane: readonly Fault[] = [
         await cluster.startApiServer();
         stage.apiServerIsBack();
       }
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'etcd restarted',
     about: 'the API server refuses every write for a moment',
-    onlyOnOwn: true,
-    async run({ ground: { ownCluster: cluster } }) {
+    localOnly: true,
+    async run({ fixture: { localCluster: cluster } }) {
       await cluster.restartEtcd();
       await sleep(5000);
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'DNS down',
     about: 'the DNS of the cluster is stopped for 10 s (full: 30 s)',
-    onlyOnOwn: true,
-    async run({ ground: { ownCluster: cluster } }, length) {
+    localOnly: true,
+    async run({ fixture: { localCluster: cluster } }, length) {
       await cluster.stopDns();
       try {
         await sleep(length === 'full' ? 30_000 : 10_000);
       } finally {
         cluster.startDns();
       }
-      return nothing;
+      return noFailures;
     },
   },
 ];

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { podProcesses } from '../../pod-processes.ts';
-import { isReady, type Pod } from '../cdn-ground.ts';
-import { type Fault, nothing } from './fault.ts';
+import { podProcesses } from '../../processes.ts';
+import { isReady, type Pod } from '../cdn-fixture.ts';
+import { type Fault, noFailures } from './fault.ts';
 import type { Stage } from './stage.ts';
 
 /**
@@ -10,41 +10,41 @@ import type { Stage } from './stage.ts';
  */
 const noticedMs = 10_000;
 
-export const faultsOfPods: readonly Fault[] = [
+export const podFaults: readonly Fault[] = [
   {
     name: 'monitor pods deleted',
     about: 'every monitor pod in turn, with its usual grace period (short: one of each group, all at once)',
-    takesMonitors: true,
+    stopsMonitors: true,
     async run(stage, length) {
-      const { pods } = stage.ground;
+      const { pods } = stage.fixture;
       if (length === 'short') {
         const firsts = pods.filter(({ metadata }) => metadata.name.endsWith('-0'));
         await Promise.all(firsts.map((pod) => deletePod(stage, pod)));
-        return nothing;
+        return noFailures;
       }
       for (const pod of pods) {
         await deletePod(stage, pod);
         await stage.settle();
       }
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'monitors paused',
     about:
       'SIGSTOP to the process of a container and SIGCONT after 1 s, for every monitor in turn: requests wait',
-    takesMonitors: true,
-    onlyOnOwn: true,
+    stopsMonitors: true,
+    localOnly: true,
     async run(stage) {
       for (const pod of stage.readyPods()) await stopFor(pod, 1000);
-      return nothing;
+      return noFailures;
     },
   },
   {
     name: 'monitor stopped',
     about: 'SIGSTOP to the process of a container; SIGCONT after 15 s (full: 30 s)',
-    takesMonitors: true,
-    onlyOnOwn: true,
+    stopsMonitors: true,
+    localOnly: true,
     async run(stage, length) {
       const [pod] = stage.readyPods();
       if (pod === undefined) throw new Error('there is no ready monitor');
@@ -71,9 +71,9 @@ async function stopFor({ metadata }: Pod, forMs: number): Promise<void> {
 
 /** Deletes a pod with its usual grace period, and waits until its replacement is ready. */
 export async function deletePod(stage: Stage, { metadata }: Pod): Promise<void> {
-  await stage.ground.cluster.kubectl('delete', 'pod', '-n', stage.ground.namespace, metadata.name);
+  await stage.fixture.cluster.kubectl('delete', 'pod', '-n', stage.fixture.namespace, metadata.name);
   await stage.until(`${metadata.name} to be back`, async () =>
-    stage.ground.pods.some(
+    stage.fixture.pods.some(
       (pod) => pod.metadata.name === metadata.name && pod.metadata.uid !== metadata.uid && isReady(pod),
     ),
   );

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Allowed, type Fault, nothing } from './fault.ts';
+import { type Allowed, type Fault, noFailures } from './fault.ts';
 import type { Stage } from './stage.ts';
 
 /** The deadline for the Service to stop using a node that is cut off. */
@@ -8,25 +8,25 @@ const goneLimitMs = 15_000;
 /** Kubernetes itself removes the pods of such a node from Services after 50 s. */
 const fullMs = 60_000;
 
-export const faultsOfNodes: readonly Fault[] = [
+export const nodeFaults: readonly Fault[] = [
   {
     name: 'kubelet restarted',
     about: 'on one node (full: on each node in turn)',
-    onlyOnOwn: true,
-    async run({ ground: { ownCluster: cluster } }, length) {
+    localOnly: true,
+    async run({ fixture: { localCluster: cluster } }, length) {
       for (const { name } of length === 'full' ? cluster.nodes : cluster.nodes.slice(0, 1)) {
         await cluster.restartKubelet(name);
         await sleep(5000);
       }
-      return nothing;
+      return noFailures;
     },
   },
   ...['node-1', 'node-2', 'node-3'].map(
     (node): Fault => ({
       name: `${node} cut off`,
       about: 'the node has no network for 25 s (full: 60 s)',
-      takesMonitors: true,
-      onlyOnOwn: true,
+      stopsMonitors: true,
+      localOnly: true,
       ...(node === 'node-2' ? {} : { only: 'full' }),
       run: (stage, length) => cutOff(stage, node, () => sleep(length === 'full' ? fullMs : 25_000)),
     }),
@@ -35,17 +35,17 @@ export const faultsOfNodes: readonly Fault[] = [
     name: 'upgrade while a node is down',
     about:
       '`helm upgrade` with a new annotation for all monitor pods while a node has no network; the last monitor of a group waits until the node is back',
-    takesMonitors: true,
-    onlyOnOwn: true,
+    stopsMonitors: true,
+    localOnly: true,
     only: 'full',
     run: (stage) => upgradeWithout(stage, 'node-2'),
   },
   {
     name: 'node drained',
     about: '`kubectl drain`, then `uncordon`',
-    takesMonitors: true,
-    onlyOnOwn: true,
-    async run({ ground: { ownCluster: cluster } }) {
+    stopsMonitors: true,
+    localOnly: true,
+    async run({ fixture: { localCluster: cluster } }) {
       const node = 'node-3';
       try {
         await cluster.kubectl(
@@ -58,7 +58,7 @@ export const faultsOfNodes: readonly Fault[] = [
       } finally {
         await cluster.kubectl('uncordon', node);
       }
-      return nothing;
+      return noFailures;
     },
   },
 ];
@@ -68,7 +68,7 @@ export const faultsOfNodes: readonly Fault[] = [
  * whose kube-proxy may take 30 s to receive updates again.
  */
 async function cutOff(stage: Stage, node: string, during: () => Promise<void>): Promise<Allowed> {
-  const { ownCluster: cluster } = stage.ground;
+  const { localCluster: cluster } = stage.fixture;
   const names = cluster.nodes.map(({ name }) => name);
   await cluster.reachServicesThrough(names[(names.indexOf(node) + 1) % names.length] ?? node);
   const share = stage.shareOf(node);
@@ -82,20 +82,20 @@ async function cutOff(stage: Stage, node: string, during: () => Promise<void>): 
 }
 
 async function upgradeWithout(stage: Stage, node: string): Promise<Allowed> {
-  const { ground } = stage;
+  const { fixture } = stage;
   const changed = new Date().toISOString();
   const halved = Object.keys(stage.state.groups).filter((group) =>
-    ground.podsOf(group).some(({ spec }) => spec.nodeName === node),
+    fixture.podsOf(group).some(({ spec }) => spec.nodeName === node),
   );
   const allowed = await cutOff(stage, node, async () => {
     // Otherwise Kubernetes may schedule the upgrade Job on this node.
     await stage.until(
       'Kubernetes to notice',
-      async () => !(await ground.ownCluster.readyNodes()).includes(node),
+      async () => !(await fixture.localCluster.readyNodes()).includes(node),
     );
     // No --wait, because the operator pod on this node is not ready either.
     await stage.upgrade({ podAnnotations: { 'example.net/changed': changed } }, []);
-    await stage.untilTold(halved, 'Progressing', /replaces the next pod when .* serves again/);
+    await stage.untilCondition(halved, 'Progressing', /replaces the next pod when .* serves again/);
   });
   await stage.untilAllPods(
     'have the annotation',

@@ -5,16 +5,16 @@ import { chartFolder, type Values } from '../../chart/helm.ts';
 import type { SampledMonitor } from '../../distributed/testing/sampler.ts';
 import type { Cluster } from '../cluster.ts';
 import { imageValues } from '../image-name.ts';
-import type { ProvingCluster, ProvingNode } from '../proving-cluster.ts';
+import type { TestCluster, TestNode } from '../test-cluster.ts';
+import { raisePriority } from './cpu-scheduling.ts';
 import { inventory } from './inventory.ts';
 import { openCluster } from './open-cluster.ts';
-import { goFirst } from './priority.ts';
 
 /** Name of the chart's release. */
 const releaseName = 'tm';
 const monitorPort = 8080;
-const patienceMs = 2000;
-const lookEveryMs = 300;
+const requestTimeoutMs = 2000;
+const checkIntervalMs = 300;
 const noPods = 'no-new-pods';
 
 /** Polling intervals and timeout of the simulated CDN, in ms. */
@@ -24,7 +24,7 @@ export const intervals = { health: 1000, stat: 5000, peers: 1000, trafficOps: 50
  * The deadline for all monitors to report that a cache failed or recovered: one poll interval, the poll
  * timeout, two peer intervals (within and between groups) and processing time.
  */
-export const boundMs = intervals.health + intervals.timeout + 2 * intervals.peers + 500;
+export const detectionLimitMs = intervals.health + intervals.timeout + 2 * intervals.peers + 500;
 
 export interface Pod extends KubeObject {
   readonly spec: { readonly nodeName?: string; readonly containers?: readonly { readonly image: string }[] };
@@ -43,8 +43,8 @@ export interface GroupsView {
 }
 
 /** The cluster with a simulated CDN that its pods can reach, and with the operator. */
-export class CdnGround {
-  readonly cluster: ProvingCluster;
+export class CdnFixture {
+  readonly cluster: TestCluster;
   readonly cdn: SimulatedCdn;
   /** The objects that existed before the test. */
   inventoryBefore: readonly string[] = [];
@@ -53,7 +53,7 @@ export class CdnGround {
   #looking: Promise<void> = Promise.resolve();
   #installBeganMs = 0;
 
-  private constructor(cluster: ProvingCluster, cdn: SimulatedCdn) {
+  private constructor(cluster: TestCluster, cdn: SimulatedCdn) {
     this.cluster = cluster;
     this.cdn = cdn;
   }
@@ -62,9 +62,9 @@ export class CdnGround {
   static async open(
     size: { readonly edges: number; readonly cachegroups: number },
     more: Values = {},
-  ): Promise<CdnGround> {
+  ): Promise<CdnFixture> {
     const cluster = await openCluster();
-    goFirst();
+    raisePriority();
     let cdn: SimulatedCdn | null = null;
     try {
       cdn = await SimulatedCdn.start({
@@ -75,10 +75,10 @@ export class CdnGround {
           profile: { connectionTimeoutMs: intervals.timeout, thresholds: { loadavg: '25.0' } },
         },
       });
-      const ground = new CdnGround(cluster, cdn);
-      await ground.#prepare(more);
-      ground.#looking = ground.#watchPods();
-      return ground;
+      const fixture = new CdnFixture(cluster, cdn);
+      await fixture.#prepare(more);
+      fixture.#looking = fixture.#watchPods();
+      return fixture;
     } catch (error) {
       await cdn?.close();
       await cluster.close();
@@ -98,9 +98,9 @@ export class CdnGround {
   }
 
   /** The local cluster, for node and control plane faults. Throws on an external cluster. */
-  get ownCluster(): Cluster {
-    const { own } = this.cluster;
-    if (own === null) throw new Error('this is done to a cluster of our own only, and this one was found');
+  get localCluster(): Cluster {
+    const { local: own } = this.cluster;
+    if (own === null) throw new Error('this step needs a local cluster, not an external one');
     return own;
   }
 
@@ -167,7 +167,7 @@ export class CdnGround {
   }
 
   /** Creates or updates a group, with its pods pinned to `node` if one is given. */
-  async applyGroup(name: string, node: ProvingNode | undefined, location: CachegroupName): Promise<void> {
+  async applyGroup(name: string, node: TestNode | undefined, location: CachegroupName): Promise<void> {
     const placed = node === undefined ? {} : { nodeSelector: { 'kubernetes.io/hostname': node.hostname } };
     await this.cluster.admin.apply(`${this.#groups}/${name}`, {
       apiVersion: 'trafficcontrol.cdn/v1alpha1',
@@ -205,7 +205,7 @@ export class CdnGround {
   askPod(name: string, where: string): Promise<TextAnswer> {
     const address = this.#pods.get(name)?.status.podIP;
     if (address === undefined) throw new Error(`pod ${name} has no address`);
-    return this.cluster.reachPod({ name, address }, monitorPort)(where, patienceMs);
+    return this.cluster.reachPod({ name, address }, monitorPort)(where, requestTimeoutMs);
   }
 
   /**
@@ -215,7 +215,7 @@ export class CdnGround {
   async refuseNewPods(): Promise<() => Promise<void>> {
     const quotas = `${this.#core}/resourcequotas`;
     await this.cluster.admin.create(quotas, { metadata: { name: noPods }, spec: { hard: { pods: '0' } } });
-    await this.cluster.until('the quota to be in force', async () => {
+    await this.cluster.until('the quota to take effect', async () => {
       const quota = await this.cluster.admin.get(`${quotas}/${noPods}`);
       const { hard, used } = (quota?.['status'] ?? {}) as { hard?: Values; used?: Values };
       return hard?.['pods'] === '0' && used?.['pods'] !== undefined;
@@ -262,7 +262,7 @@ export class CdnGround {
       } catch {
         // The API server is down: keep the last known pods, as routers do.
       }
-      await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+      await new Promise((resolve) => setTimeout(resolve, checkIntervalMs));
     }
   }
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { monitorName } from '../../../../common/ids.ts';
 import type { WorldMonitor } from '../../../../sim/world-parts.ts';
-import { type Fault, nothing } from './fault.ts';
+import { type Fault, noFailures } from './fault.ts';
 import { SingleMonitors } from './single-monitors.ts';
 import type { Stage } from './stage.ts';
 import { TrafficRouter } from './traffic-router.ts';
@@ -17,10 +17,10 @@ const stepMs = { short: 1500, full: 10_000 };
 export const migration: Fault = {
   name: 'migration, and back',
   about:
-    'routers change from two monitors that poll everything to the Service, and back, step by step as in [migrate.md](migrate.md); here the requests go to the monitors that the routers use at that time',
-  onlyOnOwn: true,
+    'routers move from two standalone monitors to the Service and back, as in [migrate.md](../../docs/migrate.md); requests go to the monitors that the routers currently use',
+  localOnly: true,
   async run(stage, length) {
-    const { cdn, cluster } = stage.ground;
+    const { cdn, cluster } = stage.fixture;
     const before = cdn.world.monitors;
     const service = await recordOfService(stage);
     const old = await SingleMonitors.prepare(cdn.trafficOps, cluster.hostAddress, service.cachegroup);
@@ -56,7 +56,9 @@ export const migration: Fault = {
       first.configure({ bootstrap: [addressOf(service)], isLocal: true });
       await step();
       await takeSnapshot([...old.records, service]);
-      await stage.until('the old monitors to hear the Service', () => old.hear(service.name));
+      await stage.until('the old monitors to receive states from the Service', () =>
+        old.receivesFrom(service.name),
+      );
       others.configure({ bootstrap: [addressOf(service)], isLocal: false });
       await takeSnapshot([...withStatus('OFFLINE', old.records), service]);
       await old.stop();
@@ -76,7 +78,7 @@ export const migration: Fault = {
       await old.close();
       await cdn.relay({ monitors: before });
     }
-    return nothing;
+    return noFailures;
   },
 };
 
@@ -88,7 +90,7 @@ const withStatus = (status: string, monitors: readonly WorldMonitor[]): readonly
 /** The server record in Traffic Ops for the routers' Service. */
 async function recordOfService(stage: Stage): Promise<WorldMonitor> {
   const address = await stage.routerServiceAddress();
-  const [place] = stage.ground.cdn.world.cachegroups;
+  const [place] = stage.fixture.cdn.world.cachegroups;
   if (place === undefined) throw new Error('the CDN has no cachegroup');
   return {
     name: monitorName('traffic-monitor'),

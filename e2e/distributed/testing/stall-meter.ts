@@ -1,10 +1,10 @@
-const LOOK_EVERY_MS = 50;
+const CHECK_INTERVAL_MS = 50;
 
 /**
  * Measures event loop stalls of this process. Simulated caches do not answer during a stall, so failures in
  * that time are not the monitors' fault.
  */
-export class HoldUps {
+export class StallMeter {
   #lastMs = performance.now();
   #longestMs = 0;
   #endedMs = Number.NEGATIVE_INFINITY;
@@ -14,7 +14,7 @@ export class HoldUps {
   /** @param toleratedMs the longest stall that cannot make a poll fail */
   constructor(toleratedMs: number) {
     this.#toleratedMs = toleratedMs;
-    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+    this.#timer = setInterval(() => this.#look(), CHECK_INTERVAL_MS);
   }
 
   stop(): void {
@@ -40,7 +40,7 @@ export class HoldUps {
 
   #look(): void {
     const nowMs = performance.now();
-    const lateMs = nowMs - this.#lastMs - LOOK_EVERY_MS;
+    const lateMs = nowMs - this.#lastMs - CHECK_INTERVAL_MS;
     this.#lastMs = nowMs;
     this.#longestMs = Math.max(this.#longestMs, lateMs);
     if (lateMs > this.#toleratedMs) this.#endedMs = nowMs;

@@ -5,21 +5,21 @@ import type { KubernetesVersion } from '../../tools/programs.ts';
 import { Cluster } from '../cluster.ts';
 import { imageValues } from '../image-name.ts';
 import { programArchive, programImage } from '../program-image.ts';
-import type { Asking, ClusterImage, ProvingCluster, ProvingNode } from '../proving-cluster.ts';
+import type { ClusterImage, HttpGet, TestCluster, TestNode } from '../test-cluster.ts';
 
 const nextTag = 'e2e-next';
 const restricted = { 'pod-security.kubernetes.io/enforce': 'restricted' };
 
 /** The three-node cluster that the tests start on this host. */
-export class OwnCluster implements ProvingCluster {
-  readonly own: Cluster;
+export class LocalCluster implements TestCluster {
+  readonly local: Cluster;
   readonly namespace = 'cdn';
   readonly image: ClusterImage = { name: programImage, pullPolicy: 'Never', pullSecrets: [] };
   readonly needsDefinition = true;
   readonly helm: Helm;
 
   private constructor(cluster: Cluster) {
-    this.own = cluster;
+    this.local = cluster;
     this.helm = new Helm(cluster.tools.helm, cluster.kubeconfigFile);
   }
 
@@ -27,24 +27,24 @@ export class OwnCluster implements ProvingCluster {
    * @param version the Kubernetes version; defaults to the newest
    * @param archive the image archive; defaults to a build of the current sources
    */
-  static async open(version?: KubernetesVersion, archive?: string): Promise<OwnCluster> {
-    return new OwnCluster(await Cluster.up([archive ?? (await programArchive())], version));
+  static async open(version?: KubernetesVersion, archive?: string): Promise<LocalCluster> {
+    return new LocalCluster(await Cluster.up([archive ?? (await programArchive())], version));
   }
 
   get hostAddress(): string {
-    return this.own.hostAddress;
+    return this.local.hostAddress;
   }
 
-  get nodes(): readonly ProvingNode[] {
-    return this.own.nodes.map(({ name }) => ({ name, hostname: name }));
+  get nodes(): readonly TestNode[] {
+    return this.local.nodes.map(({ name }) => ({ name, hostname: name }));
   }
 
   get admin(): Rest {
-    return this.own.admin;
+    return this.local.admin;
   }
 
   kubectl(...args: readonly string[]): Promise<string> {
-    return this.own.kubectl(...args);
+    return this.local.kubectl(...args);
   }
 
   async createNamespace(): Promise<void> {
@@ -52,12 +52,12 @@ export class OwnCluster implements ProvingCluster {
   }
 
   /** Direct requests: this machine has routes to pods. */
-  reachPod({ address }: { readonly address: string }, port: number): Asking {
+  reachPod({ address }: { readonly address: string }, port: number): HttpGet {
     return (path, timeoutMs) => ask({ host: address, port, path, timeoutMs });
   }
 
   /** Goes through a node's kube-proxy, with a new connection for each request. */
-  async reachService(name: string, port: number): Promise<Asking | null> {
+  async reachService(name: string, port: number): Promise<HttpGet | null> {
     const service = await this.admin.get(`/api/v1/namespaces/${this.namespace}/services/${name}`);
     const host = (service?.['spec'] as { readonly clusterIP?: string } | undefined)?.clusterIP;
     return host === undefined ? null : (path, timeoutMs) => ask({ host, port, path, timeoutMs });
@@ -65,20 +65,20 @@ export class OwnCluster implements ProvingCluster {
 
   async nextImage(): Promise<string> {
     const next = `${imageValues(programImage).repository}:${nextTag}`;
-    await this.own.tagImage(programImage, next);
+    await this.local.tagImage(programImage, next);
     return next;
   }
 
-  async isWhole(): Promise<boolean> {
-    return (await this.own.readyNodes()).length >= this.own.nodes.length;
+  async allNodesReady(): Promise<boolean> {
+    return (await this.local.readyNodes()).length >= this.local.nodes.length;
   }
 
-  until(what: string, check: () => Promise<boolean>, limitMs?: number): Promise<void> {
-    return this.own.until(what, check, limitMs);
+  until(what: string, check: () => Promise<boolean>, timeoutMs?: number): Promise<void> {
+    return this.local.until(what, check, timeoutMs);
   }
 
   async close(): Promise<void> {
     this.helm.close();
-    await this.own.down();
+    await this.local.down();
   }
 }
