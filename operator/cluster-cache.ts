@@ -10,11 +10,11 @@ export interface WorldHandlers {
   readonly onGroup: (change: Change<TrafficMonitorGroup>) => void;
   readonly onLease: (change: Change<Lease>) => void;
   readonly onPod: (change: Change<PodObject>) => void;
-  /** For all other objects that the operator applies. */
+  /** Called for all other objects that the operator applies. */
   readonly onApplied: (kind: string, change: Change<KubeObject>) => void;
 }
 
-/** Selects the objects that the operator has made. */
+/** Selects the objects that the operator created. */
 export const OURS = `app.kubernetes.io/managed-by=${FIELD_MANAGER}`;
 
 /** Finds objects by the uid of the group that owns them. */
@@ -24,13 +24,13 @@ const indexers = {
     (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
 };
 
-/** What the operator watches in its namespace: all groups, and all objects with its label. */
+/** The watched objects of the operator's namespace: all groups, and all objects with the operator's label. */
 export class ClusterCache {
   readonly groups: Store<TrafficMonitorGroup>;
   readonly pods: Store<PodObject>;
   readonly #applied: ReadonlyMap<string, Store<KubeObject>>;
 
-  /** Has to be called before the informers start. */
+  /** Must be called before the informers start. */
   constructor(informers: Informers, namespace: string, handlers: WorldHandlers) {
     const everything = { namespace };
     const ours = { namespace, labelSelector: OURS };
@@ -65,7 +65,7 @@ export class ClusterCache {
     return store;
   }
 
-  /** The objects of a kind that belong to one group, by its uid. */
+  /** Returns the objects of a kind that the group with this uid owns. */
   ownedBy(uid: string, kind: string): Stored<KubeObject>[] {
     return this.storeOf(kind).find(OWNER, uid);
   }

@@ -11,7 +11,7 @@ import type { OperatorMetrics } from './serve/metrics.ts';
 
 const RECONCILE_TIMEOUT_MS = 60_000;
 
-/** The monitors of a group report one after the other. The status waits this long for more reports: ms. */
+/** The monitors of a group report one after another, so a status update waits this long for more reports. */
 const HEARD_MS = 500;
 
 export type Queues = Pick<OperatorContext, 'cdnQueue' | 'cdnObjectsQueue' | 'groupQueue' | 'statusQueue'>;

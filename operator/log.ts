@@ -2,9 +2,9 @@ import type { Log } from '../common/log.ts';
 
 /** A log whose lines name the part of the program and the object that they are about. */
 export interface OperatorLog extends Log {
-  /** For messages of one part of the program. */
+  /** Returns a log for one component of the program. */
   of(component: string): OperatorLog;
-  /** For messages about one object. @param key `namespace/name` */
+  /** Returns a log for one object, whose key is `namespace/name`. */
   about(kind: string, key: string): OperatorLog;
 }
 

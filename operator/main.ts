@@ -59,7 +59,8 @@ async function main(args: readonly string[]): Promise<void> {
     credentials,
     userAgent: `traffic-monitor-operator/${version}`,
     log,
-    // Another operator may lead now, so what this one knows is outdated. Kubernetes restarts it as a standby.
+    // Another operator may be leading now, so this one's state is outdated. Kubernetes restarts it as a
+    // standby.
     onLost: (reason) => {
       log.error(`leadership lost: ${reason}; exiting, to restart as a standby`);
       process.exit(1);

@@ -34,28 +34,28 @@ export interface OperatorOptions {
   readonly credentials: Credentials;
   readonly userAgent: string;
   readonly log: OperatorLog;
-  /** This process has lost the leadership and has to end. */
+  /** Called when this process has lost the leadership and must exit. */
   readonly onLost: (reason: string) => void;
 }
 
 /**
- * Limits of requests to the API server. Normally the number of workers bounds the load; these limits are for
- * faults that would send requests without end. Status and events have a limit of their own, so that monitors
- * never wait for them.
+ * Rate limits for the API server. Normally the number of workers bounds the load; these limits stop runaway
+ * requests. Status and events have their own limit, so that monitors never wait for them.
  */
 const WORK_LIMIT = { perSecond: 300, atOnce: 300 };
 const TELLING_LIMIT = { perSecond: 50, atOnce: 50 };
 
-/** A change to an object of these kinds may change who polls what. Others concern their group only. */
+/**
+ * A change to an object of these kinds may change the assignment. Other kinds affect only their own group.
+ */
 const PLANNED_ON: ReadonlySet<string> = new Set([PODS.kind, CONFIG_MAPS.kind, 'StatefulSet']);
 
-/** How often to look for monitors that have stopped renewing their Lease: ms. */
+/** The interval of the check for monitors that have stopped renewing their Lease. */
 const PULSE_MS = 500;
 
 /**
- * One operator process. It watches from the start, so that a standby knows everything when it is elected.
- * Only the leader decides and writes, with one exception: every operator takes dead monitors out of the
- * routers' Service.
+ * One operator process. It watches from the start, so that a standby has a full cache when it is elected.
+ * Only the leader decides and writes, except that every operator runs `DeadMonitors` and `NamespaceDeletion`.
  */
 export class Operator {
   readonly #options: OperatorOptions;
@@ -73,7 +73,7 @@ export class Operator {
   readonly #namespaceEnd: NamespaceEnd;
   readonly #server: OperatorServer;
   readonly #liveness: Liveness;
-  /** Members that were live at the last pulse. */
+  /** Members that were live at the last tick. */
   readonly #live = new Set<string>();
   /** Kept while another operator leads, so that a group that dies meanwhile is known as dead. */
   readonly #firstSeen = new FirstSeen();
@@ -167,7 +167,7 @@ export class Operator {
     this.#pulse = setInterval(() => this.#beat(), PULSE_MS);
   }
 
-  /** Ends the work under way, then gives the leadership back. */
+  /** Ends the work in progress, then releases the leadership. */
   async stop(): Promise<void> {
     if (this.#pulse !== null) clearInterval(this.#pulse);
     this.#namespaceEnd.stop();
@@ -229,8 +229,8 @@ export class Operator {
     const { object } = change;
     const { uid, name } = object.metadata;
     if (change.type === 'modified' && isSameWish(change.previous, object)) {
-      // Only the status has changed, which the operator writes itself: acting on that would never end. But
-      // somebody else may have written it, so it is checked.
+      // Only the status has changed. The operator writes it itself, so a full reconcile would loop forever.
+      // It is still checked, in case another client wrote it.
       if (this.#looksAfter(object.spec.cdn)) this.#leading?.context.statusQueue.add(this.#keyOf(name));
       return;
     }
@@ -253,10 +253,10 @@ export class Operator {
     const { name, labels } = object.metadata;
     const group = labels?.[GROUP_LABEL];
     if (group === undefined) return;
-    // It was created while the group was scaled down: nothing else would have it removed.
+    // The Lease was created during a scale-down, and nothing else would trigger its removal.
     if (type === 'added' && !this.#isMember(object)) this.#touchOwner(object, LEASES.kind);
     if (type === 'deleted') {
-      // Somebody may have deleted the Lease of a live monitor. Without renewals it counts as dead later.
+      // The Lease of a live monitor may have been deleted by hand. Without renewals it will count as dead.
       if (!this.#isMember(object)) this.#forget(name);
       this.#onApplied(LEASES.kind, { type, object });
       return;
@@ -295,7 +295,7 @@ export class Operator {
     }
   }
 
-  /** Whether the group of a Lease still has this member: groups are deleted, and scaled down. */
+  /** Returns false if the Lease's group was deleted, or scaled down below this member. */
   #isMember({ metadata }: Stored<Lease>): boolean {
     const { group, ordinal } = memberOf(metadata.name);
     const resource = this.#world.groups.get(this.#keyOf(group));
@@ -348,7 +348,7 @@ const electionTiming = (leaseMs: number): ElectionTiming => ({
   retryMs: Math.min(1500, Math.round(0.15 * leaseMs)),
 });
 
-/** Whether only the status or other metadata of a group has changed, not what is asked for. */
+/** Returns true if only the status or irrelevant metadata of a group has changed. */
 const isSameWish = (one: Stored<TrafficMonitorGroup>, other: Stored<TrafficMonitorGroup>): boolean =>
   isDeepStrictEqual(wishOf(one), wishOf(other));
 

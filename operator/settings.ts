@@ -7,20 +7,22 @@ import { dnsLabel } from './resources/names.ts';
 export interface OperatorSettings {
   /** The only namespace that it works in. */
   readonly namespace: string;
-  /** The CDN whose groups it manages; null: all CDNs in the namespace. */
+  /** The CDN whose groups it manages, or null for all CDNs in the namespace. */
   readonly cdn: string | null;
   /** Name of this process in leader elections. */
   readonly identity: string;
   readonly leaseName: string;
-  /** Lease of the leader in the first releases: nobody else leads while it is held. null: there is none. */
+  /**
+   * The leader's Lease in the first releases, or null. This process does not lead while that Lease is held.
+   */
   readonly formerLeaseName: string | null;
   /** Another operator leads after this long without a renewal by the leader. */
   readonly leaderLeaseMs: number;
   /** A monitor that has not renewed its Lease for this long counts as dead. */
   readonly monitorLeaseMs: number;
-  /** The Lease of the leader is deleted with this service account; null: it stays. */
+  /** The service account that owns the leader's Lease, or null if the Lease has no owner. */
   readonly serviceAccount: string | null;
-  /** For groups that name no image of their own. */
+  /** The image for groups that set none. */
   readonly image: string;
   readonly imagePullPolicy: GroupPlan['imagePullPolicy'];
   readonly imagePullSecrets: readonly string[];
@@ -28,16 +30,16 @@ export interface OperatorSettings {
   /** Labels of all objects and pods that it creates, e.g. for cost reports. */
   readonly commonLabels: Readonly<Record<string, string>>;
   readonly trafficOps: DefaultTrafficOps;
-  /** Where the credentials of groups with their own Traffic Ops may be sent. */
+  /** The URLs that may receive credentials, for groups with their own Traffic Ops. */
   readonly allowedUrls: readonly AllowedUrl[];
-  /** How long to hold back a snapshot that lacks many of the caches in force; 0: not at all. */
+  /** The time to hold back a snapshot that drops many caches. 0 disables the check. */
   readonly snapshotShrinkHoldMs: number;
-  /** Limit of one answer of Traffic Ops, for the operator and its monitors; absent: the default. */
+  /** Maximum size of a Traffic Ops response, for the operator and its monitors. Absent for the default. */
   readonly trafficOpsMaxBytes?: number;
-  /** The Service for routers; null: there is none. */
+  /** The Service for routers, or null for none. */
   readonly routerService: ServiceParameters | null;
   readonly networkPolicy: boolean;
-  /** Other clients that may connect to monitors with a NetworkPolicy; empty: all clients may. */
+  /** Other clients that the NetworkPolicy allows to connect to monitors. If empty, all may. */
   readonly networkPolicySources: NonNullable<GroupPlan['networkPolicySources']>;
   /** Address for health, readiness and metrics. */
   readonly listen: ListenAddress;
@@ -49,7 +51,7 @@ export interface DefaultTrafficOps {
   readonly url: string;
   readonly secretName: string;
   readonly insecure: boolean;
-  /** ConfigMap with the key `ca.crt`; null: the certificates of the image. */
+  /** A ConfigMap with the key `ca.crt`, or null to use the image's certificates. */
   readonly caConfigMap: string | null;
 }
 
@@ -134,7 +136,7 @@ function userOf(value: string): number | null {
   throw new Error(`MONITOR_RUN_AS_USER is "${value}": it has to be a user ID above 0, or none`);
 }
 
-/** undefined: it is no JSON. */
+/** Returns undefined for invalid JSON. */
 function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -180,7 +182,7 @@ function serviceOf(text: string): ServiceParameters | null {
   return { type: 'ClusterIP', ...value };
 }
 
-/** Anybody who may read ConfigMaps or pods sees the URL, so it must not contain a password. */
+/** Anyone who may read ConfigMaps or pods sees the URL, so it must not contain a password. */
 function urlOf(text: string): string {
   const url = URL.parse(text);
   if (url !== null && (url.username !== '' || url.password !== ''))

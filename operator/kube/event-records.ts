@@ -1,6 +1,6 @@
 import { microTime, type ObjectMeta } from '../../common/kube/objects.ts';
 
-/** Which object an event is about. */
+/** The object that an event is about. */
 export interface EventSubject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -11,11 +11,11 @@ export interface EventSubject {
 
 export interface EventFacts {
   readonly type: 'Normal' | 'Warning';
-  /** One word in CamelCase: why. The same as the reason of the condition that changed. */
+  /** One word in CamelCase: the reason of the condition that changed. */
   readonly reason: string;
   /** One word in CamelCase: what was done, or what failed. */
   readonly action: string;
-  /** For people. The API server accepts at most 1024 bytes. */
+  /** Human-readable. The API server accepts at most 1024 bytes. */
   readonly note: string;
 }
 
@@ -40,7 +40,7 @@ export interface EventSeries {
 }
 
 export interface Reporter {
-  /** As `domain/name`. */
+  /** Format: `domain/name`. */
   readonly controller: string;
   /** Name of the process's pod. */
   readonly instance: string;
@@ -53,9 +53,9 @@ export const eventKey = (subject: EventSubject, { type, reason, action, note }: 
   JSON.stringify([subject.uid, subject.kind, subject.namespace, subject.name, type, reason, action, note]);
 
 /**
- * The event when it happens for the first time.
+ * Builds the first occurrence of an event.
  *
- * @param timeMs since 1970
+ * @param timeMs since the epoch
  * @param number distinguishes events of the same object at the same time
  */
 export function firstEvent(

@@ -34,23 +34,23 @@ interface Series {
   event: KubeEvent;
   count: number;
   lastMs: number;
-  /** The count that the API server has; 0: it does not have the event. */
+  /** The count stored in the API server, or 0 if the event is not stored yet. */
   writtenCount: number;
-  /** Whether it is in the queue of writes. */
+  /** True while it is queued for writing. */
   isWaiting: boolean;
 }
 
-/** How often repeats are written: ms. An event that has not repeated for `FORGET_MS` counts as a new one. */
+/** Repeats are written at this interval. An event that has not repeated for `FORGET_MS` counts as new. */
 const FLUSH_MS = 60_000;
 const FORGET_MS = 10 * 60_000;
 /** Maximum number of different events, so that a fault cannot fill memory and etcd with new ones. */
 const MAX_SERIES = 1000;
-/** How long `stop` waits for the last writes: ms. */
+/** Time that `stop` waits for the last writes. */
 const LAST_WRITES_MS = 3000;
 
 /**
- * Shows people what happened to an object: `kubectl describe`, `kubectl events`. Recording never waits and
- * never fails. If an event cannot be written, a warning is logged, and the next try follows within a minute.
+ * Records Kubernetes events, for `kubectl describe` and `kubectl events`. Recording never blocks or throws. A
+ * failed write is logged and retried within a minute.
  */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;

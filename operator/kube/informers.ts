@@ -12,7 +12,7 @@ export interface InformersOptions {
   readonly observer?: ReflectorObserver;
 }
 
-/** How one kind is watched. */
+/** The options for watching one kind. */
 export type Watched<T extends KubeObject> = Pick<
   ReflectorOptions<T>,
   'selection' | 'indexers' | 'onChange' | 'timing'
@@ -27,10 +27,10 @@ interface OneInformer {
   readonly size: () => number;
 }
 
-/** Longest pause between two tries: ms. Short, because the operator waits until it knows all kinds. */
+/** Kept short, because the operator does nothing until all kinds are synced. */
 const LONGEST_PAUSE_MS = 8000;
 
-/** Everything of the cluster that the operator keeps in memory: one reflector for each kind of object. */
+/** Keeps the watched objects in memory, with one reflector per kind. */
 export class Informers {
   readonly #options: InformersOptions;
   readonly #all: OneInformer[] = [];
@@ -58,22 +58,22 @@ export class Informers {
     for (const { reflector } of this.#all) reflector.start();
   }
 
-  /** Opens all watches again, because one was found to deliver nothing. */
+  /** Reopens all watches, after one was found to deliver nothing. */
   reopen(): void {
     for (const { reflector } of this.#all) reflector.reopen();
   }
 
-  /** Resolves when all kinds are known; never if the informers are stopped before. */
+  /** Resolves when all kinds are synced. Never resolves if the informers are stopped first. */
   async synced(): Promise<void> {
     await Promise.all(this.#all.map(({ reflector }) => reflector.synced));
   }
 
-  /** The kinds that are not known yet. */
+  /** The kinds that are not synced yet. */
   get missing(): string[] {
     return this.#all.filter(({ reflector }) => !reflector.isSynced).map(({ kind }) => kind);
   }
 
-  /** For metrics. */
+  /** The state of each watch, for metrics. */
   get watched(): WatchedKind[] {
     return this.#all.map(({ kind, reflector, size }) => ({
       kind,

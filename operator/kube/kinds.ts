@@ -39,7 +39,7 @@ export const PODS: ResourceKind<PodObject> = {
   scope: 'namespaced',
 };
 
-/** What the operator reads of a pod. */
+/** The fields of a pod that the operator reads. */
 export interface PodObject extends KubeObject {
   readonly spec?: { readonly nodeName?: string };
   readonly status?: {

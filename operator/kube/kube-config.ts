@@ -8,11 +8,11 @@ import { messageOf } from '../../common/message-of.ts';
 /** The cluster, our credentials for it, and our namespace. */
 export interface ClusterAccess {
   readonly credentials: Credentials;
-  /** Of the pod, or of the kubeconfig's context. */
+  /** The namespace of the pod, or of the kubeconfig's context. */
   readonly namespace: string;
 }
 
-/** How often tokens and certificates are read again: ms. The library caches tokens that a command makes. */
+/** Tokens and certificates are reread at this interval. The library caches tokens from exec plugins. */
 const REMEMBER_MS = 60_000;
 
 /**
@@ -131,7 +131,7 @@ function tlsOf({ ca, cert, key, servername, rejectUnauthorized }: RequestOptions
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 
-/** The old object if nothing in it has changed, because a new one would open new connections. */
+/** Returns the old object if nothing has changed, because a new one would open new connections. */
 function sameOr(old: TlsAccess, read: TlsAccess): TlsAccess {
   const text = (tls: TlsAccess) => JSON.stringify(tls);
   return text(old) === text(read) ? old : read;

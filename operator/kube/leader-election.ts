@@ -9,21 +9,21 @@ import { messageOf } from '../../common/message-of.ts';
 import { claimed, mayTake, type Observed, observe, released } from './lease-record.ts';
 
 export interface LeaderElectionOptions {
-  /** Without a rate limit, because a renewal must not wait for other calls. */
+  /** Must have no rate limit, because a renewal must not wait for other calls. */
   readonly api: KubeApi;
   readonly namespace: string;
-  /** Of the Lease. */
+  /** The name of the Lease. */
   readonly name: string;
-  /** Of the Lease in earlier releases: while somebody holds it, this process does not become the leader. */
+  /** The Lease's name in earlier releases. While that Lease is held, this process does not become leader. */
   readonly formerName?: string | null;
-  /** Of this process. It must be unique forever: no later process may have it either. */
+  /** Identifies this process. It must be unique forever: no later process may reuse it. */
   readonly identity: string;
   readonly log: Log;
-  /** Called when the Lease is created. Returns its owner: Kubernetes deletes both together; null: none. */
+  /** Returns the owner for a new Lease, or null for none. Kubernetes deletes the Lease with its owner. */
   readonly owner?: () => Promise<OwnerReference | null>;
   /** Called each time that this process becomes the leader. */
   readonly onElected: () => void;
-  /** Called when it loses the leadership, but not by `stop`. All work of a leader must end at once. */
+  /** Called when leadership is lost, except through `stop`. All of the leader's work must end immediately. */
   readonly onLost: (reason: string) => void;
   readonly timing?: Partial<ElectionTiming>;
   readonly clock?: Clock;
@@ -34,15 +34,17 @@ export interface LeaderElectionOptions {
 }
 
 export interface ElectionTiming {
-  /** How long others wait after the last renewal before they take over. */
+  /** Standbys take over this long after the last renewal. */
   readonly leaseMs: number;
-  /** How long the leader goes on without a renewal. Well below `leaseMs`: there must never be two leaders. */
+  /**
+   * The leader gives up after this long without a renewal. Well below `leaseMs`, so that there are never two.
+   */
   readonly renewMs: number;
-  /** Between two tries. */
+  /** The pause between two attempts. */
   readonly retryMs: number;
 }
 
-/** When a leader of an earlier release gives its Lease back, the other operator takes it within this time: ms. */
+/** If a leader of an earlier release releases its Lease, its standby acquires it within this time. */
 const TAKEN_AGAIN_MS = 5000;
 
 const TIMING: ElectionTiming = { leaseMs: 15_000, renewMs: 10_000, retryMs: 2000 };
@@ -57,7 +59,7 @@ export class LeaderElection {
   readonly #notices = new LogThrottle();
   #observed: Observed | null = null;
   #observedFormer: Observed | null = null;
-  /** When the last successful renewal began, which is before others saw it; null: not the leader. */
+  /** Start of the last successful renewal, which is before others saw it, or null if not the leader. */
   #renewedMs: number | null = null;
   #running: Promise<void> | null = null;
 
@@ -73,7 +75,7 @@ export class LeaderElection {
     return this.#renewedMs !== null && this.#clock.now() - this.#renewedMs < this.#timing.renewMs;
   }
 
-  /** The last known holder of the Lease; empty: nobody. */
+  /** The last known holder of the Lease, or empty if there is none. */
   get leader(): string {
     return this.#observed?.lease.spec?.holderIdentity ?? '';
   }
@@ -83,7 +85,7 @@ export class LeaderElection {
     this.#running = this.#run();
   }
 
-  /** Gives the Lease back, so that another process need not wait. First end all work of the leader. */
+  /** Releases the Lease, so that a standby need not wait. End all of the leader's work first. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#running;
@@ -103,12 +105,12 @@ export class LeaderElection {
   #pauseMs(): number {
     const { random = Math.random } = this.#options;
     const { retryMs } = this.#timing;
-    // Waiting processes must not all come at the same time.
+    // Jitter keeps the standbys from retrying in lockstep.
     if (this.#renewedMs === null) return retryMs * (1 + 0.2 * random());
     return Math.min(retryMs, this.#leftMs(this.#renewedMs));
   }
 
-  /** How long this process stays the leader without another renewal. */
+  /** Returns how long this process stays the leader without another renewal. */
   #leftMs(renewedMs: number): number {
     return Math.max(0, this.#timing.renewMs - (this.#clock.now() - renewedMs));
   }
@@ -144,13 +146,14 @@ export class LeaderElection {
   }
 
   /**
-   * Takes or renews the Lease if possible, and returns whether we hold it. @throws ApiError, UnreachableError
-   * if that is not known
+   * Acquires or renews the Lease if possible, and returns true if we hold it.
+   *
+   * @throws ApiError, UnreachableError if that is not known
    */
   async #claim(startMs: number): Promise<boolean> {
     const { api, namespace, name, identity } = this.#options;
     const last = this.#observed?.lease;
-    // The leader need not read the Lease before it renews it, unless somebody else has changed it.
+    // The leader need not read the Lease before renewing it, unless another process has changed it.
     if (this.#renewedMs !== null && last !== undefined && (await this.#renew(last))) return true;
     const isFormerFree = this.#renewedMs !== null || (await this.#isFormerFree());
     let lease: Stored<Lease>;
@@ -171,7 +174,10 @@ export class LeaderElection {
     return true;
   }
 
-  /** Whether nobody leads by the former Lease any more. Deletes it then, so that nobody has to wait for it again. */
+  /**
+   * Returns true if the former Lease has no holder, and then deletes it, so that later elections need not
+   * wait.
+   */
   async #isFormerFree(): Promise<boolean> {
     const { api, namespace, formerName: name = null, identity } = this.#options;
     if (name === null) return true;
@@ -194,7 +200,7 @@ export class LeaderElection {
     }
   }
 
-  /** Returns false if somebody else has changed or deleted the Lease. */
+  /** Returns false if another process has changed or deleted the Lease. */
   async #renew(last: Stored<Lease>): Promise<boolean> {
     try {
       await this.#write(last);

@@ -1,11 +1,11 @@
 import { type Lease, microTime, type Stored } from '../../common/kube/objects.ts';
 
-/** Decides who may hold a Lease. It never compares the clocks of two machines. Pure: time is an argument. */
+/** Pure rules for who may hold a Lease. They never compare the clocks of two machines. */
 
 /** A Lease as it was last seen. */
 export interface Observed {
   readonly lease: Stored<Lease>;
-  /** When it was first seen like this, by our own monotonic clock. */
+  /** The time when this version was first seen, on our own monotonic clock. */
   readonly sinceMs: number;
 }
 
@@ -16,8 +16,8 @@ export function observe(before: Observed | null, lease: Stored<Lease>, nowMs: nu
 }
 
 /**
- * Whether `identity` may take the Lease: only if nobody else holds it, or if its holder has not renewed it
- * for the duration that it names. This time counts from when we saw the last renewal.
+ * Returns true if no other process holds the Lease, or if its holder has not renewed it for the Lease's
+ * duration, counted from when we saw the last renewal.
  */
 export function mayTake({ lease, sinceMs }: Observed, identity: string, nowMs: number): boolean {
   const { holderIdentity = '', leaseDurationSeconds = 0 } = lease.spec ?? {};
@@ -32,7 +32,7 @@ export interface Claim {
   readonly timeMs: number;
 }
 
-/** The spec of a Lease that `identity` takes or renews. @param before null: there is none yet */
+/** The spec of a Lease that `identity` acquires or renews. `before` is null for a new Lease. */
 export function claimed(before: Lease['spec'] | null, claim: Claim): NonNullable<Lease['spec']> {
   const now = microTime(claim.timeMs);
   const isOurs = before?.holderIdentity === claim.identity;
@@ -46,7 +46,7 @@ export function claimed(before: Lease['spec'] | null, claim: Claim): NonNullable
   };
 }
 
-/** The spec of a Lease that is given back: anybody may take it at once. */
+/** The spec of a released Lease, which any process may acquire immediately. */
 export function released(before: Lease['spec'], timeMs: number): NonNullable<Lease['spec']> {
   return {
     ...before,

@@ -3,7 +3,6 @@ import { isNotFound } from '../../common/kube/api-error.ts';
 import type { KubeObject, OwnerReference } from '../../common/kube/objects.ts';
 import type { ResourceKind } from '../../common/kube/resource.ts';
 
-/** Longest time that an election waits for the answer: ms. */
 const DEADLINE_MS = 2000;
 
 const SERVICE_ACCOUNTS: ResourceKind<KubeObject> = {
@@ -14,8 +13,8 @@ const SERVICE_ACCOUNTS: ResourceKind<KubeObject> = {
 };
 
 /**
- * The service account of this process, as an owner. It exists as long as the installation; pods and
- * ReplicaSets do not. null: there is none, or its name is not known.
+ * Returns this process's service account as an owner, or null if it is unknown or does not exist. Unlike pods
+ * and ReplicaSets, it lasts as long as the installation.
  */
 export async function serviceAccountOwner(
   api: KubeApi,

@@ -16,8 +16,8 @@ const DEADLINE_MS = 3000;
 const SAYS_LITTLE = /^Unable to attach or mount volumes/;
 
 /**
- * The last warning of Kubernetes about an object, such as a Secret that does not exist; null: there is none, or
- * the operator may not read events.
+ * Returns the last warning event about an object, such as a missing Secret, or null if there is none or the
+ * operator may not read events.
  */
 export async function lastWarning(
   api: KubeApi,
@@ -37,7 +37,7 @@ export async function lastWarning(
       .filter((note) => note !== '' && !SAYS_LITTLE.test(note));
     return notes.at(-1) ?? null;
   } catch {
-    // The status does without it. What is wrong with the API server is reported elsewhere.
+    // The status can do without it. Problems with the API server are reported elsewhere.
     signal.throwIfAborted();
     return null;
   }

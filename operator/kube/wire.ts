@@ -1,6 +1,6 @@
 /**
- * A type of `@kubernetes/client-node` as the API server sends and accepts it in JSON: times are texts, and
- * names that are reserved words in JavaScript have no underscore in front (`_from` is `from`).
+ * A type of `@kubernetes/client-node` in its JSON form: times are strings, and names that are reserved words
+ * in JavaScript have no leading underscore (`_from` is `from`).
  */
 export type Wire<T> = T extends Date
   ? string

@@ -19,17 +19,17 @@ export interface CdnPlan {
   /** The document of each group that is not paused; the same object as before if nothing is new. */
   readonly documents: ReadonlyMap<GroupName, AssignmentDocument>;
   readonly plan: Plan;
-  /** Groups that are down long enough that others stand in for them. */
+  /** Groups that have been down long enough for others to take over. */
   readonly offDuty: ReadonlySet<GroupName>;
-  /** When to plan again at the latest: ms of the steady clock; null: only after a change. */
+  /** The latest time to plan again, on the monotonic clock, or null to wait for a change. */
   readonly wakeAtMs: number | null;
   readonly memory: PlanMemory;
 }
 
 /**
- * Pods that start get their addresses one after the other, and each revision rewrites the documents of all
- * groups. So new addresses wait this long for more of them (ms, and ms for each group), unless another change
- * makes a new revision anyway.
+ * Starting pods get their addresses one by one, and each revision rewrites the documents of all groups. So
+ * new addresses are batched for this long, plus `BATCH_PER_GROUP_MS` per group, unless another change creates
+ * a revision anyway.
  */
 const GATHER_MS = 1000;
 const GATHER_GROUP_MS = 20;
@@ -43,9 +43,9 @@ const PACE_GROUP_MS = 30;
 const UNPACED_GROUPS = 20;
 
 /**
- * Plans who polls what in one CDN, and the documents that say so. It starts from the newest document in
- * force, so that a new operator can go on where the last one stopped, even between two writes. All documents
- * of a revision have the same content; a change to any of them makes a new revision of all.
+ * Assigns the cachegroups of one CDN to its groups, and builds their assignment documents. It starts from the
+ * newest stored document, so that a new leader can continue even between two writes. All documents of a
+ * revision have the same content; a change to any of them creates a new revision of all.
  */
 export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPlan {
   const { groups, nowMs } = facts;
@@ -83,7 +83,7 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
       ...groups.map((group) => dutyChangesAtMs(livenessOf(group, onDuty.get(group.name)), group.times)),
     ]),
     memory: {
-      // A change that has to wait is not in force yet.
+      // A change that has to wait is not remembered as applied.
       ownership: isNew ? { ...step.next, revision } : memory.ownership,
       onDuty,
       newcomers,
@@ -97,7 +97,7 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
   };
 }
 
-/** Whether a group polls nothing any more, so that its monitors can be deleted. */
+/** Returns true if a group has nothing left to poll, so that its monitors can be deleted. */
 export function isReleased(group: GroupName, { memory }: CdnPlan): boolean {
   return ![...memory.ownership.owners.values()].some((owners) => owners.includes(group));
 }
@@ -111,7 +111,7 @@ export function problemsOf(group: GroupName, problems: readonly PlanProblem[]): 
   });
 }
 
-/** When a new revision may be made: ms of the steady clock; null: nothing is new. */
+/** Returns the earliest monotonic time for a new revision, or null if nothing has changed. */
 function releaseAtMs(
   news: News,
   heldSinceMs: number | null,
@@ -126,7 +126,7 @@ function releaseAtMs(
   return heldSinceMs === null ? nextMs : Math.max(nextMs, heldSinceMs + GATHER_MS + GATHER_GROUP_MS * length);
 }
 
-/** Whether the revision in force is written to all groups that are not paused. */
+/** Returns true if the current revision is written to all groups that are not paused. */
 function isWritten({ documents: told, ownership }: PlanMemory, { groups, documents }: PlanFacts): boolean {
   return groups.every(
     ({ name, state }) =>
@@ -134,7 +134,9 @@ function isWritten({ documents: told, ownership }: PlanMemory, { groups, documen
   );
 }
 
-/** Planning takes a quarter of a second with 200 groups, so the same input gives the last plan again. */
+/**
+ * Planning takes a quarter of a second with 200 groups, so the last plan is reused if the input is the same.
+ */
 function askedPlan(
   facts: PlanFacts,
   onDuty: ReadonlyMap<GroupName, boolean>,
@@ -166,7 +168,7 @@ function assignable(
   const polled = told?.groups.find((one) => one.name === name)?.cachegroups;
   const isKept = (cachegroup: CachegroupName): boolean =>
     polled?.includes(cachegroup) ?? owners.get(cachegroup)?.includes(name) ?? false;
-  // Cachegroups that it polls as a stand-in, or only until a handover ends, belong to the other group.
+  // Cachegroups that it polls during a failover, or only until a handover ends, belong to the other group.
   const lent = new Set([
     ...(told?.failovers ?? []).filter(({ standIn }) => standIn === name).map((one) => one.cachegroup),
     ...(told?.handovers ?? []).filter(({ from }) => from === name).map((one) => one.cachegroup),
@@ -181,15 +183,15 @@ function assignable(
 
 /**
  * If only paused groups could take a cachegroup, it stays with the group that polls it now: an exclusion or a
- * deletion waits until one of them is no longer paused. So does a new cachegroup, which nobody polls yet.
+ * deletion waits until one of them is resumed. A new cachegroup waits too, unpolled.
  */
 function withKept(plan: Plan, { owners }: Ownership, { groups, cachegroups }: PlanFacts): Plan {
   const paused = groups.filter(({ state }) => state === 'paused');
   const kept = new Map<CachegroupName, GroupName>();
   const waiting = new Set<CachegroupName>();
   if (paused.length === 0) return plan;
-  // Not the paused groups: if the document of one has the cachegroup, the plan gives it to that group
-  // already. The others do not know of it.
+  // Paused groups are left out. If the document of one has the cachegroup, the plan already gives it to that
+  // group; the others do not know the cachegroup.
   const takers = new Set(groups.filter(({ state }) => state !== 'paused').map(({ name }) => name));
   for (const { name } of cachegroups) {
     if (plan.owners.has(name) || paused.every(({ excludes }) => excludes.includes(name))) continue;

@@ -9,7 +9,7 @@ import type { PlanFacts } from './group-facts.ts';
 /** The content that all documents of one revision share. */
 export type SharedContent = Pick<AssignmentDocument, 'cdn' | 'groups' | 'handovers' | 'failovers'>;
 
-/** `addresses`: only addresses of members have changed; `failover`: a stand-in has to poll at once. */
+/** `addresses`: only members' addresses have changed. `failover`: a group must take over immediately. */
 export type News = 'none' | 'addresses' | 'assignment' | 'failover';
 
 export function sharedContent(facts: PlanFacts, plan: Plan, { owners, pending }: Ownership): SharedContent {
@@ -26,12 +26,12 @@ export function sharedContent(facts: PlanFacts, plan: Plan, { owners, pending }:
 }
 
 /**
- * Finds out whether a new revision is needed, and why. A written document that is only older needs none. But
- * if somebody has edited a document of this revision, a new revision has to replace it: monitors refuse
- * another document with the same number.
+ * Returns the kind of change that needs a new revision, if any. A stored document that is merely older needs
+ * none. A document of this revision that was edited by hand does, because monitors refuse a different
+ * document with the same number.
  *
- * @param told the documents of the revision in force
- * @param inForce the number of that revision, and whether the owners have changed since
+ * @param planned the documents of the current revision
+ * @param current the number of that revision, and whether the owners have changed since
  */
 export function newsIn(
   draft: SharedContent,
@@ -40,7 +40,7 @@ export function newsIn(
   inForce: { readonly revision: number; readonly ownersChanged: boolean },
 ): News {
   const { revision } = inForce;
-  // Documents of paused groups stay as they are, so nobody would get a new revision.
+  // Documents of paused groups are not rewritten, so no group would get a new revision.
   if (groups.every(({ state }) => state === 'paused')) return 'none';
   const [any] = told.values();
   if (any === undefined || any.revision !== revision) return 'assignment';

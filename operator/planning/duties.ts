@@ -3,9 +3,9 @@ import type { GroupFacts } from './group-facts.ts';
 import type { PlanMemory } from './plan-memory.ts';
 
 /**
- * Which groups are on duty. A group that comes back stays off duty for a while, and others poll for it. But
- * if no live group is on duty, there are no others: then all live groups are on duty at once, and the rest as
- * soon as they are live.
+ * Decides which groups are on duty, that is, poll their own cachegroups. A group that comes back stays off
+ * duty for a while, and others poll for it. But if no live group is on duty, all live groups go on duty
+ * immediately, and the rest as soon as they are live.
  */
 export function dutiesOf(
   groups: readonly GroupFacts[],

@@ -5,7 +5,7 @@ import type { DutyTimes } from '../../common/assignment/duty.ts';
 import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
 import type { Coordinates } from '../../common/traffic-ops/monitoring.ts';
 
-/** What the plan of a CDN has to know about one group. */
+/** The input about one group for the plan of its CDN. */
 export interface GroupFacts {
   readonly name: GroupName;
   /** `paused`: keeps its cachegroups, gets no new ones. `leaving`: deleted, polls until others take over. */
@@ -16,14 +16,14 @@ export interface GroupFacts {
   readonly excludes: readonly CachegroupName[];
   readonly redundancy: Redundancy;
   readonly members: readonly GroupMember[];
-  /** Whether any member is live, and since when that is so: ms of a steady clock. */
+  /** True if any member is live. `sinceMs` is the monotonic time when that last changed. */
   readonly live: boolean;
   readonly sinceMs: number;
-  /** Whether any member was ever seen alive. */
+  /** True if any member was ever seen alive. */
   readonly hasLived: boolean;
-  /** Whether it was on duty, by its status. A new leader starts from this. */
+  /** The value of `status.onDuty`, from which a new leader starts. */
   readonly wasOnDuty: boolean;
-  /** The highest revision whose share every live member has polled completely; null: none. */
+  /** The highest revision that every live member has polled completely, or null if there is none. */
   readonly polledRevision: number | null;
   readonly times: DutyTimes & { readonly handoverTimeoutMs: number };
 }
@@ -32,12 +32,12 @@ export interface GroupFacts {
 export interface PlanFacts {
   readonly cdn: CdnName;
   readonly groups: readonly GroupFacts[];
-  /** The cachegroups that have caches, from the snapshot in force. */
+  /** The cachegroups that have caches, from the current snapshot. */
   readonly cachegroups: readonly CachegroupPlace[];
   /** The documents that groups have now. */
   readonly documents: ReadonlyMap<GroupName, AssignmentDocument>;
   /** The highest revision that any monitor reports as applied. A new revision has to be higher. */
   readonly reportedRevision: number;
-  /** ms of a steady clock. */
+  /** Monotonic time. */
   readonly nowMs: number;
 }

@@ -6,10 +6,10 @@ import type { Plan, PlanInput } from '../../common/assignment/plan.ts';
 import type { GroupName } from '../../common/ids.ts';
 import type { GroupFacts } from './group-facts.ts';
 
-/** The position of a group, and how its share is chosen. */
+/** A group's position and strategy. */
 export type Standing = Pick<GroupFacts, 'coordinates' | 'strategy'>;
 
-/** A smaller change only makes the position more exact and is no reason to move caches: km. */
+/** A smaller change only refines the position and is no reason to move caches. */
 const MOVED_KM = 100;
 
 /**

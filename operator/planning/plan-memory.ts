@@ -6,7 +6,7 @@ import type { GroupName } from '../../common/ids.ts';
 import type { GroupFacts, PlanFacts } from './group-facts.ts';
 import { movedGroups, type Standing } from './moved-groups.ts';
 
-/** What planning remembers of the last plan. A new process has no memory and reads the documents instead. */
+/** The state carried from one plan to the next. A new process recovers it from the stored documents. */
 export interface PlanMemory {
   readonly ownership: Ownership;
   readonly onDuty: ReadonlyMap<GroupName, boolean>;
@@ -15,11 +15,11 @@ export interface PlanMemory {
   /** The last positions of groups: a group that has moved gets a new share. */
   readonly standings: ReadonlyMap<GroupName, Standing>;
   readonly previous: Pick<Plan, 'homes' | 'owners'> | null;
-  /** The last plan and its input. For the same input it is used again. */
+  /** The last plan, which is reused while its input is the same. */
   readonly asked: AskedPlan | null;
   /** The documents of this revision. */
   readonly documents: ReadonlyMap<GroupName, AssignmentDocument>;
-  /** Since when new addresses wait for more of them, and when this revision began: steady clock, ms. */
+  /** Monotonic times: since when new addresses are being batched, and when this revision began. */
   readonly heldSinceMs: number | null;
   readonly revisedMs: number;
 }

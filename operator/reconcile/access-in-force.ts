@@ -12,7 +12,7 @@ import { runningPods } from './running-pods.ts';
 
 type Place = Pick<GroupPlan, 'namespace' | 'name'>;
 
-/** The Traffic Ops that a group was allowed to use last; null: none yet. */
+/** Returns the Traffic Ops access that a group was last allowed, or null if there is none yet. */
 export function accessInForce(
   world: Pick<ClusterCache, 'storeOf' | 'pods'>,
   place: Place,
@@ -23,8 +23,8 @@ export function accessInForce(
 }
 
 /**
- * `traffic_ops.cfg` in the ConfigMap, as long as pods of an earlier release read it there; undefined: none do. It
- * has to stay as it is: if such a pod restarts, it sends the credentials that it has to the URL in this file.
+ * Returns the ConfigMap's `traffic_ops.cfg` while pods of an earlier release still read it there, otherwise
+ * undefined. It must not change: if such a pod restarts, it sends its credentials to the URL in this file.
  */
 export function oldOpsCfg(world: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string | undefined {
   const { live, pods } = runningPods(world, place);
@@ -35,7 +35,7 @@ export function oldOpsCfg(world: Pick<ClusterCache, 'storeOf' | 'pods'>, place: 
   return isRead ? configMapOf(world, place)?.data?.[OPS_CFG] : undefined;
 }
 
-/** For ConfigMaps of earlier releases, and for a ConfigMap that somebody has deleted. */
+/** Reads the access from the pod template, for ConfigMaps of earlier releases and for deleted ones. */
 function accessOfPods(
   set: Wire<V1StatefulSet> | undefined,
   map: ConfigMap | undefined,
@@ -63,7 +63,7 @@ function configMapOf(
   return world.storeOf(CONFIG_MAPS.kind).get(`${namespace}/${groupObjectName(name)}`);
 }
 
-/** null: there is no text, or somebody has damaged it. */
+/** Returns null if the text is missing or damaged. */
 function parsed<Value>(text: string | undefined): Value | null {
   try {
     return JSON.parse(text ?? 'null') as Value | null;

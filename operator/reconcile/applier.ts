@@ -11,7 +11,7 @@ import { FIELD_MANAGER } from '../resources/names.ts';
 import { TerminalError, WaitError } from './controller.ts';
 import { changedImmutableFields, recreateOrphaning, removeRollingUpdate } from './stateful-set-recreation.ts';
 
-/** Hash of the manifest that was applied. It shows that a field is no longer in the manifest. */
+/** Hash of the applied manifest. It reveals that a field was removed from the manifest. */
 const HASH_ANNOTATION = 'trafficcontrol.cdn/applied-hash';
 
 export interface ApplierOptions {
@@ -25,7 +25,7 @@ export interface ApplierOptions {
 
 interface Applied {
   readonly hash: string;
-  /** The known resourceVersion before the write; undefined: the object was not known. */
+  /** The known resourceVersion before the write, or undefined if the object was not known. */
   readonly before: string | undefined;
   readonly after: string;
 }
@@ -57,12 +57,12 @@ export class Applier {
   }
 
   /**
-   * Creates or changes an object as its manifest says.
+   * Creates or updates an object to match its manifest.
    *
-   * @returns whether it has changed, now or so recently that the watch has not reported it yet
+   * @returns true if it has changed, now or so recently that the watch has not reported it yet
    * @throws {TerminalError} if a field of a Service cannot be changed
    * @throws {WaitError} if Kubernetes still has to remove the object of a deleted group of the same name
-   * @throws {Error} if an object of that name belongs to somebody else
+   * @throws {Error} if an object of that name has another owner
    */
   async apply(manifest: KubeObject, signal: AbortSignal): Promise<boolean> {
     const { kind, hash, desired, live, isDone } = this.#compare(manifest);
@@ -82,7 +82,7 @@ export class Applier {
     );
   }
 
-  /** @throws {Error} if an object of that name belongs to somebody else */
+  /** @throws {Error} if an object of that name has another owner */
   #compare(manifest: KubeObject): Comparison {
     const kind = kindOf(manifest);
     const labelled = withLabels(manifest, this.#options.labels ?? {});
@@ -197,11 +197,11 @@ function withHash(manifest: KubeObject, hash: string): Named<KubeObject> {
 
 const idOf = (object: Named<KubeObject>): string => `${object.kind} ${keyOf(object)}`;
 
-/** Whether the object is as the last write left it, or the watch has not reported that write yet. */
+/** Returns true if the object is as the last write left it, or the watch has not reported that write yet. */
 const isSeenAs = ({ before, after }: Applied, live: Stored<KubeObject> | undefined): boolean =>
   live?.metadata.resourceVersion === after || live?.metadata.resourceVersion === before;
 
-/** Objects that somebody else made stay as they are, whatever their name is. */
+/** Objects that the operator did not create are never changed, whatever their name. */
 function refuseForeign(id: string, live: Stored<KubeObject>, desired: KubeObject): void {
   const controller = live.metadata.ownerReferences?.find((owner) => owner.controller === true);
   const ours = desired.metadata?.ownerReferences ?? [];

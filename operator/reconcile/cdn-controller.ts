@@ -27,25 +27,25 @@ import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { monitorsNow } from './surplus-monitors.ts';
 import { trafficOpsConnection } from './traffic-ops-connection.ts';
 
-/** What is known of one CDN while this process leads. */
+/** The leader's state for one CDN. */
 export interface CdnView {
   readonly access: TrafficOpsAccess;
   readonly keeper: SnapshotKeeper;
-  /** null: nothing could be planned yet. */
+  /** Null until the first plan. */
   plan: CdnPlan | null;
-  /** How long planning took: ms. */
+  /** The duration of the last planning run. */
   planMs: number;
-  /** Why objects of the CDN could not be written; null: they are. */
+  /** The error from writing the CDN's objects, or null if they are written. */
   trouble: ObjectTrouble | null;
-  /** Group → the facts that it was last queued for, so that it is queued only for new ones. */
+  /** Group → the facts that it was last queued for, so that it is queued again only if they change. */
   readonly told: Map<GroupName, string>;
 }
 
-/** Planning waits this long for more changes (ms), or `REST_TIMES` times as long as the last plan took. */
+/** Planning waits this long for more changes, or `REST_FACTOR` times as long as the last plan took. */
 const GATHER_MS = 100;
 const REST_TIMES = 4;
 
-/** Pause before objects that could not be written are tried again: ms. */
+/** The pause before failed writes are retried. */
 const TROUBLE_MS = 10_000;
 
 /**
@@ -65,7 +65,7 @@ export class CdnController {
     this.documents = new DocumentsInForce(world.storeOf(CONFIG_MAPS.kind), settings.namespace, log);
   }
 
-  /** What is known of a CDN; null: nothing yet. */
+  /** Returns null if the CDN has not been reconciled yet. */
   viewOf(cdn: CdnName): CdnView | null {
     return this.#views.get(cdn) ?? null;
   }
@@ -112,7 +112,9 @@ export class CdnController {
     return wakeAtMs === null ? {} : { lookAgainMs: Math.max(GATHER_MS, wakeAtMs - nowMs) };
   }
 
-  /** Writes the objects of a whole CDN, apart from planning, so that a hanging write delays no failover. */
+  /**
+   * Writes the CDN's shared objects. Separate from planning, so that a hanging write cannot delay a failover.
+   */
   async keepObjects(key: string, signal: AbortSignal): Promise<Outcome> {
     const cdn = cdnName(key);
     const view = this.#views.get(cdn);
@@ -212,7 +214,7 @@ export class CdnController {
     return view;
   }
 
-  /** With the credentials of the oldest group whose Secret can be used. */
+  /** Connects with the credentials of the oldest group whose Secret can be used. */
   async #connect(cdn: CdnName, url: string, signal: AbortSignal): Promise<Connection> {
     const accesses = byAge(groupsOf(this.#context, cdn))
       .flatMap(({ plan }) => allowedAccess(this.#context, plan) ?? [])
@@ -241,13 +243,13 @@ export class CdnController {
     this.#context.metrics.cdnGone(cdn);
   }
 
-  /** Queues the groups for which something is new. */
+  /** Queues the groups for which something has changed. */
   #touchGroups({ plan, keeper, trouble, told }: CdnView, groups: readonly ResolvedGroup[]): void {
     const common = JSON.stringify([plan?.revision, keeper.facts, trouble]);
     const takers = takersIn(plan);
     for (const { plan: group } of groups) {
       const own = JSON.stringify([
-        // A group that is no longer paused needs the document that the others already have.
+        // A resumed group needs the document that the others already have.
         plan?.documents.get(group.name)?.revision,
         plan?.offDuty.has(group.name),
         plan === null ? [] : problemsOf(group.name, plan.plan.problems),

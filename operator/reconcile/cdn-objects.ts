@@ -28,17 +28,17 @@ import { runningPods } from './running-pods.ts';
 import type { PackedSnapshot } from './snapshot-keeper.ts';
 import { monitorsNow } from './surplus-monitors.ts';
 
-/** At most this many groups own a shared object. Otherwise each new or deleted group would rewrite it. */
+/** Limits the owners of a shared object. Otherwise each new or deleted group would rewrite it. */
 const MAX_OWNERS = 3;
 
-/** Pause before the next try after a conflict: ms. */
+/** The pause before a retry after a conflict. */
 const CONFLICT_MS = 200;
 
-/** Why objects of a CDN could not be written. */
+/** A failure to write the objects of a CDN. */
 export interface ObjectTrouble {
-  /** For people. */
+  /** Human-readable. */
   readonly problem: string;
-  /** Whether a retry may help even if nothing changes here. */
+  /** True if a retry may help even if nothing changes here. */
   readonly isPassing: boolean;
 }
 
@@ -95,7 +95,7 @@ export async function keepCdnObjects(
           ),
     async () => (packed === null ? undefined : keepCopy(packed)),
   ]);
-  // A conflict is no error: the watch will soon report the newer version.
+  // A conflict is not an error: the watch will soon report the newer version.
   if (failures.some(isConflict)) context.cdnObjectsQueue.addAfter(cdn, CONFLICT_MS);
   const troubles = failures.filter((error) => !isConflict(error));
   if (troubles.length === 0) return null;
@@ -103,7 +103,7 @@ export async function keepCdnObjects(
   return { problem: troubles.map(messageOf).join('; '), isPassing };
 }
 
-/** How many monitors a group has now. A paused group keeps its number, whatever its spec says. */
+/** Returns a group's current number of monitors. A paused group keeps its number, whatever its spec says. */
 function replicasOf({ state, plan }: ResolvedGroup, world: OperatorContext['world']): number {
   const running = runningPods(world, plan);
   // A group that keeps surplus monitors has its own budget. Kubernetes evicts no pod with two budgets.
@@ -112,9 +112,9 @@ function replicasOf({ state, plan }: ResolvedGroup, world: OperatorContext['worl
 }
 
 /**
- * Has to be called before a group is deleted. Kubernetes deletes objects when all of their owners are gone,
- * and a new routers' Service would have another address. `apply` also adds owners that stay, but that may
- * come too late, or be refused because of another field.
+ * Gives the shared objects an owner that stays. Must be called before a group is deleted: Kubernetes deletes
+ * objects whose owners are all gone, and a new routers' Service would have another address. `apply` also adds
+ * owners, but it may come too late, or be rejected because of another field.
  *
  * @throws {ApiError} a conflict if an object has changed in the meantime
  */
@@ -146,7 +146,7 @@ export async function keepSharedObjects(
 
 type Pieces = ReturnType<typeof snapshotConfigMaps>;
 
-/** The pieces are some MB, and each plan needs them, so they are made only once. */
+/** The pieces are several MB, and each plan needs them, so they are cached. */
 const made = new WeakMap<PackedSnapshot, { readonly with: unknown; readonly pieces: Pieces }>();
 
 function piecesOf(packed: PackedSnapshot, common: Omit<CompressedSnapshot, keyof PackedSnapshot>): Pieces {
@@ -160,7 +160,7 @@ function piecesOf(packed: PackedSnapshot, common: Omit<CompressedSnapshot, keyof
 interface Unwanted {
   readonly kind: ResourceKind<KubeObject>;
   readonly name: string;
-  /** For people. */
+  /** Human-readable, for the log. */
   readonly why: string;
 }
 

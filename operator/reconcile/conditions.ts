@@ -13,9 +13,9 @@ export type ConditionStatus = 'True' | 'False' | 'Unknown';
 /** The state of one condition, as it was found just now. */
 export interface Finding {
   readonly status: ConditionStatus;
-  /** One word for programs: docs/conditions.md. */
+  /** A machine-readable word from docs/conditions.md. */
   readonly reason: string;
-  /** For people: what is wrong, on which object, and what to do. */
+  /** Human-readable: what is wrong, on which object, and what to do. */
   readonly message: string;
 }
 
@@ -29,10 +29,10 @@ export interface Condition extends Finding {
   readonly lastTransitionTime: string;
 }
 
-/** As it is read from a status, which another version may have written. */
+/** A condition read from a status, which another operator version may have written. */
 export type KnownCondition = Omit<Condition, 'type'> & { readonly type: string };
 
-/** A change that people should know about. */
+/** A change that is worth an event. */
 export interface Transition {
   readonly type: ConditionType;
   readonly finding: Finding;
@@ -73,7 +73,7 @@ export function transitions(before: readonly KnownCondition[], findings: Finding
   });
 }
 
-/** Whether this is how things should be: `Progressing` and `Degraded` should be false, the others true. */
+/** Returns true for the healthy status: false for `Progressing` and `Degraded`, true for the others. */
 export function isGood(type: ConditionType, { status }: Finding): boolean {
   return status === (type === 'Progressing' || type === 'Degraded' ? 'False' : 'True');
 }

@@ -3,7 +3,7 @@ import type { Log } from '../../common/log.ts';
 import { messageOf } from '../../common/message-of.ts';
 import type { WorkQueue } from './work-queue.ts';
 
-/** What to do with a key after a successful reconcile. */
+/** The result of a successful reconcile. */
 export interface Outcome {
   /** Reconcile again after this many ms, even if nothing changes. */
   readonly lookAgainMs?: number;
@@ -24,10 +24,10 @@ export class TerminalError extends Error {
   override readonly name = 'TerminalError';
 }
 
-/** Something else has to happen first, which is no error; the message says what. */
+/** Not a failure: something else has to happen first, and the message says what. */
 export class WaitError extends Error {
   override readonly name = 'WaitError';
-  /** Of the condition `Progressing`. */
+  /** The reason for the condition `Progressing`. */
   readonly reason: 'Starting' | 'RollingOut';
 
   constructor(reason: WaitError['reason'], message: string) {
@@ -38,7 +38,7 @@ export class WaitError extends Error {
 
 export type ReconcileResult = 'success' | 'requeue_after' | 'error';
 
-/** For metrics. */
+/** Collects metrics. */
 export interface ControllerObserver {
   started(): void;
   ended(result: ReconcileResult, durationMs: number): void;
@@ -49,9 +49,9 @@ export interface ControllerOptions {
   readonly name: string;
   readonly queue: WorkQueue;
   readonly reconcile: Reconcile;
-  /** How many keys are reconciled at the same time. */
+  /** The number of keys that are reconciled concurrently. */
   readonly workers: number;
-  /** After this time the signal is aborted, which counts as a failure. */
+  /** The signal is aborted after this time, which counts as a failure. */
   readonly timeoutMs: number;
   /** The log for messages about one object. */
   readonly logOf: (key: string) => Log;

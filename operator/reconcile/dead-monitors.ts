@@ -18,13 +18,13 @@ const MARK_MS = 3000;
 export interface DeadMonitorsOptions {
   readonly api: KubeApi;
   readonly liveness: Liveness;
-  /** The pod of a member, if this operator manages its group; undefined: there is none. */
+  /** Returns a member's pod, or undefined if it has none or this operator does not manage its group. */
   readonly podOf: (member: string) => Stored<PodObject> | undefined;
-  /** null: its group is not known. */
+  /** Returns null if the member's group is unknown. */
   readonly cdnOf: (member: string) => CdnName | null;
   readonly log: OperatorLog;
   readonly onMarked: () => void;
-  /** The steady clock, ms. */
+  /** Monotonic time. */
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */
   readonly wallMs: () => number;
@@ -32,12 +32,12 @@ export interface DeadMonitorsOptions {
 
 /**
  * Takes dead monitors out of the routers' Service, long before Kubernetes notices that a node is dead. If a
- * monitor has missed three renewals of its Lease and does not answer the operator either, its pod is marked
- * not ready. When its kubelet is back, it corrects that by itself, even without an operator. While no other
- * monitor of the CDN renews its Lease, no pod is marked.
+ * monitor has missed three Lease renewals and does not answer the operator either, its pod is marked not
+ * ready. When its kubelet is back, it undoes that, even without an operator. No pod is marked unless another
+ * monitor of the CDN is renewing its Lease.
  *
- * Every operator does so, not only the leader: the leader may have been on the dead node, and routers cannot
- * wait for the next one. If two operators do it, the second one gets a conflict.
+ * Standbys do this too: the leader may have been on the dead node, and routers cannot wait for an election.
+ * If two operators mark a pod, the second gets a conflict.
  */
 export class DeadMonitors {
   readonly #options: DeadMonitorsOptions;

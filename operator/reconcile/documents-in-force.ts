@@ -26,10 +26,10 @@ export class DocumentsInForce {
   }
 
   /**
-   * The document of a group; null: there is none, it cannot be read, or it is left over from a group of the
-   * same name in another CDN.
+   * Returns a group's document, or null if it is missing, unreadable, or left over from a group of the same
+   * name in another CDN.
    *
-   * @param planned the planned document: returned itself if the ConfigMap has the same content
+   * @param planned returned as it is if the ConfigMap has the same content
    */
   of(
     { name, cdn }: Pick<GroupPlan, 'name' | 'cdn'>,

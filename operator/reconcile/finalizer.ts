@@ -5,8 +5,7 @@ import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts
 import { GROUPS } from '../kube/kinds.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
 
-/** Keeps a deleted group until other groups poll its cachegroups. */
-// Groups in clusters have it, so it must never change.
+/** Keeps a deleted group until other groups poll its cachegroups. Stored in clusters: never rename it. */
 export const FINALIZER = 'trafficcontrol.cdn/hand-over';
 
 export async function setFinalizer(
@@ -17,7 +16,7 @@ export async function setFinalizer(
   await writeFinalizers(api, group, [...(group.metadata.finalizers ?? []), FINALIZER], signal);
 }
 
-/** Lets Kubernetes remove a deleted group. It is no error if the group is gone already. */
+/** Lets Kubernetes remove a deleted group. Succeeds if the group is already gone. */
 export async function unsetFinalizer(
   api: KubeApi,
   group: Stored<TrafficMonitorGroup>,
@@ -31,7 +30,7 @@ export async function unsetFinalizer(
   }
 }
 
-/** Replaces the whole list, so it fails with a conflict if somebody else has changed the group since. */
+/** Replaces the whole list, so it fails with a conflict if the group has changed in the meantime. */
 async function writeFinalizers(
   api: KubeApi,
   { metadata }: Stored<TrafficMonitorGroup>,

@@ -10,19 +10,19 @@ import type { Finding, Findings } from './conditions.ts';
 export interface MemberFacts {
   readonly name: string;
   readonly live: boolean;
-  /** As its `/readyz` says. */
+  /** The result of its `/readyz`. */
   readonly ready: boolean;
-  /** A short reason from the monitor or, if that is not live, from Kubernetes; empty: there is none. */
+  /** A short reason from the monitor or, if that is not live, from Kubernetes. May be empty. */
   readonly notReadyBecause: string;
-  /** Why it cannot follow Traffic Ops; empty: it can, or does not say. */
+  /** The monitor's problem with Traffic Ops, or empty if it reports none. */
   readonly trafficOpsProblem: string;
-  /** 0: none. */
+  /** 0 if it has applied none. */
   readonly appliedRevision: number;
   /** It is not live, and that is normal: it starts, or is being replaced. */
   readonly starting: boolean;
 }
 
-/** What has to happen before the operator can go on. */
+/** Something that has to happen before the operator can continue. */
 export type Wait = Pick<Finding, 'reason' | 'message'>;
 
 /** All input for the conditions of a group. */
@@ -32,26 +32,26 @@ export interface ConditionFacts {
   /** Kubernetes deletes its monitors before others poll for them. */
   readonly stripped: boolean;
   readonly members: readonly MemberFacts[];
-  /** Of its assignment document; 0: none yet. */
+  /** The revision of its assignment document, or 0 if it has none yet. */
   readonly revision: number;
-  /** It is new, and monitors may not have had the time to apply it. */
+  /** The revision is so new that monitors may not have had time to apply it. */
   readonly revisionIsYoung: boolean;
   /** Its StatefulSet replaces pods. */
   readonly rollingOut: boolean;
-  /** Why not everything has been carried out yet; null: it has. */
+  /** The reason why a change is not complete yet, or null. */
   readonly wait: Wait | null;
-  /** How many cachegroups it is taking over or handing over. */
+  /** The number of cachegroups that it is taking over or handing over. */
   readonly handovers: number;
   /** It is down, and others poll its cachegroups. */
   readonly offDuty: boolean;
-  /** How many cachegroups it polls for others that are down. */
+  /** The number of cachegroups that it polls for groups that are down. */
   readonly standingIn: number;
-  /** Why its objects could not be applied; null: they are. */
+  /** The error from applying its objects, or null. */
   readonly applyError: string | null;
   readonly trafficOps: TrafficOpsFacts;
   /** `namespace/name` of the Secret with the credentials of its monitors. */
   readonly secret: string;
-  /** The last condition `TrafficOpsReachable` in its status; null: there is none. */
+  /** The condition `TrafficOpsReachable` in its current status, or null. */
   readonly toldOfTrafficOps: Finding | null;
   readonly problems: readonly PlanProblem[];
   readonly cachegroups: number;
@@ -59,19 +59,19 @@ export interface ConditionFacts {
 
 export interface TrafficOpsFacts {
   readonly url: string;
-  /** null: this operator does not know yet whether it answers. */
+  /** Null until this operator's first attempt has ended. */
   readonly reachable: boolean | null;
-  /** null: no snapshot was ever accepted. */
+  /** Null if no snapshot was ever accepted. */
   readonly acceptedAt: string | null;
-  /** What is wrong with Traffic Ops or with its last snapshot; null: nothing. */
+  /** The problem with Traffic Ops or with its last snapshot, or null. */
   readonly problem: string | null;
-  /** What the operator reports about its own access, as monitors do: `TrafficOpsStatus.lastingProblem`. */
+  /** The operator's own access problem, as monitors report theirs: `TrafficOpsStatus.lastingProblem`. */
   readonly lastingProblem: string | null;
   /** The newest snapshot lacks many caches. That may be a mistake, so it is held back for a while. */
   readonly isHeldBack: boolean;
 }
 
-/** A condition names at most this many problems and counts the others, so that people can read it. */
+/** A condition lists at most this many problems and counts the rest, to stay readable. */
 const TOLD_PROBLEMS = 5;
 
 /** Makes the conditions of a group from facts alone. docs/conditions.md explains the reasons. */
@@ -203,7 +203,7 @@ function trafficOpsReachable(facts: ConditionFacts): Finding {
   return isHeldBack ? finding('False', 'SnapshotHeldBack', told) : finding('False', 'SnapshotRefused', told);
 }
 
-/** Who has a problem with Traffic Ops, and which one; null: nobody. */
+/** Lists the problems with Traffic Ops and who reports each, or returns null if there are none. */
 function accessProblems({ members, trafficOps }: ConditionFacts): string | null {
   const reports = [
     { name: 'the operator', live: true, trafficOpsProblem: trafficOps.lastingProblem ?? '' },
@@ -249,7 +249,7 @@ function told(problems: readonly PlanProblem[]): string {
   return `${lines.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }
 
-/** Those that are not ready, each with the reason. */
+/** Lists the members that are not ready, each with the reason. */
 function names(members: readonly MemberFacts[]): string {
   return members
     .filter(({ live, ready }) => !live || !ready)

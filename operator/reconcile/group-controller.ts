@@ -21,19 +21,19 @@ import { runningPods } from './running-pods.ts';
 import { allowedAccess, askOwner } from './secret-use.ts';
 import { monitorsNow, surplusWaitsFor } from './surplus-monitors.ts';
 
-/** Pause after a conflict, until the watch reports the newer version: ms. */
+/** The pause after a conflict, for the watch to report the newer version. */
 const CONFLICT_MS = 200;
 
-/** How often to check a waiting group, in ms. Each of its changes triggers a check too. */
+/** The interval for checking a waiting group. Each of its changes triggers a check too. */
 const WAIT_MS = 2000;
 
 /**
- * For one eviction, in ms. An aborted eviction can use up the disruption budget for two minutes, so a slow API
- * server gets time. This is less than its `Retry-After` of 10 s: then the next check tries again.
+ * An aborted eviction can use up the disruption budget for two minutes, so a slow API server gets time. The
+ * timeout is below its `Retry-After` of 10 s, so the retry is left to the next check.
  */
 const EVICTION_MS = 8000;
 
-/** How long the status waits for more changes: ms. */
+/** A status update waits this long for more changes. */
 const STATUS_GATHER_MS = 300;
 
 /**
@@ -52,12 +52,12 @@ export class GroupController {
     this.#cdns = cdns;
   }
 
-  /** Why objects of a group could not be applied; null: they are. @param key `namespace/name` */
+  /** Returns the error from applying the objects of the group `namespace/name`, or null. */
   troubleOf(key: string): string | null {
     return this.#troubles.get(key) ?? null;
   }
 
-  /** What has to happen before all changes of a group can be written; null: nothing. @param key as above */
+  /** Returns what the changes of the group `namespace/name` are waiting for, or null. */
   waitOf(key: string): WaitError | null {
     return this.#waits.get(key) ?? null;
   }
@@ -83,7 +83,7 @@ export class GroupController {
     const [wait] = failures.filter((error) => error instanceof WaitError);
     if (wait === undefined) this.#waits.delete(key);
     else this.#waits.set(key, wait);
-    // A conflict is no error: the watch will soon report the newer version.
+    // A conflict is not an error: the watch will soon report the newer version.
     const troubles = failures.filter((error) => !isConflict(error) && !(error instanceof WaitError));
     if (troubles.length === 0) this.#troubles.delete(key);
     else this.#troubles.set(key, troubles.map(messageOf).join('; '));
@@ -112,7 +112,7 @@ export class GroupController {
     }
   }
 
-  /** Whether nobody needs the monitors of a deleted group any more. */
+  /** Returns true if the monitors of a deleted group are not needed. */
   #mayGo({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): boolean {
     const others = [...this.#context.world.groups.values()].some(
       ({ spec, metadata }) =>
@@ -231,7 +231,7 @@ export class GroupController {
     return { ...runningPods(world, plan), replicas: plan.replicas, others };
   }
 
-  /** Deletes what the group owns but no longer needs: Leases of former members, a Service, a policy. */
+  /** Deletes objects that the group owns but does not need, such as the Leases of former members. */
   async #removeSurplus(
     group: ResolvedGroup,
     wanted: readonly KubeObject[],

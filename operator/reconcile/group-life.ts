@@ -5,27 +5,27 @@ import { podTrouble } from './pod-trouble.ts';
 
 export interface GroupLife {
   readonly live: boolean;
-  /** Since when that is so: ms of a steady clock. */
+  /** The monotonic time when `live` last changed. */
   readonly sinceMs: number;
   readonly polledRevision: number | null;
-  /** Whether any member was ever seen alive. */
+  /** True if any member was ever seen alive. */
   readonly hasLived: boolean;
 }
 
-/** Since when this process knows the objects of a group: steady clock, ms. */
+/** The monotonic times when this process first saw the objects of a group. */
 export interface Watching {
   /** The group. */
   readonly groupMs: number;
-  /** Its StatefulSet; null: there is none yet. */
+  /** Its StatefulSet, or null if there is none yet. */
   readonly podsMs: number | null;
   /** Its pods that exist. */
   readonly pods: readonly PodObject[];
 }
 
-/** New pods are silent this long while they are scheduled, pull their image and read a snapshot: ms. */
+/** New pods may be silent this long while they are scheduled, pull their image and read a snapshot. */
 const STARTING_MS = 30_000;
 
-/** With many new groups, it may take this long until the operator makes the StatefulSet of a group: ms. */
+/** With many new groups, the operator may need this long to create a group's StatefulSet. */
 const UNMADE_MS = 300_000;
 
 /** Finds out from the Leases of its members whether a group is live. Silence counts once a renewal is due. */

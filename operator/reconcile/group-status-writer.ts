@@ -23,18 +23,22 @@ import { monitorsNow } from './surplus-monitors.ts';
 /** Input for a group's status that is not in the watched objects. */
 export interface StatusGrounds {
   readonly view: CdnView;
-  /** Why objects could not be applied; null: they are. */
+  /** The error from applying the objects, or null. */
   readonly trouble: string | null;
-  /** Why not everything has been carried out yet; null: it has. */
+  /** The reason why a change is not complete yet, or null. */
   readonly wait: Wait | null;
   /** The document that the group's monitors can read. */
   readonly inForce: AssignmentDocument | null;
 }
 
-/** Pause while it is not clear whether a monitor is live: ms. Monitors renew their Leases every 2 s. */
+/**
+ * The recheck interval while it is unclear whether a monitor is live. Monitors renew their Leases every 2 s.
+ */
 const DOUBT_MS = 1000;
 
-/** Monitors need up to this time to apply a revision, more with many groups. Only delays are reported: ms. */
+/**
+ * Monitors may need this long to apply a revision, more with many groups. Only longer delays are reported.
+ */
 const APPLYING_MS = 5000;
 const APPLYING_GROUP_MS = 50;
 
@@ -56,7 +60,7 @@ export class GroupStatusWriter {
     this.#written.delete(key);
   }
 
-  /** @returns after how many ms the status has to change even if nothing happens; null: never */
+  /** Returns the ms until the status must be recomputed even without events, or null. */
   async write(
     resource: Stored<TrafficMonitorGroup>,
     group: ResolvedGroup,
@@ -241,11 +245,11 @@ function failoversOf({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): Failo
 const appliedCount = ({ members, revision }: ConditionFacts): number =>
   members.filter(({ appliedRevision }) => revision > 0 && appliedRevision === revision).length;
 
-/** Steady clock, ms. */
+/** The monotonic time by which all monitors should have applied the revision. */
 const appliedByMs = ({ memory }: CdnPlan): number =>
   memory.revisedMs + APPLYING_MS + APPLYING_GROUP_MS * memory.onDuty.size;
 
-/** After how many ms the status has to report a revision that is not applied everywhere; null: never. */
+/** Returns the ms until a revision that is not applied everywhere must be reported, or null. */
 function applyingMs(
   { members, revision }: ConditionFacts,
   { plan }: CdnView,

@@ -15,16 +15,16 @@ export interface LeaseProbeOptions {
   readonly onLease: (lease: Stored<Lease>) => void;
   /** Called if the watch has missed renewals. */
   readonly onMissed: () => void;
-  /** Steady, in ms. */
+  /** Monotonic time. */
   readonly nowMs: () => number;
 }
 
-/** After this many renewals without any news, the Leases are read as often as monitors renew them. */
+/** After this many renewal intervals without a watch event, the Leases are listed once per interval. */
 const SILENT_RENEWALS = 1.5;
 
 /**
- * If no Lease is renewed any more, finds out what has failed: the monitors, the watch or the API server. For
- * that it reads the Leases themselves.
+ * Lists the Leases directly when no renewals arrive, to find out what has failed: the monitors, the watch or
+ * the API server.
  */
 export class LeaseProbe {
   readonly #options: LeaseProbeOptions;
@@ -34,7 +34,7 @@ export class LeaseProbe {
     this.#options = options;
   }
 
-  /** Has to be called often. */
+  /** Must be called often. */
   async beat(): Promise<void> {
     const { liveness } = this.#options;
     const nowMs = this.#options.nowMs();
@@ -64,7 +64,7 @@ export class LeaseProbe {
       log.warning(`the watch of Leases has missed ${missed} renewals: the operator opens all watches again`);
       onMissed();
     } catch {
-      // The API server is away, which the watches report. Until it is back, no monitor counts as dead.
+      // The API server is unreachable, which the watches report. Until it is back, no monitor counts as dead.
     }
   }
 }

@@ -8,7 +8,9 @@ const READY = 'trafficcontrol.cdn/ready';
 const NOT_READY_BECAUSE = 'trafficcontrol.cdn/not-ready-because';
 const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
 
-/** Reads what a monitor reports in its Lease; null: it was never renewed. Invalid values count as missing. */
+/**
+ * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
+ */
 export function leaseReport({ metadata, spec }: Lease): LeaseReport | null {
   const renewTime = spec?.renewTime;
   if (renewTime === undefined || renewTime === '') return null;

@@ -1,46 +1,48 @@
-/** What a monitor reports in its Lease: docs/operator.md. */
+/** The state that a monitor reports in its Lease. */
 export interface LeaseReport {
   /** Changes with each renewal. */
   readonly renewTime: string;
   readonly appliedRevision: number;
   readonly polledRevision: number;
   readonly ready: boolean;
-  /** Empty if it is ready, or does not say. */
+  /** Empty if it is ready or gives no reason. */
   readonly notReadyBecause: string;
   /** Cachegroups of its group that it has not polled yet. */
   readonly unpolled: number;
-  /** Why it cannot follow Traffic Ops; empty: it can, or does not say. */
+  /** The monitor's problem with Traffic Ops, or empty if it reports none. */
   readonly trafficOpsProblem: string;
 }
 
-/** What is known of one member. */
+/** The last known state of one member. */
 export interface MemberLife {
   readonly report: LeaseReport;
-  /** When its Lease was last seen to change: ms of the steady clock here. */
+  /** The time when its Lease was last seen to change, on our monotonic clock. */
   readonly seenMs: number;
-  /** Since when it has been renewing without a pause longer than a Lease lasts, in ms. */
+  /** The start of its current run of renewals, in which no gap was longer than the Lease duration. */
   readonly sinceMs: number;
-  /** Whether this process has seen a renewal. Until then the member may have been dead for a long time. */
+  /** True once this process has seen a renewal. Until then the member may have been dead for a long time. */
   readonly isHeard: boolean;
 }
 
-/** Monitors renew their Lease this many times while it lasts, and at least every `RENEWAL_MS`. */
+/** Monitors renew their Lease this many times per Lease duration, and at least every `RENEWAL_MS`. */
 const RENEWALS = 5;
 const RENEWAL_MS = 2000;
 
-/** If no Lease changes for more renewals, the operator probably sees nothing: hardly all monitors are dead. */
+/**
+ * If no Lease changes for more renewals than this, a broken watch is likelier than all monitors being dead.
+ */
 const BLIND_RENEWALS = 2;
 
-/** After this many missed renewals, the operator asks a monitor directly. */
+/** After this many missed renewals, the operator probes a monitor directly. */
 const SUSPECT_RENEWALS = 3;
 
 /** A monitor that is silent for longer has missed a renewal. */
 const LATE_RENEWALS = 1.5;
 
 /**
- * Finds out from Leases which monitors are live. Only the clock here counts: a Lease is fresh if it was seen
- * to change, so clocks of nodes may be wrong by hours. A monitor counts as dead only after it was watched for
- * as long as a Lease lasts. Time in which nothing could be seen does not count.
+ * Decides from Leases which monitors are live. Only the local clock counts: a Lease is fresh if it was seen
+ * to change, so node clocks may be hours off. A monitor counts as dead only after it was watched for a whole
+ * Lease duration. Time in which the watch was blind does not count.
  */
 export class Liveness {
   readonly #leaseMs: number;
@@ -54,7 +56,7 @@ export class Liveness {
     this.#leaseMs = leaseMs;
   }
 
-  /** How often monitors renew their Lease, in ms. */
+  /** The interval at which monitors renew their Lease. */
   get renewalMs(): number {
     return Math.min(RENEWAL_MS, this.#leaseMs / RENEWALS);
   }
@@ -63,7 +65,9 @@ export class Liveness {
     return BLIND_RENEWALS * this.renewalMs;
   }
 
-  /** Takes in a Lease as it is now. @param report null: never renewed, such as a Lease that was recreated */
+  /**
+   * Records a Lease's current state. `report` is null if it was never renewed, e.g. after being recreated.
+   */
   observe(member: string, report: LeaseReport | null, nowMs: number): void {
     this.sighted(nowMs);
     if (report === null) return;
@@ -77,7 +81,7 @@ export class Liveness {
     this.#members.set(member, { report, seenMs: nowMs, sinceMs, isHeard: known !== undefined });
   }
 
-  /** The known Leases are up to date. A time before in which they were not does not count as silence. */
+  /** Records that the known Leases are up to date. A blind period before this does not count as silence. */
   sighted(nowMs: number): void {
     const blindMs = nowMs - (this.#sightedMs ?? nowMs);
     const live =
@@ -89,7 +93,7 @@ export class Liveness {
     }
   }
 
-  /** For how long the state of the Leases has been unknown: ms. */
+  /** Returns how long the state of the Leases has been unknown. */
   blindMs(nowMs: number): number {
     return nowMs - (this.#sightedMs ?? nowMs);
   }
@@ -98,7 +102,7 @@ export class Liveness {
     this.#members.delete(member);
   }
 
-  /** null: it has never renewed its Lease. */
+  /** Returns null if the member has never renewed its Lease. */
   of(member: string): MemberLife | null {
     return this.#members.get(member) ?? null;
   }
@@ -108,25 +112,28 @@ export class Liveness {
     return silentMs !== null && silentMs <= this.#leaseMs;
   }
 
-  /** Whether it counts as live only because this process has just begun to watch. */
+  /** Returns true if the member counts as live only because this process has just started watching. */
   isDoubtful(member: string, nowMs: number): boolean {
     const isBeginning = nowMs - (this.#beganMs ?? nowMs) < 2 * this.#leaseMs;
     return isBeginning && this.#members.get(member)?.isHeard === false && this.isLive(member, nowMs);
   }
 
-  /** For how long it has not renewed its Lease, in ms; null: it has never renewed it. */
+  /** Returns the time since the member's last renewal, or null if it has never renewed. */
   silentMs(member: string, nowMs: number): number | null {
     const life = this.#members.get(member);
     if (life === undefined) return null;
     return Math.min(nowMs, (this.#sightedMs ?? nowMs) + this.#blindLimitMs) - life.seenMs;
   }
 
-  /** Whether it has missed several renewals, and so may be dead. */
+  /** Returns true if the member has missed several renewals, and so may be dead. */
   isSuspect(member: string, nowMs: number): boolean {
     return (this.silentMs(member, nowMs) ?? 0) > SUSPECT_RENEWALS * this.renewalMs;
   }
 
-  /** Whether it has missed no renewal. If all stop together, none is punctual when the first is suspect. */
+  /**
+   * Returns true if it has missed no renewal. If all stop together, none is punctual when the first is
+   * suspect.
+   */
   isPunctual(member: string, nowMs: number): boolean {
     return (this.silentMs(member, nowMs) ?? Number.POSITIVE_INFINITY) <= LATE_RENEWALS * this.renewalMs;
   }

@@ -15,25 +15,26 @@ const NAMESPACES: ResourceKind<KubeObject> = {
   scope: 'cluster',
 };
 
-/** How often to look: ms. Kubernetes deletes the first object 5 s after somebody deletes the namespace. */
+/** Kubernetes deletes the first object 5 s after the namespace is deleted, so the check must be frequent. */
 const LOOK_MS = 1500;
 const DEADLINE_MS = 2000;
 
 export interface NamespaceEndOptions {
-  /** Without a rate limit: there is little time. */
+  /** Must have no rate limit, because there is little time. */
   readonly api: KubeApi;
   readonly namespace: string;
   readonly groups: () => Iterable<Stored<TrafficMonitorGroup>>;
   readonly log: Log;
-  /** Steady, in ms. */
+  /** Monotonic time. */
   readonly nowMs: () => number;
 }
 
 /**
- * Lets all groups go as soon as somebody deletes their namespace. Kubernetes deletes its objects in any order.
- * Without the rights of the operator, which may go first, the finalizers would keep groups and namespace forever.
+ * Removes the finalizers of all groups as soon as their namespace is being deleted. Kubernetes deletes its
+ * objects in any order, and if the operator's Role went first, the finalizers would keep the groups and the
+ * namespace forever.
  *
- * Every operator does so, not only the leader: there may be no leader at that moment.
+ * Standbys do this too, because there may be no leader at that moment.
  */
 export class NamespaceEnd {
   readonly #options: NamespaceEndOptions;
@@ -46,12 +47,12 @@ export class NamespaceEnd {
     this.#options = options;
   }
 
-  /** Somebody has deleted the namespace: nothing can be created in it, and no group may be kept. */
+  /** True once the namespace is being deleted: nothing can be created in it, and no group may be kept. */
   get isEnding(): boolean {
     return this.#isEnding;
   }
 
-  /** Has to be called often. */
+  /** Must be called often. */
   async beat(): Promise<void> {
     const { nowMs, log, namespace } = this.#options;
     if (nowMs() < this.#nextMs || this.#stop.signal.aborted) return;
@@ -94,7 +95,7 @@ export class NamespaceEnd {
     try {
       await unsetFinalizer(this.#options.api, group, this.#stop.signal);
     } catch (error) {
-      // Somebody has changed the group. The next look has the new version.
+      // The group has changed. The next check sees the new version.
       if (!isConflict(error)) throw error;
     }
   }

@@ -13,12 +13,12 @@ import type { NamespaceEnd } from './namespace-end.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import type { WorkQueue } from './work-queue.ts';
 
-/** What all controllers share. */
+/** The state and services that all controllers share. */
 export interface OperatorContext {
   readonly settings: OperatorSettings;
   readonly world: ClusterCache;
   readonly api: KubeApi;
-  /** For status and events, which only people read. */
+  /** Writes status and events, with a rate limit of its own. */
   readonly tellingApi: KubeApi;
   readonly applier: Applier;
   readonly events: EventRecorder;
@@ -27,26 +27,26 @@ export interface OperatorContext {
   readonly log: OperatorLog;
   /** Keys: names of CDNs. */
   readonly cdnQueue: WorkQueue;
-  /** As `cdnQueue`, for the objects of a whole CDN. */
+  /** Keys: names of CDNs whose shared objects need writing. */
   readonly cdnObjectsQueue: WorkQueue;
   /** Keys: `namespace/name` of groups. */
   readonly groupQueue: WorkQueue;
-  /** As `groupQueue`, for the status of groups. */
+  /** Keys: `namespace/name` of groups whose status needs updating. */
   readonly statusQueue: WorkQueue;
   readonly firstSeen: FirstSeen;
   readonly namespaceEnd: Pick<NamespaceEnd, 'isEnding'>;
-  /** Steady, in ms. */
+  /** Monotonic time. */
   readonly nowMs: () => number;
   /** ms since the epoch. */
   readonly wallMs: () => number;
   readonly userAgent: string;
 }
 
-/** Since when this process knows each group and its StatefulSet. Earlier silence means nothing. */
+/** Remembers when this process first saw each group and StatefulSet. Silence before that does not count. */
 export class FirstSeen {
   readonly #times = new Map<string, number>();
 
-  /** @param uid of a group or a StatefulSet. Steady clock, ms. */
+  /** Returns the monotonic time when the object with this uid was first seen. */
   of(uid: string, nowMs: number): number {
     const known = this.#times.get(uid) ?? nowMs;
     this.#times.set(uid, known);
@@ -58,10 +58,10 @@ export class FirstSeen {
   }
 }
 
-/** A little more than the time to write one group: ms. */
+/** A little more than the time to write one group. */
 const WRITING_MS = 20;
 
-/** Updates the status of a group later, and even later while groups wait to be written: people can wait. */
+/** Queues a delayed status update. The delay grows with the group queue, whose writes are more urgent. */
 export function tellAfter(
   { statusQueue, groupQueue }: Pick<OperatorContext, 'statusQueue' | 'groupQueue'>,
   key: string,
@@ -87,5 +87,5 @@ export function groupsOf(
     .map((group) => resolveGroup(group, settings));
 }
 
-/** How the log names a CDN. */
+/** The name of a CDN in the log. */
 export const cdnKey = (namespace: string, cdn: CdnName): string => `${namespace}/${cdn}`;

@@ -7,7 +7,7 @@ import type { RunningPods } from './running-pods.ts';
 
 /** The running pods of a group, and the other groups. */
 export interface RunningGroup extends RunningPods {
-  /** How many monitors its spec asks for. */
+  /** The number of monitors in its spec. */
   readonly replicas: number;
   /** The other groups of the CDN. */
   readonly others: () => readonly OtherGroup[];
@@ -19,27 +19,27 @@ export interface OtherGroup extends RunningPods {
   readonly isReturning: boolean;
 }
 
-/** What to do next to replace the outdated pods of a group. */
+/** The next step in replacing the outdated pods of a group. */
 export interface Step {
-  /** These pods can end now. */
+  /** Pods that can be evicted now. */
   readonly evict: readonly Stored<PodObject>[];
-  /** What has to happen before the next one can, in a few words; null: nothing. */
+  /** A phrase for what must happen before the next eviction, or null if nothing has to. */
   readonly until: string | null;
 }
 
 /**
- * Chooses which pods are replaced after a change. StatefulSets leave that to the operator (`OnDelete`), because
- * Kubernetes would stop the last monitor that serves while another one is down. Here useless pods go first, which
- * repairs a mistake, and a pod that serves goes only while the others of its group do.
+ * Chooses which pods to replace after a change. The StatefulSets leave that to the operator (`OnDelete`),
+ * because Kubernetes would stop the last serving monitor while another one is down. Pods that do not serve go
+ * first, so that a bad change can be undone. A serving pod goes only while the rest of its group serves.
  *
- * A group with one monitor has no others. So at most half of these groups are without their monitor at a time, and
- * only while another group serves.
+ * Of the groups with a single monitor, at most half are replaced at a time, and only while another group
+ * serves.
  */
 export class PodReplacement {
   /** Member → uid of its pod that was evicted, until the next one is ready. */
   readonly #evicted = new Map<string, string>();
 
-  /** Has to be called just before the eviction of a pod, whose end the watch reports later. */
+  /** Must be called just before a pod is evicted, because the watch reports its end only later. */
   evicting({ metadata }: Stored<PodObject>): void {
     this.#evicted.set(metadata.name, metadata.uid);
   }
@@ -49,7 +49,7 @@ export class PodReplacement {
     this.#evicted.delete(metadata.name);
   }
 
-  /** null: no pod has to be replaced. */
+  /** Returns null if no pod has to be replaced. */
   next(group: RunningGroup): Step | null {
     const { live, pods, replicas } = group;
     const set = live as StatefulSetFacts | undefined;
@@ -65,7 +65,7 @@ export class PodReplacement {
     return { evict: until === null ? [next] : [], until };
   }
 
-  /** Whether the successor of an evicted pod is not ready yet. */
+  /** Returns true if the successor of an evicted pod is not ready yet. */
   #isUnfinished(pods: readonly Stored<PodObject>[]): boolean {
     for (const pod of pods) if (this.#serves(pod)) this.#evicted.delete(pod.metadata.name);
     return pods.some(({ metadata }) => this.#evicted.has(metadata.name));
@@ -99,7 +99,7 @@ export class PodReplacement {
     return (status?.availableReplicas ?? 0) < serving.length ? 'the last new one has served for 5 s' : null;
   }
 
-  /** What has to happen before one more single monitor may be replaced. */
+  /** Returns what must happen before another single monitor may be replaced, or null. */
   #singleWaitsFor(others: readonly OtherGroup[]): string | null {
     const serves = ({ pods }: OtherGroup): boolean => pods.some((pod) => this.#serves(pod));
     const single = others.filter(({ live }) => (live as StatefulSetFacts).spec?.replicas === 1);
@@ -114,8 +114,8 @@ export class PodReplacement {
 }
 
 /**
- * Whether a pod serves, as far as its node says. Kubernetes counts the pods of a node that it cannot reach as not
- * ready, but they may go on serving, and would all stop together when the node is back.
+ * Returns true if a pod serves, according to its node. Kubernetes marks the pods of an unreachable node not
+ * ready, but they may still be serving, and would all stop together when the node is back.
  */
 function isUseful(pod: Stored<PodObject>): boolean {
   const { containerStatuses = [] } = pod.status ?? {};
@@ -124,7 +124,7 @@ function isUseful(pod: Stored<PodObject>): boolean {
   );
 }
 
-/** How many groups may be without their monitor at the same time: half of them, with this one. */
+/** Half of the single-monitor groups, counting this one, may be without their monitor at the same time. */
 const mostAway = (others: number): number => Math.max(1, Math.floor((others + 1) / 2));
 
 /** A message names at most this many groups. */

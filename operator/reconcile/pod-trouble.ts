@@ -19,7 +19,7 @@ const STUCK: ReadonlySet<string | undefined> = new Set([
 /** A cause is at most this long in a condition. */
 const MAX_CHARACTERS = 300;
 
-/** Why a pod cannot start now, as Kubernetes says it; null: it does not say. */
+/** Returns Kubernetes' reason why a pod cannot start, or null if it gives none. */
 export function podTrouble({ status }: PodObject): string | null {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const unplaced = conditions.find(
@@ -36,7 +36,7 @@ function containerTrouble({ image, state, lastState }: ContainerStatus): string 
   const { reason = '', message } = state?.waiting ?? {};
   // The reason alternates between two words while Kubernetes tries again.
   if (PULLING.has(reason)) return withDetail(reason.replace('ErrImagePull', 'ImagePullBackOff'), image);
-  // The message of a waiting container only has the pause, which changes. The last line of the log says more.
+  // A waiting container's message only has the changing backoff time. The last log line is more useful.
   const { exitCode, message: log } = lastState?.terminated ?? {};
   const lastLine = log?.trimEnd().split('\n').at(-1);
   if (reason === 'CrashLoopBackOff')
@@ -50,7 +50,7 @@ const withDetail = (reason: string, detail = ''): string =>
 /** Times and IDs of containers. With them, each new try would change the status of the group. */
 const CHANGING = /\d{4}-\d\d-\d\dT[\d:.]+Z?|[0-9a-f]{32,}/g;
 
-/** A text of Kubernetes that fits into a condition. */
+/** Shortens a Kubernetes message to fit into a condition. */
 export function shortened(text: string): string {
   const lasting = text.replaceAll(CHANGING, '…');
   return lasting.length <= MAX_CHARACTERS ? lasting : `${lasting.slice(0, MAX_CHARACTERS)}…`;

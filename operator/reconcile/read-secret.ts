@@ -3,7 +3,7 @@ import type { KubeObject } from '../../common/kube/objects.ts';
 import type { ResourceKind } from '../../common/kube/resource.ts';
 import type { OperatorContext } from './operator-context.ts';
 
-/** The text of a key; undefined: there is no such key. */
+/** Returns the text of a key, or undefined if there is no such key. */
 export type SecretReader = (key: string) => string | undefined;
 
 interface Secret extends KubeObject {

@@ -15,16 +15,16 @@ export interface ResolvedGroup {
   readonly isStripped: boolean;
   /** RFC 3339. */
   readonly createdAt: string;
-  /** Whether it was on duty when its status was last written. */
+  /** The value of `status.onDuty`. */
   readonly wasOnDuty: boolean;
-  /** The cachegroup where it is; null: it names none. */
+  /** The cachegroup where it is located, or null if the spec names none. */
   readonly location: CachegroupName | null;
   readonly assignment: Pick<GroupFacts, 'strategy' | 'claims' | 'excludes' | 'redundancy' | 'times'>;
 }
 
 const SECOND_MS = 1000;
 
-/** Converts a resource into what the controllers work with. Pure. */
+/** Maps each field of the spec to the `GroupPlan`, from which `operator/resources` builds the objects. */
 export function resolveGroup(
   { metadata, spec, status }: Stored<TrafficMonitorGroup>,
   settings: OperatorSettings,
@@ -96,10 +96,10 @@ export function resolveGroup(
 }
 
 /**
- * The Traffic Ops that the operator follows for a CDN: that of the oldest group, so that a new group cannot take it
- * away from the others.
+ * Returns the Traffic Ops that the operator follows for a CDN. It is that of the oldest group, so that a new
+ * group cannot redirect the others.
  *
- * @param allowedOf what a group may use; null: nothing
+ * @param allowedOf returns the access that a group is allowed, or null
  */
 export function trafficOpsOf(
   groups: readonly [ResolvedGroup, ...ResolvedGroup[]],

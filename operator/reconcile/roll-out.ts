@@ -14,15 +14,17 @@ export interface StatefulSetFacts {
   };
 }
 
-/** Whether Kubernetes has seen the newest version. Until then, it is not known which pods are outdated. */
+/**
+ * Returns true if Kubernetes has seen the newest version. Until then, it is unknown which pods are outdated.
+ */
 export const isObserved = ({ metadata, status }: StatefulSetFacts): boolean =>
   (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
 
-/** Whether a pod was made from an earlier template than the present one. */
+/** Returns true if a pod was created from an earlier template. */
 export const isOutdated = ({ metadata }: Stored<PodObject>, { status }: StatefulSetFacts): boolean =>
   metadata.labels?.['controller-revision-hash'] !== status?.updateRevision;
 
-/** Whether pods still have to be replaced after a change. */
+/** Returns true if pods still have to be replaced after a change. */
 export function isRollingOut(set: StatefulSetFacts | undefined, pods: readonly Stored<PodObject>[]): boolean {
   return set !== undefined && (!isObserved(set) || pods.some((pod) => isOutdated(pod, set)));
 }

@@ -7,7 +7,7 @@ import type { StatefulSetFacts } from './roll-out.ts';
 
 /** The StatefulSet of a group, and its pods. */
 export interface RunningPods {
-  /** undefined: there is none yet. */
+  /** Undefined if there is no StatefulSet yet. */
   readonly live: Stored<KubeObject> | undefined;
   /** The pods that exist, by ordinal. */
   readonly pods: readonly Stored<PodObject>[];

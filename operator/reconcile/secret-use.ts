@@ -4,9 +4,10 @@ import type { OperatorContext } from './operator-context.ts';
 import { readSecret } from './read-secret.ts';
 
 /**
- * The Traffic Ops that a group may use: the one that it asks for, or else the one that it uses already; null:
- * none. The user who creates a group names a Secret and a URL, but may not be allowed to read that Secret. So the
- * credentials are sent only where the operator's settings or the owner of the Secret (`askOwner`) allow it.
+ * Returns the Traffic Ops access that a group asks for if that is allowed, otherwise the one that it already
+ * uses, or null. The user who creates a group names a Secret and a URL, but may not be allowed to read that
+ * Secret. So credentials are sent only where the operator's settings or the Secret itself
+ * (`checkSecretAllows`) allow it.
  */
 export function allowedAccess(
   { settings, world }: Pick<OperatorContext, 'settings' | 'world'>,

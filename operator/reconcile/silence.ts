@@ -8,23 +8,23 @@ import { podTrouble, shortened } from './pod-trouble.ts';
 import { isRollingOut, type StatefulSetFacts } from './roll-out.ts';
 import type { RunningPods } from './running-pods.ts';
 
-/** About a monitor that does not renew its Lease. */
+/** The diagnosis for a monitor that does not renew its Lease. */
 export interface Silence {
-  /** null: not known. */
+  /** Null if unknown. */
   readonly cause: string | null;
   /** It is normal, because the monitor is starting. */
   readonly isStarting: boolean;
-  /** After how many ms this may be different although no object changes; null: never. */
+  /** The ms until this may change even without events, or null. */
   readonly lookAgainMs: number | null;
 }
 
-/** A starting monitor may be silent for this long before it counts as down: ms. */
+/** A starting monitor may be silent this long before it counts as down. */
 const STARTING_MS = 120_000;
 
-/** A pod that has not started after this time has a problem. Some are only in events: ms. */
+/** A pod that has not started after this time has a problem, which may show only in events. */
 const STUCK_MS = 5000;
 
-/** How often to look for a new event of such a pod: ms. */
+/** The interval for checking the events of such a pod. */
 const LOOK_AGAIN_MS = 30_000;
 
 /** Finds out why a monitor does not renew its Lease, and whether that is normal. */

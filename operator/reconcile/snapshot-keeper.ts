@@ -26,9 +26,9 @@ export interface KeeperOptions {
   /** Reads the credentials each time. */
   readonly connect: (signal: AbortSignal) => Promise<Connection>;
   readonly userAgent: string;
-  /** How long to hold back a snapshot that lacks many of the caches in force, in ms; 0: not at all. */
+  /** The time to hold back a snapshot that drops many caches. 0 disables the check. */
   readonly shrinkHoldMs: number;
-  /** Limit of one answer of Traffic Ops; undefined: the default. */
+  /** Maximum size of a Traffic Ops response, or undefined for the default. */
   readonly maxBytes?: number | undefined;
   /** The ConfigMaps in which the last snapshot was kept, in any order. */
   readonly kept: readonly ConfigMap[];
@@ -44,24 +44,24 @@ export interface PackedSnapshot {
   readonly crConfig: Uint8Array;
 }
 
-/** How often to report the state of Traffic Ops, and to look for missing credentials: ms. */
+/** The interval for reporting the state of Traffic Ops and checking for missing credentials. */
 const STATUS_EVERY_MS = 1000;
 
-/** How often to read the credentials again while Traffic Ops cannot be used, or refuses them: ms. */
+/** The interval for rereading the credentials while Traffic Ops is unusable or rejects them. */
 const RECONNECT_EVERY_MS = 15_000;
 
-/** Follows the snapshots of one CDN. The last good one stays in force, even after an operator restart. */
+/** Follows the snapshots of one CDN. It keeps the last good one, even across an operator restart. */
 export class SnapshotKeeper {
   readonly #options: Omit<KeeperOptions, 'kept'>;
   readonly #stop = new AbortController();
-  /** The kept snapshot, for the feed to start with; null: the feed has it, or there was none. */
+  /** The saved snapshot that the feed starts from, or null once the feed has it or if there was none. */
   #seed: BackupDocuments | null = null;
   #feed: TrafficOpsFeed | null = null;
   #snapshot: Snapshot | null = null;
   #packed: PackedSnapshot | null = null;
-  /** Why there are no credentials; null: there are. */
+  /** The error from reading the credentials, or null. */
   #connectProblem: string | null = null;
-  /** When credentials may be read next: steady clock, ms. */
+  /** The monotonic time when the credentials may be read next. */
   #reconnectMs = 0;
   #connection: Connection | null = null;
   #told = '';
@@ -69,7 +69,8 @@ export class SnapshotKeeper {
 
   constructor({ kept, ...options }: KeeperOptions) {
     this.#options = options;
-    // The kept snapshot is in force at once: plans must not wait for Traffic Ops, which may be away for long.
+    // The saved snapshot is used immediately: planning must not wait for Traffic Ops, which may be down for
+    // long.
     const found = recovered(kept, options);
     if (found === null) return;
     const { monitoring, crConfig } = found.documents;
@@ -88,12 +89,12 @@ export class SnapshotKeeper {
     await this.#feed?.stop();
   }
 
-  /** The snapshot in force; null: there was never one. */
+  /** The current snapshot, or null if there never was one. */
   get snapshot(): Snapshot | null {
     return this.#snapshot;
   }
 
-  /** The snapshot in force, compressed for ConfigMaps; null: there is none yet. */
+  /** The current snapshot, compressed for ConfigMaps, or null if there is none yet. */
   get packed(): PackedSnapshot | null {
     return this.#packed;
   }
@@ -105,7 +106,7 @@ export class SnapshotKeeper {
   get facts(): TrafficOpsFacts {
     const { url } = this.#options;
     const date = this.#snapshot?.crConfig.stats.date;
-    // When the snapshot was made, which people compare. The time of its acceptance changes with every poll.
+    // Reports the snapshot's own date, which users compare. The time of acceptance changes with every poll.
     const snapshotDate = date === undefined ? 'unknown date' : new Date(date * 1000).toISOString();
     const acceptedAt = this.#snapshot === null ? null : snapshotDate;
     const common = { url, acceptedAt, lastingProblem: this.status?.lastingProblem ?? null };
@@ -126,7 +127,7 @@ export class SnapshotKeeper {
     while (!signal.aborted) {
       const { trafficOpsReachable, lastingProblem } = this.status ?? {};
       const isIn = trafficOpsReachable === true && lastingProblem === null;
-      // Traffic Ops accepts the known credentials, so an earlier problem with them no longer matters.
+      // Traffic Ops accepts the known credentials, so an earlier failure to read them does not matter.
       if (isIn) this.#connectProblem = null;
       else if (performance.now() >= this.#reconnectMs) await this.#connect(signal);
       this.#tellStatus();
@@ -181,7 +182,7 @@ export class SnapshotKeeper {
     this.#options.onChange();
     const isPacked = before?.monitoring === snapshot.monitoring && before.crConfig === snapshot.crConfig;
     if (this.#packed !== null && isPacked) return;
-    // The documents as Traffic Ops sent them: monitors start from these while Traffic Ops is away.
+    // Keeps the documents as Traffic Ops sent them: monitors start from these while Traffic Ops is down.
     const monitoring = await pack(await monitoringDocument.unpackAside(), { level: 9 });
     const crConfig = await pack(await snapshot.crConfig.document.unpackAside(), { level: 9 });
     this.#packed = { monitoring, crConfig };
@@ -203,7 +204,7 @@ interface RecoveredSnapshot {
   readonly packed: PackedSnapshot;
 }
 
-/** The snapshot that was kept in ConfigMaps; null: none, or one that cannot be used. */
+/** Returns the snapshot saved in ConfigMaps, or null if it is missing or unusable. */
 function recovered(
   kept: readonly ConfigMap[],
   { log, cdn }: Pick<KeeperOptions, 'log' | 'cdn'>,

@@ -13,7 +13,7 @@ type Spec = Readonly<Record<string, unknown>>;
 
 const specOf = (object: KubeObject): Spec => (object as { spec?: Spec }).spec ?? {};
 
-/** Whether `desired` changes one of these fields. */
+/** Returns true if `desired` changes an immutable field. */
 export function changedImmutableFields(live: KubeObject, desired: KubeObject): boolean {
   return IMMUTABLE.some(
     (field) => field in specOf(desired) && !isApplied(specOf(desired)[field], specOf(live)[field]),
@@ -21,8 +21,8 @@ export function changedImmutableFields(live: KubeObject, desired: KubeObject): b
 }
 
 /**
- * Removes the parameters of rolling updates that somebody else has set. With them, the API server refuses the strategy
- * `OnDelete`, and server-side apply removes no fields of others.
+ * Removes rolling-update parameters that another client has set. With them, the API server rejects the
+ * strategy `OnDelete`, and server-side apply does not remove other managers' fields.
  */
 export async function removeRollingUpdate(
   api: KubeApi,
@@ -60,7 +60,7 @@ export async function recreateOrphaning(
       `StatefulSet ${namespace}/${name}: its selector has to change, but its running pods do not have the new labels; delete the StatefulSet by hand at a time when the group may be down`,
     );
   }
-  // Check first that the API server accepts the next one: otherwise nobody would look after the pods. This
+  // First check that the API server accepts the new one, or the pods would be left unmanaged. The dry run
   // needs another name, because the old one still exists.
   const other = { ...desired, metadata: { ...desired.metadata, name: `${name}-next` } };
   try {

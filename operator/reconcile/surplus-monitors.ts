@@ -5,21 +5,22 @@ import { isObserved, isOutdated, type StatefulSetFacts } from './roll-out.ts';
 import type { RunningPods } from './running-pods.ts';
 
 /**
- * How many monitors a group has now if its spec asks for `replicas`. Surplus monitors count for as long as
- * the StatefulSet has them, because they still poll and answer. Their removal may be delayed or refused.
+ * Returns the current number of monitors of a group whose spec asks for `replicas`. Surplus monitors count
+ * while the StatefulSet has them, because they still poll and answer, and their removal may be delayed or
+ * refused.
  */
 export function monitorsNow(replicas: number, { live, pods }: RunningPods): number {
   return live !== undefined && pods.some(isServing) ? Math.max(replicas, replicasOf(live)) : replicas;
 }
 
 /**
- * What has to happen before surplus monitors are removed, in a few words; null: nothing. Kubernetes removes
- * them all at once, so the others have to serve, and must not be replaced next.
+ * Returns a phrase for what must happen before surplus monitors are removed, or null. Kubernetes removes them
+ * all together, so the remaining ones must be serving and up to date.
  */
 export function surplusWaitsFor(replicas: number, { live, pods }: RunningPods): string | null {
   const isStaying = ({ metadata }: Stored<PodObject>): boolean => memberOf(metadata.name).ordinal < replicas;
   const staying = pods.filter(isStaying);
-  // The surplus is no use, and may be what the others wait for.
+  // The surplus monitors do not serve, and may be what the others are waiting for.
   if (staying.some(isServing) && !pods.some((pod) => isServing(pod) && !isStaying(pod))) return null;
   const set = (live ?? {}) as StatefulSetFacts;
   if (!isObserved(set) || staying.some((pod) => isOutdated(pod, set)))

@@ -9,7 +9,7 @@ export interface WorkQueueOptions {
   readonly observer?: WorkQueueObserver;
 }
 
-/** For metrics; all durations in ms. */
+/** Collects metrics. */
 export interface WorkQueueObserver {
   added(): void;
   retried(): void;
@@ -42,12 +42,12 @@ export class WorkQueue {
     this.#clock = options.clock ?? monotonicClock;
   }
 
-  /** How many keys wait for their turn, without those that are delayed. */
+  /** The number of waiting keys, without delayed ones. */
   get depth(): number {
     return this.#first.size + this.#waiting.size + this.#again.size;
   }
 
-  /** For how long the work on each current key has been going on: ms. */
+  /** The running time of the work on each current key. */
   get workingMs(): number[] {
     return [...this.#working.values()].map((sinceMs) => this.#clock.now() - sinceMs);
   }
@@ -107,17 +107,17 @@ export class WorkQueue {
     return pauseMs;
   }
 
-  /** The work on a key has succeeded, so its failures no longer count. */
+  /** Resets a key's failure count after a success. */
   forget(key: string): void {
     this.#failures.delete(key);
   }
 
-  /** How often in a row the work on a key has failed. */
+  /** Returns the number of consecutive failures of a key. */
   failuresOf(key: string): number {
     return this.#failures.get(key) ?? 0;
   }
 
-  /** The next key, which is then worked on until `done`. null: the queue is stopped. */
+  /** Resolves with the next key, which is in progress until `done`, or with null if the queue is stopped. */
   take(): Promise<string | null> {
     return new Promise((resolve) => {
       if (this.#isStopped) return resolve(null);

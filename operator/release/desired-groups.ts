@@ -45,7 +45,7 @@ const holders: readonly string[] = ['podTemplate', 'metadata', 'service'];
 
 /**
  * Removes empty parts, and objects that contain nothing else. If an empty part had content before,
- * server-side apply would write null, which the definition refuses.
+ * server-side apply would write null, which the CRD rejects.
  */
 function withoutEmptyParts(value: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const entries = Object.entries(value).flatMap(([key, inner]): [string, unknown][] => {

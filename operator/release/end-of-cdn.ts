@@ -16,10 +16,10 @@ export interface ReleaseChange {
 }
 
 /**
- * Refuses a change that would remove all monitors of a CDN. Most likely somebody used the wrong values file,
- * or forgot one.
+ * Guards against a change that would remove all monitors of a CDN, most likely made with a wrong or missing
+ * values file.
  *
- * @returns the reason, and what to do instead; null: the change is allowed
+ * @returns the reason for refusing it and what to do instead, or null if the change is allowed
  */
 export function endOfCdn({ namespace, release, cdn, wanted, present }: ReleaseChange): string | null {
   const others = present.filter(({ spec }) => spec.cdn !== cdn);

@@ -17,7 +17,7 @@ export interface ReleaseGroupsOptions {
   readonly cdn: string;
   /** Labels of every group, in addition to those by which the release finds it. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** For the whole command, in ms. */
+  /** The time limit for the whole command. */
   readonly deadlineMs: number;
   readonly clock: Clock;
   readonly say: (line: string) => void;
@@ -45,7 +45,7 @@ const FINALIZER_MS = 30_000;
 
 /**
  * The TrafficMonitorGroups of one Helm release. Helm cannot create them itself: it must know every kind of a
- * release before it creates the first object, so a release cannot have both a definition and its resources.
+ * release before it creates the first object, so a release cannot have both a CRD and its resources.
  */
 export class ReleaseGroups {
   readonly #options: ReleaseGroupsOptions;
@@ -60,8 +60,8 @@ export class ReleaseGroups {
    * Creates, changes and deletes groups, so that the release has exactly these. It first tries all of them in
    * a dry run. It deletes groups last, so that others can take over their cachegroups.
    *
-   * @throws {RefusedError} if a group is refused or belongs to somebody else, or if a CDN would lose all of
-   *   its monitors. The error names all these groups, and no group has been changed
+   * @throws {RefusedError} if a group is rejected or belongs to another release, or if a CDN would lose all
+   * its monitors. The error names all these groups, and no group has been changed
    */
   async apply(desired: readonly DesiredGroup[]): Promise<void> {
     const { say, api, namespace } = this.#options;
@@ -122,7 +122,7 @@ export class ReleaseGroups {
     }
   }
 
-  /** null: the API server does not know the kind. */
+  /** Returns null if the API server does not know the kind. */
   async #list(): Promise<readonly Group[] | null> {
     const { api, namespace } = this.#options;
     try {
@@ -241,7 +241,7 @@ export class ReleaseGroups {
   }
 }
 
-/** Whether the API server refuses the values, so that a retry cannot succeed. */
+/** Returns true if the API server rejects the values, so that a retry cannot succeed. */
 const isRefusal = (error: unknown): boolean =>
   error instanceof ApiError && error.code >= 400 && error.code < 429 && !isConflict(error);
 

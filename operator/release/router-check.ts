@@ -12,9 +12,9 @@ const LOOK_EVERY_MS = 1000;
 const ASK_MS = 5000;
 
 /**
- * Requests CrStates as a router does, until an answer has caches in it. Returns a summary in one line.
+ * Requests CrStates as a router does, until a response contains caches. Returns a one-line summary.
  *
- * @throws {Error} with the last reason, if there is no such answer by the deadline
+ * @throws {Error} with the last failure, if there is no such response by the deadline
  */
 export async function checkRouterService({ url, deadlineMs, clock }: RouterCheckOptions): Promise<string> {
   const endMs = clock.now() + deadlineMs;

@@ -4,8 +4,8 @@ import { isSameQuantity } from './quantity.ts';
 const quantities: ReadonlySet<string> = new Set(['limits', 'requests']);
 
 /**
- * Whether `live` already has everything that `desired` has, so that applying it would change nothing. Fields
- * that only `live` has do not matter: the API server adds defaults. Lists must have the same length.
+ * Returns true if `live` already has everything in `desired`, so that applying it would change nothing. Extra
+ * fields in `live` are ignored, because the API server adds defaults. Lists must have the same length.
  */
 export function isApplied(desired: unknown, live: unknown): boolean {
   if (Array.isArray(desired)) {

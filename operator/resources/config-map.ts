@@ -7,7 +7,9 @@ import { ASSIGNMENT_FILE, MONITOR_CFG, monitorCfg, OPS_CFG } from './monitor-fil
 import { groupObjectName } from './names.ts';
 import { ownedMetadata } from './owner.ts';
 
-/** The Traffic Ops that the group may use, as JSON. The operator reads it again when the group wants another. */
+/**
+ * The group's allowed Traffic Ops access, as JSON. The operator rereads it when the spec asks for another.
+ */
 export const ACCESS_ANNOTATION = 'trafficcontrol.cdn/traffic-ops';
 
 /**

@@ -13,14 +13,14 @@ export interface GroupPlan {
   readonly image: string;
   readonly imagePullPolicy: 'Always' | 'IfNotPresent' | 'Never';
   readonly imagePullSecrets: readonly string[];
-  /** ID of user and groups in the pods; null: Kubernetes or the image decides. */
+  /** User and group ID in the pods, or null to leave them to Kubernetes or the image. */
   readonly runAsUser: number | null;
   readonly trafficOps: TrafficOpsAccess;
   readonly monitor: MonitorParameters;
   readonly resources: Readonly<Record<string, unknown>> | null;
-  /** Strategic-merge overrides; null: none. */
+  /** Strategic-merge overrides, or null for none. */
   readonly podTemplate: PodTemplateOverrides | null;
-  /** For the group's own Service. Routers use the Service of the CDN. */
+  /** The group's own Service. Routers use the Service of the CDN. */
   readonly service: ServiceParameters;
   readonly podDisruptionBudget: boolean;
   readonly networkPolicy: boolean;
@@ -33,14 +33,14 @@ export interface GroupPlan {
 
 export interface TrafficOpsAccess {
   readonly url: string;
-  /** Of a Secret in the same namespace with the keys `username` and `password`. */
+  /** A Secret in the same namespace with the keys `username` and `password`. */
   readonly secretName: string;
   readonly insecure: boolean;
-  /** ConfigMap with the certificate authorities to trust for Traffic Ops; null: those of the image. */
+  /** The ConfigMap with the CAs to trust for Traffic Ops, or null to use those of the image. */
   readonly ca: { readonly name: string; readonly key: string } | null;
 }
 
-/** Keys of `traffic_monitor.cfg` that the resource or the operator sets; null: the default of the monitor. */
+/** Keys of `traffic_monitor.cfg` that the resource or the operator sets. Null means the monitor's default. */
 export interface MonitorParameters {
   readonly pollingProtocol: TrafficMonitorGroupSpec['pollingProtocol'];
   readonly healthProtocol: 'optimistic' | 'pessimistic';
@@ -56,10 +56,10 @@ export interface MonitorParameters {
   readonly secondOpinionMs: number | null;
   /** `host:port`. */
   readonly statsdAddress: string | null;
-  /** undefined: the web UI has no links to silences. */
+  /** If undefined, the web UI has no links to silences. */
   readonly alertmanagerUrl?: string | undefined;
   readonly snapshotShrinkHoldMs: number;
-  /** undefined: the default. */
+  /** Undefined means the default. */
   readonly trafficOpsMaxBytes?: number | undefined;
   readonly leaseDurationMs: number | null;
 }

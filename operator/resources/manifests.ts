@@ -10,11 +10,11 @@ import { groupService, headlessService } from './services.ts';
 import { statefulSet } from './stateful-set.ts';
 
 /**
- * All objects of a group, in the order in which to create them: first what the pods need. Without an
- * assignment there are no pods, because a monitor that does not know what to poll is useless.
+ * All objects of a group, in creation order: the pods' dependencies come first. Without an assignment there
+ * are no pods, because a monitor would not know what to poll.
  *
- * @param monitors how many monitors there are now, if this is more than the plan has
- * @param oldOpsCfg as for `groupConfigMap`
+ * @param monitors the current number of monitors, if that is more than the plan has
+ * @param oldOpsCfg see `groupConfigMap`
  */
 export function groupManifests(
   plan: GroupPlan,

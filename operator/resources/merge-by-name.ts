@@ -37,7 +37,7 @@ export function mergeByName(base: Json, overrides: Json): Json {
 function mergeMember(key: string, base: Json, value: Json): Json {
   const mergeKey = mergeKeys[key];
   if (mergeKey === undefined || !isList(value)) return mergeByName(base, value);
-  // An entry that names nothing is about the whole list.
+  // An entry without a merge key applies to the whole list.
   const isForList = (entry: Json): boolean =>
     isObject(entry) && entry['$patch'] === 'replace' && entry[mergeKey] === undefined;
   const merged = isList(base) && !value.some(isForList) ? [...base] : [];

@@ -2,14 +2,14 @@ import { createHash } from 'node:crypto';
 import type { GroupPlan } from './group-plan.ts';
 import { groupObjectName } from './names.ts';
 
-/** Where a pod's monitor finds its files, and where it may write. */
+/** The directories in a monitor's pod. Only `STATE_DIR` is writable. */
 export const CONFIG_DIR = '/etc/traffic-monitor';
 export const SNAPSHOT_DIR = '/etc/traffic-monitor-snapshot';
 export const STATE_DIR = '/var/lib/traffic-monitor';
 export const CREDENTIALS_DIR = '/etc/traffic-ops';
 export const HTTP_PORT = 8080;
 
-/** How long a monitor still serves after SIGTERM: ms. kube-proxy and routers turn away sooner. */
+/** A monitor keeps serving this long after SIGTERM. kube-proxy and routers move away sooner. */
 export const DRAIN_MS = 8000;
 
 export const MONITOR_CFG = 'traffic_monitor.cfg';

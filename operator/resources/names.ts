@@ -70,7 +70,7 @@ export const snapshotConfigMapName = (cdn: CdnName, piece: number): string =>
 export const memberDnsName = (group: GroupName, ordinal: number, namespace: string): string =>
   `${memberName(group, ordinal)}.${headlessServiceName(group)}.${namespace}.svc`;
 
-/** `text` as part of an object's name, at most `most` characters: lower case letters, digits and hyphens. */
+/** Turns `text` into part of an object name: at most `maxLength` lower-case letters, digits and hyphens. */
 export function dnsLabel(text: string, most: number): string {
   if (text.length <= most && /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(text)) return text;
   // The hash distinguishes names that differ only in the removed characters.

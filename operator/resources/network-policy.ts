@@ -5,7 +5,9 @@ import { HTTP_PORT } from './monitor-files.ts';
 import { cdnSelector, groupObjectName, groupSelector } from './names.ts';
 import { ownedMetadata } from './owner.ts';
 
-/** Operators ask silent monitors, and `helm test` asks as a router does. The chart gives their pods this label. */
+/**
+ * Operators probe silent monitors, and `helm test` requests CrStates. The chart gives their pods this label.
+ */
 const OPERATOR_SELECTOR = { 'app.kubernetes.io/name': 'traffic-monitor-operator' };
 
 /**

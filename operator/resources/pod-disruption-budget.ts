@@ -36,7 +36,7 @@ export interface SingleMonitors {
 
 /**
  * One budget for all groups that have a single monitor: drains may evict half of them at the same time, as
- * releases do. With one budget for each group, all could go at once, and no group could stand in.
+ * rollouts do. With one budget per group, all could be evicted together, and no group could take over.
  */
 export function singleMonitorsBudget({
   cdn,
@@ -70,6 +70,6 @@ const over = (
   selector: NonNullable<Wire<V1PodDisruptionBudgetSpec>['selector']>,
 ): Wire<V1PodDisruptionBudgetSpec> => ({
   selector,
-  // A pod that is not ready serves nobody, so it must not block a drain.
+  // A pod that is not ready serves no clients, so it must not block a drain.
   unhealthyPodEvictionPolicy: 'AlwaysAllow',
 });

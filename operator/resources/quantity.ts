@@ -17,7 +17,7 @@ const scales: Readonly<Record<string, number>> = {
   Ei: 2 ** 60,
 };
 
-/** Whether two quantities are equal, also if written differently: the API server makes `1Gi` of `1024Mi`. */
+/** Compares quantities by value, because the API server normalizes `1024Mi` to `1Gi`. */
 export function isSameQuantity(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const [one, other] = [amountOf(a), amountOf(b)];

@@ -5,14 +5,13 @@ import type { TrafficOpsStatus } from '../../common/traffic-ops/feed.ts';
 import type { CdnPlan } from '../planning/cdn-plan.ts';
 import { CONDITION_TYPES, type Findings } from '../reconcile/conditions.ts';
 
-/** The figures of one group. */
 export interface GroupFigures {
   readonly cdn: CdnName;
   readonly cachegroups: number;
   readonly members: number;
   readonly live: number;
   readonly ready: number;
-  /** Members that have applied the revision in force. */
+  /** Members that have applied the current revision. */
   readonly applied: number;
   readonly conditions: Findings;
 }

@@ -8,7 +8,7 @@ import type { WorkQueue, WorkQueueObserver } from '../reconcile/work-queue.ts';
 export interface WatchedKind {
   readonly kind: string;
   readonly objects: number;
-  /** Since the API server last sent anything; null: it never did. */
+  /** Time since the API server last sent anything, or null if it never did. */
   readonly silentMs: number | null;
   readonly listAgeMs: number | null;
 }
@@ -172,7 +172,6 @@ export class OperatorMetrics {
     });
   }
 
-  /** For the queue of a controller. */
   queueObserver(controller: string): WorkQueueObserver {
     const labels = { name: controller, controller };
     for (const counter of [this.#adds, this.#retries]) counter.inc(labels, 0);

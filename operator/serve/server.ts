@@ -4,9 +4,9 @@ import { messageOf } from '../../common/message-of.ts';
 import { RUNBOOK_HEADERS, RUNBOOKS_ROUTE, readRunbookPages } from '../../common/runbook-pages.ts';
 
 export interface OperatorServerOptions {
-  /** Why `/readyz` fails; null: it succeeds. A standby is ready too, because it can take over. */
+  /** Returns why `/readyz` fails, or null if ready. A standby is ready too, because it can take over. */
   readonly notReadyBecause: () => string | null;
-  /** What `/metrics` answers. */
+  /** Returns the body of `/metrics`. */
   readonly metrics: () => Promise<string>;
 }
 
@@ -14,8 +14,8 @@ export interface OperatorServerOptions {
 const EXCHANGE_MS = 10_000;
 
 /**
- * `/healthz`: the process answers. `/readyz`: it knows all watched objects. `/metrics`: for Prometheus. `/runbooks/`: for
- * people, when no monitor can serve them.
+ * Serves `/healthz` (the process responds), `/readyz` (all watches are synced), `/metrics`, and `/runbooks/`
+ * for when no monitor can serve them.
  */
 export class OperatorServer {
   readonly #server: Server;
@@ -25,7 +25,7 @@ export class OperatorServer {
     this.#server.timeout = EXCHANGE_MS;
   }
 
-  /** Returns the port. @param port 0: any free one. @throws Error if it cannot listen there */
+  /** Returns the port; 0 picks a free one. @throws Error if it cannot listen there */
   async listen(port: number, host?: string): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', (error) => reject(new Error(`cannot listen: ${error.message}`)));

@@ -47,7 +47,7 @@ export const written = (plan: CdnPlan): Pick<PlanFacts, 'documents'> => ({ docum
 export const cachegroupsOf = (plan: CdnPlan, name: string): readonly string[] =>
   [...plan.documents.values()][0]?.groups.find((one) => one.name === name)?.cachegroups ?? [];
 
-/** Plans until nothing changes any more. Documents of paused groups stay as they are. */
+/** Plans until nothing changes. Documents of paused groups stay as they are. */
 export function settled(start: PlanFacts, memory: PlanMemory | null = null): CdnPlan {
   let plan = planCdn(start, memory);
   for (let round = 0; round < 5; round++) {

@@ -22,7 +22,7 @@ import { type PodState, podsOfGroup } from './pods-of-group.ts';
 export const settings = readSettings({ NAMESPACE, POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' });
 export const pathOf = (kind: ResourceKind<KubeObject>): string => collectionPath(kind, NAMESPACE);
 
-/** Stores of the objects that the operator applies. They see each change at once. */
+/** Stores of the objects that the operator applies. They see each change immediately. */
 export function storesOf(server: FakeApiServer): (kind: string) => Store<KubeObject> {
   const stores = new Map(APPLIED_KINDS.map(({ kind }) => [kind, new Store<KubeObject>()]));
   const storeOf = (kind: string) => stores.get(kind) ?? assert.fail(kind);
@@ -84,7 +84,7 @@ export async function groupsOnFake(t: TestContext) {
     server,
     storeOf,
     reconcile: (group: string) => controller.reconcile(`${NAMESPACE}/${group}`, AbortSignal.timeout(20_000)),
-    /** What the change of a group waits for, in words. */
+    /** Returns the message that says what a group is waiting for. */
     waitOf: (group: string) => controller.waitOf(`${NAMESPACE}/${group}`)?.message ?? null,
     want(name: string, spec: Partial<TrafficMonitorGroupSpec>) {
       const metadata = { name, namespace: NAMESPACE, finalizers: [FINALIZER] };

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/clock.ts';
 
-/** A clock on which time passes as soon as somebody waits for it. */
+/** A clock that jumps ahead whenever something sleeps on it. */
 export function impatient(): Clock {
   let nowMs = 0;
   return {
