@@ -16,8 +16,7 @@ import type {
 import { GROUPS, PODS } from './kube/kinds.ts';
 import { jsonLog } from './log.ts';
 import { Operator } from './operator.ts';
-import { GROUP_LABEL, memberOf } from './resources/names.ts';
-import { ownerReference } from './resources/owner.ts';
+import { GROUP_LABEL, memberOf, ownerReference } from './resources/names.ts';
 import { snapshotConfigMaps } from './resources/snapshot-config-maps.ts';
 import { readSettings } from './settings.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { cdnName, groupName } from '../../common/ids.ts';
-import { statefulSet } from '../../operator/resources/stateful-set.ts';
+import { statefulSet } from '../../operator/resources/manifests.ts';
 import { groupPlan } from '../../operator/resources/testing/group-plans.ts';
 import { ControlPlane } from '../api/control-plane.ts';
 import { Rest, reasonOf } from '../api/rest.ts';

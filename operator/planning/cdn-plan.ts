@@ -1,5 +1,6 @@
 import { assign } from '../../common/assignment/assign.ts';
 import type { AssignableGroup } from '../../common/assignment/assignable-group.ts';
+import { bucketOf, bucketOwners } from '../../common/assignment/buckets.ts';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { dutyChangesAtMs } from '../../common/assignment/duty.ts';
 import { type Ownership, planHandover } from '../../common/assignment/handover.ts';
@@ -8,11 +9,16 @@ import type { PlanProblem } from '../../common/assignment/plan-problem.ts';
 import { byByteOrder } from '../../common/byte-order.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
 import { type News, newsIn, type SharedContent, sharedContent } from './draft-documents.ts';
-import { dutiesOf, livenessOf } from './duties.ts';
 import type { GroupFacts, PlanFacts } from './group-facts.ts';
 import { movedGroups, pastWithout } from './moved-groups.ts';
-import { type AskedPlan, memoryFor, type PlanMemory, standingsOf } from './plan-memory.ts';
-import { withSuccessors } from './successors.ts';
+import {
+  type AskedPlan,
+  dutiesOf,
+  livenessOf,
+  memoryFor,
+  type PlanMemory,
+  standingsOf,
+} from './plan-memory.ts';
 
 export interface CdnPlan {
   readonly revision: number;
@@ -244,4 +250,28 @@ function toldOf(groups: readonly GroupFacts[], { documents }: PlanMemory): [Grou
 function earliest(times: readonly (number | null)[]): number | null {
   const known = times.filter((time) => time !== null);
   return known.length === 0 ? null : Math.min(...known);
+}
+
+/**
+ * If every group excludes a cachegroup, no document names it, and the monitors choose by a hash which group
+ * polls it. That may be a group that is being deleted. Then the plan names the group that the monitors will
+ * choose next, so that it takes over before the deleted group goes.
+ */
+export function withSuccessors(
+  plan: Plan,
+  groups: readonly GroupFacts[],
+  onDuty: ReadonlyMap<GroupName, boolean>,
+): Plan {
+  if (!groups.some(({ state }) => state === 'leaving')) return plan;
+  const takers = groups.filter(({ name, state }) => state === 'active' && onDuty.get(name) === true);
+  const chosen = bucketOwners(
+    takers.map(({ name }) => name),
+    1,
+  );
+  const successors = plan.problems.flatMap((problem): [CachegroupName, GroupName][] => {
+    if (problem.kind !== 'excluded-by-all') return [];
+    const [successor] = chosen[bucketOf(problem.cachegroup)] ?? [];
+    return successor === undefined ? [] : [[problem.cachegroup, successor]];
+  });
+  return successors.length === 0 ? plan : { ...plan, owners: new Map([...plan.owners, ...successors]) };
 }

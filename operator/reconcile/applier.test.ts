@@ -6,8 +6,7 @@ import { CONFIG_MAPS, collectionPath } from '../../common/kube/resource.ts';
 import { Store } from '../../common/kube/store.ts';
 import { configMap, fakeApi, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { kindOf } from '../kube/kinds.ts';
-import { FIELD_MANAGER } from '../resources/names.ts';
-import { ownerReference } from '../resources/owner.ts';
+import { FIELD_MANAGER, ownerReference } from '../resources/names.ts';
 import { Applier } from './applier.ts';
 import { WaitError } from './controller.ts';
 

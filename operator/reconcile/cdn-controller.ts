@@ -15,17 +15,13 @@ import { groupObjectName, snapshotConfigMapName } from '../resources/names.ts';
 import { SNAPSHOT_PIECES } from '../resources/snapshot-config-maps.ts';
 import { keepCdnObjects, type ObjectTrouble } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
-import { DocumentsInForce } from './documents-in-force.ts';
-import { groupLife, type Watching } from './group-life.ts';
-import { logPlan } from './log-plan.ts';
-import { membersOf } from './members.ts';
+import { groupLife, membersOf, type Watching } from './group-members.ts';
 import { cdnKey, groupsOf, type OperatorContext, reportsOf } from './operator-context.ts';
 import { byAge, type ResolvedGroup, trafficOpsOf } from './resolve-group.ts';
-import { runningPods } from './running-pods.ts';
-import { allowedAccess } from './secret-use.ts';
+import { monitorsNow, runningPods } from './running-pods.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
-import { monitorsNow } from './surplus-monitors.ts';
-import { trafficOpsConnection } from './traffic-ops-connection.ts';
+import { DocumentsInForce } from './stored-documents.ts';
+import { allowedAccess, trafficOpsConnection } from './traffic-ops-access.ts';
 
 /** The leader's state for one CDN. */
 export interface CdnView {
@@ -271,4 +267,22 @@ function takersIn(plan: CdnPlan | null): ReadonlySet<GroupName> {
     ...plan.plan.failovers.map(({ standIn }) => standIn),
     ...plan.memory.ownership.pending.map(({ to }) => to),
   ]);
+}
+
+/** Logs what is new in a plan: groups that are off duty or back, and each revision. */
+export function logPlan(log: Log, before: CdnPlan | null, plan: CdnPlan): void {
+  for (const group of plan.offDuty) {
+    if (before?.offDuty.has(group) !== true) {
+      log.warning(`group ${group} has no live monitor: other groups poll its cachegroups until it is back`);
+    }
+  }
+  for (const group of before?.offDuty ?? []) {
+    if (!plan.offDuty.has(group)) log.info(`group ${group} is back: it gets its cachegroups again`);
+  }
+  if (before?.revision === plan.revision) return;
+  const { owners } = plan.plan;
+  const pending = plan.memory.ownership.pending.length;
+  log.info(
+    `assignment revision ${plan.revision}: ${owners.size} cachegroups, ${plan.documents.size} groups, ${pending} handovers under way, ${plan.plan.failovers.length} failed over`,
+  );
 }

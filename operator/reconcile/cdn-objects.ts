@@ -8,10 +8,10 @@ import { POD_DISRUPTION_BUDGETS, SERVICES } from '../kube/kinds.ts';
 import {
   FIELD_MANAGER,
   routerServiceName,
+  sharedOwnerReference,
   singleMonitorsBudgetName,
   snapshotConfigMapName,
 } from '../resources/names.ts';
-import { sharedOwnerReference } from '../resources/owner.ts';
 import { singleMonitorsBudget } from '../resources/pod-disruption-budget.ts';
 import { routerService } from '../resources/services.ts';
 import {
@@ -19,14 +19,11 @@ import {
   SNAPSHOT_PIECES,
   snapshotConfigMaps,
 } from '../resources/snapshot-config-maps.ts';
-import { TerminalError } from './controller.ts';
-import { failuresOf } from './failures-of.ts';
+import { failuresOf, TerminalError } from './controller.ts';
 import { cdnKey, groupsOf, type OperatorContext } from './operator-context.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
-import type { StatefulSetFacts } from './roll-out.ts';
-import { runningPods } from './running-pods.ts';
+import { monitorsNow, runningPods, type StatefulSetFacts } from './running-pods.ts';
 import type { PackedSnapshot } from './snapshot-keeper.ts';
-import { monitorsNow } from './surplus-monitors.ts';
 
 /** Limits the owners of a shared object. Otherwise each new or deleted group would rewrite it. */
 const MAX_OWNERS = 3;

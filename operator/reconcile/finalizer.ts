@@ -1,6 +1,10 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import { isNotFound } from '../../common/kube/api-error.ts';
-import type { Stored } from '../../common/kube/objects.ts';
+import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
+import type { KubeObject, Stored } from '../../common/kube/objects.ts';
+import type { ResourceKind } from '../../common/kube/resource.ts';
+import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
+import { messageOf } from '../../common/message-of.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
@@ -44,4 +48,97 @@ async function writeFinalizers(
     { metadata: { finalizers, resourceVersion } },
     { fieldManager: FIELD_MANAGER, signal },
   );
+}
+
+const NAMESPACES: ResourceKind<KubeObject> = {
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  plural: 'namespaces',
+  scope: 'cluster',
+};
+
+/** Kubernetes deletes the first object 5 s after the namespace is deleted, so the check must be frequent. */
+const LOOK_MS = 1500;
+const DEADLINE_MS = 2000;
+
+export interface NamespaceEndOptions {
+  /** Must have no rate limit, because there is little time. */
+  readonly api: KubeApi;
+  readonly namespace: string;
+  readonly groups: () => Iterable<Stored<TrafficMonitorGroup>>;
+  readonly log: Log;
+  /** Monotonic time. */
+  readonly nowMs: () => number;
+}
+
+/**
+ * Removes the finalizers of all groups as soon as their namespace is being deleted. Kubernetes deletes its
+ * objects in any order, and if the operator's Role went first, the finalizers would keep the groups and the
+ * namespace forever.
+ *
+ * Standbys do this too, because there may be no leader at that moment.
+ */
+export class NamespaceEnd {
+  readonly #options: NamespaceEndOptions;
+  readonly #notices = new LogThrottle();
+  readonly #stop = new AbortController();
+  #isEnding = false;
+  #nextMs = 0;
+
+  constructor(options: NamespaceEndOptions) {
+    this.#options = options;
+  }
+
+  /** True once the namespace is being deleted: nothing can be created in it, and no group may be kept. */
+  get isEnding(): boolean {
+    return this.#isEnding;
+  }
+
+  /** Must be called often. */
+  async beat(): Promise<void> {
+    const { nowMs, log, namespace } = this.#options;
+    if (nowMs() < this.#nextMs || this.#stop.signal.aborted) return;
+    this.#nextMs = Number.POSITIVE_INFINITY;
+    try {
+      await this.#look();
+      this.#notices.reset('namespace');
+    } catch (error) {
+      const message = messageOf(error);
+      if (!this.#stop.signal.aborted && this.#notices.shouldLog('namespace', message, nowMs()))
+        log.warning(
+          `the operator cannot see whether namespace ${namespace} is being deleted: ${message}; if it is, delete the groups first`,
+        );
+    }
+    this.#nextMs = nowMs() + LOOK_MS;
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  async #look(): Promise<void> {
+    const { api, namespace, groups, log } = this.#options;
+    const { signal } = this.#stop;
+    if (!this.#isEnding) {
+      const { metadata } = await api.get(
+        NAMESPACES,
+        { name: namespace },
+        { signal, deadlineMs: DEADLINE_MS },
+      );
+      if (metadata.deletionTimestamp === undefined) return;
+      this.#isEnding = true;
+      log.warning(`namespace ${namespace} is being deleted: its groups end without a hand-over`);
+    }
+    const kept = [...groups()].filter(({ metadata }) => metadata.finalizers?.includes(FINALIZER) === true);
+    await Promise.all(kept.map((group) => this.#letGo(group)));
+  }
+
+  async #letGo(group: Stored<TrafficMonitorGroup>): Promise<void> {
+    try {
+      await unsetFinalizer(this.#options.api, group, this.#stop.signal);
+    } catch (error) {
+      // The group has changed. The next check sees the new version.
+      if (!isConflict(error)) throw error;
+    }
+  }
 }

@@ -8,18 +8,15 @@ import { isReleased } from '../planning/cdn-plan.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { groupManifests } from '../resources/manifests.ts';
 import { memberName } from '../resources/names.ts';
-import { oldOpsCfg } from './access-in-force.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
 import { keepSharedObjects } from './cdn-objects.ts';
-import { type Outcome, TerminalError, WaitError } from './controller.ts';
-import { failuresOf } from './failures-of.ts';
+import { failuresOf, type Outcome, TerminalError, WaitError } from './controller.ts';
 import { FINALIZER, setFinalizer, unsetFinalizer } from './finalizer.ts';
 import { groupsOf, type OperatorContext, tellAfter } from './operator-context.ts';
 import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
-import { runningPods } from './running-pods.ts';
-import { allowedAccess, askOwner } from './secret-use.ts';
-import { monitorsNow, surplusWaitsFor } from './surplus-monitors.ts';
+import { monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
+import { allowedAccess, askOwner, oldOpsCfg } from './traffic-ops-access.ts';
 
 /** The pause after a conflict, for the watch to report the newer version. */
 const CONFLICT_MS = 200;

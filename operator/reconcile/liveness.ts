@@ -1,3 +1,8 @@
+import type { KubeApi } from '../../common/kube/api.ts';
+import type { Lease, Stored } from '../../common/kube/objects.ts';
+import { LEASES } from '../../common/kube/resource.ts';
+import type { Log } from '../../common/log.ts';
+
 /** The state that a monitor reports in its Lease. */
 export interface LeaseReport {
   /** Changes with each renewal. */
@@ -140,5 +145,115 @@ export class Liveness {
 
   get members(): Iterable<string> {
     return this.#members.keys();
+  }
+}
+
+const APPLIED = 'trafficcontrol.cdn/applied-revision';
+const POLLED = 'trafficcontrol.cdn/polled-revision';
+const UNPOLLED = 'trafficcontrol.cdn/unpolled';
+const READY = 'trafficcontrol.cdn/ready';
+const NOT_READY_BECAUSE = 'trafficcontrol.cdn/not-ready-because';
+const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
+
+/**
+ * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
+ */
+export function leaseReport({ metadata, spec }: Lease): LeaseReport | null {
+  const renewTime = spec?.renewTime;
+  if (renewTime === undefined || renewTime === '') return null;
+  const {
+    [APPLIED]: applied,
+    [POLLED]: polled,
+    [UNPOLLED]: unpolled,
+    [READY]: ready,
+    [NOT_READY_BECAUSE]: notReadyBecause,
+    [TRAFFIC_OPS_PROBLEM]: trafficOpsProblem,
+  } = metadata?.annotations ?? {};
+  return {
+    renewTime,
+    appliedRevision: revisionOf(applied),
+    polledRevision: revisionOf(polled),
+    ready: ready === 'true',
+    notReadyBecause: notReadyBecause ?? '',
+    unpolled: countOf(unpolled),
+    trafficOpsProblem: trafficOpsProblem ?? '',
+  };
+}
+
+function revisionOf(text: string | undefined): number {
+  const revision = Number(text);
+  return Number.isSafeInteger(revision) && revision > 0 ? revision : 0;
+}
+
+function countOf(text: string | undefined): number {
+  try {
+    const { count } = JSON.parse(text ?? '{}') as { count?: unknown };
+    return typeof count === 'number' && Number.isSafeInteger(count) && count > 0 ? count : 0;
+  } catch {
+    return 0;
+  }
+}
+
+export interface LeaseProbeOptions {
+  readonly api: KubeApi;
+  readonly namespace: string;
+  readonly labelSelector: string;
+  readonly liveness: Liveness;
+  readonly log: Log;
+  /** Gets each Lease as it is now. */
+  readonly onLease: (lease: Stored<Lease>) => void;
+  /** Called if the watch has missed renewals. */
+  readonly onMissed: () => void;
+  /** Monotonic time. */
+  readonly nowMs: () => number;
+}
+
+/** After this many renewal intervals without a watch event, the Leases are listed once per interval. */
+const SILENT_RENEWALS = 1.5;
+
+/**
+ * Lists the Leases directly when no renewals arrive, to find out what has failed: the monitors, the watch or
+ * the API server.
+ */
+export class LeaseProbe {
+  readonly #options: LeaseProbeOptions;
+  #nextMs = 0;
+
+  constructor(options: LeaseProbeOptions) {
+    this.#options = options;
+  }
+
+  /** Must be called often. */
+  async beat(): Promise<void> {
+    const { liveness } = this.#options;
+    const nowMs = this.#options.nowMs();
+    if (nowMs < this.#nextMs || liveness.blindMs(nowMs) < SILENT_RENEWALS * liveness.renewalMs) return;
+    if (![...liveness.members].some((member) => liveness.isLive(member, nowMs))) return;
+    this.#nextMs = Number.POSITIVE_INFINITY;
+    await this.#look();
+    this.#nextMs = this.#options.nowMs() + liveness.renewalMs;
+  }
+
+  async #look(): Promise<void> {
+    const { api, namespace, labelSelector, liveness, log, onLease, onMissed, nowMs } = this.#options;
+    try {
+      const { items } = await api.list(LEASES, {
+        namespace,
+        labelSelector,
+        deadlineMs: liveness.renewalMs * 2,
+      });
+      const isRenewed = ({ metadata, spec }: Stored<Lease>): boolean => {
+        const known = liveness.of(metadata.name)?.report.renewTime;
+        return known !== undefined && leaseReport({ metadata, spec: spec ?? {} })?.renewTime !== known;
+      };
+      const missed = items.filter(isRenewed).length;
+      liveness.sighted(nowMs());
+      for (const lease of items) onLease(lease);
+      if (missed === 0) return;
+      log.warning(`the watch of Leases has missed ${missed} renewals: the operator opens all watches again`);
+      onMissed();
+    } catch {
+      // The API server is unreachable, which the watches report. Until it is back, no monitor counts as dead.
+    }
   }
 }

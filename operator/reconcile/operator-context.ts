@@ -8,8 +8,8 @@ import { memberName } from '../resources/names.ts';
 import type { GroupMetrics } from '../serve/group-metrics.ts';
 import type { OperatorSettings } from '../settings.ts';
 import type { Applier } from './applier.ts';
+import type { NamespaceEnd } from './finalizer.ts';
 import type { LeaseReport, Liveness } from './liveness.ts';
-import type { NamespaceEnd } from './namespace-end.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import type { WorkQueue } from './work-queue.ts';
 

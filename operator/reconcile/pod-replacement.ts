@@ -2,8 +2,7 @@ import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
 import { memberName, memberOf } from '../resources/names.ts';
 import { podTrouble } from './pod-trouble.ts';
-import { isObserved, isOutdated, type StatefulSetFacts } from './roll-out.ts';
-import type { RunningPods } from './running-pods.ts';
+import { isObserved, isOutdated, type RunningPods, type StatefulSetFacts } from './running-pods.ts';
 
 /** The running pods of a group, and the other groups. */
 export interface RunningGroup extends RunningPods {

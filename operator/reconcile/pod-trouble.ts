@@ -1,4 +1,70 @@
+import type { KubeApi } from '../../common/kube/api.ts';
+import type { KubeObject, ObjectMeta, Stored } from '../../common/kube/objects.ts';
+import { LEASES } from '../../common/kube/resource.ts';
+import { EVENTS } from '../kube/events.ts';
 import type { ContainerStatus, PodObject } from '../kube/kinds.ts';
+import type { GroupPlan } from '../resources/group-plan.ts';
+import { groupObjectName } from '../resources/names.ts';
+import type { OperatorContext } from './operator-context.ts';
+import { isRollingOut, type RunningPods, type StatefulSetFacts } from './running-pods.ts';
+
+/** The diagnosis for a monitor that does not renew its Lease. */
+export interface Silence {
+  /** Null if unknown. */
+  readonly cause: string | null;
+  /** It is normal, because the monitor is starting. */
+  readonly isStarting: boolean;
+  /** The ms until this may change even without events, or null. */
+  readonly lookAgainMs: number | null;
+}
+
+/** A starting monitor may be silent this long before it counts as down. */
+const STARTING_MS = 120_000;
+
+/** A pod that has not started after this time has a problem, which may show only in events. */
+const STUCK_MS = 5000;
+
+/** The interval for checking the events of such a pod. */
+const LOOK_AGAIN_MS = 30_000;
+
+/** Finds out why a monitor does not renew its Lease, and whether that is normal. */
+export async function silenceOf(
+  context: Pick<OperatorContext, 'liveness' | 'nowMs' | 'wallMs' | 'world' | 'tellingApi'>,
+  { name: group, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
+  member: string,
+  { live: set, pods }: RunningPods,
+  signal: AbortSignal,
+): Promise<Silence> {
+  const { liveness, nowMs, wallMs, world, tellingApi } = context;
+  const ageMs = ({ creationTimestamp = '' }: ObjectMeta = {}): number =>
+    wallMs() - (Date.parse(creationTimestamp) || wallMs());
+  const pod = pods.find(({ metadata }) => metadata.name === member);
+  const life = liveness.of(member);
+  const lease = world.storeOf(LEASES.kind).get(`${namespace}/${member}`);
+  const silentMs = life === null ? ageMs(lease?.metadata) : nowMs() - life.seenMs;
+  const isNew =
+    life === null ||
+    isRollingOut(set as StatefulSetFacts | undefined, pods) ||
+    // Its pod is younger than the last renewal.
+    (pod !== undefined && ageMs(pod.metadata) < silentMs);
+  const startingMs = isNew ? STARTING_MS - silentMs : 0;
+  const trouble = pod === undefined ? null : podTrouble(pod);
+  const unstarted =
+    trouble === null && (pod?.status?.phase ?? 'Pending') === 'Pending' ? (pod ?? set) : undefined;
+  const isStuck = unstarted !== undefined && ageMs(unstarted.metadata) >= STUCK_MS;
+  const warning = isStuck ? await lastWarning(tellingApi, unstarted, signal) : null;
+  const missing =
+    pod === undefined ? `there is no pod, see kubectl describe statefulset ${groupObjectName(group)}` : null;
+  const times = [
+    ...(startingMs > 0 ? [startingMs] : []),
+    ...(unstarted === undefined ? [] : [isStuck ? LOOK_AGAIN_MS : STUCK_MS]),
+  ];
+  return {
+    cause: trouble ?? (warning === null ? missing : shortened(warning)),
+    isStarting: startingMs > 0,
+    lookAgainMs: times.length === 0 ? null : Math.min(...times),
+  };
+}
 
 const PULLING: ReadonlySet<string | undefined> = new Set([
   'ErrImagePull',
@@ -55,3 +121,47 @@ export function shortened(text: string): string {
   const lasting = text.replaceAll(CHANGING, '…');
   return lasting.length <= MAX_CHARACTERS ? lasting : `${lasting.slice(0, MAX_CHARACTERS)}…`;
 }
+
+/** The fields of an event that others have written, by either version of the API. */
+interface FoundEvent extends KubeObject {
+  readonly note?: string;
+  readonly eventTime?: string | null;
+  readonly deprecatedLastTimestamp?: string | null;
+  readonly series?: { readonly lastObservedTime?: string };
+}
+
+const DEADLINE_MS = 3000;
+
+/** The kubelet repeats this after two minutes, and it hides the event that names the cause. */
+const SAYS_LITTLE = /^Unable to attach or mount volumes/;
+
+/**
+ * Returns the last warning event about an object, such as a missing Secret, or null if there is none or the
+ * operator may not read events.
+ */
+export async function lastWarning(
+  api: KubeApi,
+  { metadata: { namespace = '', uid } }: Stored<KubeObject>,
+  signal: AbortSignal,
+): Promise<string | null> {
+  try {
+    const { items } = await api.list(EVENTS, {
+      namespace,
+      fieldSelector: `type=Warning,regarding.uid=${uid}`,
+      signal,
+      deadlineMs: DEADLINE_MS,
+    });
+    const notes = (items as readonly Stored<FoundEvent>[])
+      .toSorted((a, b) => timeOf(a) - timeOf(b))
+      .map(({ note = '' }) => note)
+      .filter((note) => note !== '' && !SAYS_LITTLE.test(note));
+    return notes.at(-1) ?? null;
+  } catch {
+    // The status can do without it. Problems with the API server are reported elsewhere.
+    signal.throwIfAborted();
+    return null;
+  }
+}
+
+const timeOf = ({ series, deprecatedLastTimestamp, eventTime }: FoundEvent): number =>
+  Date.parse(series?.lastObservedTime ?? deprecatedLastTimestamp ?? eventTime ?? '') || 0;

@@ -4,8 +4,8 @@ import type { Stored } from '../../common/kube/objects.ts';
 import { plainSpec } from '../api/v1alpha1/testing/plain-spec.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
+import { networkPolicy } from '../resources/manifests.ts';
 import { monitorCfg } from '../resources/monitor-files.ts';
-import { networkPolicy } from '../resources/network-policy.ts';
 import { type OperatorSettings, readSettings } from '../settings.ts';
 import { type ResolvedGroup, resolveGroup, trafficOpsOf } from './resolve-group.ts';
 

@@ -1,10 +1,9 @@
-import type { CachegroupName } from '../../common/ids.ts';
-import { groupName } from '../../common/ids.ts';
+import { type CachegroupName, groupName } from '../../common/ids.ts';
 import type { Stored } from '../../common/kube/objects.ts';
 import type { TrafficMonitorGroup, TrafficMonitorGroupSpec } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import type { GroupFacts } from '../planning/group-facts.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
-import { MONITOR_LEASE_MS } from '../resources/lease.ts';
+import { MONITOR_LEASE_MS } from '../resources/manifests.ts';
 import type { OperatorSettings } from '../settings.ts';
 
 /** A group's resource with the operator's defaults filled in. */

@@ -1,9 +1,8 @@
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
-import type { PodObject } from '../kube/kinds.ts';
+import { isReady, type PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
-import { groupObjectName, memberName } from '../resources/names.ts';
-import type { StatefulSetFacts } from './roll-out.ts';
+import { groupObjectName, memberName, memberOf } from '../resources/names.ts';
 
 /** The StatefulSet of a group, and its pods. */
 export interface RunningPods {
@@ -26,3 +25,61 @@ export function runningPods(
     ).filter((pod) => pod !== undefined),
   };
 }
+
+/** The parts of a StatefulSet that the operator reads. */
+export interface StatefulSetFacts {
+  readonly metadata?: { readonly generation?: number };
+  readonly spec?: { readonly replicas?: number };
+  readonly status?: {
+    readonly observedGeneration?: number;
+    readonly replicas?: number;
+    readonly readyReplicas?: number;
+    readonly availableReplicas?: number;
+    readonly updateRevision?: string;
+  };
+}
+
+/**
+ * Returns true if Kubernetes has seen the newest version. Until then, it is unknown which pods are outdated.
+ */
+export const isObserved = ({ metadata, status }: StatefulSetFacts): boolean =>
+  (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
+
+/** Returns true if a pod was created from an earlier template. */
+export const isOutdated = ({ metadata }: Stored<PodObject>, { status }: StatefulSetFacts): boolean =>
+  metadata.labels?.['controller-revision-hash'] !== status?.updateRevision;
+
+/** Returns true if pods still have to be replaced after a change. */
+export function isRollingOut(set: StatefulSetFacts | undefined, pods: readonly Stored<PodObject>[]): boolean {
+  return set !== undefined && (!isObserved(set) || pods.some((pod) => isOutdated(pod, set)));
+}
+
+/**
+ * Returns the current number of monitors of a group whose spec asks for `replicas`. Surplus monitors count
+ * while the StatefulSet has them, because they still poll and answer, and their removal may be delayed or
+ * refused.
+ */
+export function monitorsNow(replicas: number, { live, pods }: RunningPods): number {
+  return live !== undefined && pods.some(isServing) ? Math.max(replicas, replicasOf(live)) : replicas;
+}
+
+/**
+ * Returns a phrase for what must happen before surplus monitors are removed, or null. Kubernetes removes them
+ * all together, so the remaining ones must be serving and up to date.
+ */
+export function surplusWaitsFor(replicas: number, { live, pods }: RunningPods): string | null {
+  const isStaying = ({ metadata }: Stored<PodObject>): boolean => memberOf(metadata.name).ordinal < replicas;
+  const staying = pods.filter(isStaying);
+  // The surplus monitors do not serve, and may be what the others are waiting for.
+  if (staying.some(isServing) && !pods.some((pod) => isServing(pod) && !isStaying(pod))) return null;
+  const set = (live ?? {}) as StatefulSetFacts;
+  if (!isObserved(set) || staying.some((pod) => isOutdated(pod, set)))
+    return 'the remaining monitors are replaced';
+  return staying.some(isServing) ? null : 'one of the remaining monitors is ready';
+}
+
+const replicasOf = (set: StatefulSetFacts): number => set.spec?.replicas ?? 0;
+
+/** A pod that is being deleted is still ready for a while, but does not count. */
+const isServing = (pod: Stored<PodObject>): boolean =>
+  pod.metadata.deletionTimestamp === undefined && isReady(pod);

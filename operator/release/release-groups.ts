@@ -6,8 +6,7 @@ import { messageOf } from '../../common/message-of.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { unsetFinalizer } from '../reconcile/finalizer.ts';
-import type { DesiredGroup } from './desired-groups.ts';
-import { endOfCdn } from './end-of-cdn.ts';
+import { type DesiredGroup, endOfCdn } from './desired-groups.ts';
 
 export interface ReleaseGroupsOptions {
   readonly api: KubeApi;

@@ -13,9 +13,9 @@ import {
   GROUP_LABEL,
   groupObjectName,
   groupSelector,
+  ownedMetadata,
   singleMonitorsBudgetName,
 } from './names.ts';
-import { ownedMetadata } from './owner.ts';
 
 /** Drains and upgrades of nodes evict only one monitor of a group at a time. */
 export function podDisruptionBudget(plan: GroupPlan): Wire<V1PodDisruptionBudget> {

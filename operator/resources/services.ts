@@ -9,9 +9,9 @@ import {
   groupObjectName,
   groupSelector,
   headlessServiceName,
+  ownedMetadata,
   routerServiceName,
 } from './names.ts';
-import { ownedMetadata } from './owner.ts';
 
 /** Gives the pods of a group their DNS names, ready or not: peers also poll a monitor that is starting. */
 export function headlessService(plan: GroupPlan): Wire<V1Service> {

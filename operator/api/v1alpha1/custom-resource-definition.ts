@@ -1,7 +1,12 @@
-import { API_GROUP, API_VERSION, KIND, PLURAL } from './names.ts';
 import { openApi, type Rule } from './schema-kinds.ts';
 import { specSchema } from './spec-schema.ts';
 import { statusSchema } from './status-schema.ts';
+
+/** Names of the resource in the Kubernetes API. */
+export const API_GROUP = 'trafficcontrol.cdn';
+export const API_VERSION = 'v1alpha1';
+export const KIND = 'TrafficMonitorGroup';
+export const PLURAL = 'trafficmonitorgroups';
 
 const status = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
 

@@ -4,14 +4,12 @@ import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
-import { groupConfigMap } from '../resources/config-map.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
+import { groupConfigMap, statefulSet } from '../resources/manifests.ts';
 import { opsCfg } from '../resources/monitor-files.ts';
-import { statefulSet } from '../resources/stateful-set.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
 import { readSettings } from '../settings.ts';
-import { oldOpsCfg } from './access-in-force.ts';
-import { allowedAccess, askOwner } from './secret-use.ts';
+import { allowedAccess, askOwner, oldOpsCfg } from './traffic-ops-access.ts';
 
 const settings = readSettings({
   NAMESPACE,

@@ -6,7 +6,7 @@ import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { jsonLog } from '../log.ts';
-import { DocumentsInForce } from './documents-in-force.ts';
+import { DocumentsInForce } from './stored-documents.ts';
 
 const [a, b] = [groupName('a'), groupName('b')];
 const groups = { a: { name: a, cdn: cdnName('cdn1') }, b: { name: b, cdn: cdnName('cdn1') } };

@@ -1,0 +1,180 @@
+import type { V1StatefulSet } from '@kubernetes/client-node';
+import { isForbidden } from '../../common/kube/api-error.ts';
+import type { ConfigMap, KubeObject } from '../../common/kube/objects.ts';
+import { CONFIG_MAPS, type ResourceKind } from '../../common/kube/resource.ts';
+import type { Connection } from '../../common/traffic-ops/session.ts';
+import type { ClusterCache } from '../cluster-cache.ts';
+import type { Wire } from '../kube/wire.ts';
+import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
+import { ACCESS_ANNOTATION } from '../resources/manifests.ts';
+import { OPS_CFG } from '../resources/monitor-files.ts';
+import { groupObjectName } from '../resources/names.ts';
+import { CREDENTIALS_VOLUME, OPS_CFG_ANNOTATION } from '../resources/pod-template.ts';
+import { TerminalError } from './controller.ts';
+import type { OperatorContext } from './operator-context.ts';
+import { runningPods } from './running-pods.ts';
+
+/**
+ * Returns the Traffic Ops access that a group asks for if that is allowed, otherwise the one that it already
+ * uses, or null. The user who creates a group names a Secret and a URL, but may not be allowed to read that
+ * Secret. So credentials are sent only where the operator's settings or the Secret itself
+ * (`checkSecretAllows`) allow it.
+ */
+export function allowedAccess(
+  { settings, world }: Pick<OperatorContext, 'settings' | 'world'>,
+  plan: GroupPlan,
+): TrafficOpsAccess | null {
+  const { trafficOps: wanted } = plan;
+  const isAllowed = (used: Pick<TrafficOpsAccess, 'secretName' | 'url'>): boolean =>
+    used.secretName === wanted.secretName && isSameUrl(used.url, wanted.url);
+  if (isSameUrl(wanted.url, settings.trafficOps.url) || settings.allowedUrls.some(isAllowed)) return wanted;
+  const inForce = accessInForce(world, plan);
+  return inForce !== null && isAllowed(inForce) ? wanted : inForce;
+}
+
+/** @throws {Error} unless the Secret that a group asks for has the URL in its key `url` */
+export async function askOwner(
+  context: Pick<OperatorContext, 'api' | 'settings'>,
+  { secretName, url }: TrafficOpsAccess,
+  signal: AbortSignal,
+): Promise<void> {
+  const secret = await readSecret(context, secretName, signal);
+  const allowed = (secret('url') ?? '').split(/\s+/);
+  if (allowed.some((one) => isSameUrl(url, one))) return;
+  throw new Error(
+    `the credentials in Secret ${secretName} may not be sent to ${url}: the owner of the Secret can allow it by adding this URL to its key "url"`,
+  );
+}
+
+const isSameUrl = (one: string, other: string): boolean => {
+  const [a, b] = [one, other].map((url) => URL.parse(url)?.href.replace(/\/$/, '') ?? url);
+  return a === b;
+};
+
+type Place = Pick<GroupPlan, 'namespace' | 'name'>;
+
+/** Returns the Traffic Ops access that a group was last allowed, or null if there is none yet. */
+export function accessInForce(
+  world: Pick<ClusterCache, 'storeOf' | 'pods'>,
+  place: Place,
+): TrafficOpsAccess | null {
+  const map = configMapOf(world, place);
+  const recorded = parsed<TrafficOpsAccess>(map?.metadata?.annotations?.[ACCESS_ANNOTATION]);
+  return recorded ?? accessOfPods(runningPods(world, place).live as Wire<V1StatefulSet> | undefined, map);
+}
+
+/**
+ * Returns the ConfigMap's `traffic_ops.cfg` while pods of an earlier release still read it there, otherwise
+ * undefined. It must not change: if such a pod restarts, it sends its credentials to the URL in this file.
+ */
+export function oldOpsCfg(world: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string | undefined {
+  const { live, pods } = runningPods(world, place);
+  const template = (live as Wire<V1StatefulSet> | undefined)?.spec?.template;
+  const isRead = [...pods, ...(template === undefined ? [] : [template])].some(
+    ({ metadata }) => metadata?.annotations?.[OPS_CFG_ANNOTATION] === undefined,
+  );
+  return isRead ? configMapOf(world, place)?.data?.[OPS_CFG] : undefined;
+}
+
+/** Reads the access from the pod template, for ConfigMaps of earlier releases and for deleted ones. */
+function accessOfPods(
+  set: Wire<V1StatefulSet> | undefined,
+  map: ConfigMap | undefined,
+): TrafficOpsAccess | null {
+  const { metadata, spec } = set?.spec?.template ?? {};
+  const cfg = parsed<Pick<TrafficOpsAccess, 'url' | 'insecure'>>(
+    metadata?.annotations?.[OPS_CFG_ANNOTATION] ?? map?.data?.[OPS_CFG],
+  );
+  const sources = spec?.volumes?.find(({ name }) => name === CREDENTIALS_VOLUME)?.projected?.sources ?? [];
+  const secretName = sources.find(({ secret }) => secret !== undefined)?.secret?.name;
+  const ca = sources.find(({ configMap }) => configMap !== undefined)?.configMap;
+  if (secretName === undefined || cfg === null) return null;
+  return {
+    url: cfg.url,
+    secretName,
+    insecure: cfg.insecure,
+    ca: ca?.name === undefined ? null : { name: ca.name, key: ca.items?.[0]?.key ?? '' },
+  };
+}
+
+function configMapOf(
+  world: Pick<ClusterCache, 'storeOf'>,
+  { namespace, name }: Place,
+): ConfigMap | undefined {
+  return world.storeOf(CONFIG_MAPS.kind).get(`${namespace}/${groupObjectName(name)}`);
+}
+
+/** Returns null if the text is missing or damaged. */
+function parsed<Value>(text: string | undefined): Value | null {
+  try {
+    return JSON.parse(text ?? 'null') as Value | null;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * The connection of the operator itself to the Traffic Ops of a CDN, with the access of the monitors.
+ *
+ * @throws {TerminalError} if no URL is known, or a key of the Secret is missing
+ * @throws {Error} if the Secret may not be read
+ */
+export async function trafficOpsConnection(
+  context: Pick<OperatorContext, 'api' | 'settings'>,
+  { url, secretName, insecure, ca }: TrafficOpsAccess,
+  signal: AbortSignal,
+): Promise<Connection> {
+  if (url === '') {
+    throw new TerminalError(
+      'no URL of Traffic Ops is set: use spec.trafficOps.url with a secretRef, or TRAFFIC_OPS_URL of the operator',
+    );
+  }
+  const { namespace } = context.settings;
+  const secret = await readSecret(context, secretName, signal);
+  const entry = (key: string): string => {
+    const text = secret(key);
+    if (text === undefined)
+      throw new TerminalError(`Secret ${namespace}/${secretName} has no key "${key}"; add it`);
+    return text.replace(/[\r\n]+$/, '');
+  };
+  const connection = { url, username: entry('username'), password: entry('password'), insecure };
+  if (ca === null) return connection;
+  const map: ConfigMap = await context.api.get(CONFIG_MAPS, { namespace, name: ca.name }, { signal });
+  const pem = map.data?.[ca.key];
+  if (pem === undefined)
+    throw new TerminalError(`ConfigMap ${namespace}/${ca.name} has no key "${ca.key}"; add it`);
+  return { ...connection, ca: pem };
+}
+
+/** Returns the text of a key, or undefined if there is no such key. */
+export type SecretReader = (key: string) => string | undefined;
+
+interface Secret extends KubeObject {
+  /** Base64. */
+  readonly data?: Readonly<Record<string, string>>;
+}
+
+const SECRETS: ResourceKind<Secret> = {
+  apiVersion: 'v1',
+  kind: 'Secret',
+  plural: 'secrets',
+  scope: 'namespaced',
+};
+
+/** @throws {Error} if the operator has no right to read this Secret */
+export async function readSecret(
+  { api, settings }: Pick<OperatorContext, 'api' | 'settings'>,
+  name: string,
+  signal: AbortSignal,
+): Promise<SecretReader> {
+  const { namespace } = settings;
+  try {
+    const { data = {} } = await api.get(SECRETS, { namespace, name }, { signal });
+    return (key) => (data[key] === undefined ? undefined : Buffer.from(data[key], 'base64').toString('utf8'));
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    throw new Error(
+      `the operator may not read Secret ${namespace}/${name}: add its name to trafficOps.otherSecrets in the values of the chart`,
+    );
+  }
+}
