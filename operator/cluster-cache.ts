@@ -6,7 +6,7 @@ import type { Informers } from './kube/informers.ts';
 import { APPLIED_KINDS, GROUPS, PODS, type PodObject } from './kube/kinds.ts';
 import { FIELD_MANAGER } from './resources/names.ts';
 
-export interface WorldHandlers {
+export interface ClusterHandlers {
   readonly onGroup: (change: Change<TrafficMonitorGroup>) => void;
   readonly onLease: (change: Change<Lease>) => void;
   readonly onPod: (change: Change<PodObject>) => void;
@@ -15,7 +15,7 @@ export interface WorldHandlers {
 }
 
 /** Selects the objects that the operator created. */
-export const OURS = `app.kubernetes.io/managed-by=${FIELD_MANAGER}`;
+export const MANAGED_SELECTOR = `app.kubernetes.io/managed-by=${FIELD_MANAGER}`;
 
 /** Finds objects by the uid of the group that owns them. */
 const OWNER = 'owner';
@@ -31,9 +31,9 @@ export class ClusterCache {
   readonly #applied: ReadonlyMap<string, Store<KubeObject>>;
 
   /** Must be called before the informers start. */
-  constructor(informers: Informers, namespace: string, handlers: WorldHandlers) {
+  constructor(informers: Informers, namespace: string, handlers: ClusterHandlers) {
     const everything = { namespace };
-    const ours = { namespace, labelSelector: OURS };
+    const ours = { namespace, labelSelector: MANAGED_SELECTOR };
     this.groups = informers.add(GROUPS, { selection: everything, onChange: handlers.onGroup });
     this.pods = informers.add(PODS, { selection: ours, onChange: handlers.onPod });
     this.#applied = new Map(

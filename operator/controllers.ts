@@ -4,7 +4,7 @@ import type { LeaderElection } from './kube/leader-election.ts';
 import { CdnController } from './reconcile/cdn-controller.ts';
 import { Controller, type ControllerOptions } from './reconcile/controller.ts';
 import { GroupController } from './reconcile/group-controller.ts';
-import { cdnKey, type OperatorContext, tellAfter } from './reconcile/operator-context.ts';
+import { cdnKey, type OperatorContext, queueStatusUpdate } from './reconcile/operator-context.ts';
 import { StatusController } from './reconcile/status-controller.ts';
 import { WorkQueue } from './reconcile/work-queue.ts';
 import type { OperatorMetrics } from './serve/metrics.ts';
@@ -12,7 +12,7 @@ import type { OperatorMetrics } from './serve/metrics.ts';
 const RECONCILE_TIMEOUT_MS = 60_000;
 
 /** The monitors of a group report one after another, so a status update waits this long for more reports. */
-const HEARD_MS = 500;
+const REPORT_BATCH_MS = 500;
 
 export type Queues = Pick<OperatorContext, 'cdnQueue' | 'cdnObjectsQueue' | 'groupQueue' | 'statusQueue'>;
 
@@ -103,9 +103,9 @@ export class Controllers {
   }
 
   /** A monitor has reported something new. That may change the plan and the status, but no objects. */
-  heard(groupKey: string, cdn: CdnName): void {
+  onReport(groupKey: string, cdn: CdnName): void {
     this.cdns.touch(cdn);
-    tellAfter(this.context, groupKey, HEARD_MS);
+    queueStatusUpdate(this.context, groupKey, REPORT_BATCH_MS);
   }
 
   async stop(): Promise<void> {

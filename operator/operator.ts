@@ -8,7 +8,7 @@ import { CONFIG_MAPS, LEASES } from '../common/kube/resource.ts';
 import type { Change } from '../common/kube/store.ts';
 import { KubeTransport } from '../common/kube/transport.ts';
 import type { TrafficMonitorGroup } from './api/v1alpha1/trafficmonitorgroup.ts';
-import { ClusterCache, OURS } from './cluster-cache.ts';
+import { ClusterCache, MANAGED_SELECTOR } from './cluster-cache.ts';
 import { Controllers, type Queues } from './controllers.ts';
 import { EventRecorder } from './kube/events.ts';
 import { Informers } from './kube/informers.ts';
@@ -17,7 +17,7 @@ import { type ElectionTiming, LeaderElection, serviceAccountOwner } from './kube
 import type { OperatorLog } from './log.ts';
 import { Applier } from './reconcile/applier.ts';
 import { DeadMonitors } from './reconcile/dead-monitors.ts';
-import { NamespaceEnd } from './reconcile/finalizer.ts';
+import { NamespaceDeletion } from './reconcile/finalizer.ts';
 import { LeaseProbe, Liveness, leaseReport } from './reconcile/liveness.ts';
 import { FirstSeen, type OperatorContext } from './reconcile/operator-context.ts';
 import { GROUP_LABEL, memberOf } from './resources/names.ts';
@@ -39,8 +39,8 @@ export interface OperatorOptions {
  * Rate limits for the API server. Normally the number of workers bounds the load; these limits stop runaway
  * requests. Status and events have their own limit, so that monitors never wait for them.
  */
-const WORK_LIMIT = { perSecond: 300, atOnce: 300 };
-const TELLING_LIMIT = { perSecond: 50, atOnce: 50 };
+const WORK_LIMIT = { perSecond: 300, burst: 300 };
+const STATUS_LIMIT = { perSecond: 50, burst: 50 };
 
 /**
  * A change to an object of these kinds may change the assignment. Other kinds affect only their own group.
@@ -48,7 +48,7 @@ const TELLING_LIMIT = { perSecond: 50, atOnce: 50 };
 const PLANNED_ON: ReadonlySet<string> = new Set([PODS.kind, CONFIG_MAPS.kind, 'StatefulSet']);
 
 /** The interval of the check for monitors that have stopped renewing their Lease. */
-const PULSE_MS = 500;
+const TICK_MS = 500;
 
 /**
  * One operator process. It watches from the start, so that a standby has a full cache when it is elected.
@@ -60,22 +60,22 @@ export class Operator {
   readonly #metrics = new OperatorMetrics();
   readonly #groupMetrics = new GroupMetrics(this.#metrics.registry);
   readonly #informers: Informers;
-  readonly #world: ClusterCache;
+  readonly #cluster: ClusterCache;
   readonly #api: KubeApi;
-  readonly #tellingApi: KubeApi;
+  readonly #statusApi: KubeApi;
   readonly #events: EventRecorder;
   readonly #election: LeaderElection;
   readonly #probe: LeaseProbe;
   readonly #deadMonitors: DeadMonitors;
-  readonly #namespaceEnd: NamespaceEnd;
+  readonly #namespaceDeletion: NamespaceDeletion;
   readonly #server: OperatorServer;
   readonly #liveness: Liveness;
   /** Members that were live at the last tick. */
   readonly #live = new Set<string>();
   /** Kept while another operator leads, so that a group that dies meanwhile is known as dead. */
   readonly #firstSeen = new FirstSeen();
-  #leading: Controllers | null = null;
-  #pulse: NodeJS.Timeout | null = null;
+  #controllers: Controllers | null = null;
+  #ticker: NodeJS.Timeout | null = null;
 
   constructor(options: OperatorOptions) {
     const { settings, credentials, userAgent, log } = options;
@@ -83,24 +83,24 @@ export class Operator {
     this.#liveness = new Liveness(settings.monitorLeaseMs);
     const { onExchange } = this.#metrics;
     this.#transport = new KubeTransport({ credentials, userAgent, onExchange });
-    const limited = ({ perSecond, atOnce }: typeof WORK_LIMIT): KubeApi =>
-      new KubeApi({ transport: this.#transport, limit: new RateLimit(perSecond, atOnce) });
+    const limited = ({ perSecond, burst }: typeof WORK_LIMIT): KubeApi =>
+      new KubeApi({ transport: this.#transport, limit: new RateLimit(perSecond, burst) });
     this.#api = limited(WORK_LIMIT);
-    this.#tellingApi = limited(TELLING_LIMIT);
+    this.#statusApi = limited(STATUS_LIMIT);
     const unlimited = new KubeApi({ transport: this.#transport, limit: null });
     this.#informers = new Informers({
       api: unlimited,
       log: log.of('watch'),
       observer: this.#metrics.reflectors,
     });
-    this.#world = new ClusterCache(this.#informers, settings.namespace, {
+    this.#cluster = new ClusterCache(this.#informers, settings.namespace, {
       onGroup: (change) => this.#onGroup(change),
       onLease: (change) => this.#onLease(change),
       onPod: ({ object }) => this.#touchOwner(object, PODS.kind),
       onApplied: (kind, change) => this.#onApplied(kind, change),
     });
     this.#events = new EventRecorder({
-      api: this.#tellingApi,
+      api: this.#statusApi,
       reporter: { controller: 'trafficcontrol.cdn/traffic-monitor-operator', instance: settings.identity },
       log: log.of('events'),
     });
@@ -119,7 +119,7 @@ export class Operator {
     this.#probe = new LeaseProbe({
       api: unlimited,
       namespace: settings.namespace,
-      labelSelector: OURS,
+      labelSelector: MANAGED_SELECTOR,
       liveness: this.#liveness,
       log: log.of('watch'),
       onLease: (object) => this.#onLease({ type: 'added', object }),
@@ -132,24 +132,24 @@ export class Operator {
       cdnOf: (member) => this.#cdnOf(memberOf(member).group),
       podOf: (member) => {
         const cdn = this.#cdnOf(memberOf(member).group);
-        return cdn !== null && this.#looksAfter(cdn) ? this.#world.pods.get(this.#keyOf(member)) : undefined;
+        return cdn !== null && this.#manages(cdn) ? this.#cluster.pods.get(this.#keyOf(member)) : undefined;
       },
       log,
       onMarked: () => this.#groupMetrics.markedDead(),
       nowMs: () => performance.now(),
       wallMs: () => Date.now(),
     });
-    this.#namespaceEnd = new NamespaceEnd({
+    this.#namespaceDeletion = new NamespaceDeletion({
       api: unlimited,
       namespace: settings.namespace,
-      groups: () => this.#world.groups.values(),
+      groups: () => this.#cluster.groups.values(),
       log,
       nowMs: () => performance.now(),
     });
     this.#metrics.showLeader(settings.leaseName, () => this.#election.isLeader);
     this.#metrics.showWatched(() => this.#informers.watched);
     this.#server = new OperatorServer({
-      notReadyBecause: () => this.#notReadyBecause(),
+      notReadyReason: () => this.#notReadyReason(),
       metrics: () => this.#metrics.text(),
     });
   }
@@ -161,16 +161,16 @@ export class Operator {
     this.#informers.start();
     await this.#informers.synced();
     this.#election.start();
-    this.#pulse = setInterval(() => this.#beat(), PULSE_MS);
+    this.#ticker = setInterval(() => this.#tick(), TICK_MS);
   }
 
   /** Ends the work in progress, then releases the leadership. */
   async stop(): Promise<void> {
-    if (this.#pulse !== null) clearInterval(this.#pulse);
-    this.#namespaceEnd.stop();
+    if (this.#ticker !== null) clearInterval(this.#ticker);
+    this.#namespaceDeletion.stop();
     await this.#deadMonitors.stop();
-    await this.#leading?.stop();
-    this.#leading = null;
+    await this.#controllers?.stop();
+    this.#controllers = null;
     await this.#election.stop();
     await this.#events.stop();
     await this.#informers.stop();
@@ -178,22 +178,22 @@ export class Operator {
     await this.#transport.close();
   }
 
-  #notReadyBecause(): string | null {
+  #notReadyReason(): string | null {
     const { missing } = this.#informers;
     return missing.length === 0 ? null : `still reading from the API server: ${missing.join(', ')}`;
   }
 
   #lead(): void {
-    if (this.#leading !== null) return;
-    const leading = new Controllers(this.#contextOf(), this.#metrics, this.#election);
-    this.#leading = leading;
-    for (const group of this.#world.groups.values()) this.#touch(group.metadata.name, group.spec.cdn);
+    if (this.#controllers !== null) return;
+    const controllers = new Controllers(this.#contextOf(), this.#metrics, this.#election);
+    this.#controllers = controllers;
+    for (const group of this.#cluster.groups.values()) this.#touch(group.metadata.name, group.spec.cdn);
   }
 
   async #lose(reason: string): Promise<void> {
-    const leading = this.#leading;
-    this.#leading = null;
-    await leading?.stop();
+    const controllers = this.#controllers;
+    this.#controllers = null;
+    await controllers?.stop();
     this.#options.onLost(reason);
   }
 
@@ -201,12 +201,12 @@ export class Operator {
     const { settings, log, userAgent } = this.#options;
     return {
       settings,
-      world: this.#world,
+      cluster: this.#cluster,
       api: this.#api,
-      tellingApi: this.#tellingApi,
+      statusApi: this.#statusApi,
       applier: new Applier({
         api: this.#api,
-        storeOf: (kind) => this.#world.storeOf(kind),
+        storeOf: (kind) => this.#cluster.storeOf(kind),
         onApplied: this.#groupMetrics.written,
         labels: settings.commonLabels,
       }),
@@ -215,7 +215,7 @@ export class Operator {
       metrics: this.#groupMetrics,
       log,
       firstSeen: this.#firstSeen,
-      namespaceEnd: this.#namespaceEnd,
+      namespaceDeletion: this.#namespaceDeletion,
       nowMs: () => performance.now(),
       wallMs: () => Date.now(),
       userAgent,
@@ -225,10 +225,10 @@ export class Operator {
   #onGroup(change: Change<TrafficMonitorGroup>): void {
     const { object } = change;
     const { uid, name } = object.metadata;
-    if (change.type === 'modified' && isSameWish(change.previous, object)) {
+    if (change.type === 'modified' && hasSameIntent(change.previous, object)) {
       // Only the status has changed. The operator writes it itself, so a full reconcile would loop forever.
       // It is still checked, in case another client wrote it.
-      if (this.#looksAfter(object.spec.cdn)) this.#leading?.context.statusQueue.add(this.#keyOf(name));
+      if (this.#manages(object.spec.cdn)) this.#controllers?.context.statusQueue.add(this.#keyOf(name));
       return;
     }
     if (change.type === 'deleted') {
@@ -241,7 +241,7 @@ export class Operator {
   #onApplied(kind: string, { type, object }: Change<KubeObject>): void {
     if (type === 'deleted') {
       this.#firstSeen.forget(object.metadata.uid);
-      this.#leading?.context.applier.forget(object, kind);
+      this.#controllers?.context.applier.forget(object, kind);
     }
     this.#touchOwner(object, kind);
   }
@@ -265,22 +265,22 @@ export class Operator {
     const cdn = this.#cdnOf(groupName(group));
     if (cdn === null) return;
     // Most renewals report nothing new and need no work.
-    const isNews =
+    const hasChanged =
       before?.appliedRevision !== report?.appliedRevision ||
       before?.polledRevision !== report?.polledRevision ||
       before?.ready !== report?.ready ||
-      before?.notReadyBecause !== report?.notReadyBecause ||
+      before?.notReadyReason !== report?.notReadyReason ||
       before?.trafficOpsProblem !== report?.trafficOpsProblem ||
       (before?.unpolled === 0) !== (report?.unpolled === 0);
-    if (isNews && this.#looksAfter(cdn)) this.#leading?.heard(this.#keyOf(group), cdn);
+    if (hasChanged && this.#manages(cdn)) this.#controllers?.onReport(this.#keyOf(group), cdn);
   }
 
   /** Finds the members that have become live or dead since the last call. */
-  #beat(): void {
+  #tick(): void {
     const nowMs = performance.now();
-    void this.#probe.beat();
-    this.#deadMonitors.look();
-    void this.#namespaceEnd.beat();
+    void this.#probe.tick();
+    this.#deadMonitors.check();
+    void this.#namespaceDeletion.tick();
     for (const member of this.#liveness.members) {
       const { group } = memberOf(member);
       const cdn = this.#cdnOf(group);
@@ -295,7 +295,7 @@ export class Operator {
   /** Returns false if the Lease's group was deleted, or scaled down below this member. */
   #isMember({ metadata }: Stored<Lease>): boolean {
     const { group, ordinal } = memberOf(metadata.name);
-    const resource = this.#world.groups.get(this.#keyOf(group));
+    const resource = this.#cluster.groups.get(this.#keyOf(group));
     const isOwner = metadata.ownerReferences?.some(({ uid }) => uid === resource?.metadata.uid) ?? false;
     return isOwner && ordinal < (resource?.spec.replicas ?? 0);
   }
@@ -306,7 +306,7 @@ export class Operator {
   }
 
   #cdnOf(group: GroupName): CdnName | null {
-    const resource = this.#world.groups.get(this.#keyOf(group));
+    const resource = this.#cluster.groups.get(this.#keyOf(group));
     return resource === undefined ? null : cdnName(resource.spec.cdn);
   }
 
@@ -314,20 +314,20 @@ export class Operator {
     const group = metadata?.labels?.[GROUP_LABEL];
     if (group === undefined) {
       // It belongs to the whole CDN.
-      for (const cdn of this.#leading?.cdns.cdns ?? []) this.#leading?.cdns.touch(cdn);
+      for (const cdn of this.#controllers?.cdns.cdns ?? []) this.#controllers?.cdns.touch(cdn);
       return;
     }
     const cdn = this.#cdnOf(groupName(group));
     if (cdn === null) return;
     if (PLANNED_ON.has(kind)) this.#touch(group, cdn);
-    else if (this.#looksAfter(cdn)) this.#leading?.context.groupQueue.add(this.#keyOf(group));
+    else if (this.#manages(cdn)) this.#controllers?.context.groupQueue.add(this.#keyOf(group));
   }
 
   #touch(group: string, cdn: string): void {
-    if (this.#looksAfter(cdn)) this.#leading?.touch(this.#keyOf(group), cdnName(cdn));
+    if (this.#manages(cdn)) this.#controllers?.touch(this.#keyOf(group), cdnName(cdn));
   }
 
-  #looksAfter(cdn: string): boolean {
+  #manages(cdn: string): boolean {
     const { settings } = this.#options;
     return settings.cdn === null || settings.cdn === cdn;
   }
@@ -346,10 +346,10 @@ const electionTiming = (leaseMs: number): ElectionTiming => ({
 });
 
 /** Returns true if only the status or irrelevant metadata of a group has changed. */
-const isSameWish = (one: Stored<TrafficMonitorGroup>, other: Stored<TrafficMonitorGroup>): boolean =>
-  isDeepStrictEqual(wishOf(one), wishOf(other));
+const hasSameIntent = (one: Stored<TrafficMonitorGroup>, other: Stored<TrafficMonitorGroup>): boolean =>
+  isDeepStrictEqual(intentOf(one), intentOf(other));
 
-const wishOf = ({ spec, metadata }: Stored<TrafficMonitorGroup>): unknown => [
+const intentOf = ({ spec, metadata }: Stored<TrafficMonitorGroup>): unknown => [
   spec,
   metadata.deletionTimestamp,
   metadata.finalizers,

@@ -91,7 +91,7 @@ for (const [changes, reason] of refused) {
 test('the table in docs/operator.md names every variable with its default', () => {
   const read = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), 'utf8');
   const source = read('settings.ts');
-  const used = [...source.matchAll(/\b(?:text|needed|flag|choice)\(\s*'([A-Z_]+)'(?:,\s*'([^']*)')?/g)];
+  const used = [...source.matchAll(/\b(?:text|required|flag|choice)\(\s*'([A-Z_]+)'(?:,\s*'([^']*)')?/g)];
   const table = new Map(
     [...read('../docs/operator.md').matchAll(/^\| `([A-Z_]+)` \|([^|]*)\|/gm)].map(
       ([, name = '', cell = '']) => [name, cell.trim()],
@@ -100,7 +100,7 @@ test('the table in docs/operator.md names every variable with its default', () =
   assert.deepEqual([...table.keys()].sort(), [...new Set(used.map(([, name = '']) => name))].sort());
   for (const [call, name = '', fallback = ''] of used) {
     const cell = table.get(name) ?? '';
-    if (call.startsWith('needed')) assert.match(cell, /^needed$|^that of the pod$/, name);
+    if (call.startsWith('required')) assert.match(cell, /^required$|^that of the pod$/, name);
     else if (fallback !== '')
       assert.ok(cell.startsWith(`\`${fallback}\``), `${name}: ${cell} is not ${fallback}`);
   }

@@ -73,7 +73,7 @@ export function readSettings(environment: Environment): OperatorSettings {
     const value = environment[name];
     return value === undefined || value === '' ? fallback : value;
   };
-  const needed = (name: string, what: string): string => {
+  const required = (name: string, what: string): string => {
     const value = text(name, '');
     if (value === '') throw new Error(`${name} is not set: it names ${what}`);
     return value;
@@ -89,9 +89,9 @@ export function readSettings(environment: Environment): OperatorSettings {
     choice(name, fallback, ['true', 'false']) === 'true';
   const cdn = text('CDN', '');
   return {
-    namespace: needed('NAMESPACE', 'the namespace to work in'),
+    namespace: required('NAMESPACE', 'the namespace to work in'),
     cdn: cdn === '' ? null : cdn,
-    identity: needed('POD_NAME', 'this process in leader elections'),
+    identity: required('POD_NAME', 'this process in leader elections'),
     // Operators of different CDNs in one namespace need separate leader elections.
     leaseName: text(
       'LEASE_NAME',
@@ -103,7 +103,7 @@ export function readSettings(environment: Environment): OperatorSettings {
     leaderLeaseMs: leaseOf('LEADER_LEASE_SECONDS', text('LEADER_LEASE_SECONDS', '10')),
     monitorLeaseMs: leaseOf('MONITOR_LEASE_SECONDS', text('MONITOR_LEASE_SECONDS', '10')),
     serviceAccount: text('SERVICE_ACCOUNT', '') || null,
-    image: needed('MONITOR_IMAGE', 'the image of monitors'),
+    image: required('MONITOR_IMAGE', 'the image of monitors'),
     imagePullPolicy: choice('MONITOR_IMAGE_PULL_POLICY', 'IfNotPresent', ['Always', 'IfNotPresent', 'Never']),
     imagePullSecrets: text('MONITOR_IMAGE_PULL_SECRETS', '')
       .split(',')

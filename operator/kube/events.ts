@@ -48,7 +48,7 @@ export class EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #clock: Clock;
   readonly #series = new Map<string, Series>();
-  readonly #notices = new LogThrottle();
+  readonly #logThrottle = new LogThrottle();
   readonly #stop = new AbortController();
   readonly #giveUp = new AbortController();
   #number = 0;
@@ -71,7 +71,7 @@ export class EventRecorder {
       return;
     }
     if (this.#series.size >= MAX_SERIES) {
-      if (this.#notices.shouldLog('too many', '', nowMs))
+      if (this.#logThrottle.shouldLog('too many', '', nowMs))
         log.warning(
           `more than ${MAX_SERIES} different events in ${FORGET_MS / 60_000} minutes: new ones are dropped`,
         );
@@ -82,7 +82,7 @@ export class EventRecorder {
     const series = { event, count: 1, lastMs: nowMs, writtenCount: 0, isWaiting: false };
     this.#series.set(key, series);
     this.#write(series);
-    this.#flushing ??= this.#flushNowAndThen();
+    this.#flushing ??= this.#flushPeriodically();
   }
 
   /** Writes everything that is not written yet, for three seconds at most. */
@@ -98,7 +98,7 @@ export class EventRecorder {
     if (lost > 0) this.#options.log.warning(`events not written before the operator stopped: ${lost}`);
   }
 
-  async #flushNowAndThen(): Promise<void> {
+  async #flushPeriodically(): Promise<void> {
     while (!this.#stop.signal.aborted) {
       await this.#clock.sleep(FLUSH_MS, this.#stop.signal);
       if (!this.#stop.signal.aborted) this.#flush();
@@ -126,11 +126,11 @@ export class EventRecorder {
       try {
         await this.#send(series);
         series.writtenCount = count;
-        this.#notices.reset('events');
+        this.#logThrottle.reset('events');
       } catch (error) {
         if (this.#giveUp.signal.aborted) return;
         const message = messageOf(error);
-        if (this.#notices.shouldLog('events', message, this.#clock.now()))
+        if (this.#logThrottle.shouldLog('events', message, this.#clock.now()))
           log.warning(`event ${series.event.reason} not written: ${message}; next try in a minute`);
       }
     });
@@ -180,7 +180,7 @@ export interface EventFacts {
 }
 
 /** An event of `events.k8s.io/v1`. */
-export interface KubeEvent {
+interface KubeEvent {
   readonly metadata: ObjectMeta & { readonly name: string; readonly namespace: string };
   readonly eventTime: string;
   readonly type: string;
@@ -194,12 +194,12 @@ export interface KubeEvent {
 }
 
 /** Set when the event repeats. */
-export interface EventSeries {
+interface EventSeries {
   readonly count: number;
   readonly lastObservedTime: string;
 }
 
-export interface Reporter {
+interface Reporter {
   /** Format: `domain/name`. */
   readonly controller: string;
   /** Name of the process's pod. */
@@ -209,7 +209,7 @@ export interface Reporter {
 const MAX_NOTE_BYTES = 1024;
 
 /** Events with the same key are repeats of one event. */
-export const eventKey = (subject: EventSubject, { type, reason, action, note }: EventFacts): string =>
+const eventKey = (subject: EventSubject, { type, reason, action, note }: EventFacts): string =>
   JSON.stringify([subject.uid, subject.kind, subject.namespace, subject.name, type, reason, action, note]);
 
 /**
@@ -218,7 +218,7 @@ export const eventKey = (subject: EventSubject, { type, reason, action, note }: 
  * @param timeMs since the epoch
  * @param number distinguishes events of the same object at the same time
  */
-export function firstEvent(
+function firstEvent(
   subject: EventSubject,
   facts: EventFacts,
   reporter: Reporter,

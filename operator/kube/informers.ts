@@ -28,7 +28,7 @@ interface OneInformer {
 }
 
 /** Kept short, because the operator does nothing until all kinds are synced. */
-const LONGEST_PAUSE_MS = 8000;
+const MAX_BACKOFF_MS = 8000;
 
 /** Keeps the watched objects in memory, with one reflector per kind. */
 export class Informers {
@@ -46,7 +46,7 @@ export class Informers {
       api,
       resource,
       log,
-      timing: { backoffMaxMs: LONGEST_PAUSE_MS },
+      timing: { backoffMaxMs: MAX_BACKOFF_MS },
       ...watched,
       ...(observer === undefined ? {} : { observer }),
     });

@@ -13,7 +13,7 @@ export interface ClusterAccess {
 }
 
 /** Tokens and certificates are reread at this interval. The library caches tokens from exec plugins. */
-const REMEMBER_MS = 60_000;
+const REREAD_MS = 60_000;
 
 /**
  * Finds the cluster as every Kubernetes client does: by the kubeconfig in `KUBECONFIG`, or the service
@@ -54,12 +54,12 @@ function loadFiles(files: readonly string[]): KubeConfig {
 }
 
 /** The library returns this server if it finds no kubeconfig. */
-const MADE_UP = 'http://localhost:8080';
+const FALLBACK_SERVER = 'http://localhost:8080';
 
 function loadDefault(): KubeConfig {
   const config = new KubeConfig();
   config.loadFromDefault();
-  if (config.getCurrentCluster()?.server === MADE_UP)
+  if (config.getCurrentCluster()?.server === FALLBACK_SERVER)
     throw new Error('no file found, and this process is not in a pod; set KUBECONFIG to the path of a file');
   return config;
 }
@@ -91,7 +91,7 @@ export class KubeConfigCredentials implements Credentials {
   }
 
   async access(): Promise<Access> {
-    const isFresh = performance.now() - this.#readMs < REMEMBER_MS;
+    const isFresh = performance.now() - this.#readMs < REREAD_MS;
     if (this.#access !== null && isFresh) return this.#access;
     this.#access = await this.#read();
     this.#readMs = performance.now();

@@ -45,7 +45,7 @@ export interface ElectionTiming {
 }
 
 /** If a leader of an earlier release releases its Lease, its standby acquires it within this time. */
-const TAKEN_AGAIN_MS = 5000;
+const REACQUIRE_MS = 5000;
 
 const TIMING: ElectionTiming = { leaseMs: 15_000, renewMs: 10_000, retryMs: 2000 };
 
@@ -56,7 +56,7 @@ export class LeaderElection {
   readonly #clock: Clock;
   readonly #wallNow: () => number;
   readonly #stop = new AbortController();
-  readonly #notices = new LogThrottle();
+  readonly #logThrottle = new LogThrottle();
   #observed: Observed | null = null;
   #observedFormer: Observed | null = null;
   /** Start of the last successful renewal, which is before others saw it, or null if not the leader. */
@@ -122,7 +122,7 @@ export class LeaderElection {
     const topic = `Lease ${namespace}/${name}`;
     try {
       const isHeld = await this.#claim(startMs);
-      if (this.#notices.reset(topic)) log.info(`${topic}: can be read and written again`);
+      if (this.#logThrottle.reset(topic)) log.info(`${topic}: can be read and written again`);
       if (!isHeld) return this.#lose(`${this.leader} holds the Lease now`);
       const wasLeader = this.#renewedMs !== null;
       this.#renewedMs = startMs;
@@ -133,7 +133,7 @@ export class LeaderElection {
       if (this.#stop.signal.aborted) return;
       const message =
         isConflict(error) || isAlreadyExists(error) ? 'another process has changed it' : messageOf(error);
-      if (this.#notices.shouldLog(topic, message, this.#clock.now()))
+      if (this.#logThrottle.shouldLog(topic, message, this.#clock.now()))
         log.warning(`${topic}: ${message}; ${this.#consequence()}`);
       this.#loseIfLate();
     }
@@ -185,7 +185,7 @@ export class LeaderElection {
       const lease = await api.get(LEASES, { namespace, name }, this.#call());
       const former = observe(this.#observedFormer, lease, this.#clock.now());
       this.#observedFormer = former;
-      const isReleased = this.#clock.now() - former.sinceMs >= TAKEN_AGAIN_MS;
+      const isReleased = this.#clock.now() - former.sinceMs >= REACQUIRE_MS;
       if (!isReleased || !mayTake(former, identity, this.#clock.now())) return false;
       const { uid, resourceVersion } = lease.metadata;
       await api.delete(
@@ -235,7 +235,7 @@ export class LeaderElection {
     const lease = this.#observed?.lease;
     if (lease === undefined) return;
     try {
-      await this.#giveBack(lease);
+      await this.#clearHolder(lease);
       log.info(`Lease ${namespace}/${name}: released`);
     } catch (error) {
       log.warning(
@@ -245,7 +245,7 @@ export class LeaderElection {
   }
 
   /** @throws ApiError, UnreachableError if it may still be ours */
-  async #giveBack(lease: Stored<Lease>): Promise<void> {
+  async #clearHolder(lease: Stored<Lease>): Promise<void> {
     const { api, namespace, name, identity } = this.#options;
     const call = { deadlineMs: this.#timing.retryMs };
     const replace = (last: Stored<Lease>): Promise<unknown> =>

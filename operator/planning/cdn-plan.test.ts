@@ -81,12 +81,12 @@ describe('the plan of a CDN', () => {
     const before = settled(facts([group('a'), group('b')]));
     const leaving = group('b', { state: 'leaving' });
     const paused = group('a', { state: 'paused' });
-    const inForce = new Map(before.documents);
-    const waiting = settled(facts([paused, leaving], { documents: inForce }), before.memory);
+    const current = new Map(before.documents);
+    const waiting = settled(facts([paused, leaving], { documents: current }), before.memory);
     assert.ok(!isReleased(groupName('b'), waiting));
     assert.deepEqual(cachegroupsOf(waiting, 'b'), cachegroupsOf(before, 'b'));
     assert.deepEqual(waiting.plan.problems, []);
-    const after = settled(facts([group('a'), leaving], { documents: inForce }), waiting.memory);
+    const after = settled(facts([group('a'), leaving], { documents: current }), waiting.memory);
     assert.ok(isReleased(groupName('b'), after));
   });
 
@@ -95,8 +95,8 @@ describe('the plan of a CDN', () => {
     const changed = { redundancy: 1 } as const;
     const paused = [group('a'), group('b', { ...changed, state: 'paused' })];
     const during = settled(facts(paused, written(before)), before.memory);
-    const inForce = { documents: new Map([...before.documents, ...during.documents]) };
-    const after = planCdn(facts([group('a'), group('b', changed)], inForce), during.memory);
+    const current = { documents: new Map([...before.documents, ...during.documents]) };
+    const after = planCdn(facts([group('a'), group('b', changed)], current), during.memory);
     assert.equal(after.revision, during.revision + 1);
   });
 

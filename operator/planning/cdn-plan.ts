@@ -8,16 +8,16 @@ import type { Plan } from '../../common/assignment/plan.ts';
 import type { PlanProblem } from '../../common/assignment/plan-problem.ts';
 import { byByteOrder } from '../../common/byte-order.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
-import { type News, newsIn, type SharedContent, sharedContent } from './draft-documents.ts';
+import { type ChangeKind, changeKindOf, type SharedContent, sharedContent } from './draft-documents.ts';
 import type { GroupFacts, PlanFacts } from './group-facts.ts';
 import { movedGroups, pastWithout } from './moved-groups.ts';
 import {
-  type AskedPlan,
-  dutiesOf,
+  type CachedPlan,
   livenessOf,
   memoryFor,
   type PlanMemory,
-  standingsOf,
+  placementsOf,
+  updateOnDuty,
 } from './plan-memory.ts';
 
 export interface CdnPlan {
@@ -37,15 +37,15 @@ export interface CdnPlan {
  * new addresses are batched for this long, plus `BATCH_PER_GROUP_MS` per group, unless another change creates
  * a revision anyway.
  */
-const GATHER_MS = 1000;
-const GATHER_GROUP_MS = 20;
+const BATCH_MS = 1000;
+const BATCH_PER_GROUP_MS = 20;
 
 /**
  * With more groups than `UNPACED_GROUPS`, changes wait until the last revision is written everywhere, so that
- * one new revision has them all. They wait at most `PACE_GROUP_MS` for each further group, because one
+ * one new revision has them all. They wait at most `PACE_PER_GROUP_MS` for each further group, because one
  * document may fail forever.
  */
-const PACE_GROUP_MS = 30;
+const PACE_PER_GROUP_MS = 30;
 const UNPACED_GROUPS = 20;
 
 /**
@@ -57,9 +57,9 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
   const { groups, nowMs } = facts;
   const memory = memoryFor(facts, remembered);
   const { revision: before } = memory.ownership;
-  const { onDuty, newcomers } = dutiesOf(groups, memory, nowMs);
-  const asked = askedPlan(facts, onDuty, memory);
-  const plan = withSuccessors(withKept(asked.plan, memory.ownership, facts), groups, onDuty);
+  const { onDuty, newcomers } = updateOnDuty(groups, memory, nowMs);
+  const cached = cachedPlanFor(facts, onDuty, memory);
+  const plan = withSuccessors(withKept(cached.plan, memory.ownership, facts), groups, onDuty);
   const step = planHandover({
     current: memory.ownership,
     desired: plan.owners,
@@ -67,16 +67,19 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
     nowMs,
   });
   const draft = sharedContent(facts, plan, step.next);
-  const news = newsIn(draft, memory.documents, facts, { revision: before, ownersChanged: step.changed });
-  const heldSinceMs = news === 'addresses' ? (memory.heldSinceMs ?? nowMs) : null;
-  const releaseMs = releaseAtMs(news, heldSinceMs, memory, facts);
+  const change = changeKindOf(draft, memory.documents, facts, {
+    revision: before,
+    ownersChanged: step.changed,
+  });
+  const heldSinceMs = change === 'addresses' ? (memory.heldSinceMs ?? nowMs) : null;
+  const releaseMs = releaseAtMs(change, heldSinceMs, memory, facts);
   const isNew = releaseMs !== null && nowMs >= releaseMs;
   const revision = isNew ? before + 1 : before;
   const documents = isNew
     ? documentsOf(groups, draft, revision)
     : new Map([
         ...documentsOf(groups, [...memory.documents.values()][0] ?? draft, revision),
-        ...toldOf(groups, memory),
+        ...rememberedDocuments(groups, memory),
       ]);
   return {
     revision,
@@ -93,9 +96,9 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
       ownership: isNew ? { ...step.next, revision } : memory.ownership,
       onDuty,
       newcomers,
-      standings: standingsOf(groups, memory),
-      previous: asked.plan,
-      asked,
+      placements: placementsOf(groups, memory),
+      previous: cached.plan,
+      cached,
       documents,
       heldSinceMs: isNew ? null : heldSinceMs,
       revisedMs: isNew ? nowMs : memory.revisedMs,
@@ -119,45 +122,47 @@ export function problemsOf(group: GroupName, problems: readonly PlanProblem[]): 
 
 /** Returns the earliest monotonic time for a new revision, or null if nothing has changed. */
 function releaseAtMs(
-  news: News,
+  change: ChangeKind,
   heldSinceMs: number | null,
   memory: PlanMemory,
   facts: PlanFacts,
 ): number | null {
-  if (news === 'none') return null;
+  if (change === 'none') return null;
   const { length } = facts.groups;
-  const paceMs = Math.max(0, length - UNPACED_GROUPS) * PACE_GROUP_MS;
-  const waits = paceMs > 0 && news !== 'failover' && !isWritten(memory, facts);
+  const paceMs = Math.max(0, length - UNPACED_GROUPS) * PACE_PER_GROUP_MS;
+  const waits = paceMs > 0 && change !== 'failover' && !isWritten(memory, facts);
   const nextMs = waits ? memory.revisedMs + paceMs : Number.NEGATIVE_INFINITY;
-  return heldSinceMs === null ? nextMs : Math.max(nextMs, heldSinceMs + GATHER_MS + GATHER_GROUP_MS * length);
+  return heldSinceMs === null
+    ? nextMs
+    : Math.max(nextMs, heldSinceMs + BATCH_MS + BATCH_PER_GROUP_MS * length);
 }
 
 /** Returns true if the current revision is written to all groups that are not paused. */
-function isWritten({ documents: told, ownership }: PlanMemory, { groups, documents }: PlanFacts): boolean {
+function isWritten({ documents: planned, ownership }: PlanMemory, { groups, documents }: PlanFacts): boolean {
   return groups.every(
     ({ name, state }) =>
-      state === 'paused' || !told.has(name) || (documents.get(name)?.revision ?? 0) >= ownership.revision,
+      state === 'paused' || !planned.has(name) || (documents.get(name)?.revision ?? 0) >= ownership.revision,
   );
 }
 
 /**
  * Planning takes a quarter of a second with 200 groups, so the last plan is reused if the input is the same.
  */
-function askedPlan(
+function cachedPlanFor(
   facts: PlanFacts,
   onDuty: ReadonlyMap<GroupName, boolean>,
-  { asked, previous, standings, ownership }: PlanMemory,
-): AskedPlan {
+  { cached, previous, placements, ownership }: PlanMemory,
+): CachedPlan {
   const { cachegroups } = facts;
   // Sorted, so that another order of the groups does not count as new input.
   const groups = facts.groups
     .filter(({ state }) => state !== 'leaving')
     .toSorted((a, b) => byByteOrder(a.name, b.name))
     .map((group) => assignable(group, onDuty.get(group.name) ?? true, facts, ownership));
-  const question = JSON.stringify(groups);
-  if (asked?.question === question && asked.cachegroups === cachegroups) return asked;
-  const past = pastWithout(movedGroups(facts.groups, standings), { groups, cachegroups, previous });
-  return { question, cachegroups, plan: assign({ groups, cachegroups, previous: past }) };
+  const inputKey = JSON.stringify(groups);
+  if (cached?.inputKey === inputKey && cached.cachegroups === cachegroups) return cached;
+  const past = pastWithout(movedGroups(facts.groups, placements), { groups, cachegroups, previous });
+  return { inputKey, cachegroups, plan: assign({ groups, cachegroups, previous: past }) };
 }
 
 function assignable(
@@ -170,14 +175,14 @@ function assignable(
   const base = { name, coordinates, strategy, onDuty };
   if (state !== 'paused') return { ...base, claims, excludes };
   // The document of a paused group stays as it is, so the group keeps these cachegroups and gets no new ones.
-  const told = documents.get(name);
-  const polled = told?.groups.find((one) => one.name === name)?.cachegroups;
+  const planned = documents.get(name);
+  const polled = planned?.groups.find((one) => one.name === name)?.cachegroups;
   const isKept = (cachegroup: CachegroupName): boolean =>
     polled?.includes(cachegroup) ?? owners.get(cachegroup)?.includes(name) ?? false;
   // Cachegroups that it polls during a failover, or only until a handover ends, belong to the other group.
   const lent = new Set([
-    ...(told?.failovers ?? []).filter(({ standIn }) => standIn === name).map((one) => one.cachegroup),
-    ...(told?.handovers ?? []).filter(({ from }) => from === name).map((one) => one.cachegroup),
+    ...(planned?.failovers ?? []).filter(({ standIn }) => standIn === name).map((one) => one.cachegroup),
+    ...(planned?.handovers ?? []).filter(({ from }) => from === name).map((one) => one.cachegroup),
   ]);
   const known = cachegroups.map((place) => place.name);
   return {
@@ -205,7 +210,7 @@ function withKept(plan: Plan, { owners }: Ownership, { groups, cachegroups }: Pl
     if (owner === undefined) waiting.add(name);
     else kept.set(name, owner);
   }
-  const asked = new Map(groups.map(({ name, claims }) => [name, claims]));
+  const claimsOf = new Map(groups.map(({ name, claims }) => [name, claims]));
   return {
     ...plan,
     owners: new Map([...plan.owners, ...kept]),
@@ -213,7 +218,7 @@ function withKept(plan: Plan, { owners }: Ownership, { groups, cachegroups }: Pl
       if (problem.kind === 'claimed-twice') {
         // A paused group claims what it keeps, even if its spec does not: that is no mistake to report.
         const claimants = [problem.winner, problem.loser];
-        return claimants.every((one) => asked.get(one)?.includes(problem.cachegroup)) ? [problem] : [];
+        return claimants.every((one) => claimsOf.get(one)?.includes(problem.cachegroup)) ? [problem] : [];
       }
       if (problem.kind !== 'excluded-by-all') return [problem];
       if (waiting.has(problem.cachegroup)) return [{ ...problem, kind: 'awaits-paused' }];
@@ -240,10 +245,13 @@ function documentsOf(
 }
 
 /** The last planned documents of all groups that are not paused. */
-function toldOf(groups: readonly GroupFacts[], { documents }: PlanMemory): [GroupName, AssignmentDocument][] {
+function rememberedDocuments(
+  groups: readonly GroupFacts[],
+  { documents }: PlanMemory,
+): [GroupName, AssignmentDocument][] {
   return groups.flatMap(({ name, state }) => {
-    const told = documents.get(name);
-    return told === undefined || state === 'paused' ? [] : [[name, told]];
+    const planned = documents.get(name);
+    return planned === undefined || state === 'paused' ? [] : [[name, planned]];
   });
 }
 
@@ -257,7 +265,7 @@ function earliest(times: readonly (number | null)[]): number | null {
  * polls it. That may be a group that is being deleted. Then the plan names the group that the monitors will
  * choose next, so that it takes over before the deleted group goes.
  */
-export function withSuccessors(
+function withSuccessors(
   plan: Plan,
   groups: readonly GroupFacts[],
   onDuty: ReadonlyMap<GroupName, boolean>,

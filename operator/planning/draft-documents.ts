@@ -10,7 +10,7 @@ import type { PlanFacts } from './group-facts.ts';
 export type SharedContent = Pick<AssignmentDocument, 'cdn' | 'groups' | 'handovers' | 'failovers'>;
 
 /** `addresses`: only members' addresses have changed. `failover`: a group must take over immediately. */
-export type News = 'none' | 'addresses' | 'assignment' | 'failover';
+export type ChangeKind = 'none' | 'addresses' | 'assignment' | 'failover';
 
 export function sharedContent(facts: PlanFacts, plan: Plan, { owners, pending }: Ownership): SharedContent {
   const owned = new Map<GroupName, CachegroupName[]>(facts.groups.map(({ name }) => [name, []]));
@@ -33,23 +33,23 @@ export function sharedContent(facts: PlanFacts, plan: Plan, { owners, pending }:
  * @param planned the documents of the current revision
  * @param current the number of that revision, and whether the owners have changed since
  */
-export function newsIn(
+export function changeKindOf(
   draft: SharedContent,
-  told: ReadonlyMap<GroupName, AssignmentDocument>,
+  planned: ReadonlyMap<GroupName, AssignmentDocument>,
   { documents, groups }: PlanFacts,
-  inForce: { readonly revision: number; readonly ownersChanged: boolean },
-): News {
-  const { revision } = inForce;
+  current: { readonly revision: number; readonly ownersChanged: boolean },
+): ChangeKind {
+  const { revision } = current;
   // Documents of paused groups are not rewritten, so no group would get a new revision.
   if (groups.every(({ state }) => state === 'paused')) return 'none';
-  const [any] = told.values();
+  const [any] = planned.values();
   if (any === undefined || any.revision !== revision) return 'assignment';
   if (hasNewFailovers(draft, any)) return 'failover';
-  if (inForce.ownersChanged) return 'assignment';
+  if (current.ownersChanged) return 'assignment';
   for (const { name, redundancy, state } of groups) {
     if (state === 'paused') continue;
     // A group that was paused has no document of this revision yet. It gets the same as the others.
-    const known = told.get(name) ?? { ...any, group: name, redundancy };
+    const known = planned.get(name) ?? { ...any, group: name, redundancy };
     if (known.redundancy !== redundancy) return 'assignment';
     const read = documents.get(name) ?? known;
     if (read !== known && read.revision === revision && !sameContent(read, known)) return 'assignment';
@@ -58,8 +58,8 @@ export function newsIn(
   return textOf(withoutAddresses(draft)) === textOf(withoutAddresses(any)) ? 'addresses' : 'assignment';
 }
 
-function hasNewFailovers({ failovers }: SharedContent, told: SharedContent): boolean {
-  const known = new Map(told.failovers.map(({ cachegroup, standIn }) => [cachegroup, standIn]));
+function hasNewFailovers({ failovers }: SharedContent, planned: SharedContent): boolean {
+  const known = new Map(planned.failovers.map(({ cachegroup, standIn }) => [cachegroup, standIn]));
   return failovers.some(({ cachegroup, standIn }) => known.get(cachegroup) !== standIn);
 }
 

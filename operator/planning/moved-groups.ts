@@ -7,7 +7,7 @@ import type { GroupName } from '../../common/ids.ts';
 import type { GroupFacts } from './group-facts.ts';
 
 /** A group's position and strategy. */
-export type Standing = Pick<GroupFacts, 'coordinates' | 'strategy'>;
+export type Placement = Pick<GroupFacts, 'coordinates' | 'strategy'>;
 
 /** A smaller change only refines the position and is no reason to move caches. */
 const MOVED_KM = 100;
@@ -18,7 +18,7 @@ const MOVED_KM = 100;
  */
 export function movedGroups(
   groups: readonly GroupFacts[],
-  before: ReadonlyMap<GroupName, Standing>,
+  before: ReadonlyMap<GroupName, Placement>,
 ): ReadonlySet<GroupName> {
   const used = usedStrategy(groups);
   const moved = groups.filter((group) => {
@@ -34,8 +34,8 @@ function usedStrategy(groups: readonly GroupFacts[]): Strategy | undefined {
 }
 
 function hasMoved(
-  before: Standing,
-  { coordinates, strategy }: Standing,
+  before: Placement,
+  { coordinates, strategy }: Placement,
   used: Strategy | undefined,
 ): boolean {
   if (strategy === used && strategy !== before.strategy) return true;

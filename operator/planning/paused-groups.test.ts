@@ -11,8 +11,8 @@ const paused = group('a', { state: 'paused' });
 function pausedAndAfter(others: readonly GroupFacts[], before: CdnPlan, nowMs = 0) {
   const { documents } = before;
   const during = settled(facts([paused, ...others], { documents, nowMs }), before.memory);
-  const inForce = { documents: new Map([...documents, ...during.documents]), nowMs };
-  const after = settled(facts([group('a'), ...others], inForce), during.memory);
+  const current = { documents: new Map([...documents, ...during.documents]), nowMs };
+  const after = settled(facts([group('a'), ...others], current), during.memory);
   return [during.plan.owners, after.plan.owners];
 }
 

@@ -5,7 +5,7 @@ import { type Ownership, ownershipIn } from '../../common/assignment/handover.ts
 import { type Plan, plannedIn } from '../../common/assignment/plan.ts';
 import type { GroupName } from '../../common/ids.ts';
 import type { GroupFacts, PlanFacts } from './group-facts.ts';
-import { movedGroups, type Standing } from './moved-groups.ts';
+import { movedGroups, type Placement } from './moved-groups.ts';
 
 /** The state carried from one plan to the next. A new process recovers it from the stored documents. */
 export interface PlanMemory {
@@ -14,10 +14,10 @@ export interface PlanMemory {
   /** Groups that are on duty as soon as they are live: they never were, or went down with all others. */
   readonly newcomers: ReadonlySet<GroupName>;
   /** The last positions of groups: a group that has moved gets a new share. */
-  readonly standings: ReadonlyMap<GroupName, Standing>;
+  readonly placements: ReadonlyMap<GroupName, Placement>;
   readonly previous: Pick<Plan, 'homes' | 'owners'> | null;
   /** The last plan, which is reused while its input is the same. */
-  readonly asked: AskedPlan | null;
+  readonly cached: CachedPlan | null;
   /** The documents of this revision. */
   readonly documents: ReadonlyMap<GroupName, AssignmentDocument>;
   /** Monotonic times: since when new addresses are being batched, and when this revision began. */
@@ -25,8 +25,8 @@ export interface PlanMemory {
   readonly revisedMs: number;
 }
 
-export interface AskedPlan {
-  readonly question: string;
+export interface CachedPlan {
+  readonly inputKey: string;
   readonly cachegroups: readonly CachegroupPlace[];
   readonly plan: Plan;
 }
@@ -40,14 +40,14 @@ export function memoryFor(facts: PlanFacts, remembered: PlanMemory | null): Plan
 }
 
 /** The positions to remember: a group that has not moved keeps its old one. */
-export function standingsOf(
+export function placementsOf(
   groups: readonly GroupFacts[],
-  { standings }: PlanMemory,
-): PlanMemory['standings'] {
-  const moved = movedGroups(groups, standings);
+  { placements }: PlanMemory,
+): PlanMemory['placements'] {
+  const moved = movedGroups(groups, placements);
   return new Map(
     groups.map(({ name, coordinates, strategy }) => {
-      const known = moved.has(name) ? undefined : standings.get(name);
+      const known = moved.has(name) ? undefined : placements.get(name);
       return [name, known ?? { coordinates, strategy }];
     }),
   );
@@ -74,9 +74,9 @@ function recovered(
     ownership: { ...ownership, revision: Math.max(ownership.revision, reportedRevision) },
     onDuty: new Map(groups.map(({ name, wasOnDuty }) => [name, wasOnDuty && !homesDown.has(name)])),
     newcomers: new Set(groups.filter(({ hasLived }) => !hasLived).map(({ name }) => name)),
-    standings: new Map(),
+    placements: new Map(),
     previous: current === null ? null : plannedIn(current, staying),
-    asked: null,
+    cached: null,
     documents: new Map([...documents].filter(([, { revision }]) => revision === current?.revision)),
     heldSinceMs: null,
     revisedMs: nowMs,
@@ -88,24 +88,24 @@ function recovered(
  * duty for a while, and others poll for it. But if no live group is on duty, all live groups go on duty
  * immediately, and the rest as soon as they are live.
  */
-export function dutiesOf(
+export function updateOnDuty(
   groups: readonly GroupFacts[],
   memory: PlanMemory,
   nowMs: number,
 ): Pick<PlanMemory, 'onDuty' | 'newcomers'> {
-  const duties = new Map(groups.map((group) => [group.name, dutyOf(group, memory, nowMs)]));
-  const isAnyone = groups.some(({ name, state, live }) => state === 'active' && live && duties.get(name));
+  const onDutyNow = new Map(groups.map((group) => [group.name, isGroupOnDuty(group, memory, nowMs)]));
+  const isAnyone = groups.some(({ name, state, live }) => state === 'active' && live && onDutyNow.get(name));
   const isNewcomer = ({ name, live, hasLived }: GroupFacts): boolean =>
     !hasLived || (!live && (memory.newcomers.has(name) || !isAnyone));
   return {
     onDuty: isAnyone
-      ? duties
-      : new Map(groups.map(({ name, live }) => [name, live || duties.get(name) === true])),
+      ? onDutyNow
+      : new Map(groups.map(({ name, live }) => [name, live || onDutyNow.get(name) === true])),
     newcomers: new Set(groups.filter(isNewcomer).map(({ name }) => name)),
   };
 }
 
-function dutyOf(group: GroupFacts, { onDuty, newcomers }: PlanMemory, nowMs: number): boolean {
+function isGroupOnDuty(group: GroupFacts, { onDuty, newcomers }: PlanMemory, nowMs: number): boolean {
   // A newcomer does not have to stay live for a while first.
   if (group.live && newcomers.has(group.name)) return true;
   return isOnDuty(livenessOf(group, onDuty.get(group.name)), group.times, nowMs);

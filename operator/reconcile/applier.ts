@@ -177,7 +177,7 @@ export class Applier {
   }
 }
 
-export const hashOf = (manifest: KubeObject): string =>
+const hashOf = (manifest: KubeObject): string =>
   createHash('sha256').update(JSON.stringify(manifest)).digest('hex').slice(0, 16);
 
 function withLabels(manifest: KubeObject, labels: Readonly<Record<string, string>>): KubeObject {
@@ -225,7 +225,7 @@ type Spec = Readonly<Record<string, unknown>>;
 const specOf = (object: KubeObject): Spec => (object as { spec?: Spec }).spec ?? {};
 
 /** Returns true if `desired` changes an immutable field. */
-export function changedImmutableFields(live: KubeObject, desired: KubeObject): boolean {
+function changedImmutableFields(live: KubeObject, desired: KubeObject): boolean {
   return IMMUTABLE.some(
     (field) => field in specOf(desired) && !isApplied(specOf(desired)[field], specOf(live)[field]),
   );
@@ -235,7 +235,7 @@ export function changedImmutableFields(live: KubeObject, desired: KubeObject): b
  * Removes rolling-update parameters that another client has set. With them, the API server rejects the
  * strategy `OnDelete`, and server-side apply does not remove other managers' fields.
  */
-export async function removeRollingUpdate(
+async function removeRollingUpdate(
   api: KubeApi,
   kind: ResourceKind<KubeObject>,
   live: Stored<KubeObject>,
@@ -256,7 +256,7 @@ const WAIT_MS = 200;
  * @throws {ApiError} if the next one would be refused; then nothing is deleted
  * @throws {TerminalError} if the next one would not select these pods: they would run forever
  */
-export async function recreateOrphaning(
+async function recreateOrphaning(
   api: KubeApi,
   kind: ResourceKind<KubeObject>,
   live: Stored<KubeObject>,

@@ -13,14 +13,14 @@ import type { GroupFacts, PlanFacts } from '../planning/group-facts.ts';
 import type { TrafficOpsAccess } from '../resources/group-plan.ts';
 import { groupObjectName, snapshotConfigMapName } from '../resources/names.ts';
 import { SNAPSHOT_PIECES } from '../resources/snapshot-config-maps.ts';
-import { keepCdnObjects, type ObjectTrouble } from './cdn-objects.ts';
+import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
 import { groupLife, membersOf, type Watching } from './group-members.ts';
 import { cdnKey, groupsOf, type OperatorContext, reportsOf } from './operator-context.ts';
 import { byAge, type ResolvedGroup, trafficOpsOf } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
-import { DocumentsInForce } from './stored-documents.ts';
+import { StoredDocuments } from './stored-documents.ts';
 import { allowedAccess, trafficOpsConnection } from './traffic-ops-access.ts';
 
 /** The leader's state for one CDN. */
@@ -32,17 +32,17 @@ export interface CdnView {
   /** The duration of the last planning run. */
   planMs: number;
   /** The error from writing the CDN's objects, or null if they are written. */
-  trouble: ObjectTrouble | null;
+  writeFailure: WriteFailure | null;
   /** Group → the facts that it was last queued for, so that it is queued again only if they change. */
-  readonly told: Map<GroupName, string>;
+  readonly queuedFor: Map<GroupName, string>;
 }
 
 /** Planning waits this long for more changes, or `REST_FACTOR` times as long as the last plan took. */
-const GATHER_MS = 100;
-const REST_TIMES = 4;
+const BATCH_MS = 100;
+const REST_FACTOR = 4;
 
 /** The pause before failed writes are retried. */
-const TROUBLE_MS = 10_000;
+const RETRY_MS = 10_000;
 
 /**
  * Plans who polls what in each CDN, from its groups, their Leases and pods, and Traffic Ops. Also writes the
@@ -52,13 +52,13 @@ export class CdnController {
   readonly #context: OperatorContext;
   readonly #views = new Map<CdnName, CdnView>();
   /** The documents that groups have. */
-  readonly documents: DocumentsInForce;
+  readonly documents: StoredDocuments;
   readonly #places = new WeakMap<MonitoringConfig, CachegroupPlace[]>();
 
   constructor(context: OperatorContext) {
     this.#context = context;
-    const { world, settings, log } = context;
-    this.documents = new DocumentsInForce(world.storeOf(CONFIG_MAPS.kind), settings.namespace, log);
+    const { cluster, settings, log } = context;
+    this.documents = new StoredDocuments(cluster.storeOf(CONFIG_MAPS.kind), settings.namespace, log);
   }
 
   /** Returns null if the CDN has not been reconciled yet. */
@@ -78,7 +78,7 @@ export class CdnController {
   /** Plans a CDN again soon. */
   touch(cdn: CdnName): void {
     const planMs = this.#views.get(cdn)?.planMs ?? 0;
-    this.#context.cdnQueue.addAfter(cdn, Math.max(GATHER_MS, REST_TIMES * planMs));
+    this.#context.cdnQueue.addAfter(cdn, Math.max(BATCH_MS, REST_FACTOR * planMs));
   }
 
   async reconcile(key: string): Promise<Outcome> {
@@ -105,7 +105,7 @@ export class CdnController {
     this.#touchGroups(view, groups);
     this.#context.cdnObjectsQueue.add(cdn);
     const wakeAtMs = view.plan?.wakeAtMs ?? null;
-    return wakeAtMs === null ? {} : { lookAgainMs: Math.max(GATHER_MS, wakeAtMs - nowMs) };
+    return wakeAtMs === null ? {} : { requeueAfterMs: Math.max(BATCH_MS, wakeAtMs - nowMs) };
   }
 
   /**
@@ -116,9 +116,9 @@ export class CdnController {
     const view = this.#views.get(cdn);
     const groups = groupsOf(this.#context, cdn);
     if (view === undefined || groups.length === 0) return {};
-    view.trouble = await keepCdnObjects(this.#context, cdn, view.keeper.packed, groups, signal);
+    view.writeFailure = await keepCdnObjects(this.#context, cdn, view.keeper.gzipped, groups, signal);
     this.#touchGroups(view, groups);
-    return view.trouble?.isPassing === true ? { lookAgainMs: TROUBLE_MS } : {};
+    return view.writeFailure?.isTransient === true ? { requeueAfterMs: RETRY_MS } : {};
   }
 
   #factsOf(
@@ -127,7 +127,7 @@ export class CdnController {
     monitoring: MonitoringConfig,
     nowMs: number,
   ): PlanFacts {
-    const { liveness, world } = this.#context;
+    const { liveness, cluster } = this.#context;
     const planned = this.#views.get(cdn)?.plan?.documents;
     const documents = new Map<GroupName, AssignmentDocument>();
     for (const { plan } of groups) {
@@ -135,9 +135,9 @@ export class CdnController {
       if (document !== null) documents.set(plan.name, document);
     }
     const facts = groups.map(({ plan, state, location, wasOnDuty, assignment }): GroupFacts => {
-      const replicas = monitorsNow(plan.replicas, runningPods(world, plan));
+      const replicas = monitorsNow(plan.replicas, runningPods(cluster, plan));
       const known = documents.get(plan.name) ?? null;
-      const members = membersOf({ plan: { ...plan, replicas }, state }, world.pods, known);
+      const members = membersOf({ plan: { ...plan, replicas }, state }, cluster.pods, known);
       return {
         ...assignment,
         ...groupLife(members, liveness, this.#watching(plan, members, nowMs), nowMs),
@@ -164,12 +164,12 @@ export class CdnController {
     members: readonly GroupMember[],
     nowMs: number,
   ): Watching {
-    const { world, firstSeen } = this.#context;
-    const set = world.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);
+    const { cluster, firstSeen } = this.#context;
+    const set = cluster.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);
     return {
       groupMs: firstSeen.of(uid, nowMs),
       podsMs: set === undefined ? null : firstSeen.of(set.metadata.uid, nowMs),
-      pods: members.flatMap((member) => world.pods.get(`${namespace}/${member.name}`) ?? []),
+      pods: members.flatMap((member) => cluster.pods.get(`${namespace}/${member.name}`) ?? []),
     };
   }
 
@@ -185,9 +185,9 @@ export class CdnController {
     const known = this.#views.get(cdn);
     if (known !== undefined && isDeepStrictEqual(known.access, access)) return known;
     void known?.keeper.stop();
-    const { world, settings, userAgent } = this.#context;
+    const { cluster, settings, userAgent } = this.#context;
     const kept = Array.from({ length: SNAPSHOT_PIECES }, (_, piece) =>
-      world.storeOf(CONFIG_MAPS.kind).get(`${settings.namespace}/${snapshotConfigMapName(cdn, piece)}`),
+      cluster.storeOf(CONFIG_MAPS.kind).get(`${settings.namespace}/${snapshotConfigMapName(cdn, piece)}`),
     ).filter((map) => map !== undefined);
     const risk = connectionRisk(access);
     if (risk !== null) this.#logOf(cdn).warning(risk);
@@ -204,7 +204,7 @@ export class CdnController {
       onStatus: (status) => this.#context.metrics.trafficOps(cdn, status),
     });
     const plan = known?.plan ?? null;
-    const view: CdnView = { access, keeper, plan, planMs: 0, trouble: null, told: new Map() };
+    const view: CdnView = { access, keeper, plan, planMs: 0, writeFailure: null, queuedFor: new Map() };
     this.#views.set(cdn, view);
     keeper.start();
     return view;
@@ -240,9 +240,9 @@ export class CdnController {
   }
 
   /** Queues the groups for which something has changed. */
-  #touchGroups({ plan, keeper, trouble, told }: CdnView, groups: readonly ResolvedGroup[]): void {
-    const common = JSON.stringify([plan?.revision, keeper.facts, trouble]);
-    const takers = takersIn(plan);
+  #touchGroups({ plan, keeper, writeFailure, queuedFor }: CdnView, groups: readonly ResolvedGroup[]): void {
+    const common = JSON.stringify([plan?.revision, keeper.facts, writeFailure]);
+    const takers = takingOverIn(plan);
     for (const { plan: group } of groups) {
       const own = JSON.stringify([
         // A resumed group needs the document that the others already have.
@@ -251,8 +251,8 @@ export class CdnController {
         plan === null ? [] : problemsOf(group.name, plan.plan.problems),
       ]);
       const now = `${group.uid} ${common} ${own}`;
-      if (told.get(group.name) === now) continue;
-      told.set(group.name, now);
+      if (queuedFor.get(group.name) === now) continue;
+      queuedFor.set(group.name, now);
       const key = `${group.namespace}/${group.name}`;
       if (takers.has(group.name)) this.#context.groupQueue.addFirst(key);
       else this.#context.groupQueue.add(key);
@@ -261,7 +261,7 @@ export class CdnController {
 }
 
 /** Groups that take over cachegroups from others. Their documents are written first. */
-function takersIn(plan: CdnPlan | null): ReadonlySet<GroupName> {
+function takingOverIn(plan: CdnPlan | null): ReadonlySet<GroupName> {
   if (plan === null) return new Set();
   return new Set([
     ...plan.plan.failovers.map(({ standIn }) => standIn),
@@ -270,7 +270,7 @@ function takersIn(plan: CdnPlan | null): ReadonlySet<GroupName> {
 }
 
 /** Logs what is new in a plan: groups that are off duty or back, and each revision. */
-export function logPlan(log: Log, before: CdnPlan | null, plan: CdnPlan): void {
+function logPlan(log: Log, before: CdnPlan | null, plan: CdnPlan): void {
   for (const group of plan.offDuty) {
     if (before?.offDuty.has(group) !== true) {
       log.warning(`group ${group} has no live monitor: other groups poll its cachegroups until it is back`);

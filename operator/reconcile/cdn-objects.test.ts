@@ -11,10 +11,10 @@ import { jsonLog } from '../log.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
 import { readSettings } from '../settings.ts';
 import { Applier } from './applier.ts';
-import { keepCdnObjects, type ObjectTrouble } from './cdn-objects.ts';
+import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { OperatorContext } from './operator-context.ts';
 import { resolveGroup } from './resolve-group.ts';
-import type { PackedSnapshot } from './snapshot-keeper.ts';
+import type { GzippedSnapshot } from './snapshot-keeper.ts';
 import { pathOf, settings, storesOf } from './testing/groups-on-fake.ts';
 
 const never = new AbortController().signal;
@@ -47,7 +47,7 @@ async function withRouterService(t: TestContext, ROUTER_SERVICE: string) {
   const context = {
     applier,
     settings,
-    world: { storeOf },
+    cluster: { storeOf },
     log: jsonLog({ write: () => {}, level: 'error' }),
   };
   const keep = () => keepCdnObjects(context as unknown as OperatorContext, cdnName('cdn1'), null, [], never);
@@ -55,7 +55,7 @@ async function withRouterService(t: TestContext, ROUTER_SERVICE: string) {
 }
 
 /** Wants another load balancer for the routers' Service, which the API server refuses with this message. */
-async function refused(t: TestContext, message: string): Promise<ObjectTrouble | null> {
+async function refused(t: TestContext, message: string): Promise<WriteFailure | null> {
   const { server, keep } = await withRouterService(
     t,
     '{"type":"LoadBalancer","loadBalancerClass":"example.net/b"}',
@@ -70,13 +70,13 @@ test('if a field of the Service cannot be changed, the problem says what to do, 
     trouble?.problem ?? '',
     /spec\.loadBalancerClass: .* may not change once set; .* delete the Service, and the operator/,
   );
-  assert.equal(trouble?.isPassing, false);
+  assert.equal(trouble?.isTransient, false);
 });
 
 test('if a port of the Service is in use, there is a retry, because it may become free', async (t) => {
   const trouble = await refused(t, 'spec.ports[0].nodePort: Invalid value: 30080: port is already allocated');
   assert.match(trouble?.problem ?? '', /already allocated/);
-  assert.equal(trouble?.isPassing, true);
+  assert.equal(trouble?.isTransient, true);
 });
 
 test("the routers' Service is deleted when the settings no longer ask for it", async (t) => {
@@ -92,10 +92,10 @@ async function keeping(t: TestContext, refuses: (method: string, path: string) =
   const context = {
     applier: new Applier({ api, storeOf, onApplied: () => {} }),
     settings,
-    world: { storeOf },
+    cluster: { storeOf },
     log: jsonLog({ write: () => {}, level: 'error' }),
   } as unknown as OperatorContext;
-  const keep = (packed: PackedSnapshot) => keepCdnObjects(context, cdnName('cdn1'), packed, [], never);
+  const keep = (gzipped: GzippedSnapshot) => keepCdnObjects(context, cdnName('cdn1'), gzipped, [], never);
   const refuse = () => {
     server.fault = ({ method, path }) =>
       refuses(method, path) ? { kind: 'status', code: 403, message: 'denied by policy' } : null;
@@ -146,7 +146,7 @@ test('a group that keeps a surplus monitor has one budget: with two, Kubernetes 
   const context = {
     applier: new Applier({ api, storeOf, onApplied: () => {} }),
     settings,
-    world: { storeOf, pods },
+    cluster: { storeOf, pods },
     log: jsonLog({ write: () => {}, level: 'error' }),
   } as unknown as OperatorContext;
   const resource = {

@@ -23,7 +23,7 @@ import { failuresOf, TerminalError } from './controller.ts';
 import { cdnKey, groupsOf, type OperatorContext } from './operator-context.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, type StatefulSetFacts } from './running-pods.ts';
-import type { PackedSnapshot } from './snapshot-keeper.ts';
+import type { GzippedSnapshot } from './snapshot-keeper.ts';
 
 /** Limits the owners of a shared object. Otherwise each new or deleted group would rewrite it. */
 const MAX_OWNERS = 3;
@@ -32,11 +32,11 @@ const MAX_OWNERS = 3;
 const CONFLICT_MS = 200;
 
 /** A failure to write the objects of a CDN. */
-export interface ObjectTrouble {
+export interface WriteFailure {
   /** Human-readable. */
   readonly problem: string;
   /** True if a retry may help even if nothing changes here. */
-  readonly isPassing: boolean;
+  readonly isTransient: boolean;
 }
 
 /**
@@ -46,10 +46,10 @@ export interface ObjectTrouble {
 export async function keepCdnObjects(
   context: OperatorContext,
   cdn: CdnName,
-  packed: PackedSnapshot | null,
+  gzipped: GzippedSnapshot | null,
   groups: readonly ResolvedGroup[],
   signal: AbortSignal,
-): Promise<ObjectTrouble | null> {
+): Promise<WriteFailure | null> {
   const { applier, settings } = context;
   const common = {
     cdn,
@@ -58,10 +58,10 @@ export async function keepCdnObjects(
   };
   const parameters = settings.routerService;
   const single = groups.filter(
-    (group) => group.plan.podDisruptionBudget && replicasOf(group, context.world) === 1,
+    (group) => group.plan.podDisruptionBudget && replicasOf(group, context.cluster) === 1,
   );
   const remove = (unwanted: Unwanted) => removeUnwanted(context, cdn, unwanted, signal);
-  const keepCopy = async (snapshot: PackedSnapshot): Promise<void> => {
+  const keepCopy = async (snapshot: GzippedSnapshot): Promise<void> => {
     const pieces = piecesOf(snapshot, common);
     if (pieces === null)
       throw new TerminalError(
@@ -90,19 +90,19 @@ export async function keepCdnObjects(
             singleMonitorsBudget({ ...common, groups: single.map(({ plan }) => plan.name) }),
             signal,
           ),
-    async () => (packed === null ? undefined : keepCopy(packed)),
+    async () => (gzipped === null ? undefined : keepCopy(gzipped)),
   ]);
   // A conflict is not an error: the watch will soon report the newer version.
   if (failures.some(isConflict)) context.cdnObjectsQueue.addAfter(cdn, CONFLICT_MS);
-  const troubles = failures.filter((error) => !isConflict(error));
-  if (troubles.length === 0) return null;
-  const isPassing = troubles.some((error) => !(error instanceof TerminalError));
-  return { problem: troubles.map(messageOf).join('; '), isPassing };
+  const errors = failures.filter((error) => !isConflict(error));
+  if (errors.length === 0) return null;
+  const isTransient = errors.some((error) => !(error instanceof TerminalError));
+  return { problem: errors.map(messageOf).join('; '), isTransient };
 }
 
 /** Returns a group's current number of monitors. A paused group keeps its number, whatever its spec says. */
-function replicasOf({ state, plan }: ResolvedGroup, world: OperatorContext['world']): number {
-  const running = runningPods(world, plan);
+function replicasOf({ state, plan }: ResolvedGroup, cluster: OperatorContext['cluster']): number {
+  const running = runningPods(cluster, plan);
   // A group that keeps surplus monitors has its own budget. Kubernetes evicts no pod with two budgets.
   if (state !== 'paused') return monitorsNow(plan.replicas, running);
   return (running.live as StatefulSetFacts | undefined)?.spec?.replicas ?? plan.replicas;
@@ -120,7 +120,7 @@ export async function keepSharedObjects(
   cdn: CdnName,
   signal: AbortSignal,
 ): Promise<void> {
-  const { api, world, settings } = context;
+  const { api, cluster, settings } = context;
   const staying = groupsOf(context, cdn).filter(({ state }) => state !== 'leaving');
   if (staying.length === 0) return;
   const uids = new Set(staying.map(({ plan }) => plan.uid));
@@ -131,7 +131,7 @@ export async function keepSharedObjects(
   for (let piece = 0; piece < SNAPSHOT_PIECES; piece++)
     names.push([CONFIG_MAPS, snapshotConfigMapName(cdn, piece)]);
   for (const [kind, name] of names) {
-    const object = world.storeOf(kind.kind).get(`${settings.namespace}/${name}`);
+    const object = cluster.storeOf(kind.kind).get(`${settings.namespace}/${name}`);
     if (object === undefined) continue;
     const { namespace = '', resourceVersion, ownerReferences = [] } = object.metadata;
     if (ownerReferences.some(({ uid }) => uids.has(uid))) continue;
@@ -144,13 +144,13 @@ export async function keepSharedObjects(
 type Pieces = ReturnType<typeof snapshotConfigMaps>;
 
 /** The pieces are several MB, and each plan needs them, so they are cached. */
-const made = new WeakMap<PackedSnapshot, { readonly with: unknown; readonly pieces: Pieces }>();
+const made = new WeakMap<GzippedSnapshot, { readonly with: unknown; readonly pieces: Pieces }>();
 
-function piecesOf(packed: PackedSnapshot, common: Omit<CompressedSnapshot, keyof PackedSnapshot>): Pieces {
-  const known = made.get(packed);
+function piecesOf(gzipped: GzippedSnapshot, common: Omit<CompressedSnapshot, keyof GzippedSnapshot>): Pieces {
+  const known = made.get(gzipped);
   if (known !== undefined && isDeepStrictEqual(known.with, common)) return known.pieces;
-  const pieces = snapshotConfigMaps({ ...common, ...packed });
-  made.set(packed, { with: common, pieces });
+  const pieces = snapshotConfigMaps({ ...common, ...gzipped });
+  made.set(gzipped, { with: common, pieces });
   return pieces;
 }
 
@@ -163,13 +163,13 @@ interface Unwanted {
 
 /** Deletes an object of the CDN if it exists. */
 async function removeUnwanted(
-  { world, applier, settings, log }: OperatorContext,
+  { cluster, applier, settings, log }: OperatorContext,
   cdn: CdnName,
   { kind, name, why }: Unwanted,
   signal: AbortSignal,
 ): Promise<void> {
   const key = `${settings.namespace}/${name}`;
-  const object = world.storeOf(kind.kind).get(key);
+  const object = cluster.storeOf(kind.kind).get(key);
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) return;
   await applier.remove(kind, object, signal);
   log.about('CDN', cdnKey(settings.namespace, cdn)).info(`${kind.kind} ${key} removed: ${why}`);

@@ -65,11 +65,11 @@ export function transitions(before: readonly KnownCondition[], findings: Finding
   return CONDITION_TYPES.flatMap((type) => {
     const finding = findings[type];
     const known = before.find((condition) => condition.type === type);
-    const isNews =
+    const hasChanged =
       known === undefined
         ? type !== 'Available' && finding.status !== 'Unknown' && !isGood(type, finding)
         : known.status !== finding.status || known.reason !== finding.reason;
-    return isNews ? [{ type, finding }] : [];
+    return hasChanged ? [{ type, finding }] : [];
   });
 }
 

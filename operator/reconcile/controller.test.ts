@@ -44,7 +44,7 @@ describe('a controller', () => {
   test('reconciles a key again when asked to', async (t) => {
     let runs = 0;
     const { queue, clock, observed } = controllerOf(t, async () =>
-      runs++ === 0 ? { lookAgainMs: 1000 } : {},
+      runs++ === 0 ? { requeueAfterMs: 1000 } : {},
     );
     queue.add('cdn/emea');
     await clock.advance(999);

@@ -6,7 +6,7 @@ import type { WorkQueue } from './work-queue.ts';
 /** The result of a successful reconcile. */
 export interface Outcome {
   /** Reconcile again after this many ms, even if nothing changes. */
-  readonly lookAgainMs?: number;
+  readonly requeueAfterMs?: number;
 }
 
 /**
@@ -97,10 +97,10 @@ export class Controller {
     observer?.started();
     let result: ReconcileResult;
     try {
-      const { lookAgainMs } = await this.#reconcile(key);
+      const { requeueAfterMs } = await this.#reconcile(key);
       queue.forget(key);
-      if (lookAgainMs !== undefined) queue.addAfter(key, lookAgainMs);
-      result = lookAgainMs === undefined ? 'success' : 'requeue_after';
+      if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
+      result = requeueAfterMs === undefined ? 'success' : 'requeue_after';
     } catch (error) {
       if (!this.#stop.signal.aborted) this.#fail(key, error);
       result = 'error';
@@ -143,17 +143,17 @@ export class Controller {
       );
       return;
     }
-    observer?.failed(isFault(error) ? 'fault' : 'retried');
+    observer?.failed(isBug(error) ? 'fault' : 'retried');
     const pauseMs = queue.retry(key);
     const tries = queue.failuresOf(key);
     logOf(key).error(
-      `not reconciled: ${isFault(error) ? `a bug in the operator: ${error.stack}` : messageOf(error)}; the existing objects stay; failed tries: ${tries}, next try in ${pauseMs} ms`,
+      `not reconciled: ${isBug(error) ? `a bug in the operator: ${error.stack}` : messageOf(error)}; the existing objects stay; failed tries: ${tries}, next try in ${pauseMs} ms`,
     );
   }
 }
 
 /** Errors that only a bug of this program throws. */
-const isFault = (error: unknown): error is Error =>
+const isBug = (error: unknown): error is Error =>
   error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;
 
 /**

@@ -29,7 +29,7 @@ const report = {
   appliedRevision: 1,
   polledRevision: 1,
   ready: true,
-  notReadyBecause: '',
+  notReadyReason: '',
   unpolled: 0,
   trafficOpsProblem: '',
 };
@@ -87,7 +87,7 @@ async function looked(
     liveness.observe(name, report, 0);
   }
   for (let nowMs = 2000; nowMs <= atMs; nowMs += 2000) {
-    liveness.sighted(nowMs);
+    liveness.confirm(nowMs);
     for (const name of ['tm-emea-0', 'tm-emea-1']) {
       if (nowMs <= silentFromMs && !dead.includes(name) && !neverLived.includes(name))
         liveness.observe(name, { ...report, renewTime: `t${nowMs}` }, nowMs);
@@ -103,9 +103,9 @@ async function looked(
     nowMs: () => atMs,
     wallMs: () => Date.UTC(2026, 0, 1),
   });
-  deadMonitors.look();
+  deadMonitors.check();
   // While a member is being checked, it is not checked again.
-  deadMonitors.look();
+  deadMonitors.check();
   await deadMonitors.settled();
   const patches = server.requests.filter(({ method }) => method === 'PATCH');
   return { marked, patches, log };

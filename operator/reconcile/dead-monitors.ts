@@ -10,10 +10,10 @@ import { HTTP_PORT } from '../resources/monitor-files.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
 import type { Liveness } from './liveness.ts';
 
-const PROBE_MS = 1500;
-const LOOK_AGAIN_MS = 2000;
+const PROBE_TIMEOUT_MS = 1500;
+const RECHECK_MS = 2000;
 /** The API server may have been on the dead node too. The next try uses another connection. */
-const MARK_MS = 3000;
+const MARK_TIMEOUT_MS = 3000;
 
 export interface DeadMonitorsOptions {
   readonly api: KubeApi;
@@ -42,17 +42,17 @@ export interface DeadMonitorsOptions {
 export class DeadMonitors {
   readonly #options: DeadMonitorsOptions;
   readonly #stop = new AbortController();
-  readonly #notices = new LogThrottle();
+  readonly #logThrottle = new LogThrottle();
   /** Suspect → when to check it again; infinite while a check is running. */
   readonly #nextMs = new Map<string, number>();
-  readonly #looking = new Set<Promise<void>>();
+  readonly #checks = new Set<Promise<void>>();
 
   constructor(options: DeadMonitorsOptions) {
     this.#options = options;
   }
 
   /** Checks all suspects at the same time: several may have been on the dead node. */
-  look(): void {
+  check(): void {
     const { liveness, nowMs } = this.#options;
     for (const member of liveness.members) {
       if (!liveness.isSuspect(member, nowMs())) this.#nextMs.delete(member);
@@ -67,30 +67,30 @@ export class DeadMonitors {
 
   /** Resolves when no check is running. */
   async settled(): Promise<void> {
-    await Promise.all(this.#looking);
+    await Promise.all(this.#checks);
   }
 
   #begin(member: string): void {
     this.#nextMs.set(member, Number.POSITIVE_INFINITY);
-    const looking = this.#unreadyIfDead(member).finally(() => {
-      this.#looking.delete(looking);
-      this.#nextMs.set(member, this.#options.nowMs() + LOOK_AGAIN_MS);
+    const running = this.#unreadyIfDead(member).finally(() => {
+      this.#checks.delete(running);
+      this.#nextMs.set(member, this.#options.nowMs() + RECHECK_MS);
     });
-    this.#looking.add(looking);
+    this.#checks.add(running);
   }
 
   async #unreadyIfDead(member: string): Promise<void> {
     const pod = this.#options.podOf(member);
     if (pod === undefined || !isReady(pod)) return;
     if (await answers(pod.status?.podIP, this.#stop.signal)) return;
-    if (!this.#isAnotherHeard(member)) return;
+    if (!this.#isAnotherRenewing(member)) return;
     try {
       await this.#markUnready(pod);
     } catch (error) {
       // The pod has changed or is gone. The next check will see that.
       if (isConflict(error) || isNotFound(error) || this.#stop.signal.aborted) return;
       const message = messageOf(error);
-      if (!this.#notices.shouldLog(member, message, this.#options.nowMs())) return;
+      if (!this.#logThrottle.shouldLog(member, message, this.#options.nowMs())) return;
       this.#logOf(pod).warning(
         `does not answer, but could not be marked not ready: ${message}; the operator tries again, and Kubernetes will notice it later`,
       );
@@ -98,7 +98,7 @@ export class DeadMonitors {
   }
 
   /** If no other monitor of the CDN renews its Lease, the operator is probably cut off. */
-  #isAnotherHeard(member: string): boolean {
+  #isAnotherRenewing(member: string): boolean {
     const { liveness, cdnOf, nowMs } = this.#options;
     const cdn = cdnOf(member);
     return [...liveness.members].some(
@@ -129,7 +129,7 @@ export class DeadMonitors {
         subresource: 'status',
         fieldManager: FIELD_MANAGER,
         signal: this.#stop.signal,
-        deadlineMs: MARK_MS,
+        deadlineMs: MARK_TIMEOUT_MS,
       },
     );
     onMarked();
@@ -148,7 +148,7 @@ async function answers(address: string | undefined, signal: AbortSignal): Promis
   const host = address.includes(':') ? `[${address}]` : address;
   try {
     const response = await fetch(`http://${host}:${HTTP_PORT}/readyz`, {
-      signal: AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)]),
+      signal: AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]),
     });
     await response.body?.cancel();
     return response.ok;

@@ -58,10 +58,10 @@ const NAMESPACES: ResourceKind<KubeObject> = {
 };
 
 /** Kubernetes deletes the first object 5 s after the namespace is deleted, so the check must be frequent. */
-const LOOK_MS = 1500;
+const CHECK_INTERVAL_MS = 1500;
 const DEADLINE_MS = 2000;
 
-export interface NamespaceEndOptions {
+export interface NamespaceDeletionOptions {
   /** Must have no rate limit, because there is little time. */
   readonly api: KubeApi;
   readonly namespace: string;
@@ -78,62 +78,62 @@ export interface NamespaceEndOptions {
  *
  * Standbys do this too, because there may be no leader at that moment.
  */
-export class NamespaceEnd {
-  readonly #options: NamespaceEndOptions;
-  readonly #notices = new LogThrottle();
+export class NamespaceDeletion {
+  readonly #options: NamespaceDeletionOptions;
+  readonly #logThrottle = new LogThrottle();
   readonly #stop = new AbortController();
-  #isEnding = false;
+  #isDeleting = false;
   #nextMs = 0;
 
-  constructor(options: NamespaceEndOptions) {
+  constructor(options: NamespaceDeletionOptions) {
     this.#options = options;
   }
 
   /** True once the namespace is being deleted: nothing can be created in it, and no group may be kept. */
-  get isEnding(): boolean {
-    return this.#isEnding;
+  get isDeleting(): boolean {
+    return this.#isDeleting;
   }
 
   /** Must be called often. */
-  async beat(): Promise<void> {
+  async tick(): Promise<void> {
     const { nowMs, log, namespace } = this.#options;
     if (nowMs() < this.#nextMs || this.#stop.signal.aborted) return;
     this.#nextMs = Number.POSITIVE_INFINITY;
     try {
-      await this.#look();
-      this.#notices.reset('namespace');
+      await this.#check();
+      this.#logThrottle.reset('namespace');
     } catch (error) {
       const message = messageOf(error);
-      if (!this.#stop.signal.aborted && this.#notices.shouldLog('namespace', message, nowMs()))
+      if (!this.#stop.signal.aborted && this.#logThrottle.shouldLog('namespace', message, nowMs()))
         log.warning(
           `the operator cannot see whether namespace ${namespace} is being deleted: ${message}; if it is, delete the groups first`,
         );
     }
-    this.#nextMs = nowMs() + LOOK_MS;
+    this.#nextMs = nowMs() + CHECK_INTERVAL_MS;
   }
 
   stop(): void {
     this.#stop.abort();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { api, namespace, groups, log } = this.#options;
     const { signal } = this.#stop;
-    if (!this.#isEnding) {
+    if (!this.#isDeleting) {
       const { metadata } = await api.get(
         NAMESPACES,
         { name: namespace },
         { signal, deadlineMs: DEADLINE_MS },
       );
       if (metadata.deletionTimestamp === undefined) return;
-      this.#isEnding = true;
+      this.#isDeleting = true;
       log.warning(`namespace ${namespace} is being deleted: its groups end without a hand-over`);
     }
     const kept = [...groups()].filter(({ metadata }) => metadata.finalizers?.includes(FINALIZER) === true);
-    await Promise.all(kept.map((group) => this.#letGo(group)));
+    await Promise.all(kept.map((group) => this.#removeFinalizer(group)));
   }
 
-  async #letGo(group: Stored<TrafficMonitorGroup>): Promise<void> {
+  async #removeFinalizer(group: Stored<TrafficMonitorGroup>): Promise<void> {
     try {
       await unsetFinalizer(this.#options.api, group, this.#stop.signal);
     } catch (error) {

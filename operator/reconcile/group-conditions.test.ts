@@ -10,7 +10,7 @@ const member = (name: string, changes: Partial<ConditionFacts['members'][number]
   name,
   live: true,
   ready: true,
-  notReadyBecause: '',
+  notReadyReason: '',
   trafficOpsProblem: '',
   appliedRevision: 7,
   starting: false,
@@ -20,15 +20,15 @@ const member = (name: string, changes: Partial<ConditionFacts['members'][number]
 const well: ConditionFacts = {
   paused: false,
   leaving: false,
-  stripped: false,
+  foregroundDeleted: false,
   members: [member('tm-a-0'), member('tm-a-1')],
   revision: 7,
-  revisionIsYoung: false,
+  revisionIsNew: false,
   rollingOut: false,
   wait: null,
   handovers: 0,
   offDuty: false,
-  standingIn: 0,
+  failoverCount: 0,
   applyError: null,
   trafficOps: {
     url: 'https://to',
@@ -39,7 +39,7 @@ const well: ConditionFacts = {
     isHeldBack: false,
   },
   secret: 'cdn/traffic-ops',
-  toldOfTrafficOps: null,
+  lastTrafficOpsCondition: null,
   problems: [],
   cachegroups: 30,
 };
@@ -57,7 +57,7 @@ const cases: readonly [
     'no member reaches the caches',
     {
       members: [
-        member('tm-a-0', { ready: false, notReadyBecause: 'this monitor is cut off from the caches' }),
+        member('tm-a-0', { ready: false, notReadyReason: 'this monitor is cut off from the caches' }),
       ],
     },
     'Available',
@@ -148,7 +148,7 @@ const cases: readonly [
   ],
   [
     'it is deleted in the foreground',
-    { leaving: true, stripped: true },
+    { leaving: true, foregroundDeleted: true },
     'Degraded',
     'True',
     'DeletedInForeground',
@@ -165,7 +165,7 @@ const cases: readonly [
   ],
   [
     'a member cannot start',
-    { members: [member('tm-a-0', { live: false, notReadyBecause: 'ImagePullBackOff' }), member('tm-a-1')] },
+    { members: [member('tm-a-0', { live: false, notReadyReason: 'ImagePullBackOff' }), member('tm-a-1')] },
     'Degraded',
     'True',
     'MonitorsDown',
@@ -173,7 +173,7 @@ const cases: readonly [
   ],
   [
     'no member can start',
-    { offDuty: true, members: [member('tm-a-0', { live: false, notReadyBecause: 'Unschedulable' })] },
+    { offDuty: true, members: [member('tm-a-0', { live: false, notReadyReason: 'Unschedulable' })] },
     'Degraded',
     'True',
     'FailedOver',
@@ -181,7 +181,7 @@ const cases: readonly [
   ],
   [
     'no member can start',
-    { members: [member('tm-a-0', { live: false, ready: false, notReadyBecause: 'Unschedulable' })] },
+    { members: [member('tm-a-0', { live: false, ready: false, notReadyReason: 'Unschedulable' })] },
     'Available',
     'False',
     'NoMonitorReady',
@@ -274,7 +274,7 @@ const cases: readonly [
     'a new leader does not know yet whether Traffic Ops answers, and the status says that it does',
     {
       trafficOps: { ...well.trafficOps, reachable: null },
-      toldOfTrafficOps: { status: 'True', reason: 'Answers', message: 'as told before' },
+      lastTrafficOpsCondition: { status: 'True', reason: 'Answers', message: 'as told before' },
     },
     'TrafficOpsReachable',
     'True',

@@ -13,7 +13,7 @@ export interface MemberFacts {
   /** The result of its `/readyz`. */
   readonly ready: boolean;
   /** A short reason from the monitor or, if that is not live, from Kubernetes. May be empty. */
-  readonly notReadyBecause: string;
+  readonly notReadyReason: string;
   /** The monitor's problem with Traffic Ops, or empty if it reports none. */
   readonly trafficOpsProblem: string;
   /** 0 if it has applied none. */
@@ -30,12 +30,12 @@ export interface ConditionFacts {
   readonly paused: boolean;
   readonly leaving: boolean;
   /** Kubernetes deletes its monitors before others poll for them. */
-  readonly stripped: boolean;
+  readonly foregroundDeleted: boolean;
   readonly members: readonly MemberFacts[];
   /** The revision of its assignment document, or 0 if it has none yet. */
   readonly revision: number;
   /** The revision is so new that monitors may not have had time to apply it. */
-  readonly revisionIsYoung: boolean;
+  readonly revisionIsNew: boolean;
   /** Its StatefulSet replaces pods. */
   readonly rollingOut: boolean;
   /** The reason why a change is not complete yet, or null. */
@@ -45,14 +45,14 @@ export interface ConditionFacts {
   /** It is down, and others poll its cachegroups. */
   readonly offDuty: boolean;
   /** The number of cachegroups that it polls for groups that are down. */
-  readonly standingIn: number;
+  readonly failoverCount: number;
   /** The error from applying its objects, or null. */
   readonly applyError: string | null;
   readonly trafficOps: TrafficOpsFacts;
   /** `namespace/name` of the Secret with the credentials of its monitors. */
   readonly secret: string;
   /** The condition `TrafficOpsReachable` in its current status, or null. */
-  readonly toldOfTrafficOps: Finding | null;
+  readonly lastTrafficOpsCondition: Finding | null;
   readonly problems: readonly PlanProblem[];
   readonly cachegroups: number;
 }
@@ -72,7 +72,7 @@ export interface TrafficOpsFacts {
 }
 
 /** A condition lists at most this many problems and counts the rest, to stay readable. */
-const TOLD_PROBLEMS = 5;
+const MAX_LISTED_PROBLEMS = 5;
 
 /** Makes the conditions of a group from facts alone. docs/conditions.md explains the reasons. */
 export function conditionsOf(facts: ConditionFacts): Findings {
@@ -87,9 +87,9 @@ export function conditionsOf(facts: ConditionFacts): Findings {
 
 function available({ members, trafficOps }: ConditionFacts): Finding {
   const ready = members.filter((member) => member.live && member.ready).length;
-  const told = `${ready} of ${members.length} monitors know all their caches and serve`;
-  if (ready === members.length) return finding('True', 'MonitorsReady', told);
-  if (ready > 0) return finding('True', 'SomeMonitorsReady', `${told}; the others: ${names(members)}`);
+  const message = `${ready} of ${members.length} monitors know all their caches and serve`;
+  if (ready === members.length) return finding('True', 'MonitorsReady', message);
+  if (ready > 0) return finding('True', 'SomeMonitorsReady', `${message}; the others: ${names(members)}`);
   if (trafficOps.acceptedAt === null) {
     return finding(
       'False',
@@ -97,11 +97,11 @@ function available({ members, trafficOps }: ConditionFacts): Finding {
       `no monitor can start: the operator has no snapshot of the CDN from ${trafficOps.url} yet; see TrafficOpsReachable`,
     );
   }
-  return finding('False', 'NoMonitorReady', `${told}; see the pods and their logs: ${names(members)}`);
+  return finding('False', 'NoMonitorReady', `${message}; see the pods and their logs: ${names(members)}`);
 }
 
 function progressing(facts: ConditionFacts): Finding {
-  const { paused, leaving, members, revision, revisionIsYoung, rollingOut, wait, handovers, applyError } =
+  const { paused, leaving, members, revision, revisionIsNew, rollingOut, wait, handovers, applyError } =
     facts;
   if (leaving) {
     const gone = 'the group is deleted; its monitors stop when other groups poll all its cachegroups';
@@ -129,7 +129,7 @@ function progressing(facts: ConditionFacts): Finding {
     return finding('True', 'Starting', `waiting for the first Lease renewal from ${list}`);
   }
   const behind = members.filter((member) => member.live && member.appliedRevision < revision);
-  if (behind.length > 0 && !revisionIsYoung) {
+  if (behind.length > 0 && !revisionIsNew) {
     const list = behind.map(({ name }) => name).join(', ');
     return finding('True', 'ApplyingRevision', `revision ${revision} is not applied yet by ${list}`);
   }
@@ -142,8 +142,8 @@ const settledMessage = (revision: number): string =>
     : `revision ${revision} is in force`;
 
 function degraded(facts: ConditionFacts): Finding {
-  const { stripped, applyError, offDuty, standingIn, members, problems } = facts;
-  if (stripped) {
+  const { foregroundDeleted, applyError, offDuty, failoverCount, members, problems } = facts;
+  if (foregroundDeleted) {
     return finding(
       'True',
       'DeletedInForeground',
@@ -171,9 +171,9 @@ function degraded(facts: ConditionFacts): Finding {
       : finding('True', 'MonitorsDown', silence);
   }
   const own = problems.filter((problem) => !leavesGap(problem) && !leavesUnassigned(problem));
-  if (own.length > 0) return finding('True', 'SpecProblem', told(own));
+  if (own.length > 0) return finding('True', 'SpecProblem', listProblems(own));
   const more =
-    standingIn === 0 ? '' : `; it polls ${count(standingIn, 'cachegroup')} of groups that are down`;
+    failoverCount === 0 ? '' : `; it polls ${count(failoverCount, 'cachegroup')} of groups that are down`;
   const live =
     silent.length === 0
       ? `all ${members.length} monitors are live`
@@ -182,13 +182,15 @@ function degraded(facts: ConditionFacts): Finding {
 }
 
 function trafficOpsReachable(facts: ConditionFacts): Finding {
-  const { trafficOps, toldOfTrafficOps, secret } = facts;
+  const { trafficOps, lastTrafficOpsCondition, secret } = facts;
   const { url, reachable, problem, acceptedAt, isHeldBack } = trafficOps;
   const kept =
     acceptedAt === null ? 'there is no snapshot yet' : `the snapshot of ${acceptedAt} stays in force`;
   // A new leader repeats what the last one reported until it knows more.
   if (reachable === null)
-    return toldOfTrafficOps ?? finding('Unknown', 'NotHeardYet', `${url} has not answered yet; ${kept}`);
+    return (
+      lastTrafficOpsCondition ?? finding('Unknown', 'NotHeardYet', `${url} has not answered yet; ${kept}`)
+    );
   if (!reachable) return finding('False', 'Unreachable', `${url} cannot be used: ${problem}; ${kept}`);
   const failing = accessProblems(facts);
   if (problem === null && failing !== null) {
@@ -199,8 +201,10 @@ function trafficOpsReachable(facts: ConditionFacts): Finding {
     );
   }
   if (problem === null) return finding('True', 'Answers', `${url} answers; ${kept}`);
-  const told = `${url} answers, but ${problem}; ${kept}`;
-  return isHeldBack ? finding('False', 'SnapshotHeldBack', told) : finding('False', 'SnapshotRefused', told);
+  const message = `${url} answers, but ${problem}; ${kept}`;
+  return isHeldBack
+    ? finding('False', 'SnapshotHeldBack', message)
+    : finding('False', 'SnapshotRefused', message);
 }
 
 /** Lists the problems with Traffic Ops and who reports each, or returns null if there are none. */
@@ -214,8 +218,8 @@ function accessProblems({ members, trafficOps }: ConditionFacts): string | null 
   const lines = [...byProblem].map(
     ([problem, reporters]) => `${reporters.map(({ name }) => name).join(', ')}: ${problem}`,
   );
-  const more = lines.length - TOLD_PROBLEMS;
-  return `${lines.slice(0, TOLD_PROBLEMS).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+  const more = lines.length - MAX_LISTED_PROBLEMS;
+  return `${lines.slice(0, MAX_LISTED_PROBLEMS).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }
 
 function coverageComplete({ problems, cachegroups, trafficOps }: ConditionFacts): Finding {
@@ -227,9 +231,9 @@ function coverageComplete({ problems, cachegroups, trafficOps }: ConditionFacts)
     );
   }
   const gaps = problems.filter(leavesGap);
-  if (gaps.length > 0) return finding('False', 'CachegroupsUnpolled', told(gaps));
+  if (gaps.length > 0) return finding('False', 'CachegroupsUnpolled', listProblems(gaps));
   const unassigned = problems.filter(leavesUnassigned);
-  if (unassigned.length > 0) return finding('False', 'CachegroupsUnassigned', told(unassigned));
+  if (unassigned.length > 0) return finding('False', 'CachegroupsUnassigned', listProblems(unassigned));
   return finding(
     'True',
     'AllAssigned',
@@ -243,8 +247,8 @@ const finding = (status: Finding['status'], reason: string, message: string): Fi
   message,
 });
 
-function told(problems: readonly PlanProblem[]): string {
-  const lines = problems.slice(0, TOLD_PROBLEMS).map(describeProblem);
+function listProblems(problems: readonly PlanProblem[]): string {
+  const lines = problems.slice(0, MAX_LISTED_PROBLEMS).map(describeProblem);
   const more = problems.length - lines.length;
   return `${lines.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }
@@ -253,7 +257,7 @@ function told(problems: readonly PlanProblem[]): string {
 function names(members: readonly MemberFacts[]): string {
   return members
     .filter(({ live, ready }) => !live || !ready)
-    .map(({ name, live, notReadyBecause: why }) => {
+    .map(({ name, live, notReadyReason: why }) => {
       if (live) return `${name} (not ready: ${why === '' ? 'GET /readyz shows the reason' : why})`;
       return `${name} (no Lease renewal${why === '' ? '' : `: ${why}`})`;
     })
@@ -261,6 +265,6 @@ function names(members: readonly MemberFacts[]): string {
 }
 
 const namesWithCause = (silent: readonly MemberFacts[]): string =>
-  silent.map(({ name, notReadyBecause: why }) => (why === '' ? name : `${name} (${why})`)).join(', ');
+  silent.map(({ name, notReadyReason: why }) => (why === '' ? name : `${name} (${why})`)).join(', ');
 
 const count = (number: number, what: string): string => `${number} ${what}${number === 1 ? '' : 's'}`;

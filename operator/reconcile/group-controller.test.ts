@@ -52,7 +52,7 @@ async function lettingGo(t: TestContext, names: readonly string[], deleted: read
       ?.set(server.objects.put(collectionPath(kind, NAMESPACE), object) as Stored<KubeObject>);
   }
   const settings = readSettings({ NAMESPACE, POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' });
-  const world = { groups, storeOf: (kind: string) => stores.get(kind) };
+  const cluster = { groups, storeOf: (kind: string) => stores.get(kind) };
   const cdns = { viewOf: () => ({ plan: null }), documents: { of: () => null } };
   const [statusQueue, groupQueue] = [new WorkQueue(), new WorkQueue()];
   t.after(() => statusQueue.stop());
@@ -60,10 +60,10 @@ async function lettingGo(t: TestContext, names: readonly string[], deleted: read
     {
       api,
       settings,
-      world,
+      cluster,
       statusQueue,
       groupQueue,
-      namespaceEnd: { isEnding: false },
+      namespaceDeletion: { isDeleting: false },
     } as unknown as OperatorContext,
     cdns as unknown as CdnController,
   );
@@ -77,8 +77,8 @@ async function lettingGo(t: TestContext, names: readonly string[], deleted: read
   );
   const written = () =>
     server.requests.filter(({ method }) => method === 'PATCH').map(({ path }) => path.split('/').at(-1));
-  const troubleOf = (name: string) => controller.troubleOf(`${NAMESPACE}/${name}`);
-  return { server, letGo, owners, written, troubleOf };
+  const errorOf = (name: string) => controller.errorOf(`${NAMESPACE}/${name}`);
+  return { server, letGo, owners, written, errorOf };
 }
 
 test('the last owner of shared objects is deleted only when a group that stays owns them too', async (t) => {
@@ -106,13 +106,13 @@ test('if all groups are deleted, the shared objects get no other owner', async (
 });
 
 test('a deleted group that stays because of a refused write reports that error', async (t) => {
-  const { server, letGo, troubleOf } = await lettingGo(t, ['a', 'b', 'c', 'd'], ['a', 'b']);
+  const { server, letGo, errorOf } = await lettingGo(t, ['a', 'b', 'c', 'd'], ['a', 'b']);
   server.fault = ({ method, path }) =>
     method === 'PATCH' && path.includes('/services/')
       ? { kind: 'status', code: 500, message: 'no endpoints for service "webhook"' }
       : null;
   await assert.rejects(letGo('a'));
-  assert.match(troubleOf('a') ?? '', /no endpoints for service "webhook"/);
+  assert.match(errorOf('a') ?? '', /no endpoints for service "webhook"/);
 });
 
 /** A group `a` whose pods are as given, and whose StatefulSet Kubernetes has seen. */

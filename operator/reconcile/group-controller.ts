@@ -12,11 +12,11 @@ import type { CdnController, CdnView } from './cdn-controller.ts';
 import { keepSharedObjects } from './cdn-objects.ts';
 import { failuresOf, type Outcome, TerminalError, WaitError } from './controller.ts';
 import { FINALIZER, setFinalizer, unsetFinalizer } from './finalizer.ts';
-import { groupsOf, type OperatorContext, tellAfter } from './operator-context.ts';
+import { groupsOf, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
 import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
-import { allowedAccess, askOwner, oldOpsCfg } from './traffic-ops-access.ts';
+import { allowedAccess, checkSecretAllows, oldOpsCfg } from './traffic-ops-access.ts';
 
 /** The pause after a conflict, for the watch to report the newer version. */
 const CONFLICT_MS = 200;
@@ -28,10 +28,10 @@ const WAIT_MS = 2000;
  * An aborted eviction can use up the disruption budget for two minutes, so a slow API server gets time. The
  * timeout is below its `Retry-After` of 10 s, so the retry is left to the next check.
  */
-const EVICTION_MS = 8000;
+const EVICTION_TIMEOUT_MS = 8000;
 
 /** A status update waits this long for more changes. */
-const STATUS_GATHER_MS = 300;
+const STATUS_BATCH_MS = 300;
 
 /**
  * Writes the objects of each group from its resource and the plan of its CDN, and deletes those that are no
@@ -40,7 +40,7 @@ const STATUS_GATHER_MS = 300;
 export class GroupController {
   readonly #context: OperatorContext;
   readonly #cdns: CdnController;
-  readonly #troubles = new Map<string, string>();
+  readonly #errors = new Map<string, string>();
   readonly #replacement = new PodReplacement();
   readonly #waits = new Map<string, WaitError>();
 
@@ -50,8 +50,8 @@ export class GroupController {
   }
 
   /** Returns the error from applying the objects of the group `namespace/name`, or null. */
-  troubleOf(key: string): string | null {
-    return this.#troubles.get(key) ?? null;
+  errorOf(key: string): string | null {
+    return this.#errors.get(key) ?? null;
   }
 
   /** Returns what the changes of the group `namespace/name` are waiting for, or null. */
@@ -60,11 +60,11 @@ export class GroupController {
   }
 
   async reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const { world, settings, statusQueue, namespaceEnd } = this.#context;
-    if (namespaceEnd.isEnding) return {};
-    const resource = world.groups.get(key);
+    const { cluster, settings, statusQueue, namespaceDeletion } = this.#context;
+    if (namespaceDeletion.isDeleting) return {};
+    const resource = cluster.groups.get(key);
     if (resource === undefined) {
-      this.#troubles.delete(key);
+      this.#errors.delete(key);
       this.#waits.delete(key);
       statusQueue.add(key);
       return {};
@@ -72,46 +72,50 @@ export class GroupController {
     const group = resolveGroup(resource, settings);
     const view = this.#cdns.viewOf(group.plan.cdn);
     if (view === null) return {};
-    if (group.state === 'leaving' && this.#mayGo(group, view)) {
-      return this.#letGo(resource, group.plan.cdn, signal);
+    if (group.state === 'leaving' && this.#mayRemove(group, view)) {
+      return this.#removeFinalizer(resource, group.plan.cdn, signal);
     }
-    const isLeftAlone = group.state === 'paused' || group.isStripped;
+    const isLeftAlone = group.state === 'paused' || group.isForegroundDeleted;
     const failures = isLeftAlone ? [] : await this.#applyAll(resource, group, view, signal);
     const [wait] = failures.filter((error) => error instanceof WaitError);
     if (wait === undefined) this.#waits.delete(key);
     else this.#waits.set(key, wait);
     // A conflict is not an error: the watch will soon report the newer version.
-    const troubles = failures.filter((error) => !isConflict(error) && !(error instanceof WaitError));
-    if (troubles.length === 0) this.#troubles.delete(key);
-    else this.#troubles.set(key, troubles.map(messageOf).join('; '));
-    tellAfter(this.#context, key, STATUS_GATHER_MS);
+    const errors = failures.filter((error) => !isConflict(error) && !(error instanceof WaitError));
+    if (errors.length === 0) this.#errors.delete(key);
+    else this.#errors.set(key, errors.map(messageOf).join('; '));
+    queueStatusUpdate(this.#context, key, STATUS_BATCH_MS);
     // Check this often: the retries below get rare if another object keeps failing.
     if (wait !== undefined) this.#context.groupQueue.addAfter(key, WAIT_MS);
-    if (troubles.length > 0) throw toError(troubles);
-    if (failures.some(isConflict)) return { lookAgainMs: CONFLICT_MS };
+    if (errors.length > 0) throw toError(errors);
+    if (failures.some(isConflict)) return { requeueAfterMs: CONFLICT_MS };
     // Other groups decide when a deleted group may go, but their changes do not start this reconcile.
-    return group.state === 'leaving' ? { lookAgainMs: WAIT_MS } : {};
+    return group.state === 'leaving' ? { requeueAfterMs: WAIT_MS } : {};
   }
 
-  async #letGo(resource: Stored<TrafficMonitorGroup>, cdn: CdnName, signal: AbortSignal): Promise<Outcome> {
+  async #removeFinalizer(
+    resource: Stored<TrafficMonitorGroup>,
+    cdn: CdnName,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
     try {
       await keepSharedObjects(this.#context, cdn, signal);
       await unsetFinalizer(this.#context.api, resource, signal);
       return {};
     } catch (error) {
       // The object has changed or is gone, and the watch will report that soon.
-      if (isConflict(error) || isNotFound(error)) return { lookAgainMs: CONFLICT_MS };
+      if (isConflict(error) || isNotFound(error)) return { requeueAfterMs: CONFLICT_MS };
       signal.throwIfAborted();
       const key = keyOf(resource);
-      this.#troubles.set(key, messageOf(error));
-      tellAfter(this.#context, key, STATUS_GATHER_MS);
+      this.#errors.set(key, messageOf(error));
+      queueStatusUpdate(this.#context, key, STATUS_BATCH_MS);
       throw error;
     }
   }
 
   /** Returns true if the monitors of a deleted group are not needed. */
-  #mayGo({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): boolean {
-    const others = [...this.#context.world.groups.values()].some(
+  #mayRemove({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): boolean {
+    const others = [...this.#context.cluster.groups.values()].some(
       ({ spec, metadata }) =>
         spec.cdn === plan.cdn && metadata.uid !== plan.uid && metadata.deletionTimestamp === undefined,
     );
@@ -129,11 +133,13 @@ export class GroupController {
     view: CdnView,
     signal: AbortSignal,
   ): Promise<readonly unknown[]> {
-    const { api, applier, world } = this.#context;
+    const { api, applier, cluster } = this.#context;
     const wanted = group.plan.trafficOps;
     const allowed = allowedAccess(this.#context, group.plan);
     const refusals =
-      allowed === wanted ? [] : await failuresOf(signal, [() => askOwner(this.#context, wanted, signal)]);
+      allowed === wanted
+        ? []
+        : await failuresOf(signal, [() => checkSecretAllows(this.#context, wanted, signal)]);
     const trafficOps = refusals.length === 0 ? wanted : allowed;
     if (trafficOps === null) return refusals;
     const plan = { ...group.plan, trafficOps };
@@ -141,8 +147,8 @@ export class GroupController {
     const manifests = groupManifests(
       plan,
       document,
-      monitorsNow(plan.replicas, runningPods(world, plan)),
-      oldOpsCfg(world, plan),
+      monitorsNow(plan.replicas, runningPods(cluster, plan)),
+      oldOpsCfg(cluster, plan),
     );
     const hasFinalizer = resource.metadata.finalizers?.includes(FINALIZER) === true;
     const failures = await failuresOf(signal, [
@@ -160,8 +166,8 @@ export class GroupController {
 
   /** @throws {WaitError} while pods still have to be replaced or removed */
   async #applyPods(plan: GroupPlan, manifest: KubeObject, signal: AbortSignal): Promise<void> {
-    const { applier, world } = this.#context;
-    const running = runningPods(world, plan);
+    const { applier, cluster } = this.#context;
+    const running = runningPods(cluster, plan);
     const monitors = monitorsNow(plan.replicas, running);
     // The other changes come first: surplus monitors are needed while the others are replaced.
     const isNew = await applier.apply(withReplicas(manifest, monitors), signal);
@@ -196,7 +202,11 @@ export class GroupController {
     const { name, namespace = '', uid } = pod.metadata;
     this.#replacement.evicting(pod);
     try {
-      await api.evict(PODS, { name, namespace }, { preconditions: { uid }, signal, deadlineMs: EVICTION_MS });
+      await api.evict(
+        PODS,
+        { name, namespace },
+        { preconditions: { uid }, signal, deadlineMs: EVICTION_TIMEOUT_MS },
+      );
       log.about(PODS.kind, `${namespace}/${name}`).info('replaced, because its template has changed');
     } catch (error) {
       // It is gone already, and the watch will report that.
@@ -213,10 +223,10 @@ export class GroupController {
   }
 
   #runningOf(plan: GroupPlan): RunningGroup {
-    const { world, liveness, nowMs } = this.#context;
+    const { cluster, liveness, nowMs } = this.#context;
     const offDuty = this.#cdns.viewOf(plan.cdn)?.plan?.offDuty;
     const otherOf = (other: GroupPlan): OtherGroup[] => {
-      const { live, pods } = runningPods(world, other);
+      const { live, pods } = runningPods(cluster, other);
       const isReturning =
         offDuty?.has(other.name) === true && liveness.isLive(memberName(other.name, 0), nowMs());
       return live === undefined ? [] : [{ live, pods, isReturning }];
@@ -225,7 +235,7 @@ export class GroupController {
       groupsOf(this.#context, plan.cdn).flatMap((other) =>
         other.plan.name === plan.name ? [] : otherOf(other.plan),
       );
-    return { ...runningPods(world, plan), replicas: plan.replicas, others };
+    return { ...runningPods(cluster, plan), replicas: plan.replicas, others };
   }
 
   /** Deletes objects that the group owns but does not need, such as the Leases of former members. */
@@ -234,12 +244,12 @@ export class GroupController {
     wanted: readonly KubeObject[],
     signal: AbortSignal,
   ): Promise<void> {
-    const { world, applier, log } = this.#context;
+    const { cluster, applier, log } = this.#context;
     const names = new Set(wanted.map(({ kind, metadata }) => `${kind} ${metadata?.name}`));
     for (const kind of APPLIED_KINDS) {
       // Without an assignment the StatefulSet has no manifest, but one that runs has to stay.
       if (kind.kind === 'StatefulSet') continue;
-      for (const object of world.ownedBy(group.plan.uid, kind.kind)) {
+      for (const object of cluster.ownedBy(group.plan.uid, kind.kind)) {
         const { name, deletionTimestamp } = object.metadata;
         if (deletionTimestamp !== undefined || names.has(`${kind.kind} ${name}`)) continue;
         await applier.remove(kind, object, signal);

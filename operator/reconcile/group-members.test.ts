@@ -39,7 +39,7 @@ const report = (renewTime: string, polledRevision: number) => ({
   appliedRevision: polledRevision,
   polledRevision,
   ready: true,
-  notReadyBecause: '',
+  notReadyReason: '',
   unpolled: 0,
   trafficOpsProblem: '',
 });
@@ -90,7 +90,7 @@ for (const [what, changes, sinceMs] of silences) {
 test('a group that was live is silent since its last renewal, or since this process knows it', () => {
   const liveness = new Liveness(LEASE_MS);
   liveness.observe('tm-a-0', report('1', 7), 1000);
-  for (let nowMs = 2000; nowMs <= 20_000; nowMs += 1000) liveness.sighted(nowMs);
+  for (let nowMs = 2000; nowMs <= 20_000; nowMs += 1000) liveness.confirm(nowMs);
   assert.equal(groupLife(members, liveness, { groupMs: 0, podsMs: 0, pods: [] }, 20_000).sinceMs, 1000);
   assert.equal(groupLife(members, liveness, { groupMs: 9000, podsMs: 9000, pods: [] }, 20_000).sinceMs, 9000);
 });

@@ -5,7 +5,7 @@ import type { PodObject } from '../kube/kinds.ts';
 import { HTTP_PORT } from '../resources/monitor-files.ts';
 import { memberDnsName, memberName } from '../resources/names.ts';
 import type { Liveness } from './liveness.ts';
-import { podTrouble } from './pod-trouble.ts';
+import { podProblem } from './pod-trouble.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 
 /**
@@ -53,7 +53,7 @@ export interface Watching {
 const STARTING_MS = 30_000;
 
 /** With many new groups, the operator may need this long to create a group's StatefulSet. */
-const UNMADE_MS = 300_000;
+const CREATION_MS = 300_000;
 
 /** Finds out from the Leases of its members whether a group is live. Silence counts once a renewal is due. */
 export function groupLife(
@@ -82,7 +82,7 @@ export function groupLife(
 }
 
 function startedMs(members: readonly GroupMember[], { groupMs, podsMs, pods }: Watching): number {
-  if (podsMs === null) return groupMs + UNMADE_MS;
-  const isHopeless = pods.length >= members.length && pods.every((pod) => podTrouble(pod) !== null);
-  return isHopeless ? podsMs : podsMs + STARTING_MS;
+  if (podsMs === null) return groupMs + CREATION_MS;
+  const cannotStart = pods.length >= members.length && pods.every((pod) => podProblem(pod) !== null);
+  return cannotStart ? podsMs : podsMs + STARTING_MS;
 }

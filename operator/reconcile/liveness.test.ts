@@ -10,14 +10,14 @@ const renewed = (renewTime: string, polledRevision = 1): LeaseReport => ({
   appliedRevision: 1,
   polledRevision,
   ready: true,
-  notReadyBecause: '',
+  notReadyReason: '',
   unpolled: 0,
   trafficOpsProblem: '',
 });
 
 /** Until then, Leases of others are seen to change all the time. */
 function watch(liveness: Liveness, untilMs: number): void {
-  for (let nowMs = 0; nowMs <= untilMs; nowMs += 2000) liveness.sighted(nowMs);
+  for (let nowMs = 0; nowMs <= untilMs; nowMs += 2000) liveness.confirm(nowMs);
 }
 
 test('a member is live for as long as its Lease is seen to change', () => {
@@ -137,13 +137,13 @@ async function probing(t: TestContext) {
 test('sends no request while any monitor renews its Lease', async (t) => {
   const { probe, time, asked } = await probing(t);
   time.nowMs = 2000;
-  await probe.beat();
+  await probe.tick();
   assert.equal(asked(), 0);
 });
 
 test('if all monitors are silent, and the API server has no newer Leases, they are dead', async (t) => {
   const { probe, time, liveness, asked, missed } = await probing(t);
-  for (time.nowMs = 3500; time.nowMs < 20_000; time.nowMs += 500) await probe.beat();
+  for (time.nowMs = 3500; time.nowMs < 20_000; time.nowMs += 500) await probe.tick();
   assert.ok(!liveness.isLive('tm-a-0', time.nowMs));
   assert.equal(missed(), 0);
   assert.ok(asked() <= 6, 'the dead are not asked for');
@@ -153,7 +153,7 @@ test('if the API server has newer Leases, the watch has failed', async (t) => {
   const { probe, time, liveness, renew, missed, log } = await probing(t);
   time.nowMs = 8000;
   renew('tm-b-0', 't2');
-  await probe.beat();
+  await probe.tick();
   assert.equal(missed(), 1);
   assert.match(log.lines.join(), /missed 1 renewals: the operator opens all watches again/);
   assert.ok(liveness.isLive('tm-b-0', 17_000));
@@ -162,6 +162,6 @@ test('if the API server has newer Leases, the watch has failed', async (t) => {
 test('while the API server is away, no monitor counts as dead', async (t) => {
   const { probe, time, liveness, server } = await probing(t);
   await server.close();
-  for (time.nowMs = 3500; time.nowMs < 60_000; time.nowMs += 2500) await probe.beat();
+  for (time.nowMs = 3500; time.nowMs < 60_000; time.nowMs += 2500) await probe.tick();
   assert.ok(liveness.isLive('tm-a-0', time.nowMs));
 });

@@ -11,7 +11,7 @@ export interface LeaseReport {
   readonly polledRevision: number;
   readonly ready: boolean;
   /** Empty if it is ready or gives no reason. */
-  readonly notReadyBecause: string;
+  readonly notReadyReason: string;
   /** Cachegroups of its group that it has not polled yet. */
   readonly unpolled: number;
   /** The monitor's problem with Traffic Ops, or empty if it reports none. */
@@ -26,7 +26,7 @@ export interface MemberLife {
   /** The start of its current run of renewals, in which no gap was longer than the Lease duration. */
   readonly sinceMs: number;
   /** True once this process has seen a renewal. Until then the member may have been dead for a long time. */
-  readonly isHeard: boolean;
+  readonly hasRenewed: boolean;
 }
 
 /** Monitors renew their Lease this many times per Lease duration, and at least every `RENEWAL_MS`. */
@@ -53,7 +53,7 @@ export class Liveness {
   readonly #leaseMs: number;
   readonly #members = new Map<string, MemberLife>();
   /** When the known state of the Leases was last confirmed; null: never. */
-  #sightedMs: number | null = null;
+  #confirmedMs: number | null = null;
   #beganMs: number | null = null;
 
   /** @param leaseMs a member that does not renew for longer is dead */
@@ -74,7 +74,7 @@ export class Liveness {
    * Records a Lease's current state. `report` is null if it was never renewed, e.g. after being recreated.
    */
   observe(member: string, report: LeaseReport | null, nowMs: number): void {
-    this.sighted(nowMs);
+    this.confirm(nowMs);
     if (report === null) return;
     const known = this.#members.get(member);
     if (known?.report.renewTime === report.renewTime) {
@@ -83,15 +83,15 @@ export class Liveness {
     }
     const paused = known === undefined || nowMs - known.seenMs > this.#leaseMs;
     const sinceMs = paused ? nowMs : known.sinceMs;
-    this.#members.set(member, { report, seenMs: nowMs, sinceMs, isHeard: known !== undefined });
+    this.#members.set(member, { report, seenMs: nowMs, sinceMs, hasRenewed: known !== undefined });
   }
 
   /** Records that the known Leases are up to date. A blind period before this does not count as silence. */
-  sighted(nowMs: number): void {
-    const blindMs = nowMs - (this.#sightedMs ?? nowMs);
+  confirm(nowMs: number): void {
+    const blindMs = nowMs - (this.#confirmedMs ?? nowMs);
     const live =
       blindMs > this.#blindLimitMs ? [...this.#members].filter(([member]) => this.isLive(member, nowMs)) : [];
-    this.#sightedMs = nowMs;
+    this.#confirmedMs = nowMs;
     this.#beganMs ??= nowMs;
     for (const [member, life] of live) {
       this.#members.set(member, { ...life, seenMs: life.seenMs + blindMs });
@@ -100,7 +100,7 @@ export class Liveness {
 
   /** Returns how long the state of the Leases has been unknown. */
   blindMs(nowMs: number): number {
-    return nowMs - (this.#sightedMs ?? nowMs);
+    return nowMs - (this.#confirmedMs ?? nowMs);
   }
 
   forget(member: string): void {
@@ -118,16 +118,16 @@ export class Liveness {
   }
 
   /** Returns true if the member counts as live only because this process has just started watching. */
-  isDoubtful(member: string, nowMs: number): boolean {
+  isUnconfirmed(member: string, nowMs: number): boolean {
     const isBeginning = nowMs - (this.#beganMs ?? nowMs) < 2 * this.#leaseMs;
-    return isBeginning && this.#members.get(member)?.isHeard === false && this.isLive(member, nowMs);
+    return isBeginning && this.#members.get(member)?.hasRenewed === false && this.isLive(member, nowMs);
   }
 
   /** Returns the time since the member's last renewal, or null if it has never renewed. */
   silentMs(member: string, nowMs: number): number | null {
     const life = this.#members.get(member);
     if (life === undefined) return null;
-    return Math.min(nowMs, (this.#sightedMs ?? nowMs) + this.#blindLimitMs) - life.seenMs;
+    return Math.min(nowMs, (this.#confirmedMs ?? nowMs) + this.#blindLimitMs) - life.seenMs;
   }
 
   /** Returns true if the member has missed several renewals, and so may be dead. */
@@ -152,7 +152,7 @@ const APPLIED = 'trafficcontrol.cdn/applied-revision';
 const POLLED = 'trafficcontrol.cdn/polled-revision';
 const UNPOLLED = 'trafficcontrol.cdn/unpolled';
 const READY = 'trafficcontrol.cdn/ready';
-const NOT_READY_BECAUSE = 'trafficcontrol.cdn/not-ready-because';
+const NOT_READY_REASON = 'trafficcontrol.cdn/not-ready-because';
 const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
 
 /**
@@ -166,7 +166,7 @@ export function leaseReport({ metadata, spec }: Lease): LeaseReport | null {
     [POLLED]: polled,
     [UNPOLLED]: unpolled,
     [READY]: ready,
-    [NOT_READY_BECAUSE]: notReadyBecause,
+    [NOT_READY_REASON]: notReadyReason,
     [TRAFFIC_OPS_PROBLEM]: trafficOpsProblem,
   } = metadata?.annotations ?? {};
   return {
@@ -174,7 +174,7 @@ export function leaseReport({ metadata, spec }: Lease): LeaseReport | null {
     appliedRevision: revisionOf(applied),
     polledRevision: revisionOf(polled),
     ready: ready === 'true',
-    notReadyBecause: notReadyBecause ?? '',
+    notReadyReason: notReadyReason ?? '',
     unpolled: countOf(unpolled),
     trafficOpsProblem: trafficOpsProblem ?? '',
   };
@@ -224,17 +224,17 @@ export class LeaseProbe {
   }
 
   /** Must be called often. */
-  async beat(): Promise<void> {
+  async tick(): Promise<void> {
     const { liveness } = this.#options;
     const nowMs = this.#options.nowMs();
     if (nowMs < this.#nextMs || liveness.blindMs(nowMs) < SILENT_RENEWALS * liveness.renewalMs) return;
     if (![...liveness.members].some((member) => liveness.isLive(member, nowMs))) return;
     this.#nextMs = Number.POSITIVE_INFINITY;
-    await this.#look();
+    await this.#check();
     this.#nextMs = this.#options.nowMs() + liveness.renewalMs;
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { api, namespace, labelSelector, liveness, log, onLease, onMissed, nowMs } = this.#options;
     try {
       const { items } = await api.list(LEASES, {
@@ -247,7 +247,7 @@ export class LeaseProbe {
         return known !== undefined && leaseReport({ metadata, spec: spec ?? {} })?.renewTime !== known;
       };
       const missed = items.filter(isRenewed).length;
-      liveness.sighted(nowMs());
+      liveness.confirm(nowMs());
       for (const lease of items) onLease(lease);
       if (missed === 0) return;
       log.warning(`the watch of Leases has missed ${missed} renewals: the operator opens all watches again`);

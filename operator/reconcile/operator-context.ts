@@ -8,7 +8,7 @@ import { memberName } from '../resources/names.ts';
 import type { GroupMetrics } from '../serve/group-metrics.ts';
 import type { OperatorSettings } from '../settings.ts';
 import type { Applier } from './applier.ts';
-import type { NamespaceEnd } from './finalizer.ts';
+import type { NamespaceDeletion } from './finalizer.ts';
 import type { LeaseReport, Liveness } from './liveness.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import type { WorkQueue } from './work-queue.ts';
@@ -16,10 +16,10 @@ import type { WorkQueue } from './work-queue.ts';
 /** The state and services that all controllers share. */
 export interface OperatorContext {
   readonly settings: OperatorSettings;
-  readonly world: ClusterCache;
+  readonly cluster: ClusterCache;
   readonly api: KubeApi;
   /** Writes status and events, with a rate limit of its own. */
-  readonly tellingApi: KubeApi;
+  readonly statusApi: KubeApi;
   readonly applier: Applier;
   readonly events: EventRecorder;
   readonly liveness: Liveness;
@@ -34,7 +34,7 @@ export interface OperatorContext {
   /** Keys: `namespace/name` of groups whose status needs updating. */
   readonly statusQueue: WorkQueue;
   readonly firstSeen: FirstSeen;
-  readonly namespaceEnd: Pick<NamespaceEnd, 'isEnding'>;
+  readonly namespaceDeletion: Pick<NamespaceDeletion, 'isDeleting'>;
   /** Monotonic time. */
   readonly nowMs: () => number;
   /** ms since the epoch. */
@@ -62,7 +62,7 @@ export class FirstSeen {
 const WRITING_MS = 20;
 
 /** Queues a delayed status update. The delay grows with the group queue, whose writes are more urgent. */
-export function tellAfter(
+export function queueStatusUpdate(
   { statusQueue, groupQueue }: Pick<OperatorContext, 'statusQueue' | 'groupQueue'>,
   key: string,
   ms: number,
@@ -79,10 +79,10 @@ export function reportsOf({ name, replicas }: GroupPlan, liveness: Liveness): Le
 
 /** The groups of a CDN in any order, also those that are being deleted. */
 export function groupsOf(
-  { world, settings }: Pick<OperatorContext, 'world' | 'settings'>,
+  { cluster, settings }: Pick<OperatorContext, 'cluster' | 'settings'>,
   cdn: CdnName,
 ): ResolvedGroup[] {
-  return [...world.groups.values()]
+  return [...cluster.groups.values()]
     .filter((group) => group.spec.cdn === cdn)
     .map((group) => resolveGroup(group, settings));
 }

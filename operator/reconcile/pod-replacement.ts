@@ -1,7 +1,7 @@
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
 import { memberName, memberOf } from '../resources/names.ts';
-import { podTrouble } from './pod-trouble.ts';
+import { podProblem } from './pod-trouble.ts';
 import { isObserved, isOutdated, type RunningPods, type StatefulSetFacts } from './running-pods.ts';
 
 /** The running pods of a group, and the other groups. */
@@ -103,10 +103,10 @@ export class PodReplacement {
     const serves = ({ pods }: OtherGroup): boolean => pods.some((pod) => this.#serves(pod));
     const single = others.filter(({ live }) => (live as StatefulSetFacts).spec?.replicas === 1);
     const away = single.filter((other) => other.isReturning || !serves(other));
-    if (away.length >= mostAway(single.length))
+    if (away.length >= maxUnavailable(single.length))
       return `${namesOf(away)} polls its caches again: at most half of the groups with one monitor are changed at the same time`;
-    const canStandIn = others.some((other) => serves(other) && !away.includes(other));
-    return others.length === 0 || canStandIn
+    const canTakeOver = others.some((other) => serves(other) && !away.includes(other));
+    return others.length === 0 || canTakeOver
       ? null
       : 'a monitor of another group is ready: none is now; a group with two replicas does not have to wait';
   }
@@ -124,21 +124,21 @@ function isUseful(pod: Stored<PodObject>): boolean {
 }
 
 /** Half of the single-monitor groups, counting this one, may be without their monitor at the same time. */
-const mostAway = (others: number): number => Math.max(1, Math.floor((others + 1) / 2));
+const maxUnavailable = (others: number): number => Math.max(1, Math.floor((others + 1) / 2));
 
 /** A message names at most this many groups. */
-const TOLD_GROUPS = 5;
+const MAX_LISTED_GROUPS = 5;
 
 /** Sorted, because stores change their order: otherwise the status of each waiting group would change too. */
 function namesOf(groups: readonly OtherGroup[]): string {
   const names = groups.map(({ live }) => live.metadata.name).sort();
-  return `${names.slice(0, TOLD_GROUPS).join(', ')}${names.length > TOLD_GROUPS ? ' and others' : ''}`;
+  return `${names.slice(0, MAX_LISTED_GROUPS).join(', ')}${names.length > MAX_LISTED_GROUPS ? ' and others' : ''}`;
 }
 
 function withCause(name: string, pods: readonly Stored<PodObject>[]): string {
   const pod = pods.find(({ metadata }) => metadata.name === name);
   if (pod?.metadata.deletionTimestamp !== undefined)
     return `${name} (its pod is being deleted on node ${pod.spec?.nodeName ?? 'unknown'})`;
-  const trouble = pod === undefined ? 'it has no pod' : podTrouble(pod);
-  return trouble === null ? name : `${name} (${trouble})`;
+  const problem = pod === undefined ? 'it has no pod' : podProblem(pod);
+  return problem === null ? name : `${name} (${problem})`;
 }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus, PodObject } from '../kube/kinds.ts';
-import { podTrouble, shortened } from './pod-trouble.ts';
+import { podProblem, shortened } from './pod-trouble.ts';
 
 const waiting = (reason: string, more: ContainerStatus = {}, message = ''): PodObject => ({
   status: { containerStatuses: [{ state: { waiting: { reason, message } }, ...more }] },
 });
 const unplaced = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: '0/3 nodes' };
 
-const cases: readonly (readonly [what: string, pod: PodObject, trouble: string | null])[] = [
+const cases: readonly (readonly [what: string, pod: PodObject, problem: string | null])[] = [
   ['a pod that starts', waiting('ContainerCreating'), null],
   ['a pod without a node', { status: { conditions: [unplaced] } }, 'Unschedulable: 0/3 nodes'],
   ['a wrong image', waiting('ErrImagePull', { image: 'tm:9' }), 'ImagePullBackOff: tm:9'],
@@ -29,8 +29,8 @@ const cases: readonly (readonly [what: string, pod: PodObject, trouble: string |
     'CrashLoopBackOff: exit status 137',
   ],
 ];
-for (const [what, pod, trouble] of cases)
-  test(`the trouble of ${what}`, () => assert.equal(podTrouble(pod), trouble));
+for (const [what, pod, problem] of cases)
+  test(`the trouble of ${what}`, () => assert.equal(podProblem(pod), problem));
 
 test('a text of Kubernetes has no times and IDs, which change with each try, and is not too long', () => {
   const id = 'ab'.repeat(32);

@@ -15,7 +15,7 @@ export interface Silence {
   /** It is normal, because the monitor is starting. */
   readonly isStarting: boolean;
   /** The ms until this may change even without events, or null. */
-  readonly lookAgainMs: number | null;
+  readonly requeueAfterMs: number | null;
 }
 
 /** A starting monitor may be silent this long before it counts as down. */
@@ -25,22 +25,22 @@ const STARTING_MS = 120_000;
 const STUCK_MS = 5000;
 
 /** The interval for checking the events of such a pod. */
-const LOOK_AGAIN_MS = 30_000;
+const RECHECK_MS = 30_000;
 
 /** Finds out why a monitor does not renew its Lease, and whether that is normal. */
 export async function silenceOf(
-  context: Pick<OperatorContext, 'liveness' | 'nowMs' | 'wallMs' | 'world' | 'tellingApi'>,
+  context: Pick<OperatorContext, 'liveness' | 'nowMs' | 'wallMs' | 'cluster' | 'statusApi'>,
   { name: group, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
   member: string,
   { live: set, pods }: RunningPods,
   signal: AbortSignal,
 ): Promise<Silence> {
-  const { liveness, nowMs, wallMs, world, tellingApi } = context;
+  const { liveness, nowMs, wallMs, cluster, statusApi } = context;
   const ageMs = ({ creationTimestamp = '' }: ObjectMeta = {}): number =>
     wallMs() - (Date.parse(creationTimestamp) || wallMs());
   const pod = pods.find(({ metadata }) => metadata.name === member);
   const life = liveness.of(member);
-  const lease = world.storeOf(LEASES.kind).get(`${namespace}/${member}`);
+  const lease = cluster.storeOf(LEASES.kind).get(`${namespace}/${member}`);
   const silentMs = life === null ? ageMs(lease?.metadata) : nowMs() - life.seenMs;
   const isNew =
     life === null ||
@@ -48,21 +48,21 @@ export async function silenceOf(
     // Its pod is younger than the last renewal.
     (pod !== undefined && ageMs(pod.metadata) < silentMs);
   const startingMs = isNew ? STARTING_MS - silentMs : 0;
-  const trouble = pod === undefined ? null : podTrouble(pod);
+  const problem = pod === undefined ? null : podProblem(pod);
   const unstarted =
-    trouble === null && (pod?.status?.phase ?? 'Pending') === 'Pending' ? (pod ?? set) : undefined;
+    problem === null && (pod?.status?.phase ?? 'Pending') === 'Pending' ? (pod ?? set) : undefined;
   const isStuck = unstarted !== undefined && ageMs(unstarted.metadata) >= STUCK_MS;
-  const warning = isStuck ? await lastWarning(tellingApi, unstarted, signal) : null;
+  const warning = isStuck ? await lastWarning(statusApi, unstarted, signal) : null;
   const missing =
     pod === undefined ? `there is no pod, see kubectl describe statefulset ${groupObjectName(group)}` : null;
   const times = [
     ...(startingMs > 0 ? [startingMs] : []),
-    ...(unstarted === undefined ? [] : [isStuck ? LOOK_AGAIN_MS : STUCK_MS]),
+    ...(unstarted === undefined ? [] : [isStuck ? RECHECK_MS : STUCK_MS]),
   ];
   return {
-    cause: trouble ?? (warning === null ? missing : shortened(warning)),
+    cause: problem ?? (warning === null ? missing : shortened(warning)),
     isStarting: startingMs > 0,
-    lookAgainMs: times.length === 0 ? null : Math.min(...times),
+    requeueAfterMs: times.length === 0 ? null : Math.min(...times),
   };
 }
 
@@ -86,7 +86,7 @@ const STUCK: ReadonlySet<string | undefined> = new Set([
 const MAX_CHARACTERS = 300;
 
 /** Returns Kubernetes' reason why a pod cannot start, or null if it gives none. */
-export function podTrouble({ status }: PodObject): string | null {
+export function podProblem({ status }: PodObject): string | null {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const unplaced = conditions.find(
     ({ type, reason }) => type === 'PodScheduled' && reason === 'Unschedulable',
@@ -95,10 +95,10 @@ export function podTrouble({ status }: PodObject): string | null {
   const stuck = [...initContainerStatuses, ...containerStatuses].find(({ state }) =>
     STUCK.has(state?.waiting?.reason),
   );
-  return stuck === undefined ? null : containerTrouble(stuck);
+  return stuck === undefined ? null : containerProblem(stuck);
 }
 
-function containerTrouble({ image, state, lastState }: ContainerStatus): string {
+function containerProblem({ image, state, lastState }: ContainerStatus): string {
   const { reason = '', message } = state?.waiting ?? {};
   // The reason alternates between two words while Kubernetes tries again.
   if (PULLING.has(reason)) return withDetail(reason.replace('ErrImagePull', 'ImagePullBackOff'), image);
@@ -133,13 +133,13 @@ interface FoundEvent extends KubeObject {
 const DEADLINE_MS = 3000;
 
 /** The kubelet repeats this after two minutes, and it hides the event that names the cause. */
-const SAYS_LITTLE = /^Unable to attach or mount volumes/;
+const UNINFORMATIVE = /^Unable to attach or mount volumes/;
 
 /**
  * Returns the last warning event about an object, such as a missing Secret, or null if there is none or the
  * operator may not read events.
  */
-export async function lastWarning(
+async function lastWarning(
   api: KubeApi,
   { metadata: { namespace = '', uid } }: Stored<KubeObject>,
   signal: AbortSignal,
@@ -154,7 +154,7 @@ export async function lastWarning(
     const notes = (items as readonly Stored<FoundEvent>[])
       .toSorted((a, b) => timeOf(a) - timeOf(b))
       .map(({ note = '' }) => note)
-      .filter((note) => note !== '' && !SAYS_LITTLE.test(note));
+      .filter((note) => note !== '' && !UNINFORMATIVE.test(note));
     return notes.at(-1) ?? null;
   } catch {
     // The status can do without it. Problems with the API server are reported elsewhere.

@@ -11,7 +11,7 @@ export interface ResolvedGroup {
   readonly plan: GroupPlan;
   readonly state: GroupFacts['state'];
   /** Deleted in the foreground: Kubernetes first deletes all objects that belong to it, even new ones. */
-  readonly isStripped: boolean;
+  readonly isForegroundDeleted: boolean;
   /** RFC 3339. */
   readonly createdAt: string;
   /** The value of `status.onDuty`. */
@@ -76,7 +76,7 @@ export function resolveGroup(
       networkPolicySources: settings.networkPolicySources,
     },
     state: metadata.deletionTimestamp !== undefined ? 'leaving' : spec.paused ? 'paused' : 'active',
-    isStripped: metadata.finalizers?.includes('foregroundDeletion') === true,
+    isForegroundDeleted: metadata.finalizers?.includes('foregroundDeletion') === true,
     wasOnDuty: status?.onDuty ?? true,
     createdAt: metadata.creationTimestamp ?? '',
     location: spec.location ?? null,

@@ -13,15 +13,15 @@ export interface RunningPods {
 }
 
 export function runningPods(
-  world: Pick<ClusterCache, 'storeOf' | 'pods'>,
+  cluster: Pick<ClusterCache, 'storeOf' | 'pods'>,
   { name, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
 ): RunningPods {
-  const live = world.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);
+  const live = cluster.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);
   const replicas = (live as StatefulSetFacts | undefined)?.spec?.replicas ?? 0;
   return {
     live,
     pods: Array.from({ length: replicas }, (_, ordinal) =>
-      world.pods.get(`${namespace}/${memberName(name, ordinal)}`),
+      cluster.pods.get(`${namespace}/${memberName(name, ordinal)}`),
     ).filter((pod) => pod !== undefined),
   };
 }

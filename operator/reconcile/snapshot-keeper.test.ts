@@ -39,9 +39,9 @@ function keeping(t: TestContext, from: FakeTrafficOps, changes: Partial<KeeperOp
 
 async function keptOf(t: TestContext, from: FakeTrafficOps): Promise<ConfigMap[]> {
   const keeper = keeping(t, from);
-  await until(() => keeper.packed !== null);
-  assert.ok(keeper.packed);
-  const maps = snapshotConfigMaps({ cdn: cdnName(CDN), namespace: 'cdn', owners: [], ...keeper.packed });
+  await until(() => keeper.gzipped !== null);
+  assert.ok(keeper.gzipped);
+  const maps = snapshotConfigMaps({ cdn: cdnName(CDN), namespace: 'cdn', owners: [], ...keeper.gzipped });
   assert.ok(maps);
   return maps;
 }
@@ -94,13 +94,13 @@ test('while a snapshot is held back, plans and new monitors still get the change
   const from = await trafficOps(t);
   from.monitoring = from.monitoring.replace('"config":{', '"config":{"tm.polling.interval":400,');
   const keeper = keeping(t, from, { shrinkHoldMs: 3_600_000 });
-  await until(() => keeper.packed !== null);
+  await until(() => keeper.gzipped !== null);
   const withoutUrl = from.monitoring.replace('health.polling.url', 'health.poling.url');
   from.monitoring = withoutUrl.replace('"status":"REPORTED"', '"status":"ADMIN_DOWN"');
   await until(() => keeper.snapshot?.monitoring.caches.get(cacheName('edge-1'))?.status === 'ADMIN_DOWN');
-  const packed = (): string => gunzipSync(keeper.packed?.monitoring ?? '').toString();
-  await until(() => packed().includes('"ADMIN_DOWN"'));
-  assert.match(packed(), /health\.polling\.url/);
+  const gzipped = (): string => gunzipSync(keeper.gzipped?.monitoring ?? '').toString();
+  await until(() => gzipped().includes('"ADMIN_DOWN"'));
+  assert.match(gzipped(), /health\.polling\.url/);
 });
 
 test('pieces of a snapshot that do not fit together are ignored', async (t) => {

@@ -18,7 +18,7 @@ import { pieceNames } from '../../common/traffic-ops/snapshot-pieces.ts';
 import { SEED_FILES } from '../../common/traffic-ops/snapshot-seed.ts';
 import type { TrafficOpsFacts } from './group-conditions.ts';
 
-const pack = promisify(gzip);
+const gzipAsync = promisify(gzip);
 
 export interface KeeperOptions {
   readonly cdn: CdnName;
@@ -39,7 +39,7 @@ export interface KeeperOptions {
   readonly onStatus: (status: TrafficOpsStatus) => void;
 }
 
-export interface PackedSnapshot {
+export interface GzippedSnapshot {
   readonly monitoring: Uint8Array;
   readonly crConfig: Uint8Array;
 }
@@ -58,13 +58,13 @@ export class SnapshotKeeper {
   #seed: BackupDocuments | null = null;
   #feed: TrafficOpsFeed | null = null;
   #snapshot: Snapshot | null = null;
-  #packed: PackedSnapshot | null = null;
+  #gzipped: GzippedSnapshot | null = null;
   /** The error from reading the credentials, or null. */
   #connectProblem: string | null = null;
   /** The monotonic time when the credentials may be read next. */
   #reconnectMs = 0;
   #connection: Connection | null = null;
-  #told = '';
+  #reportedFacts = '';
   #running: Promise<void> = Promise.resolve();
 
   constructor({ kept, ...options }: KeeperOptions) {
@@ -76,7 +76,7 @@ export class SnapshotKeeper {
     const { monitoring, crConfig } = found.documents;
     this.#seed = found.documents;
     this.#snapshot = { cdn: options.cdn, monitoring, crConfig, source: 'backup' };
-    this.#packed = found.packed;
+    this.#gzipped = found.gzipped;
   }
 
   start(): void {
@@ -95,8 +95,8 @@ export class SnapshotKeeper {
   }
 
   /** The current snapshot, compressed for ConfigMaps, or null if there is none yet. */
-  get packed(): PackedSnapshot | null {
-    return this.#packed;
+  get gzipped(): GzippedSnapshot | null {
+    return this.#gzipped;
   }
 
   get status(): TrafficOpsStatus | null {
@@ -126,11 +126,11 @@ export class SnapshotKeeper {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       const { trafficOpsReachable, lastingProblem } = this.status ?? {};
-      const isIn = trafficOpsReachable === true && lastingProblem === null;
+      const isLoggedIn = trafficOpsReachable === true && lastingProblem === null;
       // Traffic Ops accepts the known credentials, so an earlier failure to read them does not matter.
-      if (isIn) this.#connectProblem = null;
+      if (isLoggedIn) this.#connectProblem = null;
       else if (performance.now() >= this.#reconnectMs) await this.#connect(signal);
-      this.#tellStatus();
+      this.#reportStatus();
       await systemClock.sleep(STATUS_EVERY_MS, signal);
     }
   }
@@ -172,36 +172,36 @@ export class SnapshotKeeper {
         this.#seed = null;
         return seed;
       },
-      onSnapshot: (snapshot, monitoringDocument) => this.#take(snapshot, monitoringDocument),
+      onSnapshot: (snapshot, monitoringDocument) => this.#applySnapshot(snapshot, monitoringDocument),
     };
   }
 
-  async #take(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
+  async #applySnapshot(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
     const before = this.#snapshot;
     this.#snapshot = snapshot;
     this.#options.onChange();
-    const isPacked = before?.monitoring === snapshot.monitoring && before.crConfig === snapshot.crConfig;
-    if (this.#packed !== null && isPacked) return;
+    const isUnchanged = before?.monitoring === snapshot.monitoring && before.crConfig === snapshot.crConfig;
+    if (this.#gzipped !== null && isUnchanged) return;
     // Keeps the documents as Traffic Ops sent them: monitors start from these while Traffic Ops is down.
-    const monitoring = await pack(await monitoringDocument.unpackAside(), { level: 9 });
-    const crConfig = await pack(await snapshot.crConfig.document.unpackAside(), { level: 9 });
-    this.#packed = { monitoring, crConfig };
+    const monitoring = await gzipAsync(await monitoringDocument.unpackAside(), { level: 9 });
+    const crConfig = await gzipAsync(await snapshot.crConfig.document.unpackAside(), { level: 9 });
+    this.#gzipped = { monitoring, crConfig };
     this.#options.onChange();
   }
 
-  #tellStatus(): void {
+  #reportStatus(): void {
     const { status } = this;
     if (status !== null) this.#options.onStatus(status);
     const now = JSON.stringify(this.facts);
-    if (now === this.#told) return;
-    this.#told = now;
+    if (now === this.#reportedFacts) return;
+    this.#reportedFacts = now;
     this.#options.onChange();
   }
 }
 
 interface RecoveredSnapshot {
   readonly documents: BackupDocuments;
-  readonly packed: PackedSnapshot;
+  readonly gzipped: GzippedSnapshot;
 }
 
 /** Returns the snapshot saved in ConfigMaps, or null if it is missing or unusable. */
@@ -211,17 +211,17 @@ function recovered(
 ): RecoveredSnapshot | null {
   if (kept.length === 0) return null;
   try {
-    const packed = {
+    const gzipped = {
       monitoring: joined(kept, SEED_FILES.monitoring),
       crConfig: joined(kept, SEED_FILES.crConfig),
     };
-    const documents = decodeBackup(unpacked(packed.monitoring), unpacked(packed.crConfig), {
+    const documents = decodeBackup(gunzipped(gzipped.monitoring), gunzipped(gzipped.crConfig), {
       monitoring: 'the kept monitoring config',
       crConfig: 'the kept snapshot',
     });
     const other = documents.crConfig.stats.CDN_name;
     if (other !== cdn) throw new Error(`it belongs to CDN ${other}`);
-    return { documents, packed };
+    return { documents, gzipped };
   } catch (error) {
     log.warning(
       `the snapshot kept in ConfigMaps cannot be used: ${messageOf(error)}; waiting for Traffic Ops`,
@@ -230,7 +230,7 @@ function recovered(
   }
 }
 
-const unpacked = (packed: Buffer): GzippedDocument => new GzippedDocument(gunzipSync(packed), packed);
+const gunzipped = (gzipped: Buffer): GzippedDocument => new GzippedDocument(gunzipSync(gzipped), gzipped);
 
 /** The pieces of one document, put together. */
 function joined(maps: readonly ConfigMap[], document: string): Buffer {

@@ -41,8 +41,8 @@ export class StatusController {
   }
 
   async reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const { world, settings, metrics } = this.#context;
-    const resource = world.groups.get(key);
+    const { cluster, settings, metrics } = this.#context;
+    const resource = cluster.groups.get(key);
     if (resource === undefined) {
       metrics.groupGone(key);
       this.#writer.forget(key);
@@ -52,28 +52,28 @@ export class StatusController {
     const view = this.#cdns.viewOf(group.plan.cdn);
     if (view === null) return {};
     const known = this.#cdns.documents.of(group.plan, view.plan?.documents.get(group.plan.name));
-    const trouble = this.#groups.troubleOf(key) ?? view.trouble?.problem ?? null;
-    const grounds = { view, trouble, wait: this.#groups.waitOf(key), inForce: known };
-    const wakeMs = await this.#writer.write(resource, group, grounds, signal);
-    return wakeMs === null ? {} : { lookAgainMs: wakeMs };
+    const writeFailure = this.#groups.errorOf(key) ?? view.writeFailure?.problem ?? null;
+    const inputs = { view, writeFailure, wait: this.#groups.waitOf(key), stored: known };
+    const wakeMs = await this.#writer.write(resource, group, inputs, signal);
+    return wakeMs === null ? {} : { requeueAfterMs: wakeMs };
   }
 }
 
 /** Input for a group's status that is not in the watched objects. */
-export interface StatusGrounds {
+interface StatusInputs {
   readonly view: CdnView;
   /** The error from applying the objects, or null. */
-  readonly trouble: string | null;
+  readonly writeFailure: string | null;
   /** The reason why a change is not complete yet, or null. */
   readonly wait: Wait | null;
   /** The document that the group's monitors can read. */
-  readonly inForce: AssignmentDocument | null;
+  readonly stored: AssignmentDocument | null;
 }
 
 /**
  * The recheck interval while it is unclear whether a monitor is live. Monitors renew their Leases every 2 s.
  */
-const DOUBT_MS = 1000;
+const UNCONFIRMED_RECHECK_MS = 1000;
 
 /**
  * Monitors may need this long to apply a revision, more with many groups. Only longer delays are reported.
@@ -82,7 +82,7 @@ const APPLYING_MS = 5000;
 const APPLYING_GROUP_MS = 50;
 
 /** Reports the state of each group: status, conditions, events, metrics. Writes only changes. */
-export class GroupStatusWriter {
+class GroupStatusWriter {
   readonly #context: OperatorContext;
   /** Key → the last written status and the version before it. Counts until the watch reports the write. */
   readonly #written = new Map<
@@ -103,22 +103,23 @@ export class GroupStatusWriter {
   async write(
     resource: Stored<TrafficMonitorGroup>,
     group: ResolvedGroup,
-    grounds: StatusGrounds,
+    inputs: StatusInputs,
     signal: AbortSignal,
   ): Promise<number | null> {
-    const { tellingApi, metrics, wallMs, nowMs, liveness } = this.#context;
+    const { statusApi, metrics, wallMs, nowMs, liveness } = this.#context;
     const { name, namespace = '', generation = 0, resourceVersion } = resource.metadata;
     const key = `${namespace}/${name}`;
-    const { view } = grounds;
+    const { view } = inputs;
     const written = this.#written.get(key);
     const current = written?.upon === resourceVersion ? written.status : resource.status;
     const before = current?.conditions ?? [];
-    const running = runningPods(this.#context.world, group.plan);
+    const running = runningPods(this.#context.cluster, group.plan);
     const set = (running.live ?? {}) as StatefulSetFacts;
     const members = await this.#membersOf(group, running, signal);
     // A new operator counts all members as live at first, so the old status is more accurate.
-    if (before.length > 0 && members.some(({ name }) => liveness.isDoubtful(name, nowMs()))) return DOUBT_MS;
-    const facts = this.#factsOf(group, grounds, running, members, before);
+    if (before.length > 0 && members.some(({ name }) => liveness.isUnconfirmed(name, nowMs())))
+      return UNCONFIRMED_RECHECK_MS;
+    const facts = this.#factsOf(group, inputs, running, members, before);
     const findings = conditionsOf(facts);
     const cachegroups = cachegroupsOf(group, view);
     const status: TrafficMonitorGroupStatus = {
@@ -146,11 +147,11 @@ export class GroupStatusWriter {
       conditions: findings,
     });
     const wakeMs = earliest([
-      ...members.map(({ lookAgainMs }) => lookAgainMs),
+      ...members.map(({ requeueAfterMs }) => requeueAfterMs),
       applyingMs(facts, view, this.#context),
     ]);
     if (isDeepStrictEqual(status, current)) return wakeMs;
-    await tellingApi.mergePatch(
+    await statusApi.mergePatch(
       GROUPS,
       { name, namespace },
       { status },
@@ -171,45 +172,45 @@ export class GroupStatusWriter {
     const log = this.#context.log.about(GROUPS.kind, `${namespace}/${name}`);
     for (const { type, finding } of transitions(before, findings)) {
       const good = isGood(type, finding) || type === 'Progressing';
-      const told = `${type} is ${finding.status}, ${finding.reason}: ${finding.message}`;
-      if (good) log.info(told);
-      else log.warning(told);
+      const text = `${type} is ${finding.status}, ${finding.reason}: ${finding.message}`;
+      if (good) log.info(text);
+      else log.warning(text);
       this.#context.events.record(subject, {
         type: good ? 'Normal' : 'Warning',
         reason: finding.reason,
         action: `Observe${type}`,
-        note: told,
+        note: text,
       });
     }
   }
 
   #factsOf(
     group: ResolvedGroup,
-    { view, trouble, wait, inForce }: StatusGrounds,
+    { view, writeFailure, wait, stored }: StatusInputs,
     { live, pods }: RunningPods,
     members: readonly MemberFacts[],
     before: readonly KnownCondition[],
   ): ConditionFacts {
-    const { plan, state, isStripped } = group;
+    const { plan, state, isForegroundDeleted } = group;
     const { plan: cdnPlan, keeper } = view;
     const { nowMs } = this.#context;
     return {
       paused: state === 'paused',
       leaving: state === 'leaving',
-      stripped: isStripped,
+      foregroundDeleted: isForegroundDeleted,
       members,
       // A paused group keeps an older revision on purpose.
-      revision: (state === 'paused' ? inForce?.revision : cdnPlan?.revision) ?? 0,
-      revisionIsYoung: cdnPlan !== null && nowMs() < appliedByMs(cdnPlan),
+      revision: (state === 'paused' ? stored?.revision : cdnPlan?.revision) ?? 0,
+      revisionIsNew: cdnPlan !== null && nowMs() < appliedByMs(cdnPlan),
       rollingOut: isRollingOut(live as StatefulSetFacts | undefined, pods),
       wait,
       handovers: handoversOf(group, view).length,
       offDuty: cdnPlan?.offDuty.has(plan.name) ?? false,
-      standingIn: failoversOf(group, view).filter(({ standIn }) => standIn === plan.name).length,
-      applyError: trouble,
+      failoverCount: failoversOf(group, view).filter(({ standIn }) => standIn === plan.name).length,
+      applyError: writeFailure,
       trafficOps: keeper.facts,
       secret: `${plan.namespace}/${plan.trafficOps.secretName}`,
-      toldOfTrafficOps: before.find(({ type }) => type === 'TrafficOpsReachable') ?? null,
+      lastTrafficOpsCondition: before.find(({ type }) => type === 'TrafficOpsReachable') ?? null,
       problems: problemsOf(plan.name, cdnPlan?.plan.problems ?? []),
       cachegroups: cdnPlan?.plan.owners.size ?? 0,
     };
@@ -219,7 +220,7 @@ export class GroupStatusWriter {
     { plan, state }: ResolvedGroup,
     running: RunningPods,
     signal: AbortSignal,
-  ): Promise<(MemberFacts & { lookAgainMs: number | null })[]> {
+  ): Promise<(MemberFacts & { requeueAfterMs: number | null })[]> {
     const { liveness, nowMs } = this.#context;
     const set = running.live as StatefulSetFacts | undefined;
     // A new number of replicas does not count during a pause.
@@ -233,21 +234,21 @@ export class GroupStatusWriter {
         name,
         live,
         ready: report?.ready ?? false,
-        notReadyBecause: (live ? report?.notReadyBecause : silence?.cause) ?? '',
+        notReadyReason: (live ? report?.notReadyReason : silence?.cause) ?? '',
         trafficOpsProblem: report?.trafficOpsProblem ?? '',
         appliedRevision: report?.appliedRevision ?? 0,
         starting: silence?.isStarting ?? false,
-        lookAgainMs: silence?.lookAgainMs ?? null,
+        requeueAfterMs: silence?.requeueAfterMs ?? null,
       };
     });
     return Promise.all(members);
   }
 
   #memberStatuses(namespace: string, members: readonly MemberFacts[]): MemberStatus[] {
-    const { liveness, world } = this.#context;
+    const { liveness, cluster } = this.#context;
     return members.map(({ name, live, ready, appliedRevision }) => {
       const report = liveness.of(name)?.report;
-      const node = world.pods.get(`${namespace}/${name}`)?.spec?.nodeName;
+      const node = cluster.pods.get(`${namespace}/${name}`)?.spec?.nodeName;
       return {
         name: monitorName(name),
         ...(node === undefined ? {} : { node }),

@@ -6,7 +6,7 @@ import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { jsonLog } from '../log.ts';
-import { DocumentsInForce } from './stored-documents.ts';
+import { StoredDocuments } from './stored-documents.ts';
 
 const [a, b] = [groupName('a'), groupName('b')];
 const groups = { a: { name: a, cdn: cdnName('cdn1') }, b: { name: b, cdn: cdnName('cdn1') } };
@@ -26,7 +26,7 @@ const documentOf = (group: typeof a, changes: Partial<AssignmentDocument> = {}):
   ...changes,
 });
 
-function inForce(texts: Readonly<Record<string, string>>): { read: DocumentsInForce; lines: string[] } {
+function inForce(texts: Readonly<Record<string, string>>): { read: StoredDocuments; lines: string[] } {
   const store = new Store<KubeObject>();
   for (const [group, text] of Object.entries(texts)) {
     const metadata = { name: `tm-${group}`, namespace: 'cdn', uid: group, resourceVersion: '1' };
@@ -34,7 +34,7 @@ function inForce(texts: Readonly<Record<string, string>>): { read: DocumentsInFo
   }
   const lines: string[] = [];
   const log = jsonLog({ level: 'info', write: (line) => lines.push(line) });
-  return { read: new DocumentsInForce(store, 'cdn', log), lines };
+  return { read: new StoredDocuments(store, 'cdn', log), lines };
 }
 
 test('documents of one revision share their common content', () => {

@@ -11,7 +11,7 @@ import { ASSIGNMENT_FILE } from '../resources/monitor-files.ts';
 import { groupObjectName } from '../resources/names.ts';
 
 /** The documents in the ConfigMaps of groups. Each version is decoded only once: 200 groups have 24 MB. */
-export class DocumentsInForce {
+export class StoredDocuments {
   readonly #maps: Store<KubeObject>;
   readonly #namespace: string;
   readonly #log: OperatorLog;

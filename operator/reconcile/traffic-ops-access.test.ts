@@ -9,7 +9,7 @@ import { groupConfigMap, statefulSet } from '../resources/manifests.ts';
 import { opsCfg } from '../resources/monitor-files.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
 import { readSettings } from '../settings.ts';
-import { allowedAccess, askOwner, oldOpsCfg } from './traffic-ops-access.ts';
+import { allowedAccess, checkSecretAllows, oldOpsCfg } from './traffic-ops-access.ts';
 
 const settings = readSettings({
   NAMESPACE,
@@ -54,13 +54,13 @@ const theirs = planFor('theirs', 'https://theirs.test', { ca: { name: 'ca', key:
 const foreign = planFor('theirs', 'https://foreign.test');
 
 test('a group may use the URL of the operator, and what the settings allow', () => {
-  const accessOf = (plan: GroupPlan) => allowedAccess({ settings, world: running([]) }, plan);
+  const accessOf = (plan: GroupPlan) => allowedAccess({ settings, cluster: running([]) }, plan);
   for (const plan of [planFor('any', 'https://to.test'), planFor('apac', 'https://TO.apac.test/')])
     assert.equal(accessOf(plan), plan.trafficOps);
   assert.equal(accessOf(planFor('theirs', 'https://to.apac.test')), null);
 });
 
-for (const [what, world] of [
+for (const [what, cluster] of [
   ['its objects', running([theirs])],
   ['objects of an earlier release', running([theirs], asBefore)],
   [
@@ -83,22 +83,25 @@ for (const [what, world] of [
   ],
 ] as const) {
   test(`a group keeps the Traffic Ops that it uses by ${what}, and gets no other one`, () => {
-    assert.equal(allowedAccess({ settings, world }, theirs), theirs.trafficOps);
-    assert.deepEqual(allowedAccess({ settings, world }, foreign), theirs.trafficOps);
+    assert.equal(allowedAccess({ settings, cluster }, theirs), theirs.trafficOps);
+    assert.deepEqual(allowedAccess({ settings, cluster }, foreign), theirs.trafficOps);
   });
 }
 
 test('a Secret that a group may use is not allowed for the URL of another one', () => {
-  const world = running([planFor('own', 'https://own.test')]);
-  assert.equal(allowedAccess({ settings, world }, planFor('theirs', 'https://own.test'))?.secretName, 'own');
+  const cluster = running([planFor('own', 'https://own.test')]);
+  assert.equal(
+    allowedAccess({ settings, cluster }, planFor('theirs', 'https://own.test'))?.secretName,
+    'own',
+  );
 });
 
 test('damaged objects allow nothing', () => {
-  const world = running([theirs], ({ metadata, spec }) => {
+  const cluster = running([theirs], ({ metadata, spec }) => {
     metadata.annotations = { 'trafficcontrol.cdn/traffic-ops': '{' };
     if (spec?.template !== undefined) spec.template.metadata.annotations = {};
   });
-  assert.equal(allowedAccess({ settings, world }, theirs), null);
+  assert.equal(allowedAccess({ settings, cluster }, theirs), null);
 });
 
 test('traffic_ops.cfg stays in the ConfigMap as it is while pods of an earlier release read it', () => {
@@ -112,7 +115,7 @@ async function ask(t: TestContext, urls: string | null, url: string): Promise<vo
   const data = urls === null ? {} : { url: Buffer.from(urls).toString('base64') };
   const secret = { metadata: { name: 'theirs' }, data };
   server.objects.put(`/api/v1/namespaces/${NAMESPACE}/secrets`, secret as never);
-  await askOwner({ api, settings }, planFor('theirs', url).trafficOps, never);
+  await checkSecretAllows({ api, settings }, planFor('theirs', url).trafficOps, never);
 }
 
 test('the owner of a Secret allows URLs in its key `url`', async (t) => {

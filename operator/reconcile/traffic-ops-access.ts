@@ -21,19 +21,19 @@ import { runningPods } from './running-pods.ts';
  * (`checkSecretAllows`) allow it.
  */
 export function allowedAccess(
-  { settings, world }: Pick<OperatorContext, 'settings' | 'world'>,
+  { settings, cluster }: Pick<OperatorContext, 'settings' | 'cluster'>,
   plan: GroupPlan,
 ): TrafficOpsAccess | null {
   const { trafficOps: wanted } = plan;
   const isAllowed = (used: Pick<TrafficOpsAccess, 'secretName' | 'url'>): boolean =>
     used.secretName === wanted.secretName && isSameUrl(used.url, wanted.url);
   if (isSameUrl(wanted.url, settings.trafficOps.url) || settings.allowedUrls.some(isAllowed)) return wanted;
-  const inForce = accessInForce(world, plan);
-  return inForce !== null && isAllowed(inForce) ? wanted : inForce;
+  const current = currentAccess(cluster, plan);
+  return current !== null && isAllowed(current) ? wanted : current;
 }
 
 /** @throws {Error} unless the Secret that a group asks for has the URL in its key `url` */
-export async function askOwner(
+export async function checkSecretAllows(
   context: Pick<OperatorContext, 'api' | 'settings'>,
   { secretName, url }: TrafficOpsAccess,
   signal: AbortSignal,
@@ -54,26 +54,26 @@ const isSameUrl = (one: string, other: string): boolean => {
 type Place = Pick<GroupPlan, 'namespace' | 'name'>;
 
 /** Returns the Traffic Ops access that a group was last allowed, or null if there is none yet. */
-export function accessInForce(
-  world: Pick<ClusterCache, 'storeOf' | 'pods'>,
+function currentAccess(
+  cluster: Pick<ClusterCache, 'storeOf' | 'pods'>,
   place: Place,
 ): TrafficOpsAccess | null {
-  const map = configMapOf(world, place);
+  const map = configMapOf(cluster, place);
   const recorded = parsed<TrafficOpsAccess>(map?.metadata?.annotations?.[ACCESS_ANNOTATION]);
-  return recorded ?? accessOfPods(runningPods(world, place).live as Wire<V1StatefulSet> | undefined, map);
+  return recorded ?? accessOfPods(runningPods(cluster, place).live as Wire<V1StatefulSet> | undefined, map);
 }
 
 /**
  * Returns the ConfigMap's `traffic_ops.cfg` while pods of an earlier release still read it there, otherwise
  * undefined. It must not change: if such a pod restarts, it sends its credentials to the URL in this file.
  */
-export function oldOpsCfg(world: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string | undefined {
-  const { live, pods } = runningPods(world, place);
+export function oldOpsCfg(cluster: Pick<ClusterCache, 'storeOf' | 'pods'>, place: Place): string | undefined {
+  const { live, pods } = runningPods(cluster, place);
   const template = (live as Wire<V1StatefulSet> | undefined)?.spec?.template;
   const isRead = [...pods, ...(template === undefined ? [] : [template])].some(
     ({ metadata }) => metadata?.annotations?.[OPS_CFG_ANNOTATION] === undefined,
   );
-  return isRead ? configMapOf(world, place)?.data?.[OPS_CFG] : undefined;
+  return isRead ? configMapOf(cluster, place)?.data?.[OPS_CFG] : undefined;
 }
 
 /** Reads the access from the pod template, for ConfigMaps of earlier releases and for deleted ones. */
@@ -98,10 +98,10 @@ function accessOfPods(
 }
 
 function configMapOf(
-  world: Pick<ClusterCache, 'storeOf'>,
+  cluster: Pick<ClusterCache, 'storeOf'>,
   { namespace, name }: Place,
 ): ConfigMap | undefined {
-  return world.storeOf(CONFIG_MAPS.kind).get(`${namespace}/${groupObjectName(name)}`);
+  return cluster.storeOf(CONFIG_MAPS.kind).get(`${namespace}/${groupObjectName(name)}`);
 }
 
 /** Returns null if the text is missing or damaged. */
@@ -147,7 +147,7 @@ export async function trafficOpsConnection(
 }
 
 /** Returns the text of a key, or undefined if there is no such key. */
-export type SecretReader = (key: string) => string | undefined;
+type SecretReader = (key: string) => string | undefined;
 
 interface Secret extends KubeObject {
   /** Base64. */
@@ -162,7 +162,7 @@ const SECRETS: ResourceKind<Secret> = {
 };
 
 /** @throws {Error} if the operator has no right to read this Secret */
-export async function readSecret(
+async function readSecret(
   { api, settings }: Pick<OperatorContext, 'api' | 'settings'>,
   name: string,
   signal: AbortSignal,

@@ -84,7 +84,7 @@ export interface ReleaseChange {
  *
  * @returns the reason for refusing it and what to do instead, or null if the change is allowed
  */
-export function endOfCdn({ namespace, release, cdn, wanted, present }: ReleaseChange): string | null {
+export function refusalToEndCdn({ namespace, release, cdn, wanted, present }: ReleaseChange): string | null {
   const others = present.filter(({ spec }) => spec.cdn !== cdn);
   if (others.length > 0) {
     const names = others.map(({ name, spec }) => `${name} (${spec.cdn})`).join(', ');

@@ -33,16 +33,16 @@ Runs in the Helm hooks of the chart, which set its environment variables.
 Exit status: 0 it worked, 1 it failed, 2 it failed and a retry would fail too.`,
 };
 
-const say = (line: string): void => console.log(line);
+const log = (line: string): void => console.log(line);
 
-const needed = (name: string): string => {
+const required = (name: string): string => {
   const value = process.env[name] ?? '';
   if (value === '') throw new Error(`${name} is not set`);
   return value;
 };
 
 const deadlineMs = (): number => {
-  const seconds = Number(needed('DEADLINE_SECONDS'));
+  const seconds = Number(required('DEADLINE_SECONDS'));
   if (!(seconds > 0)) throw new Error('DEADLINE_SECONDS has to be a number above 0');
   return seconds * 1000;
 };
@@ -51,13 +51,15 @@ async function main(args: readonly string[]): Promise<void> {
   if (answersArguments(RELEASE, args)) return;
   switch (args.join(' ')) {
     case 'apply':
-      return withGroups((groups) => groups.apply(decodeGroups(readFileSync(needed('GROUPS_FILE'), 'utf8'))));
+      return withGroups((groups) =>
+        groups.apply(decodeGroups(readFileSync(required('GROUPS_FILE'), 'utf8'))),
+      );
     case 'remove':
       return withGroups((groups) => groups.remove());
     case 'check':
-      return say(
+      return log(
         await checkRouterService({
-          url: needed('ROUTER_URL'),
+          url: required('ROUTER_URL'),
           deadlineMs: deadlineMs(),
           clock: monotonicClock,
         }),
@@ -74,12 +76,12 @@ async function withGroups(work: (groups: ReleaseGroups) => Promise<void>): Promi
     const groups = new ReleaseGroups({
       api: new KubeApi({ transport, limit: null }),
       namespace: process.env['NAMESPACE'] ?? namespace,
-      release: needed('RELEASE'),
-      cdn: needed('CDN'),
+      release: required('RELEASE'),
+      cdn: required('CDN'),
       labels: labelsOf(process.env['COMMON_LABELS'] ?? '{}'),
       deadlineMs: deadlineMs(),
       clock: monotonicClock,
-      say,
+      log,
     });
     await work(groups);
   } finally {

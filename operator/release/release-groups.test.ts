@@ -21,7 +21,7 @@ function job({ api }: FakeApi, cdn = 'video'): ReleaseGroups {
     labels: { team: 'cdn' },
     deadlineMs: 2000,
     clock: impatient(),
-    say: () => {},
+    log: () => {},
   });
 }
 

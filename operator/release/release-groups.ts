@@ -6,7 +6,7 @@ import { messageOf } from '../../common/message-of.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { unsetFinalizer } from '../reconcile/finalizer.ts';
-import { type DesiredGroup, endOfCdn } from './desired-groups.ts';
+import { type DesiredGroup, refusalToEndCdn } from './desired-groups.ts';
 
 export interface ReleaseGroupsOptions {
   readonly api: KubeApi;
@@ -19,7 +19,7 @@ export interface ReleaseGroupsOptions {
   /** The time limit for the whole command. */
   readonly deadlineMs: number;
   readonly clock: Clock;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** A retry would fail too: the values or the cluster must change first. */
@@ -38,9 +38,9 @@ const KEPT_BY_ARGO_CD = {
   'argocd.argoproj.io/sync-options': 'Prune=false',
 };
 
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** Limit for removing the finalizer of one group, after the deadline of the command. */
-const FINALIZER_MS = 30_000;
+const FINALIZER_TIMEOUT_MS = 30_000;
 
 /**
  * The TrafficMonitorGroups of one Helm release. Helm cannot create them itself: it must know every kind of a
@@ -63,7 +63,7 @@ export class ReleaseGroups {
    * its monitors. The error names all these groups, and no group has been changed
    */
   async apply(desired: readonly DesiredGroup[]): Promise<void> {
-    const { say, api, namespace } = this.#options;
+    const { log, api, namespace } = this.#options;
     const present = await this.#untilKnown();
     this.#refuseForeign(desired, present);
     this.#refuseEnd(desired, present);
@@ -71,12 +71,12 @@ export class ReleaseGroups {
     await this.#tryAll(desired);
     for (const group of desired) {
       await this.#write(group, false);
-      say(`group ${group.name} applied`);
+      log(`group ${group.name} applied`);
     }
     for (const { metadata } of this.#ours(present)) {
       if (isLeaving(metadata) || desired.some(({ name }) => name === metadata.name)) continue;
       await api.delete(GROUPS, { namespace, name: metadata.name });
-      say(`group ${metadata.name} deleted: its monitors stop when other groups poll its cachegroups`);
+      log(`group ${metadata.name} deleted: its monitors stop when other groups poll its cachegroups`);
     }
   }
 
@@ -85,24 +85,24 @@ export class ReleaseGroups {
    * finalizers that the operator has not removed: soon there is no operator that could do it.
    */
   async remove(): Promise<void> {
-    const { say, api, namespace } = this.#options;
+    const { log, api, namespace } = this.#options;
     const present = await this.#list();
-    if (present === null) return say('the API server knows no TrafficMonitorGroups: nothing to remove');
+    if (present === null) return log('the API server knows no TrafficMonitorGroups: nothing to remove');
     const ours = this.#ours(present);
     for (const { metadata } of ours) {
       await ignoringGone(api.delete(GROUPS, { namespace, name: metadata.name }));
-      say(`group ${metadata.name} deleted`);
+      log(`group ${metadata.name} deleted`);
     }
     const left = await this.#leftOf(ours);
     for (const group of left) {
-      await unsetFinalizer(api, group, AbortSignal.timeout(FINALIZER_MS));
-      say(
+      await unsetFinalizer(api, group, AbortSignal.timeout(FINALIZER_TIMEOUT_MS));
+      log(
         `group ${group.metadata.name}: the operator did not remove the finalizer in time, so this Job removed it`,
       );
     }
     const others = present.filter((group) => this.#isOfCdn(group) && !ours.includes(group));
     if (others.length === 0) return;
-    say(
+    log(
       `these groups do not belong to this release; they and their monitors stay, but have no operator: ${namesOf(others)}`,
     );
   }
@@ -154,7 +154,7 @@ export class ReleaseGroups {
 
   #refuseEnd(desired: readonly DesiredGroup[], present: readonly Group[]): void {
     const staying = this.#ours(present).filter(({ metadata }) => !isLeaving(metadata));
-    const reason = endOfCdn({
+    const reason = refusalToEndCdn({
       ...this.#options,
       wanted: desired.map(({ name }) => name),
       present: staying.map(({ metadata, spec }) => ({ name: metadata.name, spec })),
@@ -208,7 +208,7 @@ export class ReleaseGroups {
       ({ metadata }) => isLeaving(metadata) && desired.some(({ name }) => name === metadata.name),
     );
     if (leaving.length === 0) return;
-    this.#options.say(`waiting until these deleted groups are gone: ${namesOf(leaving)}`);
+    this.#options.log(`waiting until these deleted groups are gone: ${namesOf(leaving)}`);
     const left = await this.#leftOf(leaving);
     if (left.length === 0) return;
     const takers = present.filter((group) => this.#isOfCdn(group) && !isLeaving(group.metadata));
@@ -236,7 +236,7 @@ export class ReleaseGroups {
   }
 
   async #pause(): Promise<void> {
-    await this.#options.clock.sleep(LOOK_EVERY_MS, new AbortController().signal);
+    await this.#options.clock.sleep(POLL_INTERVAL_MS, new AbortController().signal);
   }
 }
 

@@ -8,8 +8,8 @@ export interface RouterCheckOptions {
   readonly clock: Clock;
 }
 
-const LOOK_EVERY_MS = 1000;
-const ASK_MS = 5000;
+const POLL_INTERVAL_MS = 1000;
+const REQUEST_TIMEOUT_MS = 5000;
 
 /**
  * Requests CrStates as a router does, until a response contains caches. Returns a one-line summary.
@@ -28,14 +28,17 @@ export async function checkRouterService({ url, deadlineMs, clock }: RouterCheck
         );
       }
     }
-    await clock.sleep(LOOK_EVERY_MS, new AbortController().signal);
+    await clock.sleep(POLL_INTERVAL_MS, new AbortController().signal);
   }
 }
 
 async function ask(url: string): Promise<unknown> {
   let response: Response;
   try {
-    response = await fetch(url, { signal: AbortSignal.timeout(ASK_MS), headers: { connection: 'close' } });
+    response = await fetch(url, {
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+      headers: { connection: 'close' },
+    });
   } catch (error) {
     const cause = error instanceof Error ? error.cause : undefined;
     throw new Error(`no answer: ${messageOf(cause ?? error)}`);

@@ -49,7 +49,7 @@ const scales: Readonly<Record<string, number>> = {
 };
 
 /** Compares quantities by value, because the API server normalizes `1024Mi` to `1Gi`. */
-export function isSameQuantity(a: unknown, b: unknown): boolean {
+function isSameQuantity(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const [one, other] = [amountOf(a), amountOf(b)];
   return one !== null && other !== null && Math.abs(one - other) <= 1e-12 * Math.abs(one);

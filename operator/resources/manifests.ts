@@ -107,7 +107,7 @@ export function groupConfigMap(
 export const MONITOR_LEASE_MS = 10_000;
 
 /** The Lease that a member renews. The operator creates it without a spec, which belongs to the member. */
-export function memberLease(plan: GroupPlan, ordinal: number): Wire<V1Lease> {
+function memberLease(plan: GroupPlan, ordinal: number): Wire<V1Lease> {
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
@@ -130,7 +130,7 @@ export function serviceAccount(plan: GroupPlan): Wire<V1ServiceAccount> {
  * All rights of a group's monitors: read the group's ConfigMap and renew the group's Leases. The operator
  * creates the Leases, because RBAC cannot limit the right to create to certain names.
  */
-export function monitorRules(plan: GroupPlan): Wire<V1PolicyRule>[] {
+function monitorRules(plan: GroupPlan): Wire<V1PolicyRule>[] {
   return [
     {
       apiGroups: [''],
@@ -157,7 +157,7 @@ export function role(plan: GroupPlan): Wire<V1Role> {
   };
 }
 
-export function roleBinding(plan: GroupPlan): Wire<V1RoleBinding> {
+function roleBinding(plan: GroupPlan): Wire<V1RoleBinding> {
   const name = groupObjectName(plan.name);
   return {
     apiVersion: 'rbac.authorization.k8s.io/v1',

@@ -57,7 +57,8 @@ export function memberOf(name: string): { readonly group: GroupName; readonly or
 export const headlessServiceName = (group: GroupName): string => `peers-${group}`;
 
 /** Objects of a CDN have another prefix than those of a group: a group may have the name of its CDN. */
-const cdnObjectName = (cdn: CdnName, most: number): string => `traffic-monitor-${dnsLabel(cdn, most)}`;
+const cdnObjectName = (cdn: CdnName, maxLength: number): string =>
+  `traffic-monitor-${dnsLabel(cdn, maxLength)}`;
 
 /** The Service that routers use: ready monitors of all groups of the CDN. */
 export const routerServiceName = (cdn: CdnName): string => cdnObjectName(cdn, 47);
@@ -74,15 +75,15 @@ export const memberDnsName = (group: GroupName, ordinal: number, namespace: stri
   `${memberName(group, ordinal)}.${headlessServiceName(group)}.${namespace}.svc`;
 
 /** Turns `text` into part of an object name: at most `maxLength` lower-case letters, digits and hyphens. */
-export function dnsLabel(text: string, most: number): string {
-  if (text.length <= most && /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(text)) return text;
+export function dnsLabel(text: string, maxLength: number): string {
+  if (text.length <= maxLength && /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(text)) return text;
   // The hash distinguishes names that differ only in the removed characters.
   const mark = createHash('sha256').update(text).digest('hex').slice(0, 8);
   const head = text
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-')
     .replace(/^-+/, '')
-    .slice(0, most - mark.length - 1)
+    .slice(0, maxLength - mark.length - 1)
     .replace(/-+$/, '');
   return head === '' ? mark : `${head}-${mark}`;
 }

@@ -45,7 +45,7 @@ export function singleMonitorsBudget({
   groups,
 }: SingleMonitors): Wire<V1PodDisruptionBudget> {
   const values = groups.map(labelValue).sort();
-  const atOnce = Math.max(1, Math.floor(groups.length / 2));
+  const maxUnavailable = Math.max(1, Math.floor(groups.length / 2));
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
@@ -57,7 +57,7 @@ export function singleMonitorsBudget({
     },
     spec: {
       // Not maxUnavailable: with it Kubernetes ignores a group whose pod is gone and cannot come back.
-      minAvailable: groups.length - atOnce,
+      minAvailable: groups.length - maxUnavailable,
       ...over({
         matchLabels: cdnSelector(cdn),
         matchExpressions: [{ key: GROUP_LABEL, operator: 'In', values }],

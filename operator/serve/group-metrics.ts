@@ -5,7 +5,7 @@ import type { TrafficOpsStatus } from '../../common/traffic-ops/feed.ts';
 import type { CdnPlan } from '../planning/cdn-plan.ts';
 import { CONDITION_TYPES, type Findings } from '../reconcile/conditions.ts';
 
-export interface GroupFigures {
+export interface GroupValues {
   readonly cdn: CdnName;
   readonly cachegroups: number;
   readonly members: number;
@@ -106,20 +106,20 @@ export class GroupMetrics {
   }
 
   /** @param key `namespace/name` of the group */
-  group(key: string, name: string, figures: GroupFigures): void {
-    const labels = { cdn: figures.cdn, group: name };
+  group(key: string, name: string, values: GroupValues): void {
+    const labels = { cdn: values.cdn, group: name };
     this.#known.set(key, labels);
-    this.#cachegroups.set(labels, figures.cachegroups);
+    this.#cachegroups.set(labels, values.cachegroups);
     const counts = {
-      desired: figures.members,
-      live: figures.live,
-      ready: figures.ready,
-      applied: figures.applied,
+      desired: values.members,
+      live: values.live,
+      ready: values.ready,
+      applied: values.applied,
     };
     for (const state of STATES) this.#monitors.set({ ...labels, state }, counts[state]);
     for (const type of CONDITION_TYPES) {
       for (const status of STATUSES) {
-        this.#condition.set({ ...labels, type, status }, figures.conditions[type].status === status ? 1 : 0);
+        this.#condition.set({ ...labels, type, status }, values.conditions[type].status === status ? 1 : 0);
       }
     }
   }

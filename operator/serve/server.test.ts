@@ -4,7 +4,7 @@ import { OperatorServer, type OperatorServerOptions } from './server.ts';
 
 async function serving(t: TestContext, changed: Partial<OperatorServerOptions> = {}): Promise<string> {
   const server = new OperatorServer({
-    notReadyBecause: () => null,
+    notReadyReason: () => null,
     metrics: async () => 'up 1\n',
     ...changed,
   });
@@ -34,13 +34,13 @@ describe('the operator answers', () => {
   }
 
   test('why it is not ready', async (t) => {
-    const url = await serving(t, { notReadyBecause: () => 'Leases are not listed yet' });
+    const url = await serving(t, { notReadyReason: () => 'Leases are not listed yet' });
     assert.equal(await ask(`${url}/readyz`), '503 not ready: Leases are not listed yet\n');
     assert.equal(await ask(`${url}/healthz`), '200 ok\n');
   });
 
   test('with a runbook, even while it is not ready', async (t) => {
-    const url = await serving(t, { notReadyBecause: () => 'Leases are not listed yet' });
+    const url = await serving(t, { notReadyReason: () => 'Leases are not listed yet' });
     const answer = await fetch(`${url}/runbooks/TrafficMonitorsDown.md`);
     assert.equal(answer.headers.get('content-type'), 'text/html; charset=utf-8');
     assert.match(await answer.text(), /<h1>TrafficMonitorsDown<\/h1>/);
@@ -53,7 +53,7 @@ describe('the operator answers', () => {
 
   test('nothing on a port that is taken', async (t) => {
     const port = Number(new URL(await serving(t)).port);
-    const second = new OperatorServer({ notReadyBecause: () => null, metrics: async () => '' });
+    const second = new OperatorServer({ notReadyReason: () => null, metrics: async () => '' });
     await assert.rejects(second.listen(port, '127.0.0.1'), /cannot listen: listen EADDRINUSE/);
   });
 });

@@ -5,13 +5,13 @@ import { RUNBOOK_HEADERS, RUNBOOKS_ROUTE, readRunbookPages } from '../../common/
 
 export interface OperatorServerOptions {
   /** Returns why `/readyz` fails, or null if ready. A standby is ready too, because it can take over. */
-  readonly notReadyBecause: () => string | null;
+  readonly notReadyReason: () => string | null;
   /** Returns the body of `/metrics`. */
   readonly metrics: () => Promise<string>;
 }
 
 /** Longest time to receive a request and to send the answer. */
-const EXCHANGE_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 
 /**
  * Serves `/healthz` (the process responds), `/readyz` (all watches are synced), `/metrics`, and `/runbooks/`
@@ -21,8 +21,8 @@ export class OperatorServer {
   readonly #server: Server;
 
   constructor(options: OperatorServerOptions) {
-    this.#server = createServer({ requestTimeout: EXCHANGE_MS }, listenerOf(options));
-    this.#server.timeout = EXCHANGE_MS;
+    this.#server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, listenerOf(options));
+    this.#server.timeout = REQUEST_TIMEOUT_MS;
   }
 
   /** Returns the port; 0 picks a free one. @throws Error if it cannot listen there */
@@ -45,7 +45,7 @@ const PLAIN = 'text/plain; charset=utf-8';
 const HTML = 'text/html; charset=utf-8';
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8';
 
-function listenerOf({ notReadyBecause, metrics }: OperatorServerOptions): RequestListener {
+function listenerOf({ notReadyReason, metrics }: OperatorServerOptions): RequestListener {
   let runbooks: ReturnType<typeof readRunbookPages> | null = null;
   return async (request, response) => {
     const reply = (status: number, text: string, type = PLAIN, headers = {}): void => {
@@ -71,7 +71,7 @@ function listenerOf({ notReadyBecause, metrics }: OperatorServerOptions): Reques
       case '/healthz':
         return reply(200, 'ok\n');
       case '/readyz': {
-        const reason = notReadyBecause();
+        const reason = notReadyReason();
         return reason === null ? reply(200, 'ok\n') : reply(503, `not ready: ${reason}\n`);
       }
       case '/metrics':

@@ -3,10 +3,10 @@ import { specSchema } from './spec-schema.ts';
 import { statusSchema } from './status-schema.ts';
 
 /** Names of the resource in the Kubernetes API. */
-export const API_GROUP = 'trafficcontrol.cdn';
-export const API_VERSION = 'v1alpha1';
-export const KIND = 'TrafficMonitorGroup';
-export const PLURAL = 'trafficmonitorgroups';
+const API_GROUP = 'trafficcontrol.cdn';
+const API_VERSION = 'v1alpha1';
+const KIND = 'TrafficMonitorGroup';
+const PLURAL = 'trafficmonitorgroups';
 
 const status = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
 

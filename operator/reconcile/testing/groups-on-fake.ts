@@ -56,10 +56,10 @@ export async function groupsOnFake(t: TestContext) {
     ...queues,
     api,
     settings,
-    world: { groups, pods, storeOf, ownedBy: () => [] },
+    cluster: { groups, pods, storeOf, ownedBy: () => [] },
     applier: new Applier({ api, storeOf, onApplied: () => {} }),
     liveness: new Liveness(10_000),
-    namespaceEnd: { isEnding: false },
+    namespaceDeletion: { isDeleting: false },
     log: jsonLog({ write: () => {}, level: 'error' }),
     nowMs: () => 0,
   };
