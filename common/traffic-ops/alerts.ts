@@ -6,12 +6,12 @@ export interface Alert {
   readonly text: string;
 }
 
-/** A larger answer is no message for people, and searching it would block the process. */
-const MOST_ALERT_BYTES = 2 ** 20;
+/** A larger response is not an error message, and searching it would block the event loop. */
+const MAX_ALERT_BYTES = 2 ** 20;
 
-/** The alerts in an answer of Traffic Ops; none if the answer has another form. */
+/** Returns the alerts in a Traffic Ops response, or none if it has a different shape. */
 export function alertsOf(body: Buffer): Alert[] {
-  if (body.length > MOST_ALERT_BYTES) return [];
+  if (body.length > MAX_ALERT_BYTES) return [];
   try {
     const bytes = topLevelValue(body, 'alerts');
     const value: unknown = bytes === undefined ? [] : JSON.parse(bytes.toString());
@@ -23,24 +23,23 @@ export function alertsOf(body: Buffer): Alert[] {
   }
 }
 
-/** More is never shown, and removing secrets from it would take long. */
-const QUOTED_BYTES = 16_384;
+/** Only this much of a body is considered: more is never shown, and masking its secrets would be slow. */
+const MAX_QUOTED_BYTES = 16_384;
 
 /**
- * For the end of a message: the alerts, or the beginning of a body without alerts, cut to a readable length.
- *
- * @param isPageQuoted whether a body without alerts may be quoted
- * @param clean removes secrets
+ * Returns a suffix for an error message: the alerts, or else the start of the body, truncated.
+ * @param mayQuoteBody false if a body without alerts must not be shown
+ * @param clean masks secrets
  */
-export function saidBy(
+export function quoteResponse(
   body: Buffer,
-  isPageQuoted = true,
+  mayQuoteBody = true,
   clean: (text: string) => string = (text) => text,
 ): string {
   const texts = alertsOf(body).map((alert) => alert.text);
-  if (texts.length > 0) return `: ${shorten(clean(texts.join('; ').slice(0, QUOTED_BYTES)))}`;
-  if (body.length === 0 || !isPageQuoted) return '';
-  return `: ${JSON.stringify(shorten(clean(body.toString('utf8', 0, QUOTED_BYTES))))}`;
+  if (texts.length > 0) return `: ${shorten(clean(texts.join('; ').slice(0, MAX_QUOTED_BYTES)))}`;
+  if (body.length === 0 || !mayQuoteBody) return '';
+  return `: ${JSON.stringify(shorten(clean(body.toString('utf8', 0, MAX_QUOTED_BYTES))))}`;
 }
 
 function shorten(text: string): string {

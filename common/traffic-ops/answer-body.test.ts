@@ -9,7 +9,7 @@ import { feedHarness, until } from './testing/feed-harness.ts';
 
 const LIMIT = 100_000;
 
-async function askerOf(t: TestContext, answer: RequestListener) {
+async function clientOf(t: TestContext, answer: RequestListener) {
   const server = createServer(answer);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const exchange = new HttpExchange({ insecure: false, timeoutMs: 120_000, maxBytes: LIMIT });
@@ -21,32 +21,32 @@ async function askerOf(t: TestContext, answer: RequestListener) {
   return (more = {}) => exchange.send({ method: 'GET', url, headers: {}, signal: t.signal, ...more });
 }
 
-const packed =
+const gzipped =
   (bytes: number): RequestListener =>
   (_request, response) =>
     response.writeHead(200, { 'Content-Encoding': 'gzip' }).end(gzipSync(Buffer.alloc(bytes, 'x')));
 
-describe('an answer of Traffic Ops', () => {
-  // The first two never end, so only an early refusal passes.
+describe('a Traffic Ops response', () => {
+  // The first two never end, so only an early rejection passes.
   const tooLarge: Record<string, RequestListener> = {
     'its announced length': (_request, response) =>
       response.writeHead(200, { 'Content-Length': LIMIT + 1 }).write('{'),
-    'what has arrived': (_request, response) => response.write(Buffer.alloc(LIMIT + 1)),
-    'its unpacked size': packed(LIMIT + 1),
+    'the data received so far': (_request, response) => response.write(Buffer.alloc(LIMIT + 1)),
+    'its decompressed size': gzipped(LIMIT + 1),
   };
   for (const [what, answer] of Object.entries(tooLarge)) {
-    it(`is refused if ${what} exceeds the limit`, async (t) => {
-      const ask = await askerOf(t, answer);
+    it(`is rejected if ${what} exceeds the limit`, async (t) => {
+      const send = await clientOf(t, answer);
       const message = /larger than 100000 bytes; .* raise traffic_ops_max_bytes/;
-      await assert.rejects(ask(), { kind: 'too-large', message });
+      await assert.rejects(send(), { kind: 'too-large', message });
     });
   }
 
-  it('may reach the limit, and is not unpacked again while it stays the same', async (t) => {
-    const ask = await askerOf(t, packed(LIMIT));
-    const { body, checksum } = await ask();
+  it('may reach the limit, and is not decompressed again while it stays the same', async (t) => {
+    const send = await clientOf(t, gzipped(LIMIT));
+    const { body, checksum } = await send();
     assert.ok(body.equals(Buffer.alloc(LIMIT, 'x')));
-    const again = await ask({ knownChecksum: checksum });
+    const again = await send({ knownChecksum: checksum });
     assert.deepEqual([again.body.length, again.checksum], [0, checksum]);
   });
 

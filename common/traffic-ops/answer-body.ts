@@ -4,26 +4,28 @@ import { crc32, gunzip } from 'node:zlib';
 import { Slicer } from '../slicer.ts';
 import { concatenated } from '../work.ts';
 
-/** Default limit of one answer: twice the CDN snapshot of 10,000 caches with 200 delivery services each. */
+/**
+ * The default response size limit: twice the CDN snapshot of 10,000 caches with 200 delivery services each.
+ */
 export const MAX_ANSWER_BYTES = 128 * 2 ** 20;
 
-/** Copies, compares and decodes the documents of Traffic Ops. */
+/** The slicer for copying, comparing and decoding Traffic Ops documents. */
 export const documentSlicer = new Slicer();
 
-/** An answer is larger than the limit, compressed or uncompressed. */
+/** A response exceeds the size limit, before or after decompression. */
 export class AnswerTooLarge extends Error {
   override readonly name = 'AnswerTooLarge';
 }
 
-/** A body as it was sent, perhaps compressed. */
-export interface SentBody {
+/** A body as received, possibly compressed. */
+export interface RawBody {
   readonly chunks: readonly Buffer[];
   /** Size and CRC: enough to notice a change, at a tenth of the cost of a hash. */
   readonly checksum: string;
 }
 
 /** @throws AnswerTooLarge as soon as the limit is exceeded */
-export async function receive(stream: Readable, maxBytes: number): Promise<SentBody> {
+export async function receive(stream: Readable, maxBytes: number): Promise<RawBody> {
   const chunks: Buffer[] = [];
   let size = 0;
   let crc = 0;
@@ -36,21 +38,24 @@ export async function receive(stream: Readable, maxBytes: number): Promise<SentB
   return { chunks, checksum: `${size} ${crc}` };
 }
 
-/** The bytes of a body, without blocking the event loop. @throws AnswerTooLarge, or Error for invalid gzip */
-export async function bytesOf({ chunks }: SentBody, isPacked: boolean, maxBytes: number): Promise<Buffer> {
+/**
+ * Joins and decompresses a body without blocking the event loop.
+ * @throws AnswerTooLarge, or Error for invalid gzip
+ */
+export async function bytesOf({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
   const bytes = await documentSlicer.run(concatenated(chunks));
-  return isPacked && bytes.length > 0 ? unpacked(bytes, maxBytes) : bytes;
+  return isGzipped && bytes.length > 0 ? decompress(bytes, maxBytes) : bytes;
 }
 
-const gunzipAside = promisify(gunzip);
+const gunzipAsync = promisify(gunzip);
 
-/** Uncompresses in another thread. @throws AnswerTooLarge */
-export async function unpacked(packed: Buffer, maxBytes: number): Promise<Buffer> {
-  // A gzip stream ends with its size. With one chunk of that size, nothing has to be copied in this thread.
-  const claimed = packed.length < 4 ? 0 : packed.readUInt32LE(packed.length - 4);
+/** Decompresses in the thread pool. @throws AnswerTooLarge */
+export async function decompress(gzipped: Buffer, maxBytes: number): Promise<Buffer> {
+  // A gzip stream ends with its original size. A single chunk of that size avoids a copy on the main thread.
+  const claimed = gzipped.length < 4 ? 0 : gzipped.readUInt32LE(gzipped.length - 4);
   const chunkSize = Math.max(Math.min(claimed, maxBytes) + 1, 16_384);
   try {
-    return await gunzipAside(packed, { chunkSize, maxOutputLength: Math.max(1, maxBytes) });
+    return await gunzipAsync(gzipped, { chunkSize, maxOutputLength: Math.max(1, maxBytes) });
   } catch (error) {
     const isTooLarge =
       error instanceof RangeError && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';

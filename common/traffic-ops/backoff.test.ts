@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loginDelayMs, mayUseDisk, pollIntervalMs } from './backoff.ts';
 
-test('the wait after a failed login doubles, with a random part, up to the maximum', () => {
-  const delays = (chance: number) =>
-    [0, 1, 2, 3, 9, 10, 5000].map((n) => loginDelayMs(n, 100, 60_000, chance));
+test('the wait after a failed login doubles, with jitter, up to the maximum', () => {
+  const delays = (random: number) =>
+    [0, 1, 2, 3, 9, 10, 5000].map((n) => loginDelayMs(n, 100, 60_000, random));
   assert.deepEqual(delays(0), [100, 200, 400, 800, 51_200, 60_000, 60_000]);
   assert.deepEqual(delays(0.5), [100, 250, 550, 1150, 60_000, 60_000, 60_000]);
 });
 
-test('limits that make no sense lead to 30 s', () => {
+test('invalid limits fall back to 30 s', () => {
   for (const [min, max] of [
     [0, 60_000],
     [-1, 5],
@@ -21,7 +21,7 @@ test('limits that make no sense lead to 30 s', () => {
   }
 });
 
-test('the poll interval is that of Traffic Ops times 0.97, otherwise the fallback', () => {
+test('the poll interval is 0.97 times tm.polling.interval, or times the fallback', () => {
   const interval = (value: number | string) =>
     pollIntervalMs(new Map([['tm.polling.interval', value]]), 5000);
   assert.equal(interval(10_000), 9700);

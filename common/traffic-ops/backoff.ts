@@ -1,56 +1,53 @@
 import type { MonitorParameters } from './parameters.ts';
 
-/** How long to wait for the next login and for the next poll. Pure functions: chance is an argument. */
+/** Delays between logins and between polls. These functions are pure: the random number is an argument. */
 
-/** The contract's waiting time for configured limits that make no sense. */
-const NONSENSE_LIMITS_MS = 30_000;
-/** The contract shortens every interval of Traffic Ops by 3 %. */
+/** The login delay if the configured limits are invalid, as in the Go monitor. */
+const INVALID_LIMITS_DELAY_MS = 30_000;
+/** The Go monitor shortens every interval from Traffic Ops by 3 %. */
 const INTERVAL_FACTOR = 0.97;
 /** Node fires timers that are longer than this immediately. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
-/** However short the configured fallback is, the loop must leave time for other work. */
-const SHORTEST_POLL_MS = 10;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+/** Leaves time for other work, however short the configured fallback interval is. */
+const MIN_POLL_MS = 10;
 /**
  * A smaller `tm.polling.interval` was probably meant in seconds (five minutes are 300 s), and would flood
  * Traffic Ops.
  */
-export const SHORTEST_GIVEN_MS = 400;
-/**
- * A mistake with too many zeros would stop the polls, so that the correction in Traffic Ops would not arrive.
- */
-export const LONGEST_GIVEN_MS = 300_000;
+export const MIN_INTERVAL_MS = 400;
+/** An interval with too many zeros would stop polling, so a correction in Traffic Ops would never arrive. */
+export const MAX_INTERVAL_MS = 300_000;
 
-/** After an answer that was too large: receiving it again costs both sides much, and rarely helps. */
+/** The pause after an oversized response. Fetching it again is expensive for both sides and rarely helps. */
 export const TOO_LARGE_PAUSE_MS = 60_000;
 
 /**
- * Milliseconds to wait after a failed login; rule: reference 2.3.
- *
- * @param attempt failed logins before this one: 0 for the first failure
- * @param chance uniform in [0, 1)
+ * Returns the delay after a failed login: exponential backoff with jitter.
+ * @param attempt the number of earlier failures, 0 for the first
+ * @param random uniform in [0, 1)
  */
-export function loginDelayMs(attempt: number, minMs: number, maxMs: number, chance: number): number {
-  if (!(minMs > 0) || !(maxMs > minMs)) return NONSENSE_LIMITS_MS;
+export function loginDelayMs(attempt: number, minMs: number, maxMs: number, random: number): number {
+  if (!(minMs > 0) || !(maxMs > minMs)) return INVALID_LIMITS_DELAY_MS;
   const base = minMs * 2 ** attempt;
-  const delay = base >= maxMs ? maxMs : Math.min(maxMs, base + chance * (base - minMs));
-  return Math.min(delay, LONGEST_TIMER_MS);
+  const delay = base >= maxMs ? maxMs : Math.min(maxMs, base + random * (base - minMs));
+  return Math.min(delay, MAX_TIMER_MS);
 }
 
-/** Whether a `tm.polling.interval` can be used. */
+/** Returns true if a `tm.polling.interval` value is usable. */
 export const isInterval = (given: unknown): given is number =>
-  typeof given === 'number' && given >= SHORTEST_GIVEN_MS && given <= LONGEST_GIVEN_MS;
+  typeof given === 'number' && given >= MIN_INTERVAL_MS && given <= MAX_INTERVAL_MS;
 
 /**
- * Milliseconds from the start of one poll of Traffic Ops to the start of the next: `tm.polling.interval`, or the
- * fallback when that is missing or cannot be used; times 0.97; rule: reference 2.5.
+ * Returns the time between the starts of two Traffic Ops polls: 0.97 times `tm.polling.interval`, or times
+ * the fallback if that is missing or invalid.
  */
 export function pollIntervalMs(parameters: MonitorParameters | undefined, fallbackMs: number): number {
   const given = parameters?.get('tm.polling.interval');
   const interval = (isInterval(given) ? Math.trunc(given) : fallbackMs) * INTERVAL_FACTOR;
-  return Math.min(LONGEST_TIMER_MS, Math.max(SHORTEST_POLL_MS, interval));
+  return Math.min(MAX_TIMER_MS, Math.max(MIN_POLL_MS, interval));
 }
 
-/** Whether the login has failed often enough to use the backup files. Rule: reference 2.3. */
+/** Returns true once the login has failed often enough to fall back to the backup files. */
 export function mayUseDisk(failedLogins: number, diskAfterFailures: number): boolean {
   return failedLogins > diskAfterFailures;
 }

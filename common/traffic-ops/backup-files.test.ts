@@ -88,9 +88,9 @@ test('a disk that does not answer does not block callers, and is used again when
   // Opening a pipe blocks until somebody reads from it.
   const pipe = path.join(directory, `.cr.${process.pid}.tmp`);
   execFileSync('mkfifo', [pipe]);
-  const silent = /the disk of the backup files .*tm and .*cr does not answer/;
-  await assert.rejects(files.save(documents), silent);
-  await assert.rejects(files.load(), silent);
+  const unresponsive = /the disk of the backup files .*tm and .*cr does not answer/;
+  await assert.rejects(files.save(documents), unresponsive);
+  await assert.rejects(files.load(), unresponsive);
   await readFile(pipe);
   await until(() =>
     files.save(documents).then(
@@ -114,7 +114,7 @@ test('our files and those of the Go Traffic Monitor are read with their threshol
   }
 });
 
-test('a file that is missing, cut off or invalid is named', async (t) => {
+test('a file that is missing, cut off or invalid is named in the error', async (t) => {
   const { paths, files } = await setUp(t);
   await assert.rejects(files.load(), /backup file .*tm not read: ENOENT/);
   await files.save(documents);

@@ -6,7 +6,7 @@ import { decodeMonitoringBytes, loadMonitoring } from './decode-monitoring.ts';
 import { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfig, MonitoringConfig } from './monitoring.ts';
 
-/** If a path is empty, that document is not kept. */
+/** An empty path disables the backup of that document. */
 export interface BackupPaths {
   readonly crConfig: string;
   readonly monitoring: string;
@@ -19,45 +19,40 @@ export interface BackupDocuments {
 }
 
 export interface DatedBackup extends BackupDocuments {
-  /** When they were last in force: ms since the epoch. */
+  /** The time at which they were last in force, in ms since 1970. */
   readonly inForceMs: number;
 }
 
-/** How often the time of an unchanged file is renewed: ms. */
-const RENEW_MS = 60_000;
+/** The interval at which the mtime of an unchanged file is refreshed. */
+const TOUCH_INTERVAL_MS = 60_000;
 
-/** A disk that takes longer counts as one that does not answer, e.g. because its file server is gone. */
-const PATIENCE_MS = 5_000;
+/** A slower disk counts as unresponsive, for example because its file server is down. */
+const DISK_TIMEOUT_MS = 5_000;
 
-/**
- * The copies on disk. A monitor starts from them while Traffic Ops is down; rules: reference 2.3, D10, D11,
- * D13.
- */
+/** The snapshot's copy on disk. A monitor starts from it while Traffic Ops is down. */
 export class BackupFiles {
   readonly #paths: BackupPaths;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #waitsForDisk = false;
-  /** Path → what is in that file. */
+  /** The last content written, keyed by path. */
   readonly #written = new Map<string, GzippedDocument>();
 
-  constructor(paths: BackupPaths, patienceMs = PATIENCE_MS) {
+  constructor(paths: BackupPaths, timeoutMs = DISK_TIMEOUT_MS) {
     this.#paths = paths;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   /**
-   * Writes both documents as Traffic Ops sent them, each in one step: a reader sees the old file or the new
-   * one. Files that have the right content already are not written again, but get a new time. Call it with
-   * accepted documents only, one call at a time.
-   *
-   * @throws Error naming the file; the other file is written nevertheless
-   * @throws Error if the disk does not answer
+   * Writes both documents as Traffic Ops sent them, each atomically. A file that is already up to date only
+   * gets a new mtime. Pass only accepted documents, and do not overlap calls.
+   * @throws Error decodeNamed the file; the other file is still written
+   * @throws Error if the disk is unresponsive
    */
   save(documents: {
     readonly crConfig: GzippedDocument;
     readonly monitoring: GzippedDocument;
   }): Promise<void> {
-    return this.#patiently(() => this.#saveBoth(documents));
+    return this.#withTimeout(() => this.#saveBoth(documents));
   }
 
   async #saveBoth(documents: {
@@ -78,7 +73,7 @@ export class BackupFiles {
     if (file === '') return;
     try {
       const known = this.#written.get(file);
-      if (known?.equals(document) && (await isConfirmed(file, document.size))) return;
+      if (known?.equals(document) && (await touchIfPresent(file, document.size))) return;
       this.#written.delete(file);
       await replaceFile(file, await document.unpackAside());
       this.#written.set(file, document);
@@ -88,13 +83,12 @@ export class BackupFiles {
   }
 
   /**
-   * Both documents, decoded and validated. The files may be ours or those of the Go Traffic Monitor.
-   *
-   * @throws Error naming the file and what is wrong with it, or if the disk does not answer
+   * Reads, decodes and validates both documents. Also reads files written by the Go monitor.
+   * @throws Error decodeNamed the file and the problem, or if the disk is unresponsive
    */
   async load(): Promise<BackupDocuments> {
     const paths = this.#paths;
-    const files = await this.#patiently(
+    const files = await this.#withTimeout(
       async () => [await read(paths.monitoring), await read(paths.crConfig)] as const,
     );
     const monitoringDocument = await GzippedDocument.of(files[0]);
@@ -102,35 +96,37 @@ export class BackupFiles {
       unusable(`backup file ${paths.monitoring}`),
     );
     const crConfig = await loadCrConfig(await GzippedDocument.of(files[1]))
-      .then(complete)
+      .then(validated)
       .catch(unusable(`backup file ${paths.crConfig}`));
     return { monitoring, monitoringDocument, crConfig };
   }
 
-  /** As `load`, but null if the files were last in force before this time, or if they cannot be used. */
+  /** Like `load`, but returns null if the files are unusable or were last in force before `sinceMs`. */
   async loadSince(sinceMs: number): Promise<DatedBackup | null> {
     try {
       const { monitoring, crConfig } = this.#paths;
-      const files = await this.#patiently(() => Promise.all([stat(monitoring), stat(crConfig)]));
+      const files = await this.#withTimeout(() => Promise.all([stat(monitoring), stat(crConfig)]));
       const inForceMs = Math.min(...files.map(({ mtimeMs }) => mtimeMs));
       return inForceMs >= sinceMs ? { ...(await this.load()), inForceMs } : null;
     } catch {
-      // A monitor needs no backup files while Traffic Ops answers.
+      // A monitor does not need backup files while Traffic Ops is up.
       return null;
     }
   }
 
   /**
-   * Limits how long a caller waits for the disk. While one call has no answer, others fail at once: each call
-   * takes one of Node's few threads, which name look-ups need as well.
+   * Limits how long a caller waits for the disk. While one call hangs, others fail immediately: each would
+   * occupy one of Node's few pool threads, which DNS lookups also need.
    */
-  #patiently<Value>(work: () => Promise<Value>): Promise<Value> {
+  #withTimeout<Value>(work: () => Promise<Value>): Promise<Value> {
     const { crConfig, monitoring } = this.#paths;
-    const silent = new Error(`the disk of the backup files ${monitoring} and ${crConfig} does not answer`);
-    if (this.#waitsForDisk) return Promise.reject(silent);
+    const unresponsive = new Error(
+      `the disk of the backup files ${monitoring} and ${crConfig} does not answer`,
+    );
+    if (this.#waitsForDisk) return Promise.reject(unresponsive);
     this.#waitsForDisk = true;
     const { promise, resolve, reject } = Promise.withResolvers<Value>();
-    const timer = setTimeout(reject, this.#patienceMs, silent);
+    const timer = setTimeout(reject, this.#timeoutMs, unresponsive);
     const end = () => {
       clearTimeout(timer);
       this.#waitsForDisk = false;
@@ -141,23 +137,22 @@ export class BackupFiles {
 }
 
 /**
- * Kept copies of both documents, decoded and validated.
- *
- * @param names what they are, for messages
- * @throws Error naming the one that cannot be used, and what is wrong with it
+ * Decodes and validates stored copies of both documents.
+ * @param names their names in error messages
+ * @throws Error decodeNamed the unusable document and the problem
  */
 export function decodeBackup(
   monitoringDocument: GzippedDocument,
   crConfigDocument: GzippedDocument,
   names: { readonly monitoring: string; readonly crConfig: string },
 ): BackupDocuments {
-  const monitoring = naming(names.monitoring, () => decodeMonitoringBytes(monitoringDocument.unpack()));
-  const crConfig = naming(names.crConfig, () => complete(decodeCrConfig(crConfigDocument)));
+  const monitoring = decodeNamed(names.monitoring, () => decodeMonitoringBytes(monitoringDocument.unpack()));
+  const crConfig = decodeNamed(names.crConfig, () => validated(decodeCrConfig(crConfigDocument)));
   return { monitoring, monitoringDocument, crConfig };
 }
 
 /** @throws Error if the snapshot lacks its name or date */
-function complete(crConfig: CrConfig): CrConfig {
+function validated(crConfig: CrConfig): CrConfig {
   const problem = crConfigProblem(crConfig.stats, undefined, 0);
   if (problem !== undefined) throw new Error(problem);
   return crConfig;
@@ -178,7 +173,7 @@ async function read(file: string): Promise<Buffer> {
   }
 }
 
-function naming<Value>(name: string, decode: () => Value): Value {
+function decodeNamed<Value>(name: string, decode: () => Value): Value {
   try {
     return decode();
   } catch (error) {
@@ -187,20 +182,20 @@ function naming<Value>(name: string, decode: () => Value): Value {
 }
 
 /**
- * Whether a file exists with this size. If so, its time is renewed, because that says when its content was
+ * Returns true if the file exists with this size, and refreshes its mtime, which records when the content was
  * last in force.
  */
-async function isConfirmed(file: string, size: number): Promise<boolean> {
+async function touchIfPresent(file: string, size: number): Promise<boolean> {
   const found = await stat(file).catch(() => undefined);
   if (found?.size !== size) return false;
   const now = new Date();
-  // Only the owner may set the time. With an old time, the file is still good for a start without Traffic Ops.
-  if (now.getTime() - found.mtimeMs > RENEW_MS) await utimes(file, now, now).catch(() => {});
+  // Only the owner may set the mtime. A file with an old one still allows a start without Traffic Ops.
+  if (now.getTime() - found.mtimeMs > TOUCH_INTERVAL_MS) await utimes(file, now, now).catch(() => {});
   return true;
 }
 
 async function replaceFile(file: string, content: Buffer): Promise<void> {
-  // A symbolic link stays: the file that it points to is replaced.
+  // Replace the target of a symbolic link, not the link.
   const target = await realpath(file).catch(() => file);
   const found = await stat(target).catch(() => undefined);
   // Renaming onto a device like /dev/null would replace the device.
@@ -218,8 +213,8 @@ async function replaceFile(file: string, content: Buffer): Promise<void> {
 }
 
 /**
- * We may not write to its folder, or the file itself is mounted into a container. Then it is overwritten in
- * place, as by the Go monitor.
+ * Returns true if the file cannot be replaced, because its folder is read-only or it is mounted into a
+ * container. It is then overwritten in place, as the Go monitor does.
  */
 const isFixedInPlace = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && /^(EACCES|EPERM|EROFS|EBUSY)$/.test(String(error.code));

@@ -3,7 +3,7 @@ import type { CacheServer, Profile } from './monitoring.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from './polling-protocol.ts';
 import { type Family, type ServiceAddresses, serviceAddressesOf } from './service-addresses.ts';
 
-/** The ways to poll a cache. If there are several, they take turns. */
+/** One way to poll a cache. If a cache has several probes, they alternate. */
 export type Probe =
   | { readonly kind: 'http'; readonly family: Family; readonly url: string }
   /** Sends no request: `health.polling.type` noop. */
@@ -11,7 +11,7 @@ export type Probe =
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
 
-/** All values of `health.polling.format` that monitors can read; empty means `astats`. */
+/** The supported values of `health.polling.format`. Empty means `astats`. */
 export const POLLING_FORMATS: ReadonlySet<string> = new Set([
   '',
   'astats',
@@ -22,10 +22,8 @@ export const POLLING_FORMATS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * How to poll a cache, or why that is impossible, as a text for people: reference 3.1.
- *
- * @param profile undefined: the monitoring config has no such profile
- * @param protocol which address families the monitor uses
+ * Returns the probes of a cache, or a human-readable reason why it cannot be polled.
+ * @param profile undefined if the monitoring config has no such profile
  */
 export function probesOf(
   server: CacheServer,
@@ -49,7 +47,7 @@ export function probesOf(
   return probes;
 }
 
-/** Why no poll of a cache can succeed, as a text for people; null: it can. Parameters: see `probesOf`. */
+/** Returns a human-readable reason why every poll of a cache would fail, or null if it can be polled. */
 export function pollingProblem(
   server: CacheServer,
   profile: Profile | undefined,
@@ -61,7 +59,7 @@ export function pollingProblem(
   return `its profile "${profile.name}" has the unknown health.polling.format "${profile.pollingFormat}"`;
 }
 
-/** A family is polled only if it counts for availability (D20), and only if there is an address (D19). */
+/** A family is polled only if it counts for availability (D20) and the cache has an address in it (D19). */
 function familiesToPoll(addresses: ServiceAddresses, protocol: PollingProtocol): readonly Family[] {
   const { only } = POLLING_PROTOCOLS[protocol];
   return FAMILIES.filter((family) => addresses[family] !== null && (only ?? family) === family);

@@ -2,7 +2,7 @@ import type { CachegroupPlace } from '../assignment/closest.ts';
 import type { CachegroupName } from '../ids.ts';
 import { type MonitoringConfig, statusOf } from './monitoring.ts';
 
-/** The cachegroups that have caches to monitor, and where they are: reference 7.6. */
+/** Returns the cachegroups that have caches to monitor, with their coordinates. */
 export function cachegroupPlaces({ caches, cachegroups }: MonitoringConfig): CachegroupPlace[] {
   const names = new Set<CachegroupName>();
   for (const { status, cachegroup } of caches.values()) {
@@ -13,9 +13,9 @@ export function cachegroupPlaces({ caches, cachegroups }: MonitoringConfig): Cac
 }
 
 /**
- * The cachegroups that an assignment document can name. As in Go, a cache may have no cachegroup; it is then
- * in one with an empty name. Monitors would refuse a document with such a name, but they poll cachegroups
- * that no document names.
+ * Returns the cachegroups that an assignment document can list. As in Go, a cache without a cachegroup is in
+ * one with an empty name. Monitors would reject a document with that name, but they do poll unlisted
+ * cachegroups.
  */
 export function namedCachegroupPlaces(config: MonitoringConfig): CachegroupPlace[] {
   return cachegroupPlaces(config).filter(({ name }) => name !== '');

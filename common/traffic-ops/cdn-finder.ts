@@ -5,61 +5,59 @@ import type { FeedReport } from './feed-report.ts';
 import type { FeedState } from './feed-state.ts';
 import type { OwnCdn } from './own-cdn.ts';
 
-const ASK_EVERY_MS = 60_000;
+const LOOKUP_INTERVAL_MS = 60_000;
 
 export interface CdnFinderOptions {
-  /** The client that is logged in now. */
+  /** Returns the client that is currently logged in. */
   readonly client: () => TrafficOpsClient;
   readonly state: FeedState;
   readonly report: FeedReport;
   readonly configuredCdn: CdnName | undefined;
   readonly monitorName: string;
-  /** For how long Traffic Ops has to name another CDN than that of the snapshot in force, in ms. */
+  /** The time for which Traffic Ops must keep reporting a different CDN before the monitor switches to it. */
   readonly holdMs: number;
   readonly now: () => number;
 }
 
 /**
- * Asks Traffic Ops which CDN this monitor belongs to (reference 2.2): with each poll while no CDN is known, otherwise
- * once a minute, because somebody may correct the server record or rename the CDN.
+ * Looks up this monitor's CDN in Traffic Ops: on every poll while it is unknown, then once a minute, because
+ * the server record may be corrected or the CDN renamed.
  */
 export class CdnFinder {
   readonly #options: CdnFinderOptions;
-  #askedMs: number | null = null;
-  /** Another CDN than that of the snapshot in force, and how often in a row Traffic Ops has repeated it. */
+  #lastLookupMs: number | null = null;
+  /**
+   * A CDN that differs from the current snapshot's, and how many times in a row Traffic Ops has repeated it.
+   */
   #other: { readonly cdn: CdnName; readonly repeats: number } | null = null;
-  /** The last answer, so that its warnings are logged once. */
-  #answer = '';
+  /** The last result, so that its warnings are logged only once. */
+  #lastResult = '';
 
   constructor(options: CdnFinderOptions) {
     this.#options = options;
   }
 
-  /** The CDN whose documents to fetch. @throws Error if none is known */
+  /** Returns the CDN whose documents to fetch. @throws Error if none is known */
   async find(signal: AbortSignal): Promise<CdnName> {
     const { state, configuredCdn, monitorName, now } = this.#options;
     const known = state.cdn(configuredCdn);
     // An absolute value, because the system clock may be set back.
-    const isDue = this.#askedMs === null || Math.abs(now() - this.#askedMs) >= ASK_EVERY_MS;
+    const isDue = this.#lastLookupMs === null || Math.abs(now() - this.#lastLookupMs) >= LOOKUP_INTERVAL_MS;
     if (known !== undefined && (monitorName === '' || !isDue)) return known;
     if (monitorName === '') {
       throw new Error('no CDN is configured, and there is no host name to ask Traffic Ops for');
     }
-    this.#askedMs = now();
+    this.#lastLookupMs = now();
     try {
-      return await this.#ask(signal);
+      return await this.#lookUp(signal);
     } catch (error) {
       if (signal.aborted || known === undefined) throw error;
-      this.#options.report.warnOnce(
-        'cdn',
-        messageOf(error),
-        `going on with CDN ${known}, asking again in a minute`,
-      );
+      this.#options.report.warnOnce('cdn', messageOf(error), `keeping CDN ${known}, retrying in a minute`);
       return known;
     }
   }
 
-  async #ask(signal: AbortSignal): Promise<CdnName> {
+  async #lookUp(signal: AbortSignal): Promise<CdnName> {
     const { client, state, monitorName } = this.#options;
     const answer = await client().findOwnCdn(monitorName, signal);
     const inForce = state.accepted?.snapshot.cdn;
@@ -67,26 +65,29 @@ export class CdnFinder {
     if (inForce === answer.cdn) this.#other = null;
     state.confirmedCdn = isHeldBack ? inForce : answer.cdn;
     const text = JSON.stringify([answer, isHeldBack]);
-    if (text !== this.#answer) this.#warn(answer, isHeldBack ? inForce : null);
-    this.#answer = text;
+    if (text !== this.#lastResult) this.#warn(answer, isHeldBack ? inForce : null);
+    this.#lastResult = text;
     return state.confirmedCdn;
   }
 
-  /** Whether Traffic Ops has named this CDN for long enough: a passing mistake must not replace a good snapshot. */
+  /**
+   * Returns true once Traffic Ops has reported this CDN for long enough. A brief mistake must not replace a
+   * good snapshot.
+   */
   #isRepeated(cdn: CdnName): boolean {
     const repeats = this.#other?.cdn === cdn ? this.#other.repeats + 1 : 0;
     this.#other = { cdn, repeats };
-    return repeats * ASK_EVERY_MS >= this.#options.holdMs;
+    return repeats * LOOKUP_INTERVAL_MS >= this.#options.holdMs;
   }
 
-  /** @param kept the CDN that stays in force for now; null: the one in the answer is used */
+  /** @param kept the CDN that stays in force for now, or null if the reported one is used */
   #warn({ cdn, matches }: OwnCdn, kept: CdnName | null): void {
     const { report, configuredCdn, monitorName, holdMs } = this.#options;
     if (kept !== null) {
       report.warnOnce(
         'cdn',
         `in Traffic Ops ${monitorName} is now in CDN ${cdn}`,
-        `CDN ${kept} stays in force; the monitor changes to CDN ${cdn} if Traffic Ops repeats this for ${Math.ceil(holdMs / ASK_EVERY_MS)} min`,
+        `CDN ${kept} stays in force; the monitor changes to CDN ${cdn} if Traffic Ops repeats this for ${Math.ceil(holdMs / LOOKUP_INTERVAL_MS)} min`,
       );
       return;
     }

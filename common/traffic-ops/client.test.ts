@@ -41,7 +41,7 @@ test('a Traffic Ops with API 4.1 only can serve everything, also the snapshot', 
   ]);
 });
 
-test('after any error of 5.0 the session of 4.x logs in and answers', async (t) => {
+test('after any error with API 5.0, the client logs in and retries with 4.x', async (t) => {
   const { trafficOps, client } = await setUp(t);
   await client.login(never);
   trafficOps.faults = { '5.0/cdns': { status: 500 } };
@@ -89,7 +89,7 @@ test('if both fail for the same reason, the error has it once', async (t) => {
   });
 });
 
-test('the error has the reason once, also if one version fails at its login', async (t) => {
+test('the error has the reason once, even if one version fails at its login', async (t) => {
   const { trafficOps, client } = await setUp(t);
   await client.login(never);
   trafficOps.faults = { cdns: { status: 503 }, 'user/login': { status: 503 } };
@@ -107,7 +107,7 @@ test('the name of the CDN is escaped in both paths', async (t) => {
   assert.ok(trafficOps.lines.includes('GET /api/5.0/cdns/a%2Fb%20c%3Fd/snapshot'));
 });
 
-test('the own CDN is that of the first record that fits', async (t) => {
+test('the CDN of the monitor comes from the first matching server record', async (t) => {
   const { trafficOps, client } = await setUp(t);
   const find = () => client.findOwnCdn(MONITOR, never);
   trafficOps.servers = [

@@ -13,9 +13,9 @@ export interface TrafficOpsClientOptions {
   readonly connection: Connection;
   /** E.g. `traffic_monitor/8.1.0`. */
   readonly userAgent: string;
-  /** Deadline of a single exchange, 10 s by the contract. */
+  /** Timeout of a single request. Defaults to 10 s, as in the Go monitor. */
   readonly timeoutMs?: number | undefined;
-  /** Of an answer; undefined: the default. */
+  /** The response size limit, or undefined for the default. */
   readonly maxBytes?: number | undefined;
   readonly now?: () => number;
 }
@@ -24,7 +24,7 @@ export type Decode<Value> = (document: GzippedDocument) => Value | Promise<Value
 
 export interface Fetched<Value> {
   readonly value: Value;
-  /** What it was decoded from: the value of `response`, byte for byte. */
+  /** The source of `value`: the `response` field, byte for byte. */
   readonly document: GzippedDocument;
   /** `ip:port` of Traffic Ops, empty if unknown. */
   readonly remoteAddress: string;
@@ -33,9 +33,8 @@ export interface Fetched<Value> {
 type Attempt<Result> = (session: TrafficOpsSession, major: 4 | 5) => Promise<Result>;
 
 /**
- * The requests of a monitor to Traffic Ops; rules: reference 2.1. Every request is tried with API 5.0 and,
- * after any error, with API 4.x (for the snapshot too: reference D9). Every method throws TrafficOpsError; if
- * both attempts fail, its message has both reasons.
+ * The Traffic Ops API client. Every request tries API 5.0 and falls back to API 4.x after an error, the
+ * snapshot request included (D9). Methods throw TrafficOpsError, with both reasons if both attempts fail.
  */
 export class TrafficOpsClient {
   readonly #v5: TrafficOpsSession;
@@ -59,18 +58,20 @@ export class TrafficOpsClient {
     this.#v4.close();
   }
 
-  /** Keeps its sessions until they expire, but never logs in again: its credentials have been replaced. */
+  /**
+   * Keeps the sessions until they expire but never logs in again. Call it when the credentials are replaced.
+   */
   retire(): void {
     this.#v5.retire();
     this.#v4.retire();
   }
 
-  /** Logs in one session. The other one logs in when it is needed. */
+  /** Logs in one session. The other logs in on demand. */
   login(signal: AbortSignal): Promise<void> {
     return this.#try((session) => session.login(signal));
   }
 
-  /** The CDN of the server record of this host; rule: reference 2.2. */
+  /** Returns the CDN in this host's server record. */
   findOwnCdn(hostName: string, signal: AbortSignal): Promise<OwnCdn> {
     const path = `servers?hostName=${encodeURIComponent(hostName)}`;
     return this.#try(async (session, major) => {
@@ -84,12 +85,12 @@ export class TrafficOpsClient {
     });
   }
 
-  /** @param decode decodes the document; if it throws, the attempt has failed */
+  /** Fetches the monitoring config. If `decode` throws, the attempt has failed. */
   fetchMonitoring<Value>(cdn: CdnName, decode: Decode<Value>, signal: AbortSignal): Promise<Fetched<Value>> {
     return this.#fetch(`cdns/${encodeURIComponent(cdn)}/configs/monitoring`, decode, signal);
   }
 
-  /** The CDN snapshot (CRConfig). @param decode as for `fetchMonitoring` */
+  /** Fetches the CDN snapshot (CRConfig). If `decode` throws, the attempt has failed. */
   fetchSnapshot<Value>(cdn: CdnName, decode: Decode<Value>, signal: AbortSignal): Promise<Fetched<Value>> {
     return this.#fetch(`cdns/${encodeURIComponent(cdn)}/snapshot`, decode, signal);
   }
@@ -112,9 +113,9 @@ export class TrafficOpsClient {
       return await attempt(this.#v5, 5);
     } catch (error) {
       first = asTrafficOpsError(error);
-      // After an abort nobody waits for the answer, and a wrong address is wrong for both versions.
+      // An aborted request needs no fallback, and a wrong URL is wrong for both versions.
       if (first.kind === 'aborted' || first.kind === 'config') throw first;
-      // The other version would send as much again.
+      // The other version's response would be just as large.
       if (first.kind === 'too-large') throw first;
       // The user lacks the permission in both versions, so a login with 4.x would not help.
       if (first.kind === 'status' && first.status === 403 && !this.#v4.isLoggedIn) throw first;
@@ -130,17 +131,19 @@ export class TrafficOpsClient {
 function bothFailed(first: TrafficOpsError, second: TrafficOpsError): TrafficOpsError {
   if (second.kind === 'aborted') return second;
   // 501 only means that this Traffic Ops is older, so the second error is the one that matters.
-  const telling = first.status === 501 || second.kind === 'too-large' ? second : first;
+  const relevant = first.status === 501 || second.kind === 'too-large' ? second : first;
   const both = `with API 5.0: ${first.message}; with API 4.x: ${second.message}`;
-  // If Traffic Ops is down, both errors are the same. Say it once: people read this on a phone at night.
+  // If Traffic Ops is down, both errors are the same. Report it once to keep the message short.
   const isSame = causeOf(second) === causeOf(first);
-  return new TrafficOpsError(telling.kind, isSame ? first.message : both, {
-    ...(telling.status === undefined ? {} : { status: telling.status }),
+  return new TrafficOpsError(relevant.kind, isSame ? first.message : both, {
+    ...(relevant.status === undefined ? {} : { status: relevant.status }),
     remoteAddress: second.remoteAddress || first.remoteAddress,
   });
 }
 
-/** The message without the request: one version may fail at the login, and the other at a document. */
+/**
+ * Returns the message without the request, because one version may fail at login and the other at a document.
+ */
 const causeOf = ({ message }: TrafficOpsError): string =>
   message.replace(/^[A-Z]+ \S+: /, '').replaceAll(/\/api\/\d\.\d\/[^\s"<]*/g, '');
 

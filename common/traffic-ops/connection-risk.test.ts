@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connectionRisk } from './connection-risk.ts';
 
-test('a connection to Traffic Ops that others can read or replace has one warning', () => {
+test('an unencrypted or unverified connection to Traffic Ops gives one warning', () => {
   const cases: [url: string, insecure: boolean, warning: RegExp | null][] = [
     ['https://to.test', false, null],
     [

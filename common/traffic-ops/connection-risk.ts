@@ -3,8 +3,8 @@ import type { Connection } from './session.ts';
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/;
 
 /**
- * A warning if others on the network can read the password of Traffic Ops or send false data, with the setting
- * to change; null: they cannot. A proxy on the same host is no risk.
+ * Returns a warning, with the setting to change, if others on the network could read the Traffic Ops password
+ * or send false data. Returns null if the connection is safe; a proxy on the same host counts as safe.
  */
 export function connectionRisk({ url, insecure }: Pick<Connection, 'url' | 'insecure'>): string | null {
   const { protocol, hostname, host } = URL.parse(url) ?? { protocol: '', hostname: '', host: '' };

@@ -1,27 +1,26 @@
-/** The kind of failure. */
 export type TrafficOpsErrorKind =
-  /** The address cannot be used, e.g. it is no URL. */
+  /** The configured URL is invalid. */
   | 'config'
-  /** No complete answer: refused, reset, not resolved, not trusted, too slow. */
+  /** No complete response: connection refused or reset, DNS failure, untrusted certificate, or timeout. */
   | 'network'
-  /** The answer exceeds the limit. */
+  /** The response exceeds the size limit. */
   | 'too-large'
-  /** An answer with a status that is an error. */
+  /** The response has an error status. */
   | 'status'
-  /** Traffic Ops did not let this user in. */
+  /** Traffic Ops rejected the login. */
   | 'login'
-  /** The status is success, but the content makes no sense. */
+  /** The status is a success, but the content is invalid. */
   | 'decode'
   /** Traffic Ops answered, but does not have what was requested. */
   | 'missing'
-  /** Aborted because the program stops or has a new configuration. */
+  /** Aborted by a shutdown or a configuration reload. */
   | 'aborted';
 
-/** A request to Traffic Ops failed. The message names method, URL, status and what Traffic Ops said. */
+/** A failed request to Traffic Ops. The message has the method, URL, status and the server's own message. */
 export class TrafficOpsError extends Error {
   override readonly name = 'TrafficOpsError';
   readonly kind: TrafficOpsErrorKind;
-  /** HTTP status, when there was an answer. */
+  /** The HTTP status, if there was a response. */
   readonly status: number | undefined;
   /** `ip:port` of Traffic Ops, empty if there was no connection. */
   readonly remoteAddress: string;

@@ -29,14 +29,14 @@ test('a self-signed certificate is refused, unless the check is off', async (t) 
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : 0;
   const request = { method: 'GET', url: `https://127.0.0.1:${port}/`, headers: {}, signal } as const;
-  const careful = new HttpExchange({ insecure: false, timeoutMs: 60_000 });
+  const verifying = new HttpExchange({ insecure: false, timeoutMs: 60_000 });
   const trusting = new HttpExchange({ insecure: true, timeoutMs: 60_000 });
   t.after(() => {
-    careful.close();
+    verifying.close();
     trusting.close();
     server.close();
   });
-  await assert.rejects(careful.send(request), {
+  await assert.rejects(verifying.send(request), {
     kind: 'network',
     message: /: self-signed certificate; its certificate authority is not trusted: add it as ca\.crt, in Kub/,
   });
@@ -67,7 +67,7 @@ test('users and passwords in addresses are not shown', () => {
 });
 
 describe('a name with several addresses', { concurrency: true }, () => {
-  const ask = (port: number, timeoutMs: number) => {
+  const send = (port: number, timeoutMs: number) => {
     const exchange = new HttpExchange({ insecure: false, timeoutMs });
     const request = { method: 'GET', url: `http://ops.test:${port}/`, headers: {}, signal } as const;
     return exchange.send(request).finally(() => exchange.close());
@@ -77,7 +77,7 @@ describe('a name with several addresses', { concurrency: true }, () => {
     const server = await slowServer(t);
     if (server === null) return;
     nameHas(t, 'ops.test', '127.0.0.2', '127.0.0.3');
-    const answer = ask(server.port, 60_000);
+    const answer = send(server.port, 60_000);
     // The first packet has been dropped by then, or the client connects at once.
     setTimeout(server.wake, 100);
     assert.equal((await answer).body.toString(), 'at last');
@@ -88,7 +88,7 @@ describe('a name with several addresses', { concurrency: true }, () => {
     if (server === null) return;
     nameHas(t, 'ops.test', '127.0.0.2', '127.0.0.3');
     const { port } = server;
-    await assert.rejects(ask(port, 10_000), {
+    await assert.rejects(send(port, 10_000), {
       kind: 'network',
       message: new RegExp(
         `: timed out after \\d+\\.\\d s: connect ETIMEDOUT 127.0.0.2:${port}, connect ECONNREFUSED 127.0.0.3:${port}$`,

@@ -10,15 +10,15 @@ import { TrafficOpsError } from './errors.ts';
 
 export { withoutCredentials } from '../secrets.ts';
 
-/** One HTTP answer, whatever its status. */
+/** An HTTP response with any status. */
 export interface Answer {
   readonly status: number;
-  /** Empty if its checksum is the one that the request knows. */
+  /** Empty if the checksum equals the request's `knownChecksum`. */
   readonly body: Buffer;
   readonly checksum: string;
   /** `ip:port` of Traffic Ops, empty if unknown. */
   readonly remoteAddress: string;
-  /** undefined: no such header. */
+  /** Returns the header, or undefined if it is absent. */
   header(name: string): string | undefined;
   readonly setCookies: readonly string[];
 }
@@ -28,13 +28,12 @@ export interface Request {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Of an earlier successful answer: if this one is the same, its body is not needed. */
+  /** The checksum of an earlier successful response. If it matches, the body is not decompressed. */
   readonly knownChecksum?: string | undefined;
-  /** Aborted when the program no longer wants the answer. */
   readonly signal: AbortSignal;
 }
 
-/** Codes of Node.js for a certificate whose authority is not known here. */
+/** Node.js error codes for a certificate from an untrusted authority. */
 const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -47,18 +46,18 @@ const TRUST_AUTHORITY =
   'its certificate authority is not trusted: add it as ca.crt, in Kubernetes to the ConfigMap in spec.trafficOps.caConfigMapRef (chart: trafficOps.ca or trafficOps.existingCaConfigMap), otherwise to the credentialsDir in traffic_ops.cfg';
 
 /**
- * If the name has several addresses, each but the last gets this share of the timeout to connect. Of 10 s
- * that is enough for a lost packet, which TCP sends again after a second.
+ * If a name has several addresses, each but the last gets this share of the timeout to connect. With a 10 s
+ * timeout that covers one lost packet, which TCP retransmits after a second.
  */
 const ATTEMPT_SHARE = 0.2;
 
 /**
- * After this long, connect again and so look up the name again: if Traffic Ops has moved, the old address may
- * still answer.
+ * Reconnect after this long to force a new DNS lookup: if Traffic Ops has moved, the old address may still
+ * respond.
  */
-const LONGEST_KEPT_MS = 60_000;
+const MAX_CONNECTION_AGE_MS = 60_000;
 
-/** Sends single requests to Traffic Ops over its own kept-alive connections. */
+/** Sends single requests to Traffic Ops over its own keep-alive connections. */
 export class HttpExchange {
   readonly #httpAgent: http.Agent;
   readonly #httpsAgent: https.Agent;
@@ -77,10 +76,10 @@ export class HttpExchange {
   });
 
   /**
-   * @param options.insecure do not verify the certificate of Traffic Ops
-   * @param options.ca PEM of the authorities to trust instead of those of the process
-   * @param options.timeoutMs for a whole exchange: connect, headers and body
-   * @param options.maxBytes of an answer, compressed or uncompressed
+   * @param options.insecure skips certificate verification
+   * @param options.ca PEM of the authorities to trust instead of the process defaults
+   * @param options.timeoutMs covers the whole request: connect, headers and body
+   * @param options.maxBytes the response size limit, before and after decompression
    */
   constructor(options: {
     insecure: boolean;
@@ -89,11 +88,14 @@ export class HttpExchange {
     maxBytes?: number | undefined;
   }) {
     const { insecure, ca, timeoutMs } = options;
-    const kept = { keepAlive: true, autoSelectFamilyAttemptTimeout: Math.ceil(timeoutMs * ATTEMPT_SHARE) };
-    this.#httpAgent = knowingPeers(new http.Agent(kept));
-    this.#httpsAgent = knowingPeers(
+    const keepAlive = {
+      keepAlive: true,
+      autoSelectFamilyAttemptTimeout: Math.ceil(timeoutMs * ATTEMPT_SHARE),
+    };
+    this.#httpAgent = keepRemoteAddresses(new http.Agent(keepAlive));
+    this.#httpsAgent = keepRemoteAddresses(
       new https.Agent({
-        ...kept,
+        ...keepAlive,
         rejectUnauthorized: !insecure,
         ...(ca === undefined ? {} : { ca }),
       }),
@@ -111,16 +113,16 @@ export class HttpExchange {
   /** @throws TrafficOpsError of kind `network`, `too-large` or `aborted`; a status is never an error here */
   async send(request: Request): Promise<Answer> {
     const startMs = performance.now();
-    if (startMs - this.#connectedMs > LONGEST_KEPT_MS) {
+    if (startMs - this.#connectedMs > MAX_CONNECTION_AGE_MS) {
       this.close();
       this.#connectedMs = startMs;
     }
     try {
       return await this.#once(request);
     } catch (error) {
-      if (!diedWhileIdle(error) || request.signal.aborted) throw this.#failure(request, error, startMs);
+      if (!isStaleConnection(error) || request.signal.aborted) throw this.#failure(request, error, startMs);
     }
-    // The server closed a kept connection at the moment when we wrote to it. Try once more on a new one.
+    // The server closed an idle connection just as we wrote to it. Retry once on a new one.
     try {
       return await this.#once(request);
     } catch (error) {
@@ -153,8 +155,8 @@ export class HttpExchange {
       }
       const sent = await receive(response.data, this.#maxBytes);
       const isKnown = head.status < 300 && sent.checksum === request.knownChecksum;
-      const isPacked = /^(?:x-)?gzip$/i.test(head.header('content-encoding') ?? '');
-      const body = isKnown ? Buffer.alloc(0) : await bytesOf(sent, isPacked, this.#maxBytes);
+      const isGzipped = /^(?:x-)?gzip$/i.test(head.header('content-encoding') ?? '');
+      const body = isKnown ? Buffer.alloc(0) : await bytesOf(sent, isGzipped, this.#maxBytes);
       return { ...head, body, checksum: sent.checksum };
     } finally {
       clearTimeout(timer);
@@ -164,7 +166,7 @@ export class HttpExchange {
 
   #failure(request: Request, error: unknown, startMs: number): TrafficOpsError {
     const what = `${request.method} ${withoutCredentials(request.url)}`;
-    if (request.signal.aborted) return new TrafficOpsError('aborted', `${what}: given up`);
+    if (request.signal.aborted) return new TrafficOpsError('aborted', `${what}: aborted`);
     if (error instanceof AnswerTooLarge) {
       const limit = `the answer is larger than ${this.#maxBytes} bytes`;
       const remedy = 'if the CDN is that large, raise traffic_ops_max_bytes (chart: trafficOps.maxMebibytes)';
@@ -173,7 +175,7 @@ export class HttpExchange {
     if (axios.isCancel(error) || codeOf(error) === 'ECONNABORTED') {
       return new TrafficOpsError('network', `${what}: no complete answer within ${this.#timeoutMs} ms`);
     }
-    // Rounded, so that a failure that lasts has the same text each time.
+    // Rounded, so that a persistent failure gives the same message each time.
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
     const timeout = codeOf(error) === 'ETIMEDOUT' ? `timed out after ${seconds} s: ` : '';
     // No `cause`: an axios error contains the request with the password.
@@ -184,7 +186,7 @@ export class HttpExchange {
 }
 
 /** Node forgets the remote address when a connection ends, unless the property was read before. */
-function knowingPeers<Agent extends http.Agent>(agent: Agent): Agent {
+function keepRemoteAddresses<Agent extends http.Agent>(agent: Agent): Agent {
   const connect = agent.createConnection;
   agent.createConnection = (...args) => {
     const socket = connect.apply(agent, args);
@@ -214,7 +216,7 @@ function remoteAddressOf(request: unknown): string {
   return remoteAddress.includes(':') ? `[${remoteAddress}]:${remotePort}` : `${remoteAddress}:${remotePort}`;
 }
 
-function diedWhileIdle(error: unknown): boolean {
+function isStaleConnection(error: unknown): boolean {
   if (!axios.isAxiosError(error) || !(error.request instanceof http.ClientRequest)) return false;
   return (
     error.request.reusedSocket &&

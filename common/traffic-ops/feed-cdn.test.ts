@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { systemClock } from '../time.ts';
-import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
+import { feedHarness, until, waitForPolls } from './testing/feed-harness.ts';
 import { CDN, crConfigText, MONITOR } from './testing/fixtures.ts';
 
 const recordIn = (cdn: string): object[] => [
@@ -10,8 +10,7 @@ const recordIn = (cdn: string): object[] => [
 ];
 
 test('backup files that list this monitor are used, whatever CDN is configured', async (t) => {
-  // The default settings of the Go monitor say "cdn", and nobody corrects that, because Traffic Ops overrides
-  // it.
+  // The Go monitor's default config says "cdn". It is rarely corrected, because Traffic Ops overrides it.
   const { trafficOps, feed, snapshots, files } = await feedHarness(t, { configuredCdn: 'cdn' });
   await writeFile(files.crConfig, trafficOps.snapshot);
   await writeFile(files.monitoring, trafficOps.monitoring);
@@ -48,7 +47,7 @@ test('backup files of another CDN are not used', async (t) => {
   await trafficOps.close();
   feed.start();
   await until(() =>
-    logLines.some((line) => line.includes('the backup files are of CDN test-cdn, not of CDN mine')),
+    logLines.some((line) => line.includes('the backup files belong to CDN test-cdn, not to CDN mine')),
   );
   assert.equal(snapshots.length, 0);
 });
@@ -86,12 +85,12 @@ test('a working monitor changes to another CDN only if Traffic Ops repeats it fo
   const harness = await feedHarness(t, { clock, shrinkHoldMs: 300_000, configuredCdn: 'old' });
   const { trafficOps, feed, snapshots, logLines } = harness;
   const { servers } = trafficOps;
-  const asked = () => trafficOps.lines.filter((line) => line.includes('5.0/servers')).length;
+  const requestCount = () => trafficOps.lines.filter((line) => line.includes('5.0/servers')).length;
   const answerAgain = async (): Promise<void> => {
-    const before = asked();
+    const before = requestCount();
     skipped += 60_000;
-    await until(() => asked() > before);
-    await polledOn(trafficOps);
+    await until(() => requestCount() > before);
+    await waitForPolls(trafficOps);
   };
   feed.start();
   await until(() => snapshots.length === 1);
@@ -103,7 +102,7 @@ test('a working monitor changes to another CDN only if Traffic Ops repeats it fo
   await answerAgain();
   trafficOps.servers = recordIn('other');
   for (let minute = 0; minute < 5; minute++) await answerAgain();
-  assert.deepEqual([feed.status.cdn, feed.status.lastError], [CDN, null], 'the time has begun again');
+  assert.deepEqual([feed.status.cdn, feed.status.lastError], [CDN, null], 'the timer has restarted');
 
   trafficOps.cdn = 'other';
   trafficOps.snapshot = crConfigText(50, 'other');

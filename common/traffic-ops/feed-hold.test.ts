@@ -6,20 +6,31 @@ import { decodeMonitoringBytes } from './decode-monitoring.ts';
 import { TrafficOpsFeed } from './feed.ts';
 import type { MonitoringConfig } from './monitoring.ts';
 import type { FakeTrafficOps } from './testing/fake-traffic-ops.ts';
-import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
+import { feedHarness, until, waitForPolls } from './testing/feed-harness.ts';
 import { CDN, crConfigText, monitoringWithCaches } from './testing/fixtures.ts';
 
 interface Content {
   readonly date: number;
-  /** Caches have the numbers from 1 to this one. */
+  /** The number of caches, named `edge-1` and up. */
   readonly caches?: number;
   readonly statuses?: Readonly<Record<string, string>>;
-  /** In the CDN snapshot. */
+  /** Statuses in the CDN snapshot. */
   readonly statusesForRouters?: Readonly<Record<string, string>>;
   readonly hasUrl?: boolean;
 }
 
-function serve(trafficOps: FakeTrafficOps, { date, caches = 4, hasUrl = true, ...content }: Content): void {
+/**
+ * Switches both documents at the start of the next poll. Switching between the two requests of a poll would
+ * pair the old monitoring config with the new CDN snapshot, which the feed accepts as a snapshot of its own.
+ */
+function serve(trafficOps: FakeTrafficOps, content: Content): void {
+  trafficOps.beforeNextPoll = () => setDocuments(trafficOps, content);
+}
+
+function setDocuments(
+  trafficOps: FakeTrafficOps,
+  { date, caches = 4, hasUrl = true, ...content }: Content,
+): void {
   const document = monitoringWithCaches(caches);
   const servers = document['trafficServers'] as readonly { readonly hostname: string }[];
   const { statuses = {}, statusesForRouters = {} } = content;
@@ -65,11 +76,11 @@ test('a snapshot without polling URL is held back, but statuses in it apply at o
   assert.deepEqual(statusesIn(snapshots[1]?.monitoring), ['REPORTED', 'ADMIN_DOWN', 'ONLINE', 'REPORTED']);
   assert.equal(pollingUrlIn(snapshots[1]?.monitoring), pollingUrlIn(good?.monitoring));
   assert.equal(snapshots[1]?.crConfig, good?.crConfig, 'routers keep the last good document');
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   assert.equal(snapshots.length, 2, 'nothing else has changed');
   assert.equal(feed.status.heldBackCaches, 3, 'the one that is ONLINE needs no URL');
   assert.ok(
-    logLines.some((line) => /2 caches .* another status: edge-2 is ADMIN_DOWN, edge-3 is ONLINE/.test(line)),
+    logLines.some((line) => /2 caches .* changed status: edge-2 is ADMIN_DOWN, edge-3 is ONLINE/.test(line)),
   );
   const saved = decodeMonitoringBytes(await readFile(files.monitoring));
   assert.deepEqual(saved, snapshots[1]?.monitoring);
@@ -81,7 +92,7 @@ test('a snapshot without polling URL is held back, but statuses in it apply at o
   assert.equal(feed.status.heldBackCaches, 0);
 });
 
-test('a cache that the new snapshot lacks stays as it was, unless routers are told its status', async (t) => {
+test('a cache that the new snapshot lacks stays as it was, unless the CDN snapshot has a status for it', async (t) => {
   const { trafficOps, feed, snapshots } = await started(t, { date: 100, caches: 40 });
   serve(trafficOps, { date: 101, caches: 20, statusesForRouters: { 'edge-40': 'OFFLINE' } });
   await until(() => snapshots.length === 2);
@@ -103,12 +114,12 @@ test('an operator can switch all caches off at once', async (t) => {
 
 test('a monitor that restarts while a snapshot is held back holds it back as well', async (t) => {
   const feeds: TrafficOpsFeed[] = [];
-  // Before the harness removes the files that they write.
+  // Stop the feeds before the harness removes the files that they write.
   t.after(() => Promise.all(feeds.map((each) => each.stop())));
   const { trafficOps, feed, options, snapshots, files } = await started(t, { date: 100 });
   serve(trafficOps, { date: 101, hasUrl: false, statuses: { 'edge-2': 'ADMIN_DOWN' } });
   await until(() => snapshots.length === 2);
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   await feed.stop();
 
   const restarted = async (): Promise<TrafficOpsFeed> => {
@@ -125,16 +136,16 @@ test('a monitor that restarts while a snapshot is held back holds it back as wel
   assert.equal(snapshots[0]?.monitoring.caches.get(cacheName('edge-2'))?.status, 'ADMIN_DOWN');
   await second.stop();
 
-  // After a long time, the caches may have been replaced.
+  // Old backup files are ignored, because the caches may have been replaced since.
   const longAgo = new Date(Date.now() - 7_200_000);
   await utimes(files.monitoring, longAgo, longAgo);
   await restarted();
   assert.deepEqual([snapshots[0]?.source, pollingUrlIn(snapshots[0]?.monitoring)], ['traffic-ops', '']);
 });
 
-test('the time of the backup files is renewed while they are in force', async (t) => {
+test('the mtime of the backup files is refreshed while they are in force', async (t) => {
   const { trafficOps, files } = await started(t, { date: 100 });
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   const longAgo = new Date(Date.now() - 7_200_000);
   for (const file of Object.values(files)) await utimes(file, longAgo, longAgo);
   const ages = async (): Promise<number[]> =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '../time.ts';
 import { FakeTrafficOps } from './testing/fake-traffic-ops.ts';
-import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
+import { feedHarness, until, waitForPolls } from './testing/feed-harness.ts';
 import { crConfigText } from './testing/fixtures.ts';
 
 async function working(t: TestContext) {
@@ -26,11 +26,11 @@ test('the old session stays in use until a login with the new password succeeds'
   await until(() => snapshots.length === 2);
   const { trafficOpsReachable, lastError, usingDummyTo } = feed.status;
   assert.deepEqual([trafficOpsReachable, lastError, usingDummyTo], [true, null, false]);
-  const told = logLines.filter((line) => line.startsWith('error'));
-  assert.equal(told.length, 1);
+  const logged = logLines.filter((line) => line.startsWith('error'));
+  assert.equal(logged.length, 1);
   assert.match(
-    told[0] ?? '',
-    /^error: cannot log in to Traffic Ops with the current credentials: POST .*: status 401: Invalid password\.; the old session stays in use until it expires; check username and password; next try in/,
+    logged[0] ?? '',
+    /^error: cannot log in to Traffic Ops with the current credentials: POST .*: status 401: Invalid password\.; the old session stays in use until it expires; check username and password; retrying in/,
   );
   assert.equal(feed.status.lastingProblem, null);
   skip(60_000);
@@ -70,9 +70,9 @@ test('a session is never used for another URL', async (t) => {
   other.password = 'other';
   reconnect({ url: other.url });
   await until(() => /Invalid password/.test(feed.status.lastError ?? ''));
-  const asked = trafficOps.lines.length;
+  const requestCount = trafficOps.lines.length;
   await until(() => other.lines.length > 10);
-  assert.equal(trafficOps.lines.length, asked);
+  assert.equal(trafficOps.lines.length, requestCount);
   assert.ok(other.requests.every(({ headers }) => headers.cookie === undefined));
   assert.equal(snapshots.length, 1);
 });
@@ -85,13 +85,13 @@ test('a user without one permission causes one login', async (t) => {
     snapshot: { status: 403, body: JSON.stringify({ alerts: [{ level: 'error', text }] }) },
   };
   await until(() => feed.status.lastError?.endsWith(text) ?? false);
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   assert.deepEqual([before, logins()], [1, 1]);
   trafficOps.faults = {};
   await until(() => feed.status.lastError === null);
 });
 
-test('a password that Traffic Ops no longer accepts is tried again after growing pauses', async (t) => {
+test('a password that Traffic Ops starts to reject is retried with backoff', async (t) => {
   const { trafficOps, feed } = await working(t);
   trafficOps.password = 'new';
   trafficOps.session = 2;

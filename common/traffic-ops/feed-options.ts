@@ -8,13 +8,13 @@ import type { Connection } from './session.ts';
 
 export interface TrafficOpsFeedOptions {
   readonly connection: Connection;
-  /** Used until Traffic Ops says which CDN `monitorName` is in; empty: none. */
+  /** The CDN to use until Traffic Ops reports the one that `monitorName` is in. May be empty. */
   readonly configuredCdn: string;
-  /** Short host name under which Traffic Ops knows this monitor; empty: do not ask, `configuredCdn` is right. */
+  /** This monitor's short host name in Traffic Ops. If empty, `configuredCdn` is used without a lookup. */
   readonly monitorName: string;
   /** E.g. `traffic_monitor/8.1.0`. */
   readonly userAgent: string;
-  /** undefined: keep no copies on disk. */
+  /** Leave undefined to keep no copies on disk. */
   readonly backupFiles?: BackupPaths | undefined;
   /**
    * Returns the snapshot to start with, or null. It counts as accepted now, so nothing older replaces it.
@@ -22,40 +22,40 @@ export interface TrafficOpsFeedOptions {
    */
   readonly takeSeed?: () => BackupDocuments | null;
   /**
-   * Start with the backup files if there are any, because somebody keeps them up to date. Then the first
-   * snapshot from Traffic Ops must not be older, nor lack many caches. Default: use them only when Traffic
-   * Ops fails.
+   * Start from the backup files if they exist, because something else keeps them up to date. The first
+   * snapshot from Traffic Ops must then be no older and must not lack many caches. By default they are only
+   * used when Traffic Ops fails.
    */
   readonly startsFromBackups?: boolean;
   readonly retry: {
-    /** Shortest and longest wait after a failed login. */
+    /** The minimum and maximum delay after a failed login. */
     readonly minMs: number;
     readonly maxMs: number;
-    /** The backup files are used after one more failed login than this. */
+    /** The backup files are used once more logins than this have failed. */
     readonly diskAfterFailures: number;
   };
-  /** Time between polls unless Traffic Ops says `tm.polling.interval`. */
+  /** The poll interval if Traffic Ops sets no `tm.polling.interval`. */
   readonly fallbackIntervalMs: number;
-  /** How long to hold back a snapshot that lacks many of the caches in force, in ms; 0: not at all. */
+  /** The time to hold back a snapshot that drops many caches. 0 disables the check. */
   readonly shrinkHoldMs: number;
   /** Decides which caches monitors can poll; default: `both`. */
   readonly pollingProtocol?: PollingProtocol;
-  /** Entries of `history()`, at least 1. */
+  /** The number of entries in `history()`, at least 1. */
   readonly historyCount: number;
   readonly log: Log;
   /**
-   * Called with each snapshot that differs from the one before, in order, and awaited: never twice at the
-   * same time. Documents that did not change are the same objects as before. If it throws, the error is
-   * logged and the snapshot counts as taken. It must not await `stop()`, which waits for it.
-   * `monitoringDocument`: the monitoring config as Traffic Ops sent it.
+   * Called with each changed snapshot, in order. Calls are awaited and never overlap. Unchanged documents
+   * keep their object identity. If it throws, the error is logged and the snapshot still counts as accepted.
+   * It must not await `stop()`, which waits for it.
+   * @param monitoringDocument the monitoring config as Traffic Ops sent it
    */
   readonly onSnapshot: (snapshot: Snapshot, monitoringDocument: GzippedDocument) => void | Promise<void>;
-  /** Deadline of one exchange with Traffic Ops; default: 10,000, as in the contract. */
+  /** Timeout of one request. Defaults to 10 s, as in the Go monitor. */
   readonly requestTimeoutMs?: number;
-  /** Limit of one answer of Traffic Ops; undefined: 128 MiB. */
+  /** The response size limit. Defaults to 128 MiB. */
   readonly maxBytes?: number | undefined;
-  /** For tests. */
+  /** Replaced in tests. */
   readonly clock?: Clock;
-  /** For tests: uniform in [0, 1). */
+  /** Returns a number in [0, 1). Replaced in tests. */
   readonly random?: () => number;
 }

@@ -1,34 +1,34 @@
 import type { CacheName, CdnName } from '../ids.ts';
 import type { Log } from '../log.ts';
 import { LogThrottle } from '../log-throttle.ts';
-import { isInterval, LONGEST_GIVEN_MS, SHORTEST_GIVEN_MS } from './backoff.ts';
+import { isInterval, MAX_INTERVAL_MS, MIN_INTERVAL_MS } from './backoff.ts';
 import type { Snapshot } from './monitoring.ts';
 
-/** The log messages of the feed. Each failure is logged when it changes, otherwise at most once a minute. */
+/** The feed's log messages. A failure is logged when it changes, otherwise at most once a minute. */
 export class FeedReport {
   readonly #log: Log;
   readonly #now: () => number;
-  readonly #notices = new LogThrottle();
+  readonly #throttle = new LogThrottle();
 
   constructor(log: Log, now: () => number) {
     this.#log = log;
     this.#now = now;
   }
 
-  /** @param inForce what is kept @param delayMs until the next attempt */
+  /** @param delayMs the time until the next attempt */
   trafficOpsFailed(problem: string, inForce: Snapshot | undefined, delayMs: number): void {
-    const text = `Traffic Ops: ${problem}; ${whatIsKept(inForce)}`;
-    if (!this.#due('traffic-ops', text)) return;
+    const text = `Traffic Ops: ${problem}; ${describeFallback(inForce)}`;
+    if (!this.#shouldLog('traffic-ops', text)) return;
     const level = inForce === undefined ? 'error' : 'warning';
-    this.#log[level](`${text}; next try in ${(delayMs / 1000).toFixed(1)} s`);
+    this.#log[level](`${text}; retrying in ${(delayMs / 1000).toFixed(1)} s`);
   }
 
-  /** The login failed, but the session of the previous credentials still works. @param isRefused by Traffic Ops */
-  newLoginFailed(problem: string, isRefused: boolean, delayMs: number): void {
-    if (!this.#due('login', problem)) return;
-    const remedy = isRefused ? 'check username and password; ' : '';
+  /** The login failed, but the session with the previous credentials still works. */
+  newLoginFailed(problem: string, isRejected: boolean, delayMs: number): void {
+    if (!this.#shouldLog('login', problem)) return;
+    const remedy = isRejected ? 'check username and password; ' : '';
     this.#log.error(
-      `cannot log in to Traffic Ops with the current credentials: ${problem}; the old session stays in use until it expires; ${remedy}next try in ${(delayMs / 1000).toFixed(1)} s`,
+      `cannot log in to Traffic Ops with the current credentials: ${problem}; the old session stays in use until it expires; ${remedy}retrying in ${(delayMs / 1000).toFixed(1)} s`,
     );
   }
 
@@ -38,7 +38,7 @@ export class FeedReport {
   }
 
   trafficOpsWorks(): void {
-    if (this.#notices.reset('traffic-ops')) this.#log.info('Traffic Ops works again');
+    if (this.#throttle.reset('traffic-ops')) this.#log.info('Traffic Ops works again');
   }
 
   accepted(snapshot: Snapshot): void {
@@ -49,23 +49,23 @@ export class FeedReport {
     if (claimed !== cdn) {
       this.warnOnce(
         'cdn-name',
-        `the snapshot of CDN ${cdn} says that it is of CDN ${claimed}`,
+        `the snapshot of CDN ${cdn} identifies itself as CDN ${claimed}`,
         'it is used anyway',
       );
     }
     const interval = monitoring.parameters.get('tm.polling.interval');
     if (interval !== undefined && !isInterval(interval)) {
-      const problem = `tm.polling.interval is ${JSON.stringify(interval)}, not a number of ms from ${SHORTEST_GIVEN_MS} to ${LONGEST_GIVEN_MS}`;
+      const problem = `tm.polling.interval is ${JSON.stringify(interval)}, not a number of ms from ${MIN_INTERVAL_MS} to ${MAX_INTERVAL_MS}`;
       this.warnOnce('interval', problem, 'it is ignored until you correct it in Traffic Ops');
     }
   }
 
-  /** A snapshot is held back, but statuses in it are not. */
+  /** Cache statuses were applied from a snapshot that is otherwise held back. */
   statusesChanged(cdn: CdnName, statuses: ReadonlyMap<CacheName, string>): void {
     const some = [...statuses].slice(0, 10).map(([name, status]) => `${name} is ${status}`);
     const more = statuses.size > some.length ? ', …' : '';
     this.#log.info(
-      `${statuses.size} caches of CDN ${cdn} have another status: ${some.join(', ')}${more}; the rest of the new snapshot is held back`,
+      `${statuses.size} caches of CDN ${cdn} changed status: ${some.join(', ')}${more}; the rest of the new snapshot is held back`,
     );
   }
 
@@ -74,30 +74,31 @@ export class FeedReport {
   }
 
   backupNotWritten(problem: string): void {
-    if (!this.#due('backup-write', problem)) return;
-    const meaning = 'the snapshot is in force, but a start without Traffic Ops may fail';
-    this.#log.error(`${problem}; ${meaning}; trying again with the next poll`);
+    if (!this.#shouldLog('backup-write', problem)) return;
+    const effect = 'the snapshot is in force, but a start without Traffic Ops may fail';
+    this.#log.error(`${problem}; ${effect}; retrying on the next poll`);
   }
 
   backupWritten(): void {
-    this.#notices.reset('backup-write');
+    this.#throttle.reset('backup-write');
   }
 
   backupNotUsed(problem: string): void {
-    if (this.#due('backup-read', problem)) this.#log.error(`cannot start from the backup files: ${problem}`);
+    if (this.#shouldLog('backup-read', problem))
+      this.#log.error(`cannot start from the backup files: ${problem}`);
   }
 
   warnOnce(topic: string, problem: string, consequence: string): void {
-    if (this.#due(topic, problem)) this.#log.warning(`${problem}; ${consequence}`);
+    if (this.#shouldLog(topic, problem)) this.#log.warning(`${problem}; ${consequence}`);
   }
 
-  #due(topic: string, cause: string): boolean {
-    return this.#notices.shouldLog(topic, cause, this.#now());
+  #shouldLog(topic: string, cause: string): boolean {
+    return this.#throttle.shouldLog(topic, cause, this.#now());
   }
 }
 
-function whatIsKept(inForce: Snapshot | undefined): string {
-  if (inForce === undefined) return 'there is no snapshot to work with';
+function describeFallback(inForce: Snapshot | undefined): string {
+  if (inForce === undefined) return 'no snapshot is available';
   const from = inForce.source === 'backup' ? 'the backup files' : 'Traffic Ops';
   return `the snapshot of CDN ${inForce.cdn} from ${from} stays in force`;
 }

@@ -19,13 +19,13 @@ import type { PollingProtocol } from './polling-protocol.ts';
 import { type GuardConditions, lostPolls, RECENT_MS, ShrinkGuard } from './shrink-guard.ts';
 import { bytesWithStatuses, changedStatusesInSteps } from './status-changes.ts';
 
-/** The address that the Go Traffic Monitor puts into the history when it continues with its own copy. */
+/** The address that the Go monitor records in the history when it continues with its own copy. */
 const OWN_COPY = '127.0.0.1';
 
 type FreshDocuments = Pick<Snapshot, 'crConfig' | 'monitoring'>;
 
 /** Traffic Ops answered, but with a snapshot that must not replace the one in force. */
-class SnapshotRefused extends Error {
+class SnapshotRejected extends Error {
   readonly stats: CrConfigStats;
   readonly remoteAddress: string;
 
@@ -49,7 +49,7 @@ export class FeedRun {
   readonly #configuredCdn: CdnName | undefined;
   readonly #monitoring = new DecodeOnce(loadMonitoring);
   readonly #crConfig = new DecodeOnce(loadCrConfig);
-  /** Whether the last poll was refused for its size. */
+  /** True if the last response exceeded the size limit. */
   #wasTooLarge = false;
 
   constructor(options: TrafficOpsFeedOptions, state: FeedState, signal: AbortSignal) {
@@ -81,11 +81,11 @@ export class FeedRun {
     });
   }
 
-  /** Ends when the signal is aborted. */
+  /** Resolves when the signal is aborted. */
   async run(): Promise<void> {
     try {
       await this.#useSeed();
-      if (this.#options.startsFromBackups === true) await this.#beginWithBackups();
+      if (this.#options.startsFromBackups === true) await this.#startFromBackups();
       while (!this.#signal.aborted) {
         await this.#logIn();
         while (this.#state.client !== undefined && !this.#signal.aborted) await this.#pollAndWait();
@@ -97,8 +97,8 @@ export class FeedRun {
   }
 
   /**
-   * Tries until the login succeeds. Meanwhile it polls with the session of the previous credentials. If there is none,
-   * it uses the backup files after some failures.
+   * Retries until the login succeeds. Meanwhile it polls with the session of the previous credentials.
+   * Without one, it falls back to the backup files after a few failures.
    */
   async #logIn(): Promise<void> {
     const { retry, random = Math.random } = this.#options;
@@ -121,8 +121,8 @@ export class FeedRun {
         state.observe(null, this.#clock.now());
         if (state.client !== undefined) {
           const polls = Math.max(1, Math.round(delayMs / this.#intervalMs));
-          const isRefused = error instanceof TrafficOpsError && error.kind === 'login';
-          this.#report.newLoginFailed(problem, isRefused, polls * this.#intervalMs);
+          const isRejected = error instanceof TrafficOpsError && error.kind === 'login';
+          this.#report.newLoginFailed(problem, isRejected, polls * this.#intervalMs);
           await this.#pollWithOldSession(polls);
           continue;
         }
@@ -137,7 +137,7 @@ export class FeedRun {
     }
   }
 
-  /** Polls at the usual intervals, so many times or until the session has expired. */
+  /** Polls `polls` times at the usual interval, or until the session expires. */
   async #pollWithOldSession(polls: number): Promise<void> {
     for (let poll = 0; poll < polls; poll++) {
       if (this.#state.client === undefined || this.#signal.aborted) return;
@@ -151,11 +151,11 @@ export class FeedRun {
     if (!this.#signal.aborted) await this.#sleep(problem, this.#untilNextPoll(startedAt));
   }
 
-  /** Polls both documents once. Returns what went wrong; undefined: nothing. */
+  /** Polls both documents once. Returns the problem, or undefined on success. */
   async #poll(): Promise<string | undefined> {
     this.#wasTooLarge = false;
     try {
-      await this.#takeNew();
+      await this.#fetchAndApply();
       this.#state.reachable = true;
       this.#state.lastError = null;
       this.#state.observe(null, this.#clock.now());
@@ -164,25 +164,25 @@ export class FeedRun {
     } catch (error) {
       if (this.#signal.aborted) return undefined;
       this.#wasTooLarge = error instanceof TrafficOpsError && error.kind === 'too-large';
-      this.#state.reachable = isAnswer(error);
+      this.#state.reachable = hasResponded(error);
       this.#state.lastError = messageOf(error);
       this.#recordFailure(error);
-      if (this.#isSessionOver(error)) this.#state.client = undefined;
-      // Refused snapshots concern all who ask, so there is nothing to say about this process.
-      const pollError = error instanceof SnapshotRefused ? null : messageOf(error);
+      if (this.#isSessionExpired(error)) this.#state.client = undefined;
+      // A rejected snapshot affects every monitor, so it is not reported as this process's problem.
+      const pollError = error instanceof SnapshotRejected ? null : messageOf(error);
       this.#state.observe(pollError, this.#clock.now());
       await this.#useBackups();
       return messageOf(error);
     }
   }
 
-  /** Whether the session has expired, and cannot be renewed. */
-  #isSessionOver(error: unknown): boolean {
+  /** Returns true if the session has expired and cannot be renewed. */
+  #isSessionExpired(error: unknown): boolean {
     if (!(error instanceof TrafficOpsError)) return false;
     return error.kind === 'login' || (error.status === 401 && this.#state.client !== this.#client);
   }
 
-  async #takeNew(): Promise<void> {
+  async #fetchAndApply(): Promise<void> {
     const signal = this.#signal;
     const client = this.#state.client ?? this.#client;
     const cdn = await this.#cdnFinder.find(signal);
@@ -211,8 +211,8 @@ export class FeedRun {
     await this.#preferRecentBackups(cdn, fresh);
     const problem = await this.#problemOf(cdn, fresh);
     if (problem !== undefined) {
-      if (this.#state.shrinkGuard.lost > 0) await this.#takeStatuses(fresh);
-      throw new SnapshotRefused(problem, crConfig.stats, remoteAddress);
+      if (this.#state.shrinkGuard.lost > 0) await this.#applyStatuses(fresh);
+      throw new SnapshotRejected(problem, crConfig.stats, remoteAddress);
     }
     this.#addHistory(null, remoteAddress, crConfig.stats);
     await this.#accept(
@@ -222,13 +222,13 @@ export class FeedRun {
     await this.#saveBackups(crConfig.document, monitoring.document);
   }
 
-  /** Why a snapshot must not replace the one in force; undefined: it may. */
+  /** Returns the reason why a snapshot must not replace the current one, or undefined if it may. */
   async #problemOf(cdn: CdnName, fresh: FreshDocuments): Promise<string | undefined> {
     const { accepted, shrinkGuard } = this.#state;
     const nowMs = this.#clock.now();
     const problem = crConfigProblem(fresh.crConfig.stats, this.#state.previousOf(cdn), nowMs);
     if (problem !== undefined) {
-      shrinkGuard.passOver();
+      shrinkGuard.clearLost();
       return problem;
     }
     const inForce = accepted?.snapshot.cdn === cdn ? accepted.snapshot : undefined;
@@ -245,8 +245,8 @@ export class FeedRun {
   }
 
   /**
-   * After a restart, no snapshot is in force with which a new one could be compared. If this monitor would
-   * have held the new one back without the restart, the backup files come into force.
+   * After a restart there is no current snapshot to compare a new one with. If this monitor would have held
+   * the new one back without the restart, it uses the backup files instead.
    */
   async #preferRecentBackups(cdn: CdnName, fresh: FreshDocuments): Promise<void> {
     const isNeeded = this.#state.accepted === undefined && this.#options.shrinkHoldMs > 0;
@@ -264,10 +264,10 @@ export class FeedRun {
   }
 
   /**
-   * Takes only the statuses of caches from a snapshot that is held back, so that an operator can still switch
-   * caches on and off. The backup files get them too: they must outlive a restart.
+   * Applies only the cache statuses of a held-back snapshot, so that operators can still switch caches on and
+   * off. They also go into the backup files, to survive a restart.
    */
-  async #takeStatuses(fresh: FreshDocuments): Promise<void> {
+  async #applyStatuses(fresh: FreshDocuments): Promise<void> {
     const { accepted } = this.#state;
     if (accepted === undefined) return;
     const { snapshot, acceptedAt } = accepted;
@@ -281,21 +281,20 @@ export class FeedRun {
       const monitoring = await loadMonitoring(monitoringDocument);
       this.#state.accepted = { snapshot: { ...snapshot, monitoring }, monitoringDocument, acceptedAt };
       this.#report.statusesChanged(snapshot.cdn, statuses);
-      await this.#handOver(this.#state.accepted);
+      await this.#deliver(this.#state.accepted);
     }
     await this.#saveBackups(snapshot.crConfig.document, monitoringDocument);
   }
 
-  /** Puts a snapshot into force. */
   async #accept(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
     const before = this.#state.accepted?.snapshot;
     this.#state.accepted = { snapshot, monitoringDocument, acceptedAt: this.#clock.now() };
     if (isSameSnapshot(before, snapshot)) return;
     this.#report.accepted(snapshot);
-    await this.#handOver(this.#state.accepted);
+    await this.#deliver(this.#state.accepted);
   }
 
-  async #handOver({ snapshot, monitoringDocument }: Accepted): Promise<void> {
+  async #deliver({ snapshot, monitoringDocument }: Accepted): Promise<void> {
     try {
       await this.#options.onSnapshot(snapshot, monitoringDocument);
     } catch (error) {
@@ -322,8 +321,8 @@ export class FeedRun {
     }
   }
 
-  /** Missing or unusable files are no problem yet: `#useBackups` reports them if Traffic Ops fails too. */
-  async #beginWithBackups(): Promise<void> {
+  /** Missing or unusable files are not a problem yet: `#useBackups` reports them if Traffic Ops fails too. */
+  async #startFromBackups(): Promise<void> {
     if (this.#state.accepted !== undefined || this.#backups === undefined) return;
     try {
       await this.#acceptCopy(await this.#backups.load());
@@ -340,21 +339,20 @@ export class FeedRun {
     }
   }
 
-  /** @throws Error if it is of another CDN */
+  /** @throws Error if the copy belongs to another CDN */
   async #acceptCopy({ monitoring, monitoringDocument, crConfig }: BackupDocuments): Promise<void> {
     const backupCdn = cdnName(crConfig.stats.CDN_name ?? '');
-    // The configured name may be wrong, because Traffic Ops overrides it. A CDN that lists this monitor is
-    // ours.
+    // The configured name may be wrong, as Traffic Ops overrides it. A CDN that lists this monitor is ours.
     const isOurs = monitoring.monitors.has(monitorName(this.#options.monitorName));
     const cdn = this.#state.confirmedCdn ?? (isOurs ? backupCdn : this.#configuredCdn) ?? backupCdn;
-    if (cdn !== backupCdn) throw new Error(`the backup files are of CDN ${backupCdn}, not of CDN ${cdn}`);
+    if (cdn !== backupCdn) throw new Error(`the backup files belong to CDN ${backupCdn}, not to CDN ${cdn}`);
     if (this.#signal.aborted) return;
     this.#addHistory(null, OWN_COPY, crConfig.stats);
     await this.#accept({ cdn, monitoring, crConfig, source: 'backup' }, monitoringDocument);
   }
 
   #recordFailure(error: unknown): void {
-    if (error instanceof SnapshotRefused) {
+    if (error instanceof SnapshotRejected) {
       this.#addHistory(error.message, error.remoteAddress, error.stats);
       return;
     }
@@ -387,7 +385,7 @@ export class FeedRun {
   }
 }
 
-/** Whether Traffic Ops answered the request, even if the answer is useless. */
-function isAnswer(error: unknown): boolean {
+/** Returns true if Traffic Ops responded, even if the response is unusable. */
+function hasResponded(error: unknown): boolean {
   return !(error instanceof TrafficOpsError) || ['decode', 'missing', 'too-large'].includes(error.kind);
 }

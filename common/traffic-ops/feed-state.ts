@@ -11,43 +11,43 @@ import { SnapshotHistory } from './snapshot-history.ts';
 export interface Accepted {
   readonly snapshot: Snapshot;
   readonly monitoringDocument: GzippedDocument;
-  /** When Traffic Ops last confirmed it, except for statuses of caches; milliseconds since 1970. */
+  /** The time Traffic Ops last confirmed it, in ms since 1970. Status-only updates do not count. */
   readonly acceptedAt: number;
 }
 
-/** What the feed knows about itself and Traffic Ops. */
+/** The state of the feed and of its connection to Traffic Ops. */
 export interface TrafficOpsStatus {
   /** The CDN whose documents are fetched; undefined while unknown. */
   readonly cdn: CdnName | undefined;
-  /** The monitor runs without a login to Traffic Ops; ConfigDoc shows this. */
+  /** True while the monitor runs without a Traffic Ops login. Shown in ConfigDoc. */
   readonly usingDummyTo: boolean;
-  /** The error of the last attempt; null: it succeeded. */
+  /** The error of the last attempt, or null if it succeeded. */
   readonly lastError: string | null;
   /**
-   * Why Traffic Ops cannot be used, or the login fails while the session of the previous credentials still works. Set
-   * once that has lasted for a minute, and changes at most once a minute.
+   * The reason why Traffic Ops is unusable, or why the login fails while the old session still works. Set
+   * once the problem has lasted a minute, and updated at most once a minute.
    */
   readonly lastingProblem: string | null;
-  /** The last attempt got answers, acceptable or not. */
+  /** True if the last attempt got responses, acceptable or not. */
   readonly trafficOpsReachable: boolean;
-  /** When the snapshot in force was last accepted, also unchanged; milliseconds since 1970. */
+  /** The time the current snapshot was last accepted, even if unchanged, in ms since 1970. */
   readonly acceptedAt: number | null;
-  /** `ip:port` of Traffic Ops in its last good answer, empty if there was none. */
+  /** `ip:port` of Traffic Ops in its last good response, or empty if there was none. */
   readonly remoteAddress: string;
-  /** How many caches are lost in the snapshot that is held back for this reason; 0: none is held back. */
+  /** The number of caches that the held-back snapshot would drop, or 0 if none is held back. */
   readonly heldBackCaches: number;
 }
 
-/** The state that stays when the configuration changes. */
+/** The state that survives a configuration change. */
 export class FeedState {
   readonly history: SnapshotHistory;
   readonly shrinkGuard = new ShrinkGuard();
   accepted: Accepted | undefined;
-  /** The CDN of this monitor, as Traffic Ops said. */
+  /** This monitor's CDN according to Traffic Ops. */
   confirmedCdn: CdnName | undefined;
-  /** The client that is logged in, perhaps with the previous credentials; undefined: none. */
+  /** The logged-in client, if any. It may still use the previous credentials. */
   client: TrafficOpsClient | undefined;
-  /** Why the login with the credentials in force fails; null: it succeeded. */
+  /** The error of the login with the current credentials, or null if it succeeded. */
   loginError: string | null = null;
   readonly lastingProblem = new LastingProblem();
   usingDummyTo = false;
@@ -60,20 +60,20 @@ export class FeedState {
   }
 
   /**
-   * The CDN whose documents to fetch: the one that Traffic Ops said, otherwise the configured one, otherwise
-   * that of the snapshot in force.
+   * Returns the CDN to fetch: the one Traffic Ops reported, else the configured one, else the current
+   * snapshot's.
    */
   cdn(configured: CdnName | undefined): CdnName | undefined {
     return this.confirmedCdn ?? configured ?? this.accepted?.snapshot.cdn;
   }
 
-  /** The snapshot in force, if it is of this CDN: a new one must not be older. */
+  /** Returns the current snapshot if it belongs to this CDN. A new one must not be older. */
   previousOf(cdn: CdnName): PreviousCrConfig | undefined {
     if (this.accepted?.snapshot.cdn !== cdn) return undefined;
     return { cdn, stats: this.accepted.snapshot.crConfig.stats, acceptedAt: this.accepted.acceptedAt };
   }
 
-  /** Call it after each login and poll. @param pollError why the poll got nothing usable; null: it did, or was none */
+  /** Call after each login and poll. `pollError` is null if the poll succeeded or there was none. */
   observe(pollError: string | null, nowMs: number): void {
     const { client, loginError } = this;
     const problem =
@@ -97,7 +97,7 @@ export class FeedState {
   }
 }
 
-/** Whether nothing changed. Unchanged documents stay the same objects, so comparing identities is enough. */
+/** Returns true if nothing changed. Unchanged documents keep their identity, so `===` is enough. */
 export function isSameSnapshot(old: Snapshot | undefined, fresh: Snapshot): boolean {
   return (
     old !== undefined &&

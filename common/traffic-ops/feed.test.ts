@@ -6,7 +6,7 @@ import { settle } from '../testing/manual-clock.ts';
 import { type Clock, systemClock } from '../time.ts';
 import { decodeBackup } from './backup-files.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { feedHarness, polledOn, until } from './testing/feed-harness.ts';
+import { feedHarness, until, waitForPolls } from './testing/feed-harness.ts';
 import {
   CDN,
   crConfigText,
@@ -22,7 +22,7 @@ async function started(t: TestContext, changes: Parameters<typeof feedHarness>[1
   return harness;
 }
 
-test('Traffic Ops works: one snapshot, however often it is polled, and both files', async (t) => {
+test('an unchanged snapshot is delivered once, and both backup files are written', async (t) => {
   const { trafficOps, feed, snapshots, files, logLines } = await started(t);
   const [snapshot] = snapshots;
   assert.equal(snapshot?.cdn, CDN);
@@ -66,7 +66,7 @@ test('only the document that changed is a new object', async (t) => {
   assert.equal(snapshots[1]?.crConfig.stats.date, 101);
 });
 
-test('snapshots are handed over one at a time, in order, and a consumer that fails does not end the feed', async (t) => {
+test('snapshots are delivered one at a time, in order, and a failing consumer does not stop the feed', async (t) => {
   let running = 0;
   const dates: unknown[] = [];
   const harness = await feedHarness(t, {
@@ -99,7 +99,7 @@ test('a snapshot that has lost many caches is held back, and accepted later', as
   await until(() => feed.status.lastError?.startsWith('the snapshot lacks 20 of the 40 caches') ?? false);
   assert.equal(feed.status.trafficOpsReachable, true);
   assert.equal(feed.status.heldBackCaches, 20);
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   assert.equal(snapshots.at(-1)?.monitoring.caches.size, 40);
   await until(() => {
     // A longer gap between two answers would not count.
@@ -153,7 +153,7 @@ test('an older snapshot is refused together with its monitoring config; a newer 
     /^invalid CRConfig: CRConfig.Stats.Date 99 older than last received/,
   );
   assert.equal(feed.status.trafficOpsReachable, true);
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   assert.equal(snapshots.length, 1);
   assert.match(await readFile(files.crConfig, 'utf8'), /"date":100/);
   assert.deepEqual(
@@ -166,7 +166,7 @@ test('an older snapshot is refused together with its monitoring config; a newer 
   assert.equal(warnings.length, 1);
   assert.match(
     warnings[0] ?? '',
-    /the snapshot of CDN test-cdn from Traffic Ops stays in force; next try in 0\.0 s/,
+    /the snapshot of CDN test-cdn from Traffic Ops stays in force; retrying in 0\.0 s/,
   );
   trafficOps.snapshot = crConfigText(101);
   await until(() => snapshots.length === 2);
@@ -184,7 +184,7 @@ test('a monitoring config with a wrong parameter is refused and named, and the s
     feed.status.lastError ?? '',
     /profiles\[0\] "EDGE1" parameters\["history.count"\] is "ten": must be/,
   );
-  await polledOn(trafficOps);
+  await waitForPolls(trafficOps);
   assert.equal(trafficOps.lines.filter((line) => line.endsWith('snapshot')).length, before);
   assert.equal(snapshots.length, 1);
 });
@@ -203,7 +203,7 @@ test('Traffic Ops fails: the snapshot stays in force, the history shows it, and 
   assert.equal(feed.history().at(-1)?.error, null);
 });
 
-test('garbage, errors, silence and an expired session do not remove the snapshot in force', async (t) => {
+test('garbage, errors, timeouts and an expired session do not remove the snapshot in force', async (t) => {
   const { trafficOps, feed, snapshots } = await started(t, { requestTimeoutMs: 150 });
   const faults = [
     { status: 200, body: '<html>' },
@@ -237,14 +237,14 @@ test('Traffic Ops is down at the start: our backup files are used until it is ba
     feed.history().map(({ error, request_address, stats }) => [error, request_address, stats.date]),
     [[null, '127.0.0.1', 100]],
   );
-  const told = /^warning: .*from the backup files stays in force; next try in/;
-  await until(() => logLines.some((line) => told.test(line)));
+  const logged = /^warning: .*from the backup files stays in force; retrying in/;
+  await until(() => logLines.some((line) => logged.test(line)));
   await trafficOps.open();
   await until(() => snapshots.length === 2);
   assert.equal(snapshots[1]?.source, 'traffic-ops');
   assert.equal(feed.status.usingDummyTo, false);
   assert.ok(
-    logLines.some((line) => /^warning: .*from the backup files stays in force; next try in/.test(line)),
+    logLines.some((line) => /^warning: .*from the backup files stays in force; retrying in/.test(line)),
   );
 });
 
@@ -285,10 +285,7 @@ test('without backup files it keeps trying, and logs it once', async (t) => {
   assert.equal(snapshots.length, 0);
   assert.deepEqual([feed.status.usingDummyTo, feed.status.cdn], [false, undefined]);
   assert.equal(logLines.length, 2, logLines.join('\n'));
-  assert.match(
-    logLines[0] ?? '',
-    /^error: Traffic Ops: .*ECONNREFUSED.*there is no snapshot to work with; next try/,
-  );
+  assert.match(logLines[0] ?? '', /^error: Traffic Ops: .*ECONNREFUSED.*no snapshot is available; retrying/);
   assert.match(logLines[1] ?? '', /^error: cannot start from the backup files: .*ENOENT/);
   await trafficOps.open();
   await until(() => snapshots.length === 1);
@@ -304,18 +301,18 @@ test('while the CDN is unknown, each poll asks Traffic Ops for it', async (t) =>
   await until(() => snapshots.length === 1);
 });
 
-test('a known CDN is asked for again after a minute', async (t) => {
+test('a known CDN is looked up again after a minute', async (t) => {
   let skipped = 0;
   const clock = {
     now: () => Date.now() + skipped,
     sleep: systemClock.sleep,
   };
   const { trafficOps, feed } = await started(t, { configuredCdn: CDN, monitorName: 'tm-unknown', clock });
-  const asked = () => trafficOps.lines.filter((line) => line.includes('servers')).length;
-  await polledOn(trafficOps);
-  const before = asked();
+  const requestCount = () => trafficOps.lines.filter((line) => line.includes('servers')).length;
+  await waitForPolls(trafficOps);
+  const before = requestCount();
   skipped = 60_000;
-  await until(() => asked() > before);
+  await until(() => requestCount() > before);
   assert.equal(feed.status.cdn, CDN);
 });
 
@@ -334,9 +331,11 @@ test('a disk that cannot be written to is logged once and does not stop the feed
 
 test('stop aborts the current request, and may be called twice', async (t) => {
   const { trafficOps, feed } = await started(t, { requestTimeoutMs: 3_600_000 });
-  const asked = trafficOps.lines.length;
+  const requestCount = trafficOps.lines.length;
   trafficOps.faults = { cdns: 'hang' };
-  await until(() => trafficOps.lines.length > asked && trafficOps.lines.at(-1)?.includes('cdns') === true);
+  await until(
+    () => trafficOps.lines.length > requestCount && trafficOps.lines.at(-1)?.includes('cdns') === true,
+  );
   // The request itself would take an hour.
   await Promise.all([feed.stop(), feed.stop()]);
   const { length } = trafficOps.lines;
@@ -345,7 +344,7 @@ test('stop aborts the current request, and may be called twice', async (t) => {
   await until(() => trafficOps.lines.length > length);
 });
 
-test('other options: a new login, the snapshot and the history are kept', async (t) => {
+test('reconfiguring logs in again and keeps the snapshot and the history', async (t) => {
   const { trafficOps, feed, options, snapshots } = await started(t);
   feed.reconfigure({
     ...options,

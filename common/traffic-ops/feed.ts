@@ -10,14 +10,14 @@ export type { TrafficOpsStatus } from './feed-state.ts';
 export type { SnapshotHistoryEntry } from './snapshot-history.ts';
 
 /**
- * Supplies a monitor with snapshots from Traffic Ops, or from the backup files if Traffic Ops does not answer
- * at the start. A snapshot stays in force until an acceptable one replaces it. Rules: reference 2.
+ * Supplies snapshots from Traffic Ops, or from the backup files if Traffic Ops is down at startup. A snapshot
+ * stays in force until an acceptable one replaces it.
  */
 export class TrafficOpsFeed {
   readonly #state: FeedState;
   #options: TrafficOpsFeedOptions;
   #abort: AbortController | undefined;
-  /** Ends when the last started loop ends. A loop starts only after the one before it has ended. */
+  /** Resolves when the last started loop ends. Loops never overlap. */
   #ended: Promise<void> = Promise.resolve();
 
   constructor(options: TrafficOpsFeedOptions) {
@@ -25,14 +25,12 @@ export class TrafficOpsFeed {
     this.#state = new FeedState(options.historyCount);
   }
 
-  /** Starts to log in and poll; does nothing if it runs already. */
+  /** Starts logging in and polling. Does nothing if already running. */
   start(): void {
     if (this.#abort === undefined) this.#launch();
   }
 
-  /**
-   * Aborts the current request, and ends when nothing runs any more. The snapshot in force stays readable.
-   */
+  /** Aborts the current request and resolves when the loop has ended. The current snapshot stays readable. */
   async stop(): Promise<void> {
     this.#abort?.abort();
     this.#abort = undefined;
@@ -40,8 +38,8 @@ export class TrafficOpsFeed {
   }
 
   /**
-   * Starts again with other options and a new login; the accepted snapshot and the history are kept. Until the login
-   * succeeds, the old session stays in use, unless it belongs to another URL.
+   * Restarts with new options and a new login, keeping the snapshot and the history. The old session stays in
+   * use until the login succeeds, unless it belongs to another URL.
    */
   reconfigure(options: TrafficOpsFeedOptions): void {
     const { url, insecure } = this.#options.connection;
@@ -62,7 +60,7 @@ export class TrafficOpsFeed {
     return this.#state.status(configuredCdnOf(this.#options));
   }
 
-  /** The last fetches of the CDN snapshot, oldest first. */
+  /** Returns the recent fetches of the CDN snapshot, oldest first. */
   history(): readonly SnapshotHistoryEntry[] {
     return this.#state.history.entries();
   }
@@ -76,7 +74,7 @@ export class TrafficOpsFeed {
       try {
         await new FeedRun(options, this.#state, abort.signal).run();
       } catch (error) {
-        options.log.error(`this process no longer asks Traffic Ops: ${messageOf(error)}`);
+        options.log.error(`stopped polling Traffic Ops: ${messageOf(error)}`);
       }
     });
   }

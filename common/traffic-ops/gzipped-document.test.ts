@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { GzippedDocument } from './gzipped-document.ts';
 
-const kept = (text: string) => new GzippedDocument(Buffer.from(text));
+const documentOf = (text: string) => new GzippedDocument(Buffer.from(text));
 
 test('a document comes back byte for byte, whatever its bytes are', async () => {
   await fc.assert(
@@ -26,15 +26,15 @@ test('a document that came compressed is not compressed again', () => {
   const document = new GzippedDocument(bytes, packed);
   assert.equal(document.packed, packed);
   assert.deepEqual(document.unpack(), bytes);
-  assert.ok(document.equals(kept('{"a":1}')));
+  assert.ok(document.equals(documentOf('{"a":1}')));
 });
 
 test('documents are equal if their bytes are', () => {
-  const document = kept('{"a":1}');
-  assert.ok(document.equals(kept('{"a":1}')));
+  const document = documentOf('{"a":1}');
+  assert.ok(document.equals(documentOf('{"a":1}')));
   assert.ok(document.isOf(Buffer.from('{"a":1}')));
   for (const other of ['{"a":2}', '{"a":1} ', '']) {
-    assert.ok(!document.equals(kept(other)));
+    assert.ok(!document.equals(documentOf(other)));
     assert.ok(!document.isOf(Buffer.from(other)));
   }
 });
@@ -44,7 +44,7 @@ test('a large document takes a small part of its size', () => {
     hostName: `edge-${i}`,
     fqdn: `edge-${i}.test`,
   }));
-  const document = kept(JSON.stringify(servers));
+  const document = documentOf(JSON.stringify(servers));
   assert.ok(document.packed.length < document.size / 5);
   // If the compressed bytes were a view of a larger buffer, that buffer would stay in memory.
   assert.ok(document.packed.buffer.byteLength < document.size / 5);

@@ -2,22 +2,25 @@ import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip, gzipSync } from 'node:zlib';
 import { finish, type Work } from '../work.ts';
-import { documentSlicer, unpacked } from './answer-body.ts';
+import { decompress, documentSlicer } from './answer-body.ts';
 
-const gzipAside = promisify(gzip);
+const gzipAsync = promisify(gzip);
 
 /**
- * A document of Traffic Ops, byte for byte as it came (reference D14), but compressed. The document of a
- * large CDN has tens of MB, compressed a twentieth of that, and its bytes are rarely needed.
+ * A Traffic Ops document, kept byte for byte (D14) but gzipped. A large CDN's document has tens of MB,
+ * shrinks to a twentieth, and is rarely read.
  */
 export class GzippedDocument {
-  /** The gzip bytes; may be served as they are. */
+  /** The gzipped bytes, ready to be served. */
   readonly packed: Buffer;
-  /** Bytes, unpacked. */
+  /** The uncompressed size in bytes. */
   readonly size: number;
   readonly #digest: string;
 
-  /** Blocks the process for tens of MB; `of` does not. @param packed the gzip of `bytes` */
+  /**
+   * Blocks the event loop for large documents; `of` does not.
+   * @param packed the gzip of `bytes`
+   */
   constructor(
     bytes: Buffer,
     packed: Buffer = gzipSync(bytes, { level: 1 }),
@@ -28,18 +31,18 @@ export class GzippedDocument {
     this.#digest = digest;
   }
 
-  /** @param known is returned if it consists of these bytes */
+  /** Compresses without blocking. Returns `known` if that has the same bytes. */
   static async of(bytes: Buffer, known?: GzippedDocument): Promise<GzippedDocument> {
     const digest = await documentSlicer.run(digestOf(bytes));
     if (known !== undefined && known.#digest === digest) return known;
     return new GzippedDocument(
       bytes,
-      await gzipAside(bytes, { level: 1, chunkSize: 262_144 }).then(compact),
+      await gzipAsync(bytes, { level: 1, chunkSize: 262_144 }).then(compact),
       digest,
     );
   }
 
-  /** Whether the document consists of these bytes. */
+  /** Returns true if the document consists of these bytes. */
   isOf(bytes: Buffer): boolean {
     return this.size === bytes.length && this.#digest === finish(digestOf(bytes));
   }
@@ -48,18 +51,18 @@ export class GzippedDocument {
     return this.size === other.size && this.#digest === other.#digest;
   }
 
-  /** Its bytes, decompressed with each call. */
+  /** Returns the original bytes. Every call decompresses again. */
   unpack(): Buffer {
     return gunzipSync(this.packed);
   }
 
-  /** The same, but in another thread. */
+  /** Returns the original bytes, decompressed in the thread pool. */
   unpackAside(): Promise<Buffer> {
-    return unpacked(this.packed, this.size);
+    return decompress(this.packed, this.size);
   }
 }
 
-/** A small result of zlib is a view that keeps its whole chunk in memory. */
+/** Copies a small zlib result, which is a view that would keep its whole chunk in memory. */
 const compact = (bytes: Buffer): Buffer =>
   bytes.buffer.byteLength > bytes.length ? Buffer.from(bytes) : bytes;
 

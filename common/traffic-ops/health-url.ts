@@ -5,10 +5,10 @@ const placeholders = /\$\{hostname\}|\$\{interface_name\}|application=(?:plugin\
 const authority = /^(https?):\/\/(\[[^\]]*\]|[^/?#:]*)(:\d*)?([/?#].*)?$/i;
 
 /**
- * Makes the URL of health polls over one family from the profile's `health.polling.url`: reference 3.1.
- * `${hostname}` becomes the service address. `application=` becomes `application=system`, which selects the
- * system statistics; if that is there already, it stays as it is (D22). The server's port is added if there
- * is none. null: no address in that family.
+ * Builds the health poll URL from the profile's `health.polling.url`, or returns null if the cache has no
+ * address in that family. `${hostname}` becomes the service address. `application=` becomes
+ * `application=system`, which selects the system statistics; it is not added twice (D22). The server's port
+ * is added if the URL has none.
  */
 export function healthUrl(
   template: string,

@@ -1,4 +1,4 @@
-/** A failure that ends sooner is not reported: ms. */
+/** Shorter failures are not reported. */
 const LASTING_MS = 60_000;
 
 /**
@@ -9,12 +9,12 @@ export class LastingProblem {
   #failingSinceMs: number | null = null;
   #reported: { readonly text: string; readonly atMs: number } | null = null;
 
-  /** null: there is none. */
+  /** The reported problem, or null if there is none. */
   get text(): string | null {
     return this.#reported?.text ?? null;
   }
 
-  /** @param problem of the last attempt; null: it succeeded */
+  /** @param problem the error of the last attempt, or null if it succeeded */
   observe(problem: string | null, nowMs: number): void {
     if (problem === null) {
       this.#failingSinceMs = null;
@@ -22,7 +22,7 @@ export class LastingProblem {
       return;
     }
     this.#failingSinceMs ??= nowMs;
-    // Absolute values, because the system clock may be set back.
+    // Use the absolute value, because the system clock may be set back.
     const sinceMs = this.#reported?.atMs ?? this.#failingSinceMs;
     if (Math.abs(nowMs - sinceMs) >= LASTING_MS) this.#reported = { text: problem, atMs: nowMs };
   }

@@ -10,8 +10,8 @@ import type { GzippedDocument } from './gzipped-document.ts';
 import type { MonitorParameters } from './parameters.ts';
 
 /**
- * The monitoring document of Traffic Ops (`cdns/{cdn}/configs/monitoring`), decoded: reference section 2.4 and 2.5.
- * Values are as Traffic Ops gave them; defaults of the contract are applied where a field says so.
+ * The decoded monitoring config (`cdns/{cdn}/configs/monitoring`). Values are as Traffic Ops sent them; the
+ * field comments give the defaults, which are the Go monitor's.
  */
 export interface MonitoringConfig {
   readonly caches: ReadonlyMap<CacheName, CacheServer>;
@@ -19,13 +19,13 @@ export interface MonitoringConfig {
   readonly cachegroups: ReadonlyMap<CachegroupName, Coordinates>;
   readonly profiles: ReadonlyMap<ProfileName, Profile>;
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, DeliveryService>;
-  /** Topology name → the cachegroups that are its nodes. */
+  /** The cachegroups of each topology, keyed by topology name. */
   readonly topologies: ReadonlyMap<string, readonly CachegroupName[]>;
-  /** `config` as it came: numbers, strings and booleans. */
+  /** The `config` object as received: numbers, strings and booleans. */
   readonly parameters: MonitorParameters;
 }
 
-/** Configured status; `invalid` stands for everything else that Traffic Ops may say. */
+/** A server's configured status. Any other value from Traffic Ops becomes `invalid`. */
 export type ServerStatus = 'ONLINE' | 'OFFLINE' | 'REPORTED' | 'ADMIN_DOWN' | 'invalid';
 
 export type CacheType = 'EDGE' | 'MID' | 'invalid';
@@ -33,14 +33,14 @@ export type CacheType = 'EDGE' | 'MID' | 'invalid';
 export interface CacheServer {
   readonly name: CacheName;
   readonly fqdn: string;
-  /** As Traffic Ops spells it; `statusOf` interprets it. */
+  /** The raw value from Traffic Ops. `statusOf` interprets it. */
   readonly status: string;
   readonly cachegroup: CachegroupName;
   readonly profile: ProfileName;
-  /** 0: put no port into the polling URL. */
+  /** Port 0 leaves the port out of the polling URL. */
   readonly port: number;
   readonly httpsPort: number;
-  /** As Traffic Ops spells it, e.g. `EDGE_01`; `cacheTypeOf` interprets it. */
+  /** The raw value from Traffic Ops, such as `EDGE_01`. `cacheTypeOf` interprets it. */
   readonly type: string;
   readonly hashId: string;
   readonly deliveryServices: readonly DeliveryServiceId[];
@@ -50,7 +50,7 @@ export interface CacheServer {
 export interface NetworkInterface {
   readonly name: string;
   readonly monitor: boolean;
-  /** kbps; null: no limit. */
+  /** The limit in kbps, or null if unlimited. */
   readonly maxBandwidth: number | null;
   readonly mtu: number | null;
   readonly addresses: readonly InterfaceAddress[];
@@ -74,7 +74,7 @@ export interface MonitorServer {
   readonly status: string;
 }
 
-/** Degrees. */
+/** A position in degrees. */
 export interface Coordinates {
   readonly latitude: number;
   readonly longitude: number;
@@ -83,7 +83,7 @@ export interface Coordinates {
 export interface Profile {
   readonly name: ProfileName;
   readonly type: string;
-  /** `health.polling.url`, empty: caches of this profile cannot be polled. */
+  /** `health.polling.url`. If empty, caches with this profile cannot be polled. */
   readonly pollingUrl: string;
   /** `health.polling.format` as given; empty means `astats`. */
   readonly pollingFormat: string;
@@ -109,7 +109,7 @@ export interface Threshold {
 export interface DeliveryService {
   readonly xmlId: DeliveryServiceId;
   readonly type: string;
-  /** Empty: not on a topology. */
+  /** Empty if the delivery service has no topology. */
   readonly topology: string;
   readonly hostRegexes: readonly string[];
   readonly totalTpsThreshold: number;
@@ -122,7 +122,7 @@ export interface CrConfig {
   /** The value of `response`, byte for byte. */
   readonly document: GzippedDocument;
   readonly stats: CrConfigStats;
-  /** The caches that routers may send clients to, with their statuses; an empty status: it has none. */
+  /** The status of each cache that routers may use, or an empty string if it has none. */
   readonly caches: ReadonlyMap<CacheName, string>;
 }
 
@@ -144,7 +144,7 @@ export interface Snapshot {
   readonly source: 'traffic-ops' | 'backup';
 }
 
-/** Reference 5.1: names are case-insensitive, `admindown` counts as ADMIN_DOWN. */
+/** Normalizes a status as the Go monitor does: case-insensitive, and `admindown` means ADMIN_DOWN. */
 export function statusOf(status: string): ServerStatus {
   const upper = status.toUpperCase();
   switch (upper) {
@@ -160,7 +160,7 @@ export function statusOf(status: string): ServerStatus {
   }
 }
 
-/** Reference 2.4: the type starts, case-insensitively, with `edge` or `mid`. */
+/** Classifies a server type by its case-insensitive prefix, `edge` or `mid`. */
 export function cacheTypeOf(type: string): CacheType {
   const upper = type.toUpperCase();
   if (upper.startsWith('EDGE')) return 'EDGE';

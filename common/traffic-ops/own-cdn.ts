@@ -3,21 +3,19 @@ import { Fields } from './fields.ts';
 
 export interface OwnCdn {
   readonly cdn: CdnName;
-  /** Server records with this host name; more than one leads to a warning. */
+  /** The number of server records with this host name. More than one causes a warning. */
   readonly matches: number;
 }
 
 /**
- * The CDN of a Traffic Monitor from its server record, the value of `response` of `servers?hostName=…`: the
- * first record that fits. Rule: reference 2.2.
- *
- * @param major API version, which decides the shape of the records
- * @throws FieldError if the answer has another shape; Error if no record fits
+ * Returns the CDN of the first matching record in the response to `servers?hostName=…`.
+ * @param major the API version, which determines the shape of the records
+ * @throws FieldError if the response has another shape, or Error if no record matches
  */
 export function ownCdn(response: unknown, hostName: string, major: 4 | 5): OwnCdn {
   const records = new Fields({ servers: response }, '').objects('servers');
-  const fitting = records.filter((record) => record.string('hostName') === hostName);
-  const names = fitting.flatMap((record) => cdnOf(record, major));
+  const matching = records.filter((record) => record.string('hostName') === hostName);
+  const names = matching.flatMap((record) => cdnOf(record, major));
   const first = names[0];
   if (first === undefined) {
     const what = records.length === 0 ? 'no server record' : 'no server record with a CDN';
@@ -27,7 +25,7 @@ export function ownCdn(response: unknown, hostName: string, major: 4 | 5): OwnCd
 }
 
 function cdnOf(record: Fields, major: 4 | 5): string[] {
-  const fits = major === 5 ? record.integer('cdnID') > -1 : record.strings('profileNames').length > 0;
+  const isUsable = major === 5 ? record.integer('cdnID') > -1 : record.strings('profileNames').length > 0;
   const name = record.string(major === 5 ? 'cdn' : 'cdnName');
-  return fits && name !== '' ? [name] : [];
+  return isUsable && name !== '' ? [name] : [];
 }

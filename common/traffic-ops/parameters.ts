@@ -15,10 +15,10 @@ export const MONITOR_PARAMETERS = [
   'peer.polling.keepalive',
 ] as const;
 
-/** Begins parameters of the monitors' profile that list cachegroups. The name of a group of monitors follows. */
+/** Prefix of the monitor parameters that list cachegroups. A monitor group's name follows. */
 export const CACHEGROUPS_PREFIX = 'distributed_polling.cachegroups.';
 
-/** Begins the name of each threshold. The name of a statistic follows. */
+/** Prefix of threshold parameters. A statistic's name follows. */
 export const THRESHOLD_PREFIX = 'health.threshold.';
 
 /** Parameters of the caches' profiles, config file `rascal.properties`. */
@@ -34,7 +34,7 @@ export type MonitorParameter = (typeof MONITOR_PARAMETERS)[number];
 export type CacheParameter = (typeof CACHE_PARAMETERS)[number];
 export type ParameterValue = number | string | boolean;
 
-/** The parameters of the monitors' profile by name, also those that nothing reads. */
+/** All parameters of the monitors' profile, including unused ones. */
 export interface MonitorParameters extends Iterable<readonly [name: string, value: ParameterValue]> {
   get(name: MonitorParameter): ParameterValue | undefined;
 }

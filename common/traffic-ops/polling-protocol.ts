@@ -1,19 +1,19 @@
 import type { Family } from './service-addresses.ts';
 
 /**
- * Over which IP family caches are polled. With `both`, each is polled over the families that it has, in turn.
- * With `ipv4forboth`, it is polled over IPv4 only, and the result counts for its IPv6 addresses too.
+ * The IP families used for polling. `both` alternates between the families that a cache has. `ipv4forboth`
+ * polls over IPv4 only and applies the result to IPv6 too.
  */
 export type PollingProtocol = 'both' | 'ipv4only' | 'ipv6only' | 'ipv4forboth' | 'ipv6forboth';
 
 interface Rule {
-  /** The family that is polled and decides; null: whichever a cache has. */
+  /** The only family that is polled, or null for all that a cache has. */
   readonly only: Family | null;
-  /** Whether the result over one family counts for the other too. */
+  /** True if the result for one family also applies to the other. */
   readonly tellsOfBoth: boolean;
 }
 
-/** Reference 5.6; the last two are ours, D144. */
+/** The first three are the Go monitor's; the last two are additions (D144). */
 export const POLLING_PROTOCOLS: Readonly<Record<PollingProtocol, Rule>> = {
   both: { only: null, tellsOfBoth: false },
   ipv4only: { only: 'ipv4', tellsOfBoth: false },

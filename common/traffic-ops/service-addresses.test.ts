@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { type ServiceAddresses, serviceAddressesOf } from './service-addresses.ts';
 
-/** An interface with these service addresses. Addresses in parentheses are no service addresses. */
+/** Builds an interface. Addresses in parentheses are not service addresses. */
 const withAddresses = (name: string, ...texts: string[]) => ({
   name,
   monitor: true,
@@ -53,7 +53,7 @@ describe('the service addresses of a cache', () => {
     });
   });
 
-  it('are none without a service address', () => {
+  it('are empty without a service address', () => {
     for (const interfaces of [[], [withAddresses('eth0', '(192.0.2.1)')]]) {
       assert.deepEqual(serviceAddressesOf({ interfaces }), {
         interfaceName: '',
@@ -74,7 +74,7 @@ describe('the service addresses of a cache', () => {
     '1.2.3',
     'fe80::1%eth0',
   ]) {
-    it(`are none at all if one is '${bad}'`, () => {
+    it(`are all discarded if one is '${bad}'`, () => {
       assert.deepEqual(addressesOf('192.0.2.1', bad), {
         interfaceName: 'eth0',
         ipv4: null,
@@ -127,14 +127,14 @@ describe('an address', () => {
     });
   }
 
-  it('has the same family as in Node.js, for any text', () => {
+  it('has the same family as in Node.js, for any text', async () => {
     const piece = fc.constantFrom('0', '1', 'ff', 'DB8', '255', '12345', '192.0.2.1', ':', '::', '.', 'x');
     const pieces = fc.array(piece, { maxLength: 16 }).map((parts) => parts.join(''));
     const groups = fc
       .array(fc.constantFrom('0', 'a1', 'ffff', '', '192.0.2.1'), { minLength: 2, maxLength: 9 })
       .map((parts) => parts.join(':'));
     const any = fc.oneof(fc.ipV4(), fc.ipV6(), groups, pieces);
-    fc.assert(
+    await fc.assert(
       fc.property(any, (text) => {
         assert.equal(familyOf(text), isIP(text));
       }),

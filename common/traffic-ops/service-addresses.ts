@@ -2,22 +2,22 @@ import type { CacheServer } from './monitoring.ts';
 
 export type Family = 'ipv4' | 'ipv6';
 
-/** Where a cache is reached: the service addresses of its service interface. */
+/** The addresses at which a cache is polled: the service addresses of its service interface. */
 export interface ServiceAddresses {
   /** Name of the first interface that has a service address; empty if none has. */
   readonly interfaceName: string;
   /** Canonical dotted form without mask. */
   readonly ipv4: string | null;
-  /** As Traffic Ops spells it, without mask. */
+  /** The address as written in Traffic Ops, without the mask. */
   readonly ipv6: string | null;
-  /** Why there is no address, as a text for people. */
+  /** A human-readable reason if there is no address. */
   readonly problem: string | null;
 }
 
 /**
- * The service addresses of a cache, from the first interface that has any. It reads the addresses in order
- * until it has both an IPv4 and an IPv6 address; a later address of the same kind replaces the earlier one.
- * If one is no IP address, the whole interface is unusable. Reference 3.1.
+ * Returns the service addresses of the first interface that has any. Addresses are read in order until both
+ * an IPv4 and an IPv6 address are found; a later one of the same family replaces the earlier one. An invalid
+ * address makes the whole interface unusable.
  */
 export function serviceAddressesOf(server: Pick<CacheServer, 'interfaces'>): ServiceAddresses {
   const service = server.interfaces.find((each) => each.addresses.some((address) => address.serviceAddress));

@@ -1,12 +1,15 @@
 import { withoutSecrets } from '../secrets.ts';
 
-/** Traffic Ops may send a new cookie with each answer, and documents are decoded after the next one. */
-const MOST_COOKIES = 20;
+/**
+ * Traffic Ops may send a new cookie with each response, and a document may be decoded after later ones
+ * arrive.
+ */
+const MAX_COOKIES = 20;
 
-/** Other cookies, like the number of a server behind a load balancer, are no secrets. */
-const SHORTEST_COOKIE = 8;
+/** Shorter cookies, such as a load balancer's backend number, are not secrets. */
+const MIN_COOKIE_LENGTH = 8;
 
-/** What a session sends to prove who it is. Servers may repeat it. */
+/** The passwords and cookies of a session. They are masked in messages, because servers may echo them. */
 export class SessionSecrets {
   readonly #credentials: readonly string[];
   #cookies: readonly string[] = [];
@@ -18,17 +21,20 @@ export class SessionSecrets {
   /** @param cookies each `name=value`, with or without attributes */
   addCookies(cookies: readonly string[]): void {
     const values = cookies.map((cookie) => /^[^=;]*=([^;]*)/.exec(cookie)?.[1]?.trim() ?? '');
-    const secret = values.filter((value) => value.length >= SHORTEST_COOKIE);
-    this.#cookies = [...new Set([...this.#cookies, ...secret])].slice(-MOST_COOKIES);
+    const secret = values.filter((value) => value.length >= MIN_COOKIE_LENGTH);
+    this.#cookies = [...new Set([...this.#cookies, ...secret])].slice(-MAX_COOKIES);
   }
 
-  /** @param text whole: a part of a secret is not found */
+  /** Masks the secrets. Pass the untruncated string: a partial secret is not found. */
   removeFrom(text: string): string {
     return withoutSecrets(text, [...this.#credentials, ...this.#cookies]);
   }
 }
 
-/** The password in a URL, or the user if it is alone, because it is a token then; and both as they are sent. */
+/**
+ * Returns the password in a URL, or the user if there is no password (it is a token then), and their Basic
+ * auth form.
+ */
 function credentialsIn(url: string): string[] {
   const { username = '', password = '' } = URL.parse(url) ?? {};
   if (username === '' && password === '') return [];

@@ -46,7 +46,7 @@ async function setUp(
   return { trafficOps, session, time };
 }
 
-/** How an action fails. */
+/** Returns the error with which `action` fails. */
 async function failure(action: Promise<unknown>): Promise<TrafficOpsError> {
   try {
     await action;
@@ -88,7 +88,7 @@ test('the address of Traffic Ops is known, even if it closes the connection', as
   assert.equal((await session.get(SNAPSHOT, never)).remoteAddress, trafficOps.address);
 });
 
-test('an expired cookie leads to a new login and a repeat', async (t) => {
+test('an expired cookie causes a new login and a retry', async (t) => {
   const { trafficOps, session } = await setUp(t);
   await session.login(never);
   trafficOps.session = 2;
@@ -145,7 +145,7 @@ test('a refused login has the message of Traffic Ops', async (t) => {
   assert.equal(error.message, `POST ${trafficOps.url}/api/4.1/user/login: status 401: Invalid password.`);
 });
 
-test('what a server repeats is shown without the secrets, even if the message is cut', async (t) => {
+test('secrets that a server echoes are masked, even if the message is truncated', async (t) => {
   const { trafficOps, session } = await setUp(t, { urlPassword: 'p%2Fw-of-the-url' });
   for (let length = 180; length <= 205; length++) {
     const before = 'x'.repeat(length);
@@ -164,7 +164,7 @@ test('what a server repeats is shown without the secrets, even if the message is
   );
 });
 
-test('a page that answers the login is not quoted: it may have the key of a session, or the password', async (t) => {
+test('a login response is not quoted, because it may contain a session key or the password', async (t) => {
   const { trafficOps, session } = await setUp(t);
   trafficOps.faults = { login: { status: 200, body: '{"token":"abc"}' } };
   assert.match(
@@ -175,7 +175,7 @@ test('a page that answers the login is not quoted: it may have the key of a sess
   assert.match((await failure(session.login(never))).message, /status 502$/);
 });
 
-test('a success status without the success alert is no login', async (t) => {
+test('a success status without the success alert is a failed login', async (t) => {
   const { trafficOps, session } = await setUp(t);
   trafficOps.faults = { login: { status: 200, body: '{"alerts":[{"level":"warning","text":"Hm."}]}' } };
   assert.match(
@@ -292,7 +292,7 @@ test('a compressed answer is decompressed', async (t) => {
   assert.equal((await session.get(SNAPSHOT, never)).document.unpack().toString(), trafficOps.snapshot);
 });
 
-test('a kept connection that the server has closed causes no failure', async (t) => {
+test('a keep-alive connection that the server has closed causes no failure', async (t) => {
   const { trafficOps, session } = await setUp(t);
   await session.login(never);
   for (let round = 0; round < 5; round++) {

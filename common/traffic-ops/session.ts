@@ -1,7 +1,7 @@
 import { CookieJar } from 'tough-cookie';
 import { messageOf } from '../message-of.ts';
 import { withoutCredentials } from '../secrets.ts';
-import { alertsOf, saidBy } from './alerts.ts';
+import { alertsOf, quoteResponse } from './alerts.ts';
 import { documentSlicer } from './answer-body.ts';
 import { TrafficOpsError } from './errors.ts';
 import { type Answer, HttpExchange, type Request } from './exchange.ts';
@@ -17,34 +17,34 @@ export interface Connection {
   readonly password: string;
   /** Do not verify the certificate. */
   readonly insecure: boolean;
-  /** PEM of the authorities to trust; undefined: those of the process. */
+  /** PEM of the authorities to trust, or undefined for the process defaults. */
   readonly ca?: string | undefined;
 }
 
 export interface SessionOptions {
   readonly connection: Connection;
-  /** Versions of one API major, the highest first. */
+  /** The minor versions of one API major version, highest first. */
   readonly versions: readonly [string, ...string[]];
   readonly userAgent: string;
-  /** For each exchange as a whole. */
+  /** The timeout of each request as a whole. */
   readonly timeoutMs: number;
-  /** Of an answer; undefined: the default. */
+  /** The response size limit, or undefined for the default. */
   readonly maxBytes?: number | undefined;
   readonly now: () => number;
 }
 
-/** The value of `response` of an answer. */
+/** The `response` field of a Traffic Ops response. */
 export interface ResponseValue {
   /** The same object as last time if the content has not changed. */
   readonly document: GzippedDocument;
   readonly remoteAddress: string;
 }
 
-/** The last complete answer for a path. */
-interface Known {
-  /** undefined: conditional requests are not possible. */
+/** The last complete response for a path. */
+interface CachedResponse {
+  /** Undefined if conditional requests are not possible. */
   readonly validators: Validators | undefined;
-  /** Of the whole body, as it was sent. */
+  /** The checksum of the whole body as received. */
   readonly checksum: string;
   readonly document: GzippedDocument;
 }
@@ -53,15 +53,15 @@ const LOGGED_IN = 'Successfully logged in.';
 const LACKS_PERMISSION = 'the user lacks a permission: add it to the role of this user in Traffic Ops';
 const RETRY_HIGHEST_VERSION_MS = 60_000;
 
-/** One major version of the Traffic Ops API with its own cookies; rules: reference 2.1. */
+/** A session with one major version of the Traffic Ops API, with its own cookies. */
 export class TrafficOpsSession {
   readonly #options: SessionOptions;
   readonly #base: string;
   readonly #http: HttpExchange;
   readonly #cookies = new CookieJar();
   readonly #secrets: SessionSecrets;
-  /** By path. */
-  readonly #known = new Map<string, Known>();
+  /** Keyed by path. */
+  readonly #known = new Map<string, CachedResponse>();
   #version: string;
   #steppedDownAt = 0;
   #isLoggedIn = false;
@@ -83,12 +83,12 @@ export class TrafficOpsSession {
     this.#http.close();
   }
 
-  /** Whether a login has succeeded; the session may have expired since. */
+  /** True after a successful login. The session may have expired since. */
   get isLoggedIn(): boolean {
     return this.#isLoggedIn;
   }
 
-  /** Never logs in again by itself, because the credentials have been replaced. */
+  /** Disables automatic logins, because the credentials have been replaced. */
   retire(): void {
     this.#mayLogIn = false;
   }
@@ -107,14 +107,15 @@ export class TrafficOpsSession {
     }
     const kind = answer.status === 501 ? 'status' : 'login';
     const isPage = answer.header('content-type')?.startsWith('text/html') === true;
-    const reason = isPage ? `no "${LOGGED_IN}", but a page, perhaps of a proxy` : `no "${LOGGED_IN}"`;
+    const reason = isPage
+      ? `no "${LOGGED_IN}"; got an HTML page, possibly from a proxy`
+      : `no "${LOGGED_IN}"`;
     throw this.#failed('POST', url, answer, kind, answer.status < 300 ? reason : '');
   }
 
   /**
-   * The value of `response` of `GET api/{version}/{path}`. Logs in once if the session has expired (status 401).
-   * A 403 means that the user lacks a permission, which a login does not change.
-   *
+   * Returns the `response` field of `GET api/{version}/{path}`. Logs in once if the session has expired
+   * (401), but not after a 403: that is a missing permission.
    * @throws TrafficOpsError
    */
   async get(path: string, signal: AbortSignal): Promise<ResponseValue> {
@@ -140,22 +141,22 @@ export class TrafficOpsSession {
     path: string,
     url: string,
     answer: Answer,
-    known: Known | undefined,
+    known: CachedResponse | undefined,
   ): Promise<ResponseValue> {
     const { checksum } = answer;
-    // Most answers have not changed, and are not even uncompressed.
+    // Most responses are unchanged and are not even decompressed.
     const document =
       known?.checksum === checksum ? known.document : await this.#documentOf(url, answer, known?.document);
     this.#known.set(path, { validators: validatorsOf(answer), checksum, document });
     return { document, remoteAddress: answer.remoteAddress };
   }
 
-  /** A text of the server, for messages. @param text whole: a part of a secret is not found */
+  /** Masks secrets in a string from the server. Pass it untruncated: a partial secret is not found. */
   withoutSecrets(text: string): string {
     return this.#secrets.removeFrom(text);
   }
 
-  /** Steps to the next lower minor version on 501, and tries the highest again after a minute. */
+  /** Falls back to the next lower minor version on 501, and retries the highest after a minute. */
   async #sendVersioned(
     method: 'GET' | 'POST',
     path: string,
@@ -185,8 +186,7 @@ export class TrafficOpsSession {
       const shown = JSON.stringify(withoutCredentials(base));
       throw new TrafficOpsError('config', `the url of Traffic Ops is not an http or https URL: ${shown}`);
     }
-    // A host name may end in a dot, which avoids the search in other domains. The cookie jar cannot handle
-    // that.
+    // A host name may end in a dot to skip the DNS search domains. The cookie jar cannot handle that.
     const site = url.replace(/^(https?:\/\/[^/]*?)\.(?=[:/]|$)/i, '$1');
     const cookie = await this.#cookies.getCookieString(site);
     const headers = {
@@ -220,7 +220,7 @@ export class TrafficOpsSession {
     return GzippedDocument.of(bytes, known);
   }
 
-  /** What the server says is part of the message, without the secrets that it may repeat. */
+  /** Builds an error that quotes the server's message, with secrets masked. */
   #failed(
     method: 'GET' | 'POST',
     url: string,
@@ -232,13 +232,13 @@ export class TrafficOpsSession {
     const target = location === undefined ? '' : this.withoutSecrets(withoutQuery(location));
     const why = [reason, target && `redirects to ${target}, which is not followed`].filter(Boolean);
     const extra = why.map((text) => ` (${text})`).join('');
-    // A page may repeat the password in any form, or contain the key of a new session.
-    const isPageQuoted = method === 'GET';
-    const said = saidBy(answer.body, isPageQuoted, (text) => this.withoutSecrets(text));
-    const message = `${method} ${withoutCredentials(url)}: status ${answer.status}${extra}${said}`;
+    // Never quote a login response: it may echo the password in any form, or contain a new session key.
+    const mayQuoteBody = method === 'GET';
+    const quoted = quoteResponse(answer.body, mayQuoteBody, (text) => this.withoutSecrets(text));
+    const message = `${method} ${withoutCredentials(url)}: status ${answer.status}${extra}${quoted}`;
     return new TrafficOpsError(kind, message, answer);
   }
 }
 
-/** The query of a redirect may contain the request, or keys of a login page. */
+/** Strips the query of a redirect, which may contain the request or the keys of a login page. */
 const withoutQuery = (url: string): string => withoutCredentials(url).replace(/[?#].*$/s, '');

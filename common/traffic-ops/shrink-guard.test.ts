@@ -12,13 +12,13 @@ interface Changes {
   readonly status?: string;
   readonly addresses?: readonly string[];
   readonly profile?: Partial<Profile> | null;
-  /** How many of the caches routers may use; default: all. */
+  /** The number of caches in the CDN snapshot. Defaults to all. */
   readonly forRouters?: number;
   /** Status in the CDN snapshot. */
   readonly statusForRouters?: string;
 }
 
-/** The part of a snapshot that the guard needs: caches from one number to another. */
+/** Builds a snapshot with the caches numbered `from` up to, but not including, `to`. */
 function caches(from: number, to: number, changes: Changes = {}): GuardedSnapshot {
   const { status = 'REPORTED', addresses = ['192.0.2.1/24'], statusForRouters = '' } = changes;
   const all = new Map<CacheName, CacheServer>();
@@ -46,7 +46,7 @@ function caches(from: number, to: number, changes: Changes = {}): GuardedSnapsho
   };
 }
 
-/** One snapshot with the caches of several. */
+/** Merges the caches of several snapshots. */
 const together = (...parts: readonly GuardedSnapshot[]): GuardedSnapshot => ({
   monitoring: {
     caches: new Map(parts.flatMap(({ monitoring }) => [...monitoring.caches])),
@@ -55,13 +55,13 @@ const together = (...parts: readonly GuardedSnapshot[]): GuardedSnapshot => ({
   crConfig: { caches: new Map(parts.flatMap(({ crConfig }) => [...crConfig.caches])) },
 });
 
-const mute: Changes = { profile: { pollingUrl: '' } };
+const noUrl: Changes = { profile: { pollingUrl: '' } };
 const off: Changes = { status: 'ADMIN_DOWN' };
 
 describe('a snapshot is compared with the one in force', () => {
   const rows: readonly [what: string, before: GuardedSnapshot, after: GuardedSnapshot, isHeld: boolean][] = [
     ['half of the caches are gone', caches(0, 100), caches(0, 50), true],
-    ['routers no longer know half of them', caches(0, 100), caches(0, 100, { forRouters: 50 }), true],
+    ['half are missing from the CDN snapshot', caches(0, 100), caches(0, 100, { forRouters: 50 }), true],
     [
       'routers know half of them, as before',
       caches(0, 100, { forRouters: 50 }),
@@ -75,10 +75,10 @@ describe('a snapshot is compared with the one in force', () => {
     ['there are more', caches(0, 100), caches(0, 200), false],
     ['their statuses are gone', caches(0, 100), caches(0, 100, { status: '' }), true],
 
-    ['the polling URL is gone', caches(0, 4), caches(0, 4, mute), true],
+    ['the polling URL is gone', caches(0, 4), caches(0, 4, noUrl), true],
     ['the profile is gone', caches(0, 4), caches(0, 4, { profile: null }), true],
     ['the format is unknown', caches(0, 4), caches(0, 4, { profile: { pollingFormat: 'astat' } }), true],
-    ['the URL is none', caches(0, 4), caches(0, 4, { profile: { pollingUrl: '${hostname}/' } }), true],
+    ['the URL is invalid', caches(0, 4), caches(0, 4, { profile: { pollingUrl: '${hostname}/' } }), true],
     ['the addresses are gone', caches(0, 4), caches(0, 4, { addresses: [] }), true],
     [
       'the addresses of one in four are gone',
@@ -99,7 +99,7 @@ describe('a snapshot is compared with the one in force', () => {
       false,
     ],
     ['the addresses of the only one are gone', caches(0, 1), caches(0, 1, { addresses: [] }), true],
-    ['the URL was missing before', caches(0, 100, mute), caches(0, 100, mute), false],
+    ['the URL was missing before', caches(0, 100, noUrl), caches(0, 100, noUrl), false],
     [
       'the URL is gone, but nobody needs it',
       caches(0, 100),
@@ -109,15 +109,15 @@ describe('a snapshot is compared with the one in force', () => {
 
     ['all are switched off', caches(0, 100), caches(0, 100, off), false],
     ['all are switched on', caches(0, 100, off), caches(0, 100), false],
-    ['all are ONLINE and have no URL', caches(0, 100), caches(0, 100, { ...mute, status: 'ONLINE' }), false],
+    ['all are ONLINE and have no URL', caches(0, 100), caches(0, 100, { ...noUrl, status: 'ONLINE' }), false],
     [
       'caches without URL that were ONLINE are polled now',
-      caches(0, 100, { ...mute, status: 'ONLINE' }),
-      caches(0, 100, mute),
+      caches(0, 100, { ...noUrl, status: 'ONLINE' }),
+      caches(0, 100, noUrl),
       false,
     ],
     [
-      'half are OFFLINE, and only routers are told',
+      'half are OFFLINE, and only the CDN snapshot has that status',
       caches(0, 100),
       {
         monitoring: caches(0, 50).monitoring,
@@ -128,11 +128,11 @@ describe('a snapshot is compared with the one in force', () => {
     [
       'the polling URL is gone, and all are switched off',
       caches(0, 4),
-      caches(0, 4, { ...mute, ...off }),
+      caches(0, 4, { ...noUrl, ...off }),
       true,
     ],
     [
-      'those that have long been switched off cannot be polled any more',
+      'those that have long been switched off become unpollable',
       together(caches(0, 2), caches(2, 3, { ...off, statusForRouters: 'ADMIN_DOWN' })),
       together(caches(0, 2), caches(2, 3, { ...off, addresses: [] })),
       false,
@@ -174,25 +174,25 @@ test('caches that have lost the only address family that is polled cannot be pol
   );
 });
 
-test('while monitors could not poll the caches, it is held back for any time', () => {
+test('while monitors could not poll the caches, it is held back indefinitely', () => {
   const guard = new ShrinkGuard();
-  const ask = (nowMs: number, changes: Changes) =>
+  const check = (nowMs: number, changes: Changes) =>
     guard.problem(caches(0, 4), caches(0, 4, changes), { ...conditions, nowMs });
   for (let nowMs = 0; nowMs < 10 * conditions.holdMs; nowMs += conditions.intervalMs)
-    assert.match(ask(nowMs, mute) ?? '', /held back until Traffic Ops is corrected; .* must be ONLINE/);
-  assert.equal(ask(10 * conditions.holdMs, { ...mute, status: 'ONLINE' }), undefined);
+    assert.match(check(nowMs, noUrl) ?? '', /held back until Traffic Ops is corrected; .* must be ONLINE/);
+  assert.equal(check(10 * conditions.holdMs, { ...noUrl, status: 'ONLINE' }), undefined);
 });
 
 test('the time in which caches could not be polled does not count when they are missing', () => {
   const guard = new ShrinkGuard();
-  const ask = (nowMs: number, after: GuardedSnapshot) =>
+  const check = (nowMs: number, after: GuardedSnapshot) =>
     guard.problem(caches(0, 100), after, { ...conditions, nowMs });
   const { holdMs, intervalMs } = conditions;
   let nowMs = 0;
-  for (; nowMs < 2 * holdMs; nowMs += intervalMs) ask(nowMs, caches(0, 100, mute));
+  for (; nowMs < 2 * holdMs; nowMs += intervalMs) check(nowMs, caches(0, 100, noUrl));
   for (; nowMs < 3 * holdMs - intervalMs; nowMs += intervalMs)
-    assert.match(ask(nowMs, caches(0, 50)) ?? '', /lacks 50 of the 100 caches/);
-  assert.equal(ask(nowMs, caches(0, 50)), undefined);
+    assert.match(check(nowMs, caches(0, 50)) ?? '', /lacks 50 of the 100 caches/);
+  assert.equal(check(nowMs, caches(0, 50)), undefined);
 });
 
 test('the first snapshot is always accepted', () => {
@@ -201,40 +201,40 @@ test('the first snapshot is always accepted', () => {
 
 test('with a hold time of 0, all are accepted at once', () => {
   const never = { ...conditions, holdMs: 0 };
-  for (const after of [caches(0, 1), caches(0, 100, mute)])
+  for (const after of [caches(0, 1), caches(0, 100, noUrl)])
     assert.equal(new ShrinkGuard().problem(caches(0, 100), after, never), undefined);
 });
 
-/** Asks a guard of 100 caches about a snapshot that has the first `to` of them. */
+/** Returns a guard for 100 caches, and a function that checks a snapshot with the first `to` of them. */
 function guarded() {
   const guard = new ShrinkGuard();
-  const ask = (nowMs: number, to = 50) =>
+  const check = (nowMs: number, to = 50) =>
     guard.problem(caches(0, 100), caches(0, to), { ...conditions, nowMs });
-  return { guard, ask };
+  return { guard, check };
 }
 
 test('it is accepted when Traffic Ops has repeated it for long enough', () => {
-  const { guard, ask } = guarded();
+  const { guard, check } = guarded();
   for (let nowMs = 1000; nowMs < 61_000; nowMs += conditions.intervalMs)
-    assert.match(ask(nowMs) ?? '', /lacks 50 of the 100 caches .* until 1970-01-01T00:01:01\.000Z/);
+    assert.match(check(nowMs) ?? '', /lacks 50 of the 100 caches .* until 1970-01-01T00:01:01\.000Z/);
   assert.equal(guard.lost, 50);
-  assert.equal(ask(61_000), undefined);
+  assert.equal(check(61_000), undefined);
   assert.equal(guard.lost, 0);
 });
 
-test('after one good answer the time starts again', () => {
-  const { guard, ask } = guarded();
-  for (let nowMs = 0; nowMs < 50_000; nowMs += conditions.intervalMs) ask(nowMs);
-  assert.equal(ask(50_000, 100), undefined);
+test('one good response restarts the timer', () => {
+  const { guard, check } = guarded();
+  for (let nowMs = 0; nowMs < 50_000; nowMs += conditions.intervalMs) check(nowMs);
+  assert.equal(check(50_000, 100), undefined);
   assert.equal(guard.lost, 0);
-  assert.notEqual(ask(60_000), undefined);
+  assert.notEqual(check(60_000), undefined);
 });
 
 test('a time without answers, or a step of the clock, counts only as much as a slow answer', () => {
-  const { ask } = guarded();
-  ask(0);
-  assert.match(ask(600_000) ?? '', /until 1970-01-01T00:10:30\.000Z/);
-  assert.match(ask(300_000) ?? '', /until 1970-01-01T00:05:30\.000Z/);
-  for (const nowMs of [310_000, 320_000]) assert.notEqual(ask(nowMs), undefined);
-  assert.equal(ask(330_000), undefined);
+  const { check } = guarded();
+  check(0);
+  assert.match(check(600_000) ?? '', /until 1970-01-01T00:10:30\.000Z/);
+  assert.match(check(300_000) ?? '', /until 1970-01-01T00:05:30\.000Z/);
+  for (const nowMs of [310_000, 320_000]) assert.notEqual(check(nowMs), undefined);
+  assert.equal(check(330_000), undefined);
 });

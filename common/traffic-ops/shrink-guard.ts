@@ -6,31 +6,33 @@ import type { PollingProtocol } from './polling-protocol.ts';
 import { newStatusOf } from './status-changes.ts';
 
 /**
- * If fewer caches than this disappear, nothing is held back: in small CDNs that is a large share, but normal.
- * This limit does not apply to caches that can no longer be polled, which is a mistake in a CDN of any size.
+ * Losing fewer caches than this never holds a snapshot back: in a small CDN that is a large share, but
+ * normal. It does not apply to caches that become unpollable, which is a mistake in a CDN of any size.
  */
-const FEW_CACHES = 10;
+const MIN_LOST_CACHES = 10;
 
 /** If more than this share of the caches is lost at once, it is probably a mistake. */
-const MOST_SHARE = 0.25;
+const MAX_LOST_SHARE = 0.25;
 
 /** Default time to hold back a snapshot that has lost many caches, in ms. */
 export const SHRINK_HOLD_MS = 300_000;
 
-/** Backup files that were in force this recently are compared with the first snapshot after a start: ms. */
+/**
+ * After a start, the first snapshot is compared with the backup files if they were in force this recently.
+ */
 export const RECENT_MS = 3_600_000;
 
-/** Longest normal time between two answers in ms, unless Traffic Ops is polled less often. */
-const SLOW_ANSWER_MS = 30_000;
+/** The longest normal gap between two responses, unless Traffic Ops is polled less often. */
+const SLOW_RESPONSE_MS = 30_000;
 
-/** What the guard needs of a snapshot. Monitors use one document, routers the other. */
+/** The parts of a snapshot that the guard needs. Monitors use one document, routers the other. */
 export interface GuardedSnapshot {
   readonly crConfig: Pick<CrConfig, 'caches'>;
   readonly monitoring: Pick<MonitoringConfig, 'caches' | 'profiles'>;
 }
 
 export interface GuardConditions {
-  /** How long the caches have to be missing; 0: nothing is held back. */
+  /** The time for which caches must stay missing. 0 disables the guard. */
   readonly holdMs: number;
   /** Time between polls of Traffic Ops. */
   readonly intervalMs: number;
@@ -39,28 +41,29 @@ export interface GuardConditions {
 }
 
 /**
- * Holds back a snapshot that has lost many caches at once, because routers would drop healthy caches.
+ * Holds back a snapshot that loses many caches at once, because routers would drop healthy caches.
  *
- * - Caches are missing: held back until Traffic Ops has repeated it for a while. It may come from a
- *   half-restored database, but also be intended. Then waiting does no harm: monitors see that they are down.
- * - Monitors could no longer poll them: held back until Traffic Ops is corrected, because that is never
- *   intended. Caches that should not be polled are ONLINE or OFFLINE.
+ * If caches are missing, it waits until Traffic Ops has repeated the snapshot for a while. The cause may be a
+ * half-restored database. If the removal is intended, waiting does no harm: monitors see that the caches are
+ * down.
+ *
+ * If caches become unpollable, it waits until Traffic Ops is corrected. That is never intended: caches that
+ * should not be polled are ONLINE or OFFLINE.
  */
 export class ShrinkGuard {
-  /** For how long Traffic Ops has left out the caches, and when it last did; null: it does not. */
-  #said: { readonly forMs: number; readonly lastMs: number } | null = null;
+  /** The time for which Traffic Ops has omitted the caches and when it last did, or null if it does not. */
+  #missing: { readonly forMs: number; readonly lastMs: number } | null = null;
   #lost = 0;
 
-  /** How many caches are lost in the snapshot that is held back; 0: none is held back. */
+  /** The number of caches lost in the held-back snapshot, or 0 if none is held back. */
   get lost(): number {
     return this.#lost;
   }
 
   /**
-   * Checks the present snapshot of Traffic Ops. While Traffic Ops does not answer, its database may still be
-   * under repair, so a longer gap between two answers counts only as much as a slow answer takes.
-   *
-   * @returns why the snapshot must not come into force yet; undefined: it may
+   * Checks the latest snapshot from Traffic Ops. A long gap between responses counts only as one slow
+   * response, because the database may still be under repair during an outage.
+   * @returns the reason to hold the snapshot back, or undefined to accept it
    */
   problem(
     inForce: GuardedSnapshot | undefined,
@@ -75,35 +78,32 @@ export class ShrinkGuard {
     fresh: GuardedSnapshot,
     { holdMs, intervalMs, nowMs, pollingProtocol }: GuardConditions,
   ): Work<string | undefined> {
-    if (inForce === undefined || isSame(inForce, fresh)) return this.#letPass();
+    if (inForce === undefined || isSame(inForce, fresh)) return this.#accept();
     const losses = yield* lossesOf(inForce, fresh, pollingProtocol);
     const lost = losses.missing.length + losses.unpollable.length;
     const isBroken = stopsPolls(losses);
-    const isShrunk = lost >= FEW_CACHES && lost > MOST_SHARE * losses.total;
-    if (holdMs === 0 || !(isBroken || isShrunk)) return this.#letPass();
-    const { forMs, lastMs } = this.#said ?? { forMs: 0, lastMs: nowMs };
-    const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_ANSWER_MS));
-    // If caches are missing after this, that is new.
-    this.#said = { forMs: isBroken ? 0 : forMs + countedMs, lastMs: nowMs };
-    const leftMs = holdMs - this.#said.forMs;
-    if (leftMs <= 0) return this.#letPass();
+    const isShrunk = lost >= MIN_LOST_CACHES && lost > MAX_LOST_SHARE * losses.total;
+    if (holdMs === 0 || !(isBroken || isShrunk)) return this.#accept();
+    const { forMs, lastMs } = this.#missing ?? { forMs: 0, lastMs: nowMs };
+    const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_RESPONSE_MS));
+    // Time spent with unpollable caches does not count towards the hold for missing ones.
+    this.#missing = { forMs: isBroken ? 0 : forMs + countedMs, lastMs: nowMs };
+    const leftMs = holdMs - this.#missing.forMs;
+    if (leftMs <= 0) return this.#accept();
     this.#lost = lost;
     const end = isBroken
       ? 'until Traffic Ops is corrected; caches that monitors should not poll must be ONLINE or OFFLINE'
       : `until ${new Date(nowMs + leftMs).toISOString()}, or until Traffic Ops has them again`;
-    return `${described(losses)}: held back ${end}; changed statuses of caches apply at once; to use the whole snapshot at once, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
+    return `${describeLosses(losses)}: held back ${end}; changed statuses of caches apply at once; to use the whole snapshot at once, set snapshot_shrink_hold_ms to 0 (chart: trafficOps.shrinkHoldSeconds, but a change replaces every monitor)`;
   }
 
-  /**
-   * Call this when the present snapshot is refused for another reason. The time that caches were lost still
-   * counts.
-   */
-  passOver(): void {
+  /** Call when the latest snapshot is rejected for another reason. The hold timer keeps its value. */
+  clearLost(): void {
     this.#lost = 0;
   }
 
-  #letPass(): undefined {
-    this.#said = null;
+  #accept(): undefined {
+    this.#missing = null;
     this.#lost = 0;
   }
 }
@@ -112,19 +112,19 @@ const isSame = (one: GuardedSnapshot, other: GuardedSnapshot): boolean =>
   one.crConfig === other.crConfig && one.monitoring === other.monitoring;
 
 interface Losses {
-  /** How many caches could be lost. */
+  /** The number of caches that could be lost. */
   readonly total: number;
-  /** How many of them monitors poll. */
+  /** The number of those that monitors poll. */
   readonly polled: number;
-  /** Those that one of the new documents lacks. */
+  /** Caches missing from one of the new documents. */
   readonly missing: readonly CacheName[];
-  /** Those that monitors could no longer poll, and why. Monitors report such caches as down. */
+  /** Caches that would become unpollable, with the reason. Monitors report such caches as down. */
   readonly unpollable: readonly (readonly [CacheName, string])[];
 }
 
 /**
- * Why a snapshot must not replace another one, however long Traffic Ops repeats it; undefined: it may. Used for
- * copies of snapshots, because a `ShrinkGuard` only sees those that Traffic Ops sends.
+ * Returns the reason why a snapshot must never replace another, or undefined if it may. Used for stored
+ * copies, because a `ShrinkGuard` only sees what Traffic Ops sends.
  */
 export function lostPolls(
   inForce: GuardedSnapshot,
@@ -132,17 +132,17 @@ export function lostPolls(
   protocol: PollingProtocol,
 ): string | undefined {
   const losses = finish(lossesOf(inForce, fresh, protocol));
-  return stopsPolls(losses) ? described(losses) : undefined;
+  return stopsPolls(losses) ? describeLosses(losses) : undefined;
 }
 
-/** A single cache of several is no reason to hold back everything else. */
+/** One unpollable cache among several is no reason to hold back everything else. */
 const stopsPolls = ({ unpollable, polled }: Losses): boolean =>
-  unpollable.length > MOST_SHARE * polled && (unpollable.length > 1 || polled === 1);
+  unpollable.length > MAX_LOST_SHARE * polled && (unpollable.length > 1 || polled === 1);
 
 /**
- * A cache that an operator has switched off is not lost. But it counts if it was switched off only while the
- * snapshot was held back: otherwise, this would bring a broken snapshot into force. The CDN snapshot in force
- * still has the status from before.
+ * A cache that an operator has switched off is not lost, unless that happened while the snapshot was held
+ * back: otherwise switching caches off would let a broken snapshot through. The CDN snapshot in force still
+ * has the earlier status.
  */
 function* lossesOf(
   inForce: GuardedSnapshot,
@@ -175,7 +175,7 @@ function* lossesOf(
   return { total, polled, missing, unpollable };
 }
 
-function described({ total, polled, missing, unpollable }: Losses): string {
+function describeLosses({ total, polled, missing, unpollable }: Losses): string {
   const texts: string[] = [];
   if (missing.length > 0) {
     const some = `${missing.slice(0, 3).join(', ')}${missing.length > 3 ? ', …' : ''}`;

@@ -27,7 +27,7 @@ test('at least one entry is kept', () => {
   }
 });
 
-test('the newest entries survive another size', () => {
+test('the newest entries survive a resize', () => {
   const history = new SnapshotHistory(5);
   for (const date of [1, 2, 3]) history.add(entry(date));
   history.resize(2);

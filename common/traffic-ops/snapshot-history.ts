@@ -1,8 +1,8 @@
 import type { CrConfigStats } from './monitoring.ts';
 
-/** One fetch of the CDN snapshot, as `/api/crconfig-history` shows it (reference 9.15). */
+/** One fetch of the CDN snapshot, as shown by `/api/crconfig-history`. */
 export interface SnapshotHistoryEntry {
-  /** null: accepted. A text, where the Go Traffic Monitor has `{}` (reference D15). */
+  /** The error message, or null if accepted. The Go monitor shows `{}` instead of a message (D15). */
   readonly error: string | null;
   /** `ip:port` of Traffic Ops, `127.0.0.1` if our own copy was used, empty when unknown. */
   readonly request_address: string;
@@ -16,14 +16,14 @@ export class SnapshotHistory {
   #size: number;
   #entries: SnapshotHistoryEntry[] = [];
 
-  /** @param size entries to keep, at least 1 (reference D6) */
+  /** @param size the number of entries to keep, at least 1 (D6) */
   constructor(size: number) {
     this.#size = atLeastOne(size);
   }
 
   /**
-   * Adds a fetch. It is left out if address, date and CDN equal those of the newest entry (reference 2.6) and
-   * both were accepted or both refused: a snapshot that was held back may be accepted later.
+   * Adds a fetch, unless the newest entry has the same address, date, CDN and outcome. The outcome matters
+   * because a held-back snapshot may be accepted later.
    */
   add(entry: SnapshotHistoryEntry): void {
     const newest = this.#entries.at(-1);
@@ -36,19 +36,19 @@ export class SnapshotHistory {
       return;
     }
     this.#entries.push(entry);
-    this.#forget();
+    this.#trim();
   }
 
   resize(size: number): void {
     this.#size = atLeastOne(size);
-    this.#forget();
+    this.#trim();
   }
 
   entries(): readonly SnapshotHistoryEntry[] {
     return [...this.#entries];
   }
 
-  #forget(): void {
+  #trim(): void {
     if (this.#entries.length > this.#size) this.#entries = this.#entries.slice(-this.#size);
   }
 }

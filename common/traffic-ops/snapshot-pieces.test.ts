@@ -9,7 +9,7 @@ const cases: readonly [what: string, names: readonly string[], found: readonly s
     ['a.gz.10', 'a.gz.2', 'b.gz.0', 'a.gz.0'],
     ['a.gz.0', 'a.gz.2', 'a.gz.10'],
   ],
-  ['nothing of it', ['b.gz', 'a.gz.tmp', '..data'], []],
+  ['a missing document', ['b.gz', 'a.gz.tmp', '..data'], []],
 ];
 
 for (const [what, names, found] of cases) {

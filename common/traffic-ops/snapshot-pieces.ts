@@ -1,9 +1,7 @@
 /**
- * A document may be stored whole or, where the size of objects is limited, in pieces: `NAME`, or `NAME.0`,
- * `NAME.1`, …
+ * Returns the files of a document in order, or none if it is missing. A document is stored whole as `NAME`
+ * or, where object size is limited, in pieces as `NAME.0`, `NAME.1`, …
  */
-
-/** The names of the document or its pieces among `names`, in order; empty: it is not there. */
 export function pieceNames(names: Iterable<string>, document: string): string[] {
   const pieces: { readonly name: string; readonly number: number }[] = [];
   for (const name of names) {

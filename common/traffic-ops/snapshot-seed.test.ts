@@ -24,7 +24,7 @@ async function setUp(t: TestContext) {
   return { root, paths, files: new BackupFiles(paths), seed };
 }
 
-describe('a packed snapshot beside the settings', () => {
+describe('a snapshot seed', () => {
   test('becomes the backup files if there are none', async (t) => {
     const { root, paths, files, seed } = await setUp(t);
     await seed({ crConfig: crConfigText(100), monitoring });
@@ -46,7 +46,7 @@ describe('a packed snapshot beside the settings', () => {
     [100, 'not needed'],
     [101, 'not needed'],
   ] as const) {
-    test(`of date 100 is ${outcome} where the backup files are of ${backupDate}`, async (t) => {
+    test(`of date 100 is ${outcome} if the backup files have date ${backupDate}`, async (t) => {
       const { root, files, seed } = await setUp(t);
       await files.save({
         crConfig: new GzippedDocument(Buffer.from(crConfigText(backupDate))),
@@ -61,13 +61,13 @@ describe('a packed snapshot beside the settings', () => {
   test('may be in pieces', async (t) => {
     const { root, files } = await setUp(t);
     await writeFile(path.join(root, `${SEED_FILES.monitoring}.0`), gzipSync(monitoring));
-    const packed = gzipSync(crConfigText(100));
-    await writeFile(path.join(root, `${SEED_FILES.crConfig}.1`), packed.subarray(20));
-    await writeFile(path.join(root, `${SEED_FILES.crConfig}.0`), packed.subarray(0, 20));
+    const gzipped = gzipSync(crConfigText(100));
+    await writeFile(path.join(root, `${SEED_FILES.crConfig}.1`), gzipped.subarray(20));
+    await writeFile(path.join(root, `${SEED_FILES.crConfig}.0`), gzipped.subarray(0, 20));
     assert.deepEqual(await seedBackupFiles(root, files), { kind: 'used', date: 100 });
   });
 
-  test('in pieces of which one is missing or old is refused', async (t) => {
+  test('is rejected if a piece is missing or old', async (t) => {
     const { root, files } = await setUp(t);
     await writeFile(path.join(root, `${SEED_FILES.monitoring}.0`), gzipSync(monitoring));
     const [old, fresh] = [gzipSync(crConfigText(100)), gzipSync(crConfigText(200))];
@@ -86,7 +86,11 @@ describe('a packed snapshot beside the settings', () => {
     documents: Parameters<Awaited<ReturnType<typeof setUp>>['seed']>[0],
     message: RegExp,
   ][] = [
-    ['has half of it only', { monitoring }, /crconfig\.json\.gz is missing, but the other document is there/],
+    [
+      'has only one document',
+      { monitoring },
+      /crconfig\.json\.gz is missing, but the other document is there/,
+    ],
     ['has no CDN', { crConfig: '{"stats":{}}', monitoring }, /crconfig\.json\.gz not usable: .*CDN missing/],
     [
       'is empty',
@@ -106,7 +110,7 @@ describe('a packed snapshot beside the settings', () => {
     });
   }
 
-  test('that is not packed is refused', async (t) => {
+  test('that is not gzipped is refused', async (t) => {
     const { root, files, seed } = await setUp(t);
     await seed({ monitoring });
     await writeFile(path.join(root, SEED_FILES.crConfig), crConfigText(100));

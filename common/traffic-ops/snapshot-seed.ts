@@ -14,32 +14,30 @@ import { pieceNames } from './snapshot-pieces.ts';
 /** The snapshot that the operator keeps for monitors. Each document is a gzip file, whole or in pieces. */
 export const SEED_FILES = { monitoring: 'tmconfig.json.gz', crConfig: 'crconfig.json.gz' } as const;
 
-/** What happened to a seed. */
 export type SeedOutcome =
-  /** It is in the backup files now. @param date of the snapshot, seconds since 1970 */
+  /** The seed was written to the backup files. `date` is the snapshot's, in seconds since 1970. */
   | { readonly kind: 'used'; readonly date: number }
   /** The backup files are equally new or newer. */
   | { readonly kind: 'not needed' }
   | { readonly kind: 'none' };
 
-const unpack = promisify(gunzip);
-/** The operator has checked the size of what it stores; this only stops a damaged file. */
-const MAX_UNPACKED_BYTES = 512 * 1024 * 1024;
+const gunzipAsync = promisify(gunzip);
+/** The operator checks the size of what it stores; this limit only guards against a damaged file. */
+const MAX_DOCUMENT_BYTES = 512 * 1024 * 1024;
 
 /**
- * Writes the snapshot in a directory to the backup files, if these are missing, not readable, or older. So a
+ * Copies the snapshot in `directory` to the backup files if those are missing, unreadable or older, so that a
  * monitor with an empty disk can start while Traffic Ops is down. Call it before anything else uses the
- * files. A seed with which this monitor could not poll many caches does not replace recent backup files.
- *
- * @throws Error naming the file and what is wrong with it; the backup files stay as they are
+ * files. A seed that makes many caches unpollable does not replace recent backup files.
+ * @throws Error naming the file and the problem; the backup files are left unchanged
  */
 export async function seedBackupFiles(
   directory: string,
   backups: BackupFiles,
   protocol: PollingProtocol = 'both',
 ): Promise<SeedOutcome> {
-  const crConfig = await unpacked(directory, SEED_FILES.crConfig);
-  const monitoring = await unpacked(directory, SEED_FILES.monitoring);
+  const crConfig = await readDocument(directory, SEED_FILES.crConfig);
+  const monitoring = await readDocument(directory, SEED_FILES.monitoring);
   if (crConfig === null && monitoring === null) return { kind: 'none' };
   if (crConfig === null || monitoring === null) {
     const missing = crConfig === null ? SEED_FILES.crConfig : SEED_FILES.monitoring;
@@ -78,14 +76,14 @@ function decodedSeed(
   }
 }
 
-/** null: there is no such document. If the pieces are of two snapshots, the checksum of gzip fails. */
-async function unpacked(directory: string, document: string): Promise<GzippedDocument | null> {
+/** Returns null if the document is missing. Pieces from two different snapshots fail the gzip checksum. */
+async function readDocument(directory: string, document: string): Promise<GzippedDocument | null> {
   try {
     const names = pieceNames(await namesIn(directory), document);
     if (names.length === 0) return null;
     const pieces = await Promise.all(names.map((name) => readFile(path.join(directory, name))));
-    const packed = Buffer.concat(pieces);
-    return new GzippedDocument(await unpack(packed, { maxOutputLength: MAX_UNPACKED_BYTES }), packed);
+    const gzipped = Buffer.concat(pieces);
+    return new GzippedDocument(await gunzipAsync(gzipped, { maxOutputLength: MAX_DOCUMENT_BYTES }), gzipped);
   } catch (error) {
     throw new Error(`snapshot seed ${path.join(directory, document)} not read: ${messageOf(error)}`, {
       cause: error,

@@ -7,15 +7,15 @@ import { parseDocument } from './json-document.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocol.ts';
 
-/** Where a new snapshot gives statuses. */
+/** The parts of a new snapshot that contain statuses. */
 interface StatusSource {
   readonly monitoring: Pick<MonitoringConfig, 'caches'>;
   readonly crConfig: Pick<CrConfig, 'caches'>;
 }
 
 /**
- * The status of a cache in a new snapshot. Traffic Ops omits OFFLINE caches from the monitoring config, but
- * the CDN snapshot may have them. If neither has a status, the old one stays.
+ * Returns a cache's status in a new snapshot. Traffic Ops omits OFFLINE caches from the monitoring config,
+ * but the CDN snapshot may have them. If neither has a status, the old one stays.
  */
 export const newStatusOf = (
   { name, status }: Pick<CacheServer, 'name' | 'status'>,
@@ -23,8 +23,8 @@ export const newStatusOf = (
 ): string => monitoring.caches.get(name)?.status || crConfig.caches.get(name) || status;
 
 /**
- * The caches in force whose status is another one in a new snapshot, with that status. A cache that can be
- * polled only with the whole new snapshot keeps its status: it would be down.
+ * Returns the new status of each current cache whose status has changed. A cache that is only pollable with
+ * the rest of the new snapshot keeps its status, because it would be reported down.
  */
 export const changedStatuses = (
   ...args: Parameters<typeof changedStatusesInSteps>
@@ -46,7 +46,7 @@ export function* changedStatusesInSteps(
   return changed;
 }
 
-/** A monitoring config with other statuses of some caches. Everything else in it stays. */
+/** Returns the monitoring config with these statuses replaced and everything else unchanged. */
 export const withStatuses = (
   document: GzippedDocument,
   statuses: ReadonlyMap<CacheName, string>,

@@ -27,7 +27,7 @@ test('the grammar of thresholds', () => {
   }
 });
 
-test('texts that are no thresholds', () => {
+test('invalid thresholds are rejected', () => {
   const wrong = [
     '>= 25',
     '==5',

@@ -2,14 +2,13 @@ import { Fields, wrongType } from './fields.ts';
 import type { Comparator, Threshold } from './monitoring.ts';
 import { THRESHOLD_PREFIX } from './parameters.ts';
 
-/** Longer ones first: the order in which the contract tries them. */
+/** Longer comparators come first, in the order in which the Go monitor tries them. */
 const COMPARATORS: readonly Comparator[] = ['>=', '<=', '>', '<', '='];
 const FLOAT = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf(?:inity)?)$/i;
 
 /**
- * A threshold parameter, e.g. `>=42` or the number 25; without a comparator it is `<`. Rule: reference 2.5.
- *
- * @returns undefined if the value is no valid threshold
+ * Parses a threshold such as `>=42` or the number 25, or returns undefined if it is invalid. The default
+ * comparator is `<`.
  */
 export function parseThreshold(stat: string, value: unknown): Threshold | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? { stat, comparator: '<', value } : undefined;
@@ -20,7 +19,8 @@ export function parseThreshold(stat: string, value: unknown): Threshold | undefi
 }
 
 /**
- * Decimal floats and infinities as in Go. Not its hexadecimal floats, and not NaN: no value would be healthy.
+ * Parses decimal floats and infinities as Go does. Rejects hexadecimal floats, and NaN, with which no value
+ * would be healthy.
  */
 function parseFloatAsGo(text: string): number | undefined {
   if (!FLOAT.test(text)) return undefined;
@@ -31,11 +31,9 @@ function parseFloatAsGo(text: string): number | undefined {
 }
 
 /**
- * All thresholds of a profile, in the order of the document: those that Traffic Ops gives
- * (`health.threshold.<stat>`), and those of a backup file that the Go Traffic Monitor wrote
- * (`health_threshold`, reference D11). If both have the same stat, the first form wins.
- *
- * @param placeOf how errors name a parameter
+ * Returns a profile's thresholds in document order. Traffic Ops sends `health.threshold.<stat>`; backup files
+ * of the Go monitor have `health_threshold` (D11). If both have the same stat, the first form wins.
+ * @param placeOf names a parameter in errors
  * @throws FieldError naming the parameter
  */
 export function decodeThresholds(
@@ -64,7 +62,7 @@ export function decodeThresholds(
   return [...byStat.values()];
 }
 
-/** `{"Val":25,"Comparator":"<"}` */
+/** Decodes the Go backup form, `{"Val":25,"Comparator":"<"}`. */
 function decodeWritten(stat: string, written: Fields): Threshold {
   const given = written.string('Comparator') || '<';
   const comparator = COMPARATORS.find((candidate) => candidate === given);

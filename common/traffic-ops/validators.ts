@@ -1,17 +1,17 @@
-/** For conditional requests: what to remember of an answer, to ask later whether it has changed. */
+/** The response headers needed to make a conditional request later. */
 
 export interface Validators {
   readonly etag?: string;
   readonly lastModified?: string;
 }
 
-/** undefined: the answer has no reliable validator. */
+/** Returns undefined if the response has no reliable validator. */
 export function validatorsOf(answer: { header(name: string): string | undefined }): Validators | undefined {
   const etag = answer.header('etag');
   if (etag !== undefined) return { etag };
   const lastModified = answer.header('last-modified');
   if (lastModified === undefined) return undefined;
-  // It has a resolution of one second: a second change within that second would never be seen (RFC 9110,
+  // Last-Modified has one-second resolution, so a second change within that second would be missed (RFC 9110,
   // 8.8.2.2).
   const age = Date.parse(answer.header('date') ?? '') - Date.parse(lastModified);
   return age >= 1000 ? { lastModified } : undefined;

@@ -2,14 +2,14 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { CDN, crConfigText, MONITOR, monitoringDocument } from './fixtures.ts';
 
-/** How a request fails: a status with a body, no answer, or half of one. */
+/** A way to fail a request: an error status, no response, half a response, or a reset. */
 export type Fault = { readonly status: number; readonly body?: string } | 'hang' | 'stall' | 'reset';
 
-/** A Traffic Ops on loopback whose state tests change at will. */
+/** A fake Traffic Ops on loopback. Tests change its fields directly. */
 export class FakeTrafficOps {
   versions = ['5.0', '4.1', '4.0'];
   cdn = CDN;
-  /** Sessions of an earlier number have expired. */
+  /** The current session number. Increment it to expire all sessions. */
   session = 1;
   password = 'secret';
   monitoring = JSON.stringify(monitoringDocument());
@@ -17,13 +17,15 @@ export class FakeTrafficOps {
   servers: readonly object[] = [
     { hostName: MONITOR, cdnID: 2, cdn: CDN, cdnName: CDN, profileNames: ['RASCAL1'] },
   ];
-  /** First match of a part of the URL. */
+  /** Keyed by a substring of the URL; the first match wins. */
   faults: Record<string, Fault> = {};
   /** Send ETag headers, and 304 if the client knows the ETag. */
   etags = false;
   keepAlive = true;
   /** Compresses bodies, if set. */
   gzip: ((body: string) => Buffer) | undefined;
+  /** Runs once, just before the next request for the monitoring config, which starts a poll. */
+  beforeNextPoll: (() => void) | undefined;
   readonly requests: {
     readonly line: string;
     readonly headers: http.IncomingHttpHeaders;
@@ -72,6 +74,10 @@ export class FakeTrafficOps {
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
     request.on('end', () => {
       const { method, url = '', headers } = request;
+      if (url.endsWith('/configs/monitoring')) {
+        this.beforeNextPoll?.();
+        this.beforeNextPoll = undefined;
+      }
       const fault = Object.entries(this.faults).find(([part]) => url.includes(part))?.[1];
       const answer = fault ?? this.#answer(`${method} ${url}`, headers, Buffer.concat(chunks).toString());
       const status = typeof answer === 'string' ? 0 : answer.status;

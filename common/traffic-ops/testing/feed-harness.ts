@@ -17,7 +17,7 @@ export interface FeedHarness {
   readonly files: { readonly crConfig: string; readonly monitoring: string };
 }
 
-/** A feed that is not started, and an open Traffic Ops for it; both are gone after the test. */
+/** Creates a stopped feed and a running fake Traffic Ops. Both are cleaned up after the test. */
 export async function feedHarness(
   test: TestContext,
   changes: Partial<TrafficOpsFeedOptions> = {},
@@ -56,12 +56,12 @@ export async function feedHarness(
   return { trafficOps, feed, options, snapshots, logLines, files };
 }
 
-/** Waits until a condition is true. An error shows its source. */
+/** Waits until a condition is true. The timeout error shows the condition's source code. */
 export const until = (isTrue: () => boolean | Promise<boolean>): Promise<void> =>
   untilNamed(String(isTrue), isTrue);
 
-/** Waits until Traffic Ops was polled three more times: what has not happened by then does not happen. */
-export async function polledOn(trafficOps: FakeTrafficOps): Promise<void> {
+/** Waits for three more polls of Traffic Ops. Use it to check that something does not happen. */
+export async function waitForPolls(trafficOps: FakeTrafficOps): Promise<void> {
   const polls = (): number => trafficOps.lines.filter((line) => line.includes('monitoring')).length;
   const before = polls();
   await until(() => polls() >= before + 3);

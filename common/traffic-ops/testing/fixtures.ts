@@ -1,11 +1,11 @@
-/** Documents as Traffic Ops sends them, small and made up. */
+/** Small, made-up documents in the format of Traffic Ops. */
 
 export const CDN = 'test-cdn';
 export const MONITOR = 'tm-1';
 
 type Json = Record<string, unknown>;
 
-/** @param changes laid over the top level */
+/** @param changes replaces top-level fields */
 export function monitoringDocument(changes: Json = {}): Json {
   return {
     trafficServers: [
@@ -98,18 +98,18 @@ function cacheOf(document: Json): Json {
   return Array.isArray(servers) ? servers[0] : {};
 }
 
-/** At least as many as in any monitoring config here. */
+/** At least as many caches as any test's monitoring config has. */
 const contentServers = Object.fromEntries(
   Array.from({ length: 50 }, (_, index) => [`edge-${index + 1}`, {}]),
 );
 
-/** JSON text of a CDN snapshot. Some of it would change if it were decoded and encoded again. */
+/** Returns a CDN snapshot as JSON. Parts of it would change if it were decoded and encoded again. */
 export function crConfigText(date: number, cdn = CDN): string {
   return `{ "stats":{"date":${date},"CDN_name":"${cdn}","tm_host":"to.test","tm_user":"admin"},
  "futureKey": [1.00000000001, 1e2, "\\u00e9"], "contentServers":${JSON.stringify(contentServers)}}`;
 }
 
-/** The same with this many caches. */
+/** Returns a monitoring config with this many caches. */
 export function monitoringWithCaches(count: number): Json {
   const [pattern] = monitoringDocument()['trafficServers'] as readonly Json[];
   const trafficServers = Array.from({ length: count }, (_, index) => ({
