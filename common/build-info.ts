@@ -3,19 +3,19 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { projectFolder } from './project.ts';
 
-/** Which build of the project this is. */
+/** Identifies a build of the project. */
 export interface BuildInfo {
   readonly version: string;
-  /** The Git commit; null: not known. */
+  /** The Git commit, or null if unknown. */
   readonly revision: string | null;
-  /** As in ISO 8601; null: this runs from a clone, without a build. */
+  /** Build time in ISO 8601, or null when running from a clone. */
   readonly builtAt: string | null;
 }
 
 /** The build writes this file into `dist`. */
 export const BUILD_FILE = 'build.json';
 
-/** The variables `GIT_REVISION` and `BUILD_TIMESTAMP` override what the build knows. */
+/** Reads the build info. The variables `GIT_REVISION` and `BUILD_TIMESTAMP` override the recorded values. */
 export function readBuildInfo(environment: NodeJS.ProcessEnv = process.env): BuildInfo {
   const file = path.join(projectFolder, BUILD_FILE);
   const known = existsSync(file)
@@ -28,16 +28,16 @@ export function readBuildInfo(environment: NodeJS.ProcessEnv = process.env): Bui
   };
 }
 
-/** Git replaces the text of this file in archives of the sources, which have no repository. */
+/** `git archive` writes the revision into this file, because source archives have no repository. */
 const ARCHIVED = 'common/archived-revision.txt';
 
-/** The version in `package.json`, and the revision: that of the Git repository, or of a source archive. */
+/** Reads the version from `package.json`, and the revision from the source archive or the Git repository. */
 function describeClone(folder: string): BuildInfo {
   const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
   const { version } = JSON.parse(manifest) as { readonly version: string };
   const candidates = [
     readFileSync(path.join(folder, ARCHIVED), 'utf8'),
-    // The folder must be the top of the repository: an unpacked archive may be within another one.
+    // Only use a repository rooted in this folder: an unpacked archive may be inside an unrelated one.
     existsSync(path.join(folder, '.git'))
       ? spawnSync('git', ['rev-parse', 'HEAD'], { cwd: folder, encoding: 'utf8' }).stdout
       : null,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { byByteOrder } from './byte-order.ts';
 
-test('texts are ordered by their UTF-8 bytes', () => {
+test('strings are ordered by their UTF-8 bytes', async () => {
   const unit = fc.constantFrom(
     'a',
     'B',
@@ -16,14 +16,14 @@ test('texts are ordered by their UTF-8 bytes', () => {
     '\u{1f600}',
   );
   const text = fc.array(unit, { maxLength: 4 }).map((units) => units.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       assert.equal(Math.sign(byByteOrder(a, b)), Buffer.compare(Buffer.from(a), Buffer.from(b)));
     }),
   );
 });
 
-test('characters beyond U+FFFF come last, unlike in the order of JavaScript', () => {
+test('characters beyond U+FFFF come last, unlike in the default sort order', () => {
   const names = ['\u{1f600}', '\uff5e', 'b', 'B', 'a-2', 'a-10', 'a', ''];
   assert.deepEqual([...names].sort(byByteOrder), ['', 'B', 'a', 'a-10', 'a-2', 'b', '\uff5e', '\u{1f600}']);
   assert.deepEqual([...names].sort().at(-1), '\uff5e');

@@ -1,6 +1,6 @@
 /**
- * For `Array.sort`: orders texts by their UTF-8 bytes, as Go sorts strings. JavaScript's own order compares
- * UTF-16 units and differs beyond U+FFFF.
+ * Compares strings by their UTF-8 bytes, as Go does. JavaScript compares UTF-16 units, which gives a
+ * different order beyond U+FFFF.
  */
 export function byByteOrder(a: string, b: string): number {
   const length = Math.min(a.length, b.length);

@@ -12,16 +12,16 @@ describe('a program', () => {
     return mock.calls[0]?.arguments[0];
   };
 
-  test('explains itself with --help or -h, wherever it is, with one dash or two', (t) => {
+  test('prints its help for --help or -h, in any position, with one dash or two', (t) => {
     for (const args of [['--help'], ['-h'], ['-help'], ['--file', 'x', '-h'], ['--version', '--help']])
       assert.equal(printedFor(t, ...args), 'usage: tool');
   });
 
-  test('names its version with --version', (t) => {
+  test('prints its version for --version', (t) => {
     assert.match(String(printedFor(t, '--version')), /^tool \d+\.\d+\.\d+/);
   });
 
-  test('starts with any other argument', (t) => {
+  test('prints nothing for other arguments', (t) => {
     for (const args of [[], ['help'], ['--helpers'], ['-v']]) assert.equal(printedFor(t, ...args), undefined);
   });
 });

@@ -2,12 +2,12 @@
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
 
-/** Short host name of an EDGE or MID server. All routes name caches by it. */
+/** Short host name of an EDGE or MID server. All routes identify caches by it. */
 export type CacheName = Branded<'CacheName'>;
 /** Short host name of a Traffic Monitor. */
 export type MonitorName = Branded<'MonitorName'>;
 export type CachegroupName = Branded<'CachegroupName'>;
-/** Name of a group of monitors: that of its resource, or of the cachegroup that its monitors are in. */
+/** Name of a monitor group: the name of its resource, or the cachegroup of its monitors. */
 export type GroupName = Branded<'GroupName'>;
 export type ProfileName = Branded<'ProfileName'>;
 /** `xmlId` of a delivery service. */

@@ -1,9 +1,9 @@
 import { isIPv6 } from 'node:net';
 
 export interface ListenAddress {
-  /** `undefined`: every address of the host, IPv6 and IPv4. */
+  /** The address to bind, or undefined for all IPv6 and IPv4 addresses. */
   readonly host: string | undefined;
-  /** 0: any free port. */
+  /** Port 0 picks a free port. */
   readonly port: number;
 }
 
@@ -12,10 +12,9 @@ export const LISTEN_RULE =
   '":port", "host:port" or "[IPv6 address]:port" with a port from 0 to 65535, e.g. ":80" or "[::1]:8080"';
 
 /**
- * Reads an `httpListener` or `httpsListener`: reference 1.3. Service names (`:http`) work as in Go.
- *
- * @param key names the setting in the message.
- * @throws {Error} naming key, value and rule.
+ * Parses an `httpListener` or `httpsListener` value. Service names (`:http`) work as in Go.
+ * @param key the setting's name, for the error message
+ * @throws Error with the key, the value and the rule
  */
 export function parseListenAddress(text: string, key = 'httpListener'): ListenAddress {
   const address = listenAddress(text);
@@ -23,7 +22,7 @@ export function parseListenAddress(text: string, key = 'httpListener'): ListenAd
   return address;
 }
 
-/** `undefined` if the text breaks the rule. */
+/** Parses a listen address, or returns undefined if it is invalid. */
 export function listenAddress(text: string): ListenAddress | undefined {
   const parts = /^(?:\[(?<ipv6>[^\]]+)\]|(?<name>[\w.-]*)):(?<port>\d{1,5}|https?)$/.exec(text)?.groups;
   if (parts === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** The four log levels. A message says what failed, on which object, what was kept and what to do. */
+/** A logger. A message states what failed, on which object, what is kept and what to do. */
 export interface Log {
   error(message: string): void;
   warning(message: string): void;

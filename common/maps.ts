@@ -1,8 +1,6 @@
 /**
- * Removes the entries whose keys are not in `keys`.
- *
- * It uses no iterator. For 20,000 caches that would allocate megabytes, which block the event loop while the
- * garbage collector is marking.
+ * Removes the entries whose keys are not in `keys`. Avoids iterators: for 20,000 caches they allocate
+ * megabytes, which stalls the event loop while the garbage collector is marking.
  */
 export function keepOnly<Key, Value>(
   map: Map<Key, Value>,

@@ -1,11 +1,11 @@
-/** Work waits this long for new clients, in ms, so that a flood of connections cannot stop it. */
-const LONGEST_WAIT_MS = 25;
+/** Work yields to new connections for at most this long, so that a flood of them cannot starve it. */
+const MAX_WAIT_MS = 25;
 
-/** No more work begins in a turn after this long, in ms. */
+/** No further action starts in an event loop turn after this long. */
 const TURN_MS = 6;
 
 let connections = 0;
-let isPlanned = false;
+let isScheduled = false;
 let waiting: (() => void)[] = [];
 
 /** Servers call this for each connection that they accept. */
@@ -14,37 +14,37 @@ export function countConnection(): void {
 }
 
 /**
- * Like `setImmediate`, for work that would fill every turn of the event loop. If there is much of it, some waits
- * for a later turn, in its order. Node.js accepts only one connection per turn, so behind 300 others a router
- * would wait for 300 such turns. Therefore the work skips turns while connections arrive.
+ * Like `setImmediate`, for work that would otherwise fill every event loop turn. Actions run in order.
+ * Node.js accepts one connection per turn, so a router queued behind 300 others would wait for 300 busy
+ * turns. The work therefore skips turns while connections are arriving.
  */
 export function inNextTurn(action: () => void, now: () => number = () => performance.now()): void {
   waiting.push(action);
-  plan(now);
+  scheduleWaiting(now);
 }
 
-function plan(now: () => number): void {
-  if (isPlanned || waiting.length === 0) return;
-  isPlanned = true;
-  const check = (before: number, endMs: number = now() + LONGEST_WAIT_MS): void => {
+function scheduleWaiting(now: () => number): void {
+  if (isScheduled || waiting.length === 0) return;
+  isScheduled = true;
+  const check = (before: number, endMs: number = now() + MAX_WAIT_MS): void => {
     if (connections !== before && now() < endMs) setImmediate(check, connections, endMs);
-    else runSome(now);
+    else runWaiting(now);
   };
   setImmediate(check, connections);
 }
 
-function runSome(now: () => number): void {
+function runWaiting(now: () => number): void {
   const endMs = now() + TURN_MS;
-  let begun = 0;
+  let started = 0;
   try {
     for (const action of waiting.slice()) {
-      begun++;
+      started++;
       action();
       if (now() >= endMs) break;
     }
   } finally {
-    waiting = waiting.slice(begun);
-    isPlanned = false;
-    plan(now);
+    waiting = waiting.slice(started);
+    isScheduled = false;
+    scheduleWaiting(now);
   }
 }

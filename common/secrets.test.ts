@@ -8,8 +8,8 @@ const SECRET = `pa"ss\\wo/rd %41 &+ü<😀>'`;
 const html = (text: string): string =>
   text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 
-/** Ways in which servers write a text that they repeat. */
-const WRITINGS: Readonly<Record<string, (text: string) => string>> = {
+/** The encodings in which servers echo a string. */
+const ENCODINGS: Readonly<Record<string, (text: string) => string>> = {
   'as it is': (text) => text,
   'as JSON': (text) => JSON.stringify(text).slice(1, -1),
   'as JSON in JSON': (text) => JSON.stringify(JSON.stringify(text)).slice(3, -3),
@@ -25,13 +25,13 @@ const WRITINGS: Readonly<Record<string, (text: string) => string>> = {
 };
 
 describe('a secret in a text', () => {
-  for (const [how, write] of Object.entries(WRITINGS)) {
+  for (const [how, write] of Object.entries(ENCODINGS)) {
     it(`is replaced if it is written ${how}`, () => {
       assert.equal(withoutSecrets(`a ${write(SECRET)} b`, [SECRET]), 'a ***** b');
     });
   }
 
-  it('is replaced in base64, wherever it begins', () => {
+  it('is replaced in base64, at any alignment', () => {
     for (const before of ['', 'a', 'ab', 'abc']) {
       for (const encoding of ['base64', 'base64url'] as const) {
         const text = Buffer.from(`${before}${SECRET}, and more`).toString(encoding);
@@ -45,20 +45,20 @@ describe('a secret in a text', () => {
     assert.equal(withoutSecrets('abc-abcdef', ['abc', 'abcdef']), '*****-*****');
   });
 
-  it('is never in the result, whatever it is', () => {
+  it('never appears in the result, for any secret', async () => {
     const secret = fc.string({ unit: fc.constantFrom(...'aZ7%&+/"\\ü😀<;#='), minLength: 6 });
-    fc.assert(
-      fc.property(secret, fc.constantFrom(...Object.values(WRITINGS)), (value, write) => {
+    await fc.assert(
+      fc.property(secret, fc.constantFrom(...Object.values(ENCODINGS)), (value, write) => {
         assert.ok(!withoutSecrets(`(${write(value)})`, [value]).includes(write(value)));
       }),
       { numRuns: 1000 },
     );
   });
 
-  it('changes nothing else', () => {
+  it('changes nothing else', async () => {
     const pieces = fc.constantFrom('&#', '&#x', '%', '\\u', ';', 'f', '9', 'd800', 'ff', ' ');
     const texts = fc.array(pieces).map((parts) => parts.join(''));
-    fc.assert(fc.property(texts, (text) => assert.equal(withoutSecrets(text, ['secret']), text)));
+    await fc.assert(fc.property(texts, (text) => assert.equal(withoutSecrets(text, ['secret']), text)));
     const text = 'Invalid username or password.';
     assert.equal(withoutSecrets(text, []), text);
     assert.equal(withoutSecrets(text, ['']), text);

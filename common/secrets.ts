@@ -1,19 +1,18 @@
 const MASK = '*****';
 
-/** Shorter pieces of base64 are in many texts by chance. */
-const SHORTEST_BASE64 = 6;
+/** Shorter base64 fragments would match by chance. */
+const MIN_BASE64_LENGTH = 6;
 
-/** Servers may escape a text that is escaped already. */
-const MOST_ESCAPINGS = 4;
+/** Servers may escape a string that is already escaped. */
+const MAX_UNESCAPE_PASSES = 4;
 
 const ENTITIES: Readonly<Record<string, string>> = { quot: '"', amp: '&', apos: "'", lt: '<', gt: '>' };
 
 /**
- * Replaces secrets in a text by asterisks, also if they are escaped as in JSON, URLs and HTML, or in base64.
- * Use it for every text of a server that becomes part of a message: some repeat the request with its
- * credentials. Shorten the text only afterwards, because a part of a secret is not found.
- *
- * @returns the text unchanged if there is no secret in it, otherwise without its escapes
+ * Masks secrets in a string, including JSON-, URL-, HTML- and base64-encoded forms. Apply it to any server
+ * response that ends up in a message: some servers echo the request with its credentials. Truncate only
+ * afterwards, because a partial secret is not found.
+ * @returns the string unchanged if it has no secret, otherwise masked and unescaped
  */
 export function withoutSecrets(text: string, secrets: readonly string[]): string {
   const plain = unescaped(text);
@@ -35,7 +34,10 @@ function formsOf(secret: string): string[] {
   return [secret, ...[...written].flatMap(inBase64)].map(unescaped);
 }
 
-/** The part of the base64 of a longer text that depends only on this one, which may begin at three places. */
+/**
+ * Returns the base64 fragments that appear when `text` is encoded inside a longer string, for all three
+ * alignments.
+ */
 function inBase64(text: string): string[] {
   const bytes = Buffer.from(text);
   const forms = [0, 1, 2].flatMap((before) => {
@@ -43,13 +45,16 @@ function inBase64(text: string): string[] {
     const [start, end] = [Math.ceil((before * 8) / 6), Math.floor((padded.length * 8) / 6)];
     return (['base64', 'base64url'] as const).map((encoding) => padded.toString(encoding).slice(start, end));
   });
-  return forms.filter((form) => form.length >= SHORTEST_BASE64);
+  return forms.filter((form) => form.length >= MIN_BASE64_LENGTH);
 }
 
-/** The same for a text and its escaped forms. For comparing only: it has no backslashes and plus signs. */
+/**
+ * Maps a string and its escaped forms to the same value. It drops backslashes and plus signs, so it is only
+ * good for comparing.
+ */
 function unescaped(text: string): string {
   let plain = text;
-  for (let pass = 0; pass < MOST_ESCAPINGS; pass++) {
+  for (let pass = 0; pass < MAX_UNESCAPE_PASSES; pass++) {
     const before = plain;
     plain = before
       .replace(/(?:%[\da-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString())
@@ -67,7 +72,7 @@ function unescaped(text: string): string {
   return plain;
 }
 
-/** A URL for messages, without the user and password that it may contain. */
+/** Strips the user and password from a URL, for use in messages. */
 export function withoutCredentials(url: string): string {
   // Clients also accept backslashes, and more than two slashes.
   return url.replace(/^([a-z][a-z0-9+.-]*:[\\/]{2,})[^\\/?#]*@/i, '$1');

@@ -32,7 +32,7 @@ describe('a slicer', () => {
     assert.equal(done(), 'aaaaaaaaaabb');
   });
 
-  it('goes on after work that throws', async () => {
+  it('continues after work that throws', async () => {
     const { slicer, work } = slicerOf(true);
     const broken = oneStep(() => assert.fail('broken'));
     const results = await Promise.allSettled(

@@ -1,10 +1,10 @@
 import { inNextTurn } from './next-turn.ts';
 import type { Work } from './work.ts';
 
-/** How long one slicer may work in one turn of the event loop. */
+/** Time budget of one slicer per event loop turn. */
 export const SLICE_MS = 4;
 
-/** Adds up the CPU time of a piece of work. */
+/** Accumulates the CPU time of a piece of work. */
 export interface CpuMeter {
   cpuMs: number;
 }
@@ -12,7 +12,7 @@ export interface CpuMeter {
 export interface SlicerOptions {
   /** Finish each piece of work before the next one starts. By default they take turns. */
   readonly isSerial?: boolean;
-  /** A monotonic clock in ms; for tests. */
+  /** A monotonic clock in ms, for tests. */
   readonly now?: () => number;
 }
 
@@ -24,8 +24,8 @@ interface Job {
 }
 
 /**
- * Runs long computations in slices, with timers and I/O in between. All work of one slicer shares one slice
- * per turn of the event loop, so any amount of it delays polls, and the work of other slicers, only by that.
+ * Runs long computations in slices, with timers and I/O in between. All jobs of a slicer share one slice per
+ * event loop turn, so however many there are, they delay polls and other slicers by only that slice.
  */
 export class Slicer {
   readonly #isSerial: boolean;
@@ -33,19 +33,19 @@ export class Slicer {
   readonly #jobs: Job[] = [];
   #spentMs = 0;
   #isWorking = false;
-  #isTurnPlanned = false;
+  #isTurnScheduled = false;
 
   constructor({ isSerial = false, now = () => performance.now() }: SlicerOptions = {}) {
     this.#isSerial = isSerial;
     this.#now = now;
   }
 
-  /** Pieces of work that have not finished. */
+  /** The number of unfinished jobs. */
   get size(): number {
     return this.#jobs.length;
   }
 
-  /** Starts before it returns if this turn's slice has time left, so short work causes no delay. */
+  /** Starts synchronously if the current slice has time left, so short work is not delayed. */
   run<Result>(work: Work<Result>, meter?: CpuMeter): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
       this.#jobs.push({ work, meter, resolve, reject });
@@ -64,16 +64,16 @@ export class Slicer {
     }
     this.#isWorking = false;
     this.#spentMs += this.#now() - startMs;
-    if (this.#isTurnPlanned) return;
-    this.#isTurnPlanned = true;
+    if (this.#isTurnScheduled) return;
+    this.#isTurnScheduled = true;
     inNextTurn(() => {
-      this.#isTurnPlanned = false;
+      this.#isTurnScheduled = false;
       this.#spentMs = 0;
       if (this.#jobs.length > 0) this.#work();
     });
   }
 
-  /** @returns whether the job has ended */
+  /** Runs a job until `endMs`. Returns true if it has finished. */
   #advance({ work, meter, resolve, reject }: Job, endMs: number): boolean {
     const beforeMs = meter === undefined ? 0 : threadCpuMs();
     try {
@@ -90,7 +90,7 @@ export class Slicer {
   }
 }
 
-/** Unlike the clock, this stands still while the process is stopped or waits for a processor. */
+/** Unlike the clock, CPU time does not advance while the process is stopped or waiting for a CPU. */
 function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

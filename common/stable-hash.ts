@@ -1,4 +1,4 @@
-/** FNV-1a, 32 bits: stable over restarts and machines. */
+/** 32-bit FNV-1a. The result is the same across restarts and machines. */
 export function stableHash(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) {

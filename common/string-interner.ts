@@ -1,8 +1,8 @@
 import { stableHash } from './stable-hash.ts';
 
 /**
- * Replaces equal texts, and equal lists of them, by one object, to save memory. JSON.parse creates a new text
- * each time, and thousands of caches repeat the same few cachegroups, profiles and delivery services.
+ * Deduplicates strings and lists of strings to save memory. JSON.parse allocates every string again, and
+ * thousands of caches repeat the same few cachegroups, profiles and delivery services.
  */
 export class StringInterner {
   readonly #texts = new Map<string, string>();
@@ -17,7 +17,7 @@ export class StringInterner {
   }
 
   list<Text extends string>(texts: readonly Text[]): readonly Text[] {
-    // The key is short, because thousands of lists may have thousands of texts each.
+    // Hash the key, because there may be thousands of lists with thousands of strings each.
     const key = `${texts.length} ${stableHash(texts.join())}`;
     const known = this.#lists.get(key);
     if (known?.every((text, index) => text === texts[index])) return known as readonly Text[];

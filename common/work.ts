@@ -1,11 +1,11 @@
 /**
- * A computation that can pause at each `yield`, so that it need not block the event loop. It reads no clock:
- * a `Slicer` decides when it pauses. The code between two yields should take about a millisecond, and allocate
- * little: while the garbage collector is marking, each 64 KB can cost up to 5 ms more.
+ * A computation that can pause at each `yield`, so that it does not block the event loop. It reads no clock:
+ * a `Slicer` decides when it pauses. The code between two yields should take about a millisecond and allocate
+ * little: while the garbage collector is marking, each 64 KB can cost up to 5 ms.
  */
 export type Work<Result = void> = Generator<void, Result, void>;
 
-/** Runs the work to its end, without a pause. */
+/** Runs the work to completion without pausing. */
 export function finish<Result>(work: Work<Result>): Result {
   for (;;) {
     const step = work.next();
@@ -13,7 +13,7 @@ export function finish<Result>(work: Work<Result>): Result {
   }
 }
 
-/** A short action as work. */
+/** Wraps a short action as `Work`. */
 // biome-ignore lint/correctness/useYield: it has a single step
 export function* oneStep<Result>(action: () => Result): Work<Result> {
   return action();
@@ -42,7 +42,7 @@ export function* filtered<Item>(items: Iterable<Item>, isKept: (item: Item) => b
   return kept;
 }
 
-/** A map with an entry for each item, and a step for each. */
+/** Builds a map from the items, one step per item. */
 export function* mapOf<Item, Key, Value>(
   items: Iterable<Item>,
   entryOf: (item: Item) => readonly [Key, Value],
@@ -55,7 +55,7 @@ export function* mapOf<Item, Key, Value>(
   return map;
 }
 
-/** A set with a member for each item, and a step for each. */
+/** Builds a set from the items, one step per item. */
 export function* setOf<Item, Member>(
   items: Iterable<Item>,
   memberOf: (item: Item) => Member,
@@ -68,7 +68,7 @@ export function* setOf<Item, Member>(
   return set;
 }
 
-/** Items that a cheap loop handles between two yields. */
+/** The number of items that a cheap loop handles between two yields. */
 export const STEP_ITEMS = 256;
 
 /** Like `Array.prototype.toSorted`: a stable merge sort. */
@@ -102,7 +102,7 @@ export function* concatenated(parts: readonly Buffer[]): Work<Buffer> {
   return whole;
 }
 
-/** Passes the items to `use`, some at a time; an empty list if there are none. */
+/** Passes the items to `use` in batches. If there are none, it passes one empty batch. */
 export function* inBatches<Item>(items: Iterable<Item>, use: (batch: readonly Item[]) => void): Work {
   let batch: Item[] = [];
   for (const item of items) {

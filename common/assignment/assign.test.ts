@@ -14,15 +14,15 @@ import {
   names,
   place,
   plainInputs,
-  told,
+  problemTexts,
   worldOf,
 } from './testing/plan-inputs.ts';
 
 const owners = (plan: Plan) => Object.fromEntries(plan.owners);
 
 describe('a plan for groups that are all up', () => {
-  it('equals that of the Go monitor if there is no previous plan', () => {
-    fc.assert(
+  it('equals that of the Go monitor if there is no previous plan', async () => {
+    await fc.assert(
       fc.property(plainInputs, (input) => {
         fc.pre(input.groups[0]?.strategy === 'closest');
         const plan = assign(input);
@@ -33,8 +33,8 @@ describe('a plan for groups that are all up', () => {
     );
   });
 
-  it('gives every cachegroup an owner, and no problem is reported', () => {
-    fc.assert(
+  it('gives every cachegroup an owner, and no problem is reported', async () => {
+    await fc.assert(
       fc.property(plainInputs, (input) => {
         const plan = assign(input);
         for (const { name } of input.cachegroups)
@@ -42,14 +42,14 @@ describe('a plan for groups that are all up', () => {
         assert.equal(plan.owners.size, input.cachegroups.length);
         assert.ok(
           plan.problems.every(({ kind }) => kind === 'no-coordinates'),
-          `${told(plan)}`,
+          `${problemTexts(plan)}`,
         );
       }),
     );
   });
 
-  it('is even: by cachegroups with closest, by used buckets with buckets', () => {
-    fc.assert(
+  it('is even: by cachegroups with closest, by used buckets with buckets', async () => {
+    await fc.assert(
       fc.property(plainInputs, (input) => {
         const plan = assign(input);
         const load = (name: GroupName) => {
@@ -77,8 +77,8 @@ describe('a plan for groups that are all up', () => {
 });
 
 describe('any plan', () => {
-  it('gives every cachegroup an owner that does not exclude it, or says why not', () => {
-    fc.assert(
+  it('gives every cachegroup an owner that does not exclude it, or reports why not', async () => {
+    await fc.assert(
       fc.property(anyInputs, (input) => {
         const plan = assign(input);
         const missing = new Set(
@@ -96,8 +96,8 @@ describe('any plan', () => {
     );
   });
 
-  it('gives a cachegroup whose home is down an owner on duty that does not exclude it, or says why not', () => {
-    fc.assert(
+  it('gives a cachegroup whose home is down an active owner that does not exclude it, or reports why not', async () => {
+    await fc.assert(
       fc.property(anyInputs, (input) => {
         const plan = assign(input);
         const onDuty = input.groups.filter((one) => one.onDuty);
@@ -115,8 +115,8 @@ describe('any plan', () => {
     );
   });
 
-  it('does not depend on the order of groups and cachegroups', () => {
-    fc.assert(
+  it('does not depend on the order of groups and cachegroups', async () => {
+    await fc.assert(
       fc.property(anyInputs, (input) => {
         const turned: PlanInput = {
           ...input,
@@ -128,8 +128,8 @@ describe('any plan', () => {
     );
   });
 
-  it('does not change when it is planned again', () => {
-    fc.assert(
+  it('does not change when it is planned again', async () => {
+    await fc.assert(
       fc.property(anyInputs, (input) => {
         const plan = assign(input);
         assert.deepEqual(assign({ ...input, previous: plan }), plan);
@@ -137,7 +137,7 @@ describe('any plan', () => {
     );
   });
 
-  it('lists failovers in the order of cachegroups, not in the order in which stand-ins were found', () => {
+  it('lists failovers in the order of cachegroups, not in the order in which backup groups were found', () => {
     const excludes = names('a');
     const groups = [
       group('away', 0, { onDuty: false, claims: names('a', 'z') }),
@@ -241,7 +241,7 @@ describe('claims and exclusions', () => {
     ],
   ] as const) {
     it(`a problem is reported: a cachegroup ${what}`, () => {
-      assert.deepEqual(told(assign({ groups, cachegroups, previous: null })), problems);
+      assert.deepEqual(problemTexts(assign({ groups, cachegroups, previous: null })), problems);
     });
   }
 });

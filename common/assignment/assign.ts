@@ -1,21 +1,21 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
 import type { AssignableGroup, Strategy } from './assignable-group.ts';
-import { settleClaims } from './claims.ts';
+import { resolveClaims } from './claims.ts';
 import { inByteOrder } from './closest.ts';
 import type { Plan, PlanInput } from './plan.ts';
 import type { PlanProblem } from './plan-problem.ts';
-import { findStandIns } from './stand-ins.ts';
+import { planFailovers } from './stand-ins.ts';
 import { type Owners, shareByBuckets, shareByDistance } from './strategies.ts';
 
 /**
- * Plans which group polls which cachegroup in one CDN. A group gets the cachegroups that it claims; the
- * strategy shares out the others evenly. A group that is not on duty keeps its homes, and others stand in for
- * it. Every cachegroup has an owner, or a problem says why not.
+ * Plans which group polls which cachegroup in one CDN. A group gets the cachegroups that it claims, and the
+ * strategy distributes the rest evenly. An inactive group remains the home of its cachegroups while others
+ * take them over. Every cachegroup gets an owner, or a problem that explains why not.
  *
- * If there are previous owners, little moves: of `n` cachegroups that nobody claims or excludes, at most
- * ceil(n / groups) when a group is added, only its own when a group is removed or goes off duty, one when a
- * cachegroup is removed, none when a cachegroup is added. To give a group a new share, e.g. because it has
- * moved, plan without it first, then plan with it and pass the homes of the first plan.
+ * Given a previous plan, little moves. With `n` cachegroups that are neither claimed nor excluded, adding a
+ * group moves at most ceil(n / groups); removing or deactivating a group moves only its own; removing a
+ * cachegroup moves at most one; adding one moves none. To give a group a fresh share, for example after it
+ * has moved, plan without it first, then plan with it and pass the homes of the first plan.
  */
 export function assign(input: PlanInput): Plan {
   const groups = inByteOrder(input.groups);
@@ -23,7 +23,7 @@ export function assign(input: PlanInput): Plan {
   const [first] = groups;
   if (first === undefined) return withoutGroups(cachegroups.length);
   const previous = input.previous ?? { homes: new Map(), owners: new Map() };
-  const { claimed, problems } = settleClaims(groups, cachegroups);
+  const { claimed, problems } = resolveClaims(groups, cachegroups);
   const share = first.strategy === 'buckets' ? shareByBuckets : shareByDistance;
   const shared = share({
     groups,
@@ -37,22 +37,28 @@ export function assign(input: PlanInput): Plan {
     if (home !== undefined) homes.set(name, home);
   }
   const allDown = !groups.some(({ onDuty }) => onDuty);
-  const question = { groups, cachegroups, strategy: first.strategy, homes, previousOwners: previous.owners };
-  const standIns = allDown ? keptStandIns(groups, homes, previous.owners) : findStandIns(question);
-  const owners = new Map([...homes].map(([name, home]) => [name, standIns.get(name) ?? home]));
+  const failoverInput = {
+    groups,
+    cachegroups,
+    strategy: first.strategy,
+    homes,
+    previousOwners: previous.owners,
+  };
+  const backups = allDown ? keptFailovers(groups, homes, previous.owners) : planFailovers(failoverInput);
+  const owners = new Map([...homes].map(([name, home]) => [name, backups.get(name) ?? home]));
   return {
     homes,
     owners,
-    // In the order of the cachegroups, not in the order in which stand-ins were found.
+    // Listed in cachegroup order, not in the order in which the backup groups were found.
     failovers: cachegroups.flatMap(({ name }) => {
-      const [home, standIn] = [homes.get(name), standIns.get(name)];
+      const [home, standIn] = [homes.get(name), backups.get(name)];
       return home === undefined || standIn === undefined ? [] : [{ cachegroup: name, home, standIn }];
     }),
     problems: [
       ...otherStrategies(first, groups),
       ...withoutCoordinates(first.strategy, groups),
       ...problems,
-      ...(allDown ? [{ kind: 'all-groups-down' } as const] : gaps(groups, homes, standIns)),
+      ...(allDown ? [{ kind: 'all-groups-down' } as const] : gaps(groups, homes, backups)),
       ...cachegroups
         .filter(({ name }) => !homes.has(name))
         .map(({ name }) => ({ kind: 'excluded-by-all', cachegroup: name }) as const),
@@ -86,10 +92,10 @@ function withoutCoordinates(used: Strategy, groups: readonly AssignableGroup[]):
 }
 
 /**
- * If all groups are down, no group can stand in; and perhaps they run and only their reports are missing. So
- * nothing moves.
+ * If all groups are down, none can take over. They may even be running, with only their reports missing, so
+ * existing failovers stay as they are.
  */
-function keptStandIns(groups: readonly AssignableGroup[], homes: Owners, previousOwners: Owners): Owners {
+function keptFailovers(groups: readonly AssignableGroup[], homes: Owners, previousOwners: Owners): Owners {
   const kept = new Map<CachegroupName, GroupName>();
   for (const { name, excludes } of groups) {
     const excluded = new Set(excludes);
@@ -102,9 +108,9 @@ function keptStandIns(groups: readonly AssignableGroup[], homes: Owners, previou
   return kept;
 }
 
-function gaps(groups: readonly AssignableGroup[], homes: Owners, standIns: Owners): PlanProblem[] {
+function gaps(groups: readonly AssignableGroup[], homes: Owners, backups: Owners): PlanProblem[] {
   const down = new Set(groups.filter(({ onDuty }) => !onDuty).map(({ name }) => name));
   return [...homes]
-    .filter(([cachegroup, home]) => down.has(home) && !standIns.has(cachegroup))
+    .filter(([cachegroup, home]) => down.has(home) && !backups.has(cachegroup))
     .map(([cachegroup, home]) => ({ kind: 'no-stand-in', cachegroup, home }));
 }

@@ -1,16 +1,18 @@
 import type { CachegroupName } from '../ids.ts';
 import type { GroupPlace } from './closest.ts';
 
-/** How cachegroups that nobody claims are shared out: to the closest group, or evenly by a hash of their names. */
+/**
+ * The way unclaimed cachegroups are distributed: to the closest group, or evenly by a hash of their names.
+ */
 export type Strategy = 'closest' | 'buckets';
 
-/** What the plan has to know of a group of monitors. */
+/** A monitor group as input to the plan. */
 export interface AssignableGroup extends GroupPlace {
   readonly strategy: Strategy;
   /** Cachegroups that it always polls. */
   readonly claims: readonly CachegroupName[];
   /** Cachegroups that it must not poll. */
   readonly excludes: readonly CachegroupName[];
-  /** Whether it polls its cachegroups; if not, others stand in for it. `isOnDuty` decides this. */
+  /** False if the group is inactive and others take over its cachegroups. `isOnDuty` decides this. */
   readonly onDuty: boolean;
 }

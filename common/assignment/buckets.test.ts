@@ -20,7 +20,7 @@ function loadsOf(owners: BucketOwners<string>, members: readonly string[]): numb
   return members.map((member) => all.filter((owner) => owner === member).length);
 }
 
-/** How many owners of buckets are in `after` that were not in `before`. */
+/** Counts the bucket owners in `after` that were not in `before`. */
 function moves(before: BucketOwners<string>, after: BucketOwners<string>): number {
   return after.reduce(
     (sum, owners, bucket) => sum + owners.filter((owner) => !before[bucket]?.includes(owner)).length,
@@ -47,8 +47,8 @@ describe('the bucket of a name', () => {
 });
 
 describe('the owners of buckets', () => {
-  it('are as many as redundancy says, all different; every member if it is All', () => {
-    fc.assert(
+  it('are as many as redundancy says, all different; every member if it is All', async () => {
+    await fc.assert(
       fc.property(memberNames, redundancies, (members, redundancy) => {
         const owners = bucketOwners(members, redundancy);
         assert.equal(owners.length, BUCKETS);
@@ -60,8 +60,8 @@ describe('the owners of buckets', () => {
     );
   });
 
-  it('have loads that differ by one bucket at most', () => {
-    fc.assert(
+  it('have loads that differ by one bucket at most', async () => {
+    await fc.assert(
       fc.property(memberNames, redundancies, (members, redundancy) => {
         const loads = loadsOf(bucketOwners(members, redundancy), members);
         assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, `${loads}`);
@@ -69,8 +69,8 @@ describe('the owners of buckets', () => {
     );
   });
 
-  it('do not depend on the order of the members', () => {
-    fc.assert(
+  it('do not depend on the order of the members', async () => {
+    await fc.assert(
       fc.property(memberNames, redundancies, (members, redundancy) => {
         assert.deepEqual(bucketOwners(members.toReversed(), redundancy), bucketOwners(members, redundancy));
       }),
@@ -103,8 +103,8 @@ describe('while members are down, the owners of buckets', () => {
     fc.record({ members: fc.constant(members), live: fc.subarray(members).map((live) => new Set(live)) }),
   );
 
-  it('are live, and as many as wanted, or all live members if there are fewer', () => {
-    fc.assert(
+  it('are live, and as many as wanted, or all live members if there are fewer', async () => {
+    await fc.assert(
       fc.property(memberAndLive, redundancies, ({ members, live }, redundancy) => {
         for (const owners of liveBucketOwners(members, redundancy, live)) {
           assert.ok(owners.every((owner) => live.has(owner)));
@@ -115,8 +115,8 @@ describe('while members are down, the owners of buckets', () => {
     );
   });
 
-  it('change only for the buckets of those members', () => {
-    fc.assert(
+  it('change only for the buckets of those members', async () => {
+    await fc.assert(
       fc.property(memberAndLive, redundancies, ({ members, live }, redundancy) => {
         const all = bucketOwners(members, redundancy);
         for (const [bucket, owners] of liveBucketOwners(members, redundancy, live).entries()) {
@@ -128,8 +128,8 @@ describe('while members are down, the owners of buckets', () => {
     );
   });
 
-  it('have at most one bucket more than an even share', () => {
-    fc.assert(
+  it('have at most one bucket more than an even share', async () => {
+    await fc.assert(
       fc.property(memberAndLive, redundancies, ({ members, live }, redundancy) => {
         fc.pre(live.size > 0);
         const copies = Math.min(copiesOf(redundancy, members.length), live.size);
@@ -139,8 +139,8 @@ describe('while members are down, the owners of buckets', () => {
     );
   });
 
-  it('are those of the whole group when all are live', () => {
-    fc.assert(
+  it('are those of the whole group when all are live', async () => {
+    await fc.assert(
       fc.property(memberNames, redundancies, (members, redundancy) => {
         const all = bucketOwners(members, redundancy);
         assert.deepEqual(liveBucketOwners(members, redundancy, new Set(members)), all);

@@ -5,22 +5,22 @@ import type { Redundancy } from './document.ts';
 /** Caches (inside a group) and cachegroups (between groups) fall into this many buckets. */
 export const BUCKETS = 256;
 
-/** The bucket of a name, 0 to 255: the same on every machine and in every version. */
+/** Returns a name's bucket, 0 to 255. It is the same on every machine and in every version. */
 export function bucketOf(name: string): number {
   return stableHash(name) % BUCKETS;
 }
 
-/** For each bucket its owners, in order. */
+/** The sorted owners of each bucket, indexed by bucket. */
 export type BucketOwners<Member extends string> = readonly (readonly Member[])[];
 
 /**
- * Shares the buckets out over the members of a group. Each bucket has as many owners as `redundancy` says, or
- * all members if there are fewer. The result depends on the names only, so every member computes the same one
- * without asking the others. Loads differ by one bucket at most.
+ * Distributes the buckets over the members of a group. Each bucket gets `redundancy` owners, or all members
+ * if there are fewer. The result depends only on the names, so members need not coordinate. Loads differ by
+ * at most one bucket.
  *
- * A member that joins at the end (`emea-2` after `emea-1`, `emea-10` after `emea-9`) takes its share and
- * moves nothing else. When the last one leaves, only its buckets move. Other changes of the members move
- * more: for members that are down use `liveBucketOwners`.
+ * A member that joins at the end (`emea-10` after `emea-9`) takes its share and moves nothing else. When the
+ * last one leaves, only its buckets move. Other membership changes move more, so use `liveBucketOwners` for
+ * members that are down.
  */
 export function bucketOwners<Member extends string>(
   members: readonly Member[],
@@ -31,15 +31,15 @@ export function bucketOwners<Member extends string>(
   const shares = new Map<Member, Set<number>>();
   for (const member of joining) {
     if (shares.size < copies) shares.set(member, new Set(Array(BUCKETS).keys()));
-    else shares.set(member, takeShare(member, shares, Math.floor((BUCKETS * copies) / (shares.size + 1))));
+    else shares.set(member, moveShareTo(member, shares, Math.floor((BUCKETS * copies) / (shares.size + 1))));
   }
   return ownersByBucket(shares);
 }
 
 /**
- * The owners of each bucket while some members are down: live members poll the buckets of these, those with
- * the fewest buckets first. Nothing else moves, and everything moves back when they return. If there are not
- * enough live members, a bucket has fewer owners.
+ * Returns the bucket owners while some members are down. Live members take over their buckets, the least
+ * loaded first. Nothing else moves, and everything moves back when they return. With too few live members, a
+ * bucket has fewer owners.
  */
 export function liveBucketOwners<Member extends string>(
   members: readonly Member[],
@@ -47,46 +47,45 @@ export function liveBucketOwners<Member extends string>(
   live: ReadonlySet<Member>,
 ): BucketOwners<Member> {
   const wanted = bucketOwners(members, redundancy);
-  const owners = wanted.map((ofBucket) => ofBucket.filter((member) => live.has(member)));
+  const owners = wanted.map((ownersOfBucket) => ownersOfBucket.filter((member) => live.has(member)));
   const loads = new Map<Member, number>();
   for (const member of [...new Set(members)].sort(byOrdinal)) if (live.has(member)) loads.set(member, 0);
   for (const member of owners.flat()) loads.set(member, (loads.get(member) ?? 0) + 1);
-  for (const [bucket, ofBucket] of owners.entries()) {
-    const missing = (wanted[bucket]?.length ?? 0) - ofBucket.length;
+  for (const [bucket, ownersOfBucket] of owners.entries()) {
+    const missing = (wanted[bucket]?.length ?? 0) - ownersOfBucket.length;
     for (let i = 0; i < missing; i++) {
-      const standIn = leastLoaded(loads, ofBucket, bucket);
-      if (standIn === null) break;
-      ofBucket.push(standIn);
-      loads.set(standIn, (loads.get(standIn) ?? 0) + 1);
+      const backup = leastLoaded(loads, ownersOfBucket, bucket);
+      if (backup === null) break;
+      ownersOfBucket.push(backup);
+      loads.set(backup, (loads.get(backup) ?? 0) + 1);
     }
-    ofBucket.sort(byOrdinal);
+    ownersOfBucket.sort(byOrdinal);
   }
   return owners;
 }
 
-/**
- * Takes `size` buckets, one after the other, each from the member that has the most. A hash decides which
- * ones.
- */
-function takeShare<Member extends string>(
-  taker: Member,
+/** Moves `size` buckets to a new member, each from the member that has the most. A hash picks the buckets. */
+function moveShareTo<Member extends string>(
+  newMember: Member,
   shares: ReadonlyMap<Member, Set<number>>,
   size: number,
 ): Set<number> {
-  const wanted = [...Array(BUCKETS).keys()].sort((a, b) => rankOf(taker, b) - rankOf(taker, a) || a - b);
+  const wanted = [...Array(BUCKETS).keys()].sort(
+    (a, b) => rankOf(newMember, b) - rankOf(newMember, a) || a - b,
+  );
   const taken = new Set<number>();
   while (taken.size < size) {
-    let giver: Set<number> | null = null;
+    let donor: Set<number> | null = null;
     let given: number | undefined;
     for (const share of shares.values()) {
-      if (giver !== null && share.size <= giver.size) continue;
+      if (donor !== null && share.size <= donor.size) continue;
       const bucket = wanted.find((one) => share.has(one) && !taken.has(one));
       if (bucket === undefined) continue;
-      giver = share;
+      donor = share;
       given = bucket;
     }
-    if (giver === null || given === undefined) break;
-    giver.delete(given);
+    if (donor === null || given === undefined) break;
+    donor.delete(given);
     taken.add(given);
   }
   return taken;
@@ -118,7 +117,7 @@ function ownersByBucket<Member extends string>(
   return owners;
 }
 
-/** `emea-9` before `emea-10`: the order in which members of a StatefulSet join. */
+/** Sorts `emea-9` before `emea-10`, the order in which StatefulSet pods join. */
 function byOrdinal(a: string, b: string): number {
   return a.length - b.length || byByteOrder(a, b);
 }

@@ -3,17 +3,17 @@ import type { AssignableGroup } from './assignable-group.ts';
 import type { CachegroupPlace } from './closest.ts';
 import type { PlanProblem } from './plan-problem.ts';
 
-/** Which group gets which of the cachegroups that groups claim by name. */
+/** The owners of the cachegroups that groups claim by name. */
 export interface Claims {
   readonly claimed: ReadonlyMap<CachegroupName, GroupName>;
   readonly problems: readonly PlanProblem[];
 }
 
 /**
- * A group that excludes a cachegroup does not get it, even if it claims it. If two groups claim one, the
- * first gets it.
+ * Resolves claims. An exclusion overrides the group's own claim; if two groups claim a cachegroup, the first
+ * wins.
  */
-export function settleClaims(
+export function resolveClaims(
   groups: readonly AssignableGroup[],
   cachegroups: readonly CachegroupPlace[],
 ): Claims {

@@ -35,7 +35,7 @@ describe('assigned to the closest group', () => {
     });
   });
 
-  it('of two equally close cachegroups, a group takes the first in byte order', () => {
+  it('a group takes the first in byte order if two cachegroups are equally close', () => {
     const names = ['b', 'B', 'a-10', 'a-2', '\u{1f600}', '\uff5e'];
     const assigned = assignClosest(
       [group('only')],
@@ -70,8 +70,8 @@ describe('assigned to the closest group', () => {
     assert.deepEqual(shares(assignClosest([group('a')], [])), { a: [] });
   });
 
-  it('every cachegroup has one group, and no group has two more than another', () => {
-    fc.assert(
+  it('every cachegroup has one group, and no group has two more than another', async () => {
+    await fc.assert(
       fc.property(groupPlaces, cachegroupPlaces, (groups, cachegroups) => {
         fc.pre(groups.length > 0);
         const assigned = assignClosest(groups, cachegroups);
@@ -83,8 +83,8 @@ describe('assigned to the closest group', () => {
     );
   });
 
-  it('the result does not depend on the order of groups and cachegroups', () => {
-    fc.assert(
+  it('the result does not depend on the order of groups and cachegroups', async () => {
+    await fc.assert(
       fc.property(groupPlaces, cachegroupPlaces, (groups, cachegroups) => {
         assert.deepEqual(
           shares(assignClosest(groups.toReversed(), cachegroups.toReversed())),
@@ -121,7 +121,7 @@ describe('the recorded Go monitor in distributed mode', () => {
     cachegroupsOf(trafficServers).map((name) => cachegroup(name, coordinatesOf(name))),
   );
 
-  it('asks the caches of the cachegroups that its group takes, and no others', () => {
+  it('polls the caches of the cachegroups that its group takes, and no others', () => {
     const own = assigned.get(groupName('cg-east')) ?? [];
     const recorded = ['e-1', 'e-2', 'm-1', 'w-1'];
     for (const cache of recorded) {

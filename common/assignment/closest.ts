@@ -5,55 +5,55 @@ import { finish, mapped, type Work } from '../work.ts';
 import { distanceKm, placeAt } from './distance.ts';
 import { NOBODY, shareOutInSteps } from './share-out.ts';
 
-/** The place of a group of monitors. */
+/** The location of a monitor group. */
 export interface GroupPlace {
   readonly name: GroupName;
-  /** null: not known, counts as 0,0. */
+  /** Null if unknown, which counts as 0,0. */
   readonly coordinates: Coordinates | null;
 }
 
 /** A group that may already have cachegroups. */
-export interface ClosestTaker extends GroupPlace {
-  /** How many cachegroups it already has; absent: none. */
+export interface LoadedGroup extends GroupPlace {
+  /** The number of cachegroups that it already has. Defaults to 0. */
   readonly load?: number;
 }
 
 export interface CachegroupPlace {
   readonly name: CachegroupName;
-  /** null: not known, counts as 0,0. */
+  /** Null if unknown, which counts as 0,0. */
   readonly coordinates: Coordinates | null;
 }
 
 /**
- * Shares cachegroups out as the Go Traffic Monitor does (reference 7.6): the groups, in the byte order of
- * their names, take turns. Each takes the closest cachegroup that is left; if two are equally close, the
- * first by name. Groups that already have cachegroups wait until the others have as many. Every group is in
- * the result, its cachegroups in byte order. Without groups the result is empty.
+ * Distributes cachegroups as the Go monitor does. Groups take turns in the byte order of their names, and
+ * each picks the closest remaining cachegroup, the first by name on a tie. Groups that already have
+ * cachegroups wait until the others have as many. The result has every group, with its cachegroups in byte
+ * order.
  */
 export function assignClosest(
-  groups: readonly ClosestTaker[],
+  groups: readonly LoadedGroup[],
   cachegroups: readonly CachegroupPlace[],
 ): Map<GroupName, CachegroupName[]> {
   return finish(assignClosestInSteps(groups, cachegroups));
 }
 
 export function* assignClosestInSteps(
-  groups: readonly ClosestTaker[],
+  groups: readonly LoadedGroup[],
   cachegroups: readonly CachegroupPlace[],
 ): Work<Map<GroupName, CachegroupName[]>> {
-  const takers = inByteOrder(groups);
+  const sortedGroups = inByteOrder(groups);
   const items = inByteOrder(cachegroups);
   const owners = yield* shareOutInSteps({
-    costs: yield* distancesInSteps(takers, items),
-    loads: takers.map(({ load = 0 }) => load),
+    costs: yield* distancesInSteps(sortedGroups, items),
+    loads: sortedGroups.map(({ load = 0 }) => load),
     previous: new Int32Array(items.length).fill(NOBODY),
   });
-  const taken = takers.map((): CachegroupName[] => []);
-  for (const [item, { name }] of items.entries()) taken[owners[item] ?? NOBODY]?.push(name);
-  return new Map(takers.map(({ name }, taker) => [name, taken[taker] ?? []]));
+  const assigned = sortedGroups.map((): CachegroupName[] => []);
+  for (const [item, { name }] of items.entries()) assigned[owners[item] ?? NOBODY]?.push(name);
+  return new Map(sortedGroups.map(({ name }, index) => [name, assigned[index] ?? []]));
 }
 
-/** By group, then cachegroup. */
+/** Returns the distances, indexed by group and then by cachegroup. */
 export function distancesKm(
   groups: readonly GroupPlace[],
   cachegroups: readonly CachegroupPlace[],
@@ -72,7 +72,7 @@ function distancesInSteps(
   });
 }
 
-/** Sorted by name. If several have the same name, the last one counts. */
+/** Sorts by name. If names are duplicated, the last entry wins. */
 export function inByteOrder<Named extends { readonly name: string }>(all: readonly Named[]): Named[] {
   const byName = new Map(all.map((one) => [one.name, one]));
   return [...byName.values()].sort((a, b) => byByteOrder(a.name, b.name));

@@ -2,23 +2,23 @@ import type { Coordinates } from '../traffic-ops/monitoring.ts';
 
 const EARTH_RADIUS_KM = 6371.0;
 
-/** A place, with the values that every distance needs computed once. */
+/** A location, with the values that every distance needs precomputed. */
 export interface Place {
-  /** Radians. */
+  /** Both angles are in radians. */
   readonly latitude: number;
   readonly longitude: number;
   readonly cosLatitude: number;
 }
 
-/** null: no coordinates are known, which counts as 0,0 (reference 7.6). */
+/** Unknown coordinates count as 0,0, as in the Go monitor. */
 export function placeAt(coordinates: Coordinates | null): Place {
   const latitude = radians(coordinates?.latitude ?? 0);
   return { latitude, longitude: radians(coordinates?.longitude ?? 0), cosLatitude: Math.cos(latitude) };
 }
 
 /**
- * Great-circle distance in km by the haversine formula. The terms are in the order of reference 7.6, so that
- * rounding gives the same ties.
+ * Returns the great-circle distance by the haversine formula. The terms are in the same order as in the Go
+ * monitor, so that rounding gives the same ties.
  */
 export function distanceKm(from: Place, to: Place): number {
   const sinLatitude = Math.sin((to.latitude - from.latitude) / 2);

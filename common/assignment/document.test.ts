@@ -44,8 +44,8 @@ describe('an assignment document', () => {
     assert.deepEqual(decode({ ...good, zones: [1], groups: [{ ...emea, weight: 2 }] }).groups, [emea]);
   });
 
-  it('is the same after it was written and read', () => {
-    fc.assert(
+  it('is the same after it was written and read', async () => {
+    await fc.assert(
       fc.property(assignmentDocuments, (document) => {
         const text = encodeAssignment(document);
         assert.ok(fitsSchema(JSON.parse(text)), JSON.stringify(fitsSchema.errors));

@@ -1,12 +1,12 @@
 import type { CachegroupName, CdnName, GroupName, MonitorName } from '../ids.ts';
 
 /**
- * Tells one group of monitors who polls what in its CDN: format version 1, `docs/assignment.schema.json`. The
- * operator writes it; people may also write it by hand.
+ * Lists who polls what in a CDN, for one monitor group. This is format version 1, defined in
+ * `docs/assignment.schema.json`. The operator writes it, but it can also be written by hand.
  */
 export interface AssignmentDocument {
   readonly version: 1;
-  /** From 1 up; rises with every change. */
+  /** Starts at 1 and increases with every change. */
   readonly revision: number;
   readonly cdn: CdnName;
   /** The group that this document is for. */
@@ -14,31 +14,31 @@ export interface AssignmentDocument {
   readonly redundancy: Redundancy;
   /** Every group of the CDN. */
   readonly groups: readonly AssignedGroup[];
-  /** Handovers that have not ended. */
+  /** Handovers in progress. */
   readonly handovers: readonly Handover[];
-  /** What other groups poll for groups that are down. */
+  /** Cachegroups taken over from groups that are down. */
   readonly failovers: readonly Failover[];
 }
 
-/** How many members of the own group poll one bucket of caches: all, or this many (from 1 up). */
+/** The number of members of a group that poll each bucket of caches: all, or a number from 1 up. */
 export type Redundancy = 'All' | number;
 
 export interface AssignedGroup {
   readonly name: GroupName;
-  /** What it polls. During a handover two groups have the same cachegroup. */
+  /** The cachegroups that the group polls. During a handover, two groups list the same cachegroup. */
   readonly cachegroups: readonly CachegroupName[];
   readonly members: readonly GroupMember[];
 }
 
 export interface GroupMember {
-  /** In a pod: the pod's name. */
+  /** The monitor's name; in Kubernetes, the pod name. */
   readonly name: MonitorName;
   /** IP address (IPv6 without brackets) or DNS name. */
   readonly host: string;
   readonly port: number;
 }
 
-/** `to` is a new owner beside `from`. `from` stays an owner until `to` polls the cachegroup. */
+/** `to` is a new owner alongside `from`, which remains an owner until `to` polls the cachegroup. */
 export interface Handover {
   readonly cachegroup: CachegroupName;
   readonly from: GroupName;
@@ -52,13 +52,13 @@ export interface Failover {
   readonly standIn: GroupName;
 }
 
-/** What a reader does with the next document. */
+/** The result of comparing a new document with the current one. */
 export type Succession =
-  /** Higher revision, or the first one. */
+  /** It has a higher revision, or is the first. */
   | 'apply'
   /** Nothing new. */
   | 'same'
-  /** A lower revision: refuse it. */
+  /** It has a lower revision and must be rejected. */
   | 'older'
-  /** The same revision with other content, so one of the writers is wrong: refuse it. */
+  /** It has the same revision but different content, so a writer is wrong. It must be rejected. */
   | 'conflict';

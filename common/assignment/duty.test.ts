@@ -12,12 +12,12 @@ describe('a group', () => {
     forMs: number,
     expected: boolean,
   ])[] = [
-    ['that is live stays on duty', true, true, 1e9, true],
-    ['that is down for a moment stays on duty', true, false, 9_999, true],
-    ['that is down for its failover time goes off duty', true, false, 10_000, false],
-    ['that stays down stays off duty', false, false, 1e9, false],
-    ['that is back for a moment stays off duty', false, true, 59_999, false],
-    ['that is back for its failback time is on duty again', false, true, 60_000, true],
+    ['that is live stays active', true, true, 1e9, true],
+    ['that is down for a moment stays active', true, false, 9_999, true],
+    ['that is down for its failover time becomes inactive', true, false, 10_000, false],
+    ['that stays down stays inactive', false, false, 1e9, false],
+    ['that is back for a moment stays inactive', false, true, 59_999, false],
+    ['that is back for its failback time is active again', false, true, 60_000, true],
   ];
   for (const [what, wasOnDuty, live, forMs, expected] of cases) {
     it(what, () => {
@@ -25,7 +25,7 @@ describe('a group', () => {
     });
   }
 
-  it('says when it will change, so that the caller can check again then', () => {
+  it('reports when it will change, so that the caller can check again then', () => {
     const since = { sinceMs: 500 };
     assert.equal(dutyChangesAtMs({ ...since, wasOnDuty: true, live: false }, times), 10_500);
     assert.equal(dutyChangesAtMs({ ...since, wasOnDuty: false, live: true }, times), 60_500);

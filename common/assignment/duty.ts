@@ -1,29 +1,30 @@
-/** What is known of a group's monitors. */
+/** The liveness of a group's monitors. */
 export interface GroupLiveness {
   /** The last result of `isOnDuty`; true for a new group. */
   readonly wasOnDuty: boolean;
-  /** Whether any of its monitors is live. */
+  /** True if any of its monitors is live. */
   readonly live: boolean;
-  /** Since when `live` has this value: ms of a steady clock. */
+  /** The monotonic time at which `live` last changed. */
   readonly sinceMs: number;
 }
 
 export interface DutyTimes {
-  /** A group that is down for this long gives its cachegroups to others. */
+  /** Other groups take over the cachegroups of a group that has been down this long. */
   readonly failoverAfterMs: number;
-  /** A group that is back for this long gets them again. */
+  /** A group gets its cachegroups back once it has been up this long. */
   readonly failbackAfterMs: number;
 }
 
 /**
- * A group that is down or back for a short time only changes nothing: its cachegroups stay where they are.
+ * Returns true if the group is active. A brief outage or recovery changes nothing, so cachegroups do not
+ * flap.
  */
 export function isOnDuty(group: GroupLiveness, times: DutyTimes, nowMs: number): boolean {
   const changes = dutyChangesAtMs(group, times);
   return changes !== null && nowMs >= changes ? !group.wasOnDuty : group.wasOnDuty;
 }
 
-/** When the result of `isOnDuty` changes if nothing else happens; null: never. */
+/** Returns the time at which `isOnDuty` will flip if nothing else happens, or null if it will not. */
 export function dutyChangesAtMs(
   { wasOnDuty, live, sinceMs }: GroupLiveness,
   times: DutyTimes,

@@ -2,9 +2,8 @@ import { byByteOrder } from '../byte-order.ts';
 import type { AssignedGroup, AssignmentDocument, Succession } from './document.ts';
 
 /**
- * Writes an assignment document. Equal documents give equal bytes, in whatever order their lists are. Each
- * group has one line, so that people can read and compare it, and it stays small with thousands of
- * cachegroups.
+ * Serializes an assignment document. Equal documents give equal bytes, whatever the order of their lists.
+ * Each group is one line, which is easy to diff and stays small with thousands of cachegroups.
  */
 export function encodeAssignment(document: AssignmentDocument): string {
   const { version, revision, cdn, group, redundancy } = document;
@@ -22,21 +21,24 @@ export function encodeAssignment(document: AssignmentDocument): string {
   return `{\n${members.join(',\n')}\n}\n`;
 }
 
-/** What to do with `next` while `current` is in force; null: no document is in force. */
+/** Decides what to do with `next`. `current` is null if no document is in force. */
 export function succession(current: AssignmentDocument | null, next: AssignmentDocument): Succession {
   if (current === null || next.revision > current.revision) return 'apply';
   if (next.revision < current.revision) return 'older';
   return encodeAssignment(next) === encodeAssignment(current) ? 'same' : 'conflict';
 }
 
-/** Whether two documents are equal except for the revision. If not, the next one needs a higher revision. */
+/**
+ * Returns true if two documents differ at most in their revision. Otherwise the next one needs a higher
+ * revision.
+ */
 export function sameContent(a: AssignmentDocument, b: AssignmentDocument): boolean {
   return encodeAssignment({ ...a, revision: 1 }) === encodeAssignment({ ...b, revision: 1 });
 }
 
 /**
- * The text of groups that were written before. All documents of one revision share their groups, and there
- * may be 200 documents of 100 KB.
+ * Caches serialized groups. All documents of a revision share their groups, and there may be 200 documents of
+ * 100 KB.
  */
 const knownGroups = new WeakMap<readonly AssignedGroup[], string>();
 

@@ -48,7 +48,7 @@ const ownersIn = ({ next }: HandoverStep) => next.owners.get(cg);
 describe('a handover', () => {
   const begun = step(ownedBy('a'), 'b', { a: live(7), b: live(7) }, 1000);
 
-  it('first names the new owner beside the old one, in the next revision', () => {
+  it('first adds the new owner alongside the old one, in the next revision', () => {
     assert.deepEqual(begun.next, {
       revision: 8,
       owners: new Map([[cg, [a, b]]]),
@@ -94,7 +94,7 @@ describe('a handover', () => {
     assert.deepEqual(ownersIn(step(ownedBy('a'), 'b', { a: down, b: down })), [a, b]);
   });
 
-  it('removes an old owner that does not exist any more', () => {
+  it('removes an old owner that has been deleted', () => {
     assert.deepEqual(ownersIn(step(ownedBy('a'), 'b', { b: down })), [b]);
   });
 
@@ -144,7 +144,7 @@ describe('without a handover', () => {
     assert.deepEqual(ownersIn(step(empty, 'a', { a: live(7) })), [a]);
   });
 
-  it('a cachegroup that is no longer desired is dropped', () => {
+  it('a cachegroup that is not desired is dropped', () => {
     const dropped = step(ownedBy('a', 'b'), null, { a: live(7), b: live(7) });
     assert.deepEqual(dropped.next, { revision: 8, owners: new Map(), pending: [] });
   });
@@ -174,14 +174,14 @@ it('an operator that has just started reads from the document which handovers ha
 });
 
 describe('for any sequence of events', () => {
-  it('a cachegroup that a live group polls is always polled by a live group', () => {
-    fc.assert(
+  it('a cachegroup that a live group polls is always polled by a live group', async () => {
+    await fc.assert(
       fc.property(handoverHistories, (history) => {
         for (const { at, polledBefore, polledAfter, liveOwner, liveCandidate } of runHistory(
           history,
           'patient',
         )) {
-          if (polledBefore) assert.ok(polledAfter, `not polled any more after step ${at}`);
+          if (polledBefore) assert.ok(polledAfter, `unpolled after step ${at}`);
           if (liveCandidate) assert.ok(liveOwner, `no live owner after step ${at}`);
         }
       }),
@@ -189,8 +189,8 @@ describe('for any sequence of events', () => {
     );
   });
 
-  it('a cachegroup has a live owner if it had one or can get one, also after timeouts', () => {
-    fc.assert(
+  it('a cachegroup has a live owner if it had one or can get one, even after timeouts', async () => {
+    await fc.assert(
       fc.property(handoverHistories, (history) => {
         for (const { at, liveOwner, liveCandidate } of runHistory(history, 'hasty'))
           if (liveCandidate) assert.ok(liveOwner, `no live owner after step ${at}`);
@@ -199,8 +199,8 @@ describe('for any sequence of events', () => {
     );
   });
 
-  it('a cachegroup has one or two owners, one of them the desired one; each change raises the revision by one', () => {
-    fc.assert(
+  it('a cachegroup has one or two owners, one of them the desired one; each change raises the revision by one', async () => {
+    await fc.assert(
       fc.property(handoverHistories, (history) => {
         let revision = 0;
         for (const {
@@ -217,8 +217,8 @@ describe('for any sequence of events', () => {
     );
   });
 
-  it('when all groups are live and report, two steps are enough, and the third changes nothing', () => {
-    fc.assert(
+  it('when all groups are live and report, two steps are enough, and the third changes nothing', async () => {
+    await fc.assert(
       fc.property(handoverHistories, (history) => {
         const last = runHistory(history, 'patient').at(-1);
         if (last === undefined) return;

@@ -1,25 +1,27 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
 import type { AssignmentDocument, Handover } from './document.ts';
 
-/** A handover that has not ended. */
+/** A handover in progress. */
 export interface PendingHandover extends Handover {
-  /** The first revision that names `to`. */
+  /** The first revision that lists `to`. */
   readonly revision: number;
-  /** When this revision was made: ms of a steady clock. */
+  /** The monotonic time at which that revision was created. */
   readonly sinceMs: number;
 }
 
-/** What the Leases of a group's monitors say. */
+/** A group's progress according to its monitors' Leases. */
 export interface GroupProgress {
-  /** Whether any of them is live. */
+  /** True if any monitor is live. */
   readonly live: boolean;
-  /** The highest revision of which every live monitor has polled its whole share; null: none. */
+  /**
+   * The highest revision for which every live monitor has polled its whole share, or null if there is none.
+   */
   readonly polledRevision: number | null;
-  /** After this long a live new owner counts as polling, even if it has not reported it. */
+  /** A live new owner counts as polling after this long, even if it has not reported so. */
   readonly handoverTimeoutMs: number;
 }
 
-/** Who polls what in the revision that is in force. */
+/** The cachegroup owners in the current revision. */
 export interface Ownership {
   readonly revision: number;
   /** The owners of each cachegroup: one, or two during a handover. */
@@ -31,28 +33,28 @@ export interface HandoverInput {
   readonly current: Ownership;
   /** `owners` of the plan. */
   readonly desired: ReadonlyMap<CachegroupName, GroupName>;
-  /** Every group that has monitors. A group that is missing here no longer exists. */
+  /** Every group that has monitors. A group that is missing here has been deleted. */
   readonly progress: ReadonlyMap<GroupName, GroupProgress>;
-  /** Of the same clock as `sinceMs`. */
+  /** The current time, on the same clock as `sinceMs`. */
   readonly nowMs: number;
 }
 
 export interface HandoverStep {
   readonly next: Ownership;
-  /** Whether owners have changed, and with them the revision. */
+  /** True if the owners, and therefore the revision, have changed. */
   readonly changed: boolean;
-  /** When to call `planHandover` again if nothing else happens; null: only when something happens. */
+  /** The time to call `planHandover` again even without events, or null if there is no need. */
   readonly wakeAtMs: number | null;
 }
 
 /**
- * One step from the present owners to the desired ones. No cachegroup is left unpolled on the way: first the
- * new owner is named beside the old one. The old one is removed when the new one reports that it has polled
- * everything of that revision, or after its timeout.
+ * Moves one step from the current owners towards the desired ones, never leaving a cachegroup unpolled. The
+ * new owner is first added alongside the old one. The old one is removed when the new one reports that it has
+ * polled everything in that revision, or after its timeout.
  *
- * If the old owner is down, it is removed as soon as the new one is live. If the desired owner changes during
- * a handover, an owner that has polled stays. A cachegroup keeps a live owner if it has one. A cachegroup
- * that is no longer desired is dropped.
+ * An old owner that is down is removed as soon as the new one is live. If the desired owner changes during a
+ * handover, an owner that has polled stays. A cachegroup keeps a live owner if it has one. Cachegroups that
+ * are not in `desired` are dropped.
  */
 export function planHandover({ current, desired, progress, nowMs }: HandoverInput): HandoverStep {
   const known = new Map(current.pending.map((one) => [one.cachegroup, one]));
@@ -67,26 +69,25 @@ export function planHandover({ current, desired, progress, nowMs }: HandoverInpu
       known: known.get(cachegroup) ?? null,
       progress,
     };
-    const from = isDone(transfer, nowMs) ? null : giver(transfer);
+    const from = isDone(transfer, nowMs) ? null : outgoingOwner(transfer);
     const after = from === null ? [to] : [from, to];
     owners.set(cachegroup, after);
-    const underWay = from === null ? null : pendingStep(cachegroup, from, transfer, current.revision, nowMs);
-    if (underWay !== null) {
-      pending.push(underWay);
-      timeoutsMs.push(underWay.sinceMs + (progress.get(to)?.handoverTimeoutMs ?? 0));
+    const inProgress =
+      from === null ? null : pendingStep(cachegroup, from, transfer, current.revision, nowMs);
+    if (inProgress !== null) {
+      pending.push(inProgress);
+      timeoutsMs.push(inProgress.sinceMs + (progress.get(to)?.handoverTimeoutMs ?? 0));
     }
-    changed ||= underWay !== transfer.known || !sameOwners(transfer.before, after);
+    changed ||= inProgress !== transfer.known || !sameOwners(transfer.before, after);
   }
   const next = changed ? { revision: current.revision + 1, owners, pending } : current;
-  // A timeout in the past had no effect because the new owner is not live: nothing to wake up for.
+  // A timeout that has passed had no effect because the new owner is down, so it needs no wake-up.
   const ahead = timeoutsMs.filter((timeMs) => timeMs > nowMs);
   const wakeAtMs = ahead.length === 0 ? null : ahead.reduce((least, timeMs) => Math.min(least, timeMs));
   return { next, changed, wakeAtMs };
 }
 
-/**
- * The ownership that a document describes. Its handovers count as begun now, with the document's revision.
- */
+/** Returns the ownership that a document describes. Its handovers count as started now, at its revision. */
 export function ownershipIn(document: AssignmentDocument, nowMs: number): Ownership {
   const { revision, groups, handovers } = document;
   const owners = new Map<CachegroupName, GroupName[]>();
@@ -108,18 +109,18 @@ interface Transfer {
 }
 
 /**
- * Whether `to` can poll alone. It may be either side of the known handover: the desired owner may have
- * changed back.
+ * Returns true if `to` can poll alone. It may be either side of the known handover, because the desired owner
+ * may have changed back.
  */
 function isDone({ before, to, known, progress }: Transfer, nowMs: number): boolean {
-  const taker = progress.get(to);
-  if (taker?.live !== true || known === null || !before.includes(to)) return false;
+  const newOwner = progress.get(to);
+  if (newOwner?.live !== true || known === null || !before.includes(to)) return false;
   if (known.from !== to && known.to !== to) return false;
-  return hasPolled(taker, known) || nowMs - known.sinceMs >= taker.handoverTimeoutMs;
+  return hasPolled(newOwner, known) || nowMs - known.sinceMs >= newOwner.handoverTimeoutMs;
 }
 
-/** The old owner that polls until `to` can poll alone; null: there is none. */
-function giver({ before, to, known, progress }: Transfer): GroupName | null {
+/** Returns the old owner that keeps polling until `to` can poll alone, or null if there is none. */
+function outgoingOwner({ before, to, known, progress }: Transfer): GroupName | null {
   const left = before.filter((group) => group !== to && progress.has(group));
   const live = left.filter((group) => progress.get(group)?.live === true);
   // If both are down, the old owner stays: it may be back first.
@@ -138,8 +139,8 @@ function hasPolled(group: GroupProgress | undefined, known: PendingHandover | nu
 }
 
 /**
- * Continues a handover between the same two groups, also in the other direction: `from` stays the one that
- * has polled longest.
+ * Starts a handover, or continues one between the same two groups in either direction. `from` remains the
+ * group that has polled longest.
  */
 function pendingStep(
   cachegroup: CachegroupName,

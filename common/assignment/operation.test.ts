@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { type CdnHappening, CdnModel, cdnHistories } from './testing/cdn-model.ts';
+import { type CdnEvent, CdnModel, cdnHistories } from './testing/cdn-model.ts';
 import { strategies } from './testing/plan-inputs.ts';
 
 const models = fc
@@ -16,31 +16,31 @@ const models = fc
         new CdnModel(strategy, groups, cachegroups),
   );
 
-/** All groups are live for a long time and follow the newest document. */
+/** Keeps all groups live and following the newest document until the plan is stable. */
 function settle(model: CdnModel): void {
   for (const kind of ['returns', 'applies and polls'] as const) allGroups(model, kind);
   for (let i = 0; i < 4; i++) {
-    model.happen({ kind: 'time passes', ms: 1000 });
-    model.look();
+    model.apply({ kind: 'time passes', ms: 1000 });
+    model.reconcile();
     allGroups(model, 'applies and polls');
   }
 }
 
 function allGroups(model: CdnModel, kind: 'returns' | 'applies and polls'): void {
-  for (const name of model.groups.keys()) model.happen({ kind, group: Number(name.split('-')[1]) });
+  for (const name of model.groups.keys()) model.apply({ kind, group: Number(name.split('-')[1]) });
 }
 
 describe('while groups are added, deleted, die and return, cachegroups change, and the operator restarts', () => {
-  it('a cachegroup that a live group polls never becomes unpolled, and each has one or two owners', () => {
-    fc.assert(
+  it('a cachegroup that a live group polls never becomes unpolled, and each has one or two owners', async () => {
+    await fc.assert(
       fc.property(models, cdnHistories, (modelOf, history) => {
         const model = modelOf();
-        for (const happening of history) {
-          // The time could end these handovers. Timeouts have their own tests.
-          if (happening.kind === 'time passes' && model.handovers > 0) continue;
-          model.happen(happening);
+        for (const event of history) {
+          // Passing time could end these handovers by timeout, which has its own tests.
+          if (event.kind === 'time passes' && model.handovers > 0) continue;
+          model.apply(event);
           const before = model.polled;
-          model.look();
+          model.reconcile();
           const after = model.polled;
           // After the last group is deleted nothing is polled.
           if ([...model.groups.values()].every(({ deleted }) => deleted)) continue;
@@ -55,16 +55,16 @@ describe('while groups are added, deleted, die and return, cachegroups change, a
     );
   });
 
-  it('at the end exactly one group polls each cachegroup, and nothing changes any more', () => {
-    fc.assert(
+  it('at the end exactly one group polls each cachegroup, and nothing else changes', async () => {
+    await fc.assert(
       fc.property(models, cdnHistories, (modelOf, history) => {
         const model = modelOf();
-        for (const happening of history) {
-          model.happen(happening);
-          model.look();
+        for (const event of history) {
+          model.apply(event);
+          model.reconcile();
         }
         settle(model);
-        const { changed, plan } = model.look();
+        const { changed, plan } = model.reconcile();
         assert.equal(changed, false);
         assert.equal(model.handovers, 0);
         const deleted = [...model.groups.values()].every((group) => group.deleted);
@@ -78,45 +78,44 @@ describe('while groups are added, deleted, die and return, cachegroups change, a
     );
   });
 
-  it('an operator that restarts continues where it was, also with unfinished handovers', () => {
+  it('an operator that restarts continues where it was, also with unfinished handovers', async () => {
     const withoutDeath = cdnHistories.map((history) => history.filter(({ kind }) => kind !== 'dies'));
-    fc.assert(
+    await fc.assert(
       fc.property(models, withoutDeath, (modelOf, history) => {
         const model = modelOf();
-        for (const happening of history) {
-          model.happen(happening);
-          model.look();
+        for (const event of history) {
+          model.apply(event);
+          model.reconcile();
         }
-        // In a document, a handover that was reversed looks like one that continues, and either owner is
-        // right.
-        fc.pre(!model.takesBack);
+        // A reversed handover looks the same in a document as one that continues, so either owner is right.
+        fc.pre(!model.isReversingHandover);
         const ownersOf = () => model.cachegroups.map(({ name }) => model.ownersOf(name).toSorted());
         const before = ownersOf();
-        model.happen({ kind: 'operator starts anew' });
-        assert.equal(model.look().changed, false);
+        model.apply({ kind: 'operator restarts' });
+        assert.equal(model.reconcile().changed, false);
         assert.deepEqual(ownersOf(), before);
       }),
     );
   });
 
-  it('a group that died and came back polls again what it polled before', () => {
-    fc.assert(
+  it('a group that died and came back polls again what it polled before', async () => {
+    await fc.assert(
       fc.property(models, fc.nat({ max: 4 }), fc.boolean(), (modelOf, group, restarts) => {
         const model = modelOf();
         settle(model);
         const before = model.cachegroups.map(({ name }) => model.ownersOf(name));
-        const happenings: CdnHappening[] = [
+        const events: CdnEvent[] = [
           { kind: 'dies', group },
           { kind: 'time passes', ms: 1000 },
           ...(restarts
-            ? [{ kind: 'operator starts anew' } as const, { kind: 'time passes', ms: 1000 } as const]
+            ? [{ kind: 'operator restarts' } as const, { kind: 'time passes', ms: 1000 } as const]
             : []),
         ];
-        for (const happening of happenings) {
-          model.look();
-          model.happen(happening);
+        for (const event of events) {
+          model.reconcile();
+          model.apply(event);
         }
-        model.look();
+        model.reconcile();
         settle(model);
         assert.deepEqual(
           model.cachegroups.map(({ name }) => model.ownersOf(name)),

@@ -1,22 +1,19 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
 import type { Strategy } from './assignable-group.ts';
 
-/** Something that was asked of a plan, but is not possible. */
+/** A requirement that the plan could not meet. */
 export type PlanProblem =
-  /** There is no group at all: nobody polls any cachegroup. */
+  /** There are no groups, so no cachegroup is polled. */
   | { readonly kind: 'no-groups'; readonly count: number }
-  /** No assignment names the cachegroup, because every group excludes it. */
+  /** The cachegroup is unassigned because every group excludes it. */
   | { readonly kind: 'excluded-by-all'; readonly cachegroup: CachegroupName }
-  /**
-   * No assignment names the cachegroup, because the groups that may poll it are paused and get no new
-   * documents.
-   */
+  /** The cachegroup is unassigned because the groups that may poll it are paused and get no new documents. */
   | { readonly kind: 'awaits-paused'; readonly cachegroup: CachegroupName }
-  /** Nobody polls the cachegroup: its home is down, and every other group is down or excludes it. */
+  /** The cachegroup is not polled: its home is down, and every other group is down or excludes it. */
   | { readonly kind: 'no-stand-in'; readonly cachegroup: CachegroupName; readonly home: GroupName }
-  /** No group has a live monitor, as far as is known. The plan stays as if all groups were up. */
+  /** No group is known to have a live monitor. The plan stays as if all groups were up. */
   | { readonly kind: 'all-groups-down' }
-  /** The group's place is not known, so it counts as being at 0,0. */
+  /** The group's location is unknown and counts as 0,0. */
   | { readonly kind: 'no-coordinates'; readonly group: GroupName }
   | {
       readonly kind: 'claimed-twice';
@@ -39,20 +36,17 @@ export type PlanProblem =
       readonly used: Strategy;
     };
 
-/** Whether nobody polls some caches because of the problem. */
+/** Returns true if the problem leaves some caches unpolled. */
 export function leavesGap({ kind }: PlanProblem): boolean {
   return ['no-groups', 'no-stand-in', 'all-groups-down'].includes(kind);
 }
 
-/**
- * Whether the plan gives a cachegroup to no group because of the problem. Monitors then choose a group by a
- * hash, and that group polls it.
- */
+/** Returns true if the problem leaves a cachegroup unassigned. Monitors then pick a group for it by hash. */
 export function leavesUnassigned({ kind }: PlanProblem): boolean {
   return kind === 'excluded-by-all' || kind === 'awaits-paused';
 }
 
-/** The problem, its consequence, and what to do about it. */
+/** Describes the problem, its effect and the fix. */
 export function describeProblem(problem: PlanProblem): string {
   switch (problem.kind) {
     case 'no-groups':

@@ -7,25 +7,24 @@ import type { PlanProblem } from './plan-problem.ts';
 export interface PlanInput {
   readonly groups: readonly AssignableGroup[];
   readonly cachegroups: readonly CachegroupPlace[];
-  /** The previous plan; as much of it as possible stays. null: plan from scratch. */
+  /** The previous plan, which is kept as far as possible, or null to plan from scratch. */
   readonly previous: Pick<Plan, 'homes' | 'owners'> | null;
 }
 
-/** Who is to poll what in one CDN. */
+/** The desired owner of each cachegroup in one CDN. */
 export interface Plan {
   /** The group that polls each cachegroup when all groups are up. */
   readonly homes: ReadonlyMap<CachegroupName, GroupName>;
-  /** The group that is to poll each cachegroup now. */
+  /** The group that should poll each cachegroup now. */
   readonly owners: ReadonlyMap<CachegroupName, GroupName>;
-  /** Where the two differ. */
+  /** The cachegroups whose owner is not their home. */
   readonly failovers: readonly Failover[];
-  /** Why cachegroups are not polled, and which settings could not be followed. */
+  /** Unpolled cachegroups and settings that could not be followed. */
   readonly problems: readonly PlanProblem[];
 }
 
 /**
- * The plan behind a document, for an operator that has just started.
- *
+ * Reconstructs the plan from a document, for an operator that has just started.
  * @param staying the groups that are not being deleted
  */
 export function plannedIn(
@@ -36,8 +35,8 @@ export function plannedIn(
   for (const { name, cachegroups } of document.groups) {
     for (const cachegroup of cachegroups) owners.set(cachegroup, name);
   }
-  // If `to` was deleted during the handover, `from` gets the cachegroup back. The document shows such a
-  // handover with the same direction.
+  // If `to` was deleted during the handover, `from` gets the cachegroup back, although the document still
+  // shows the original direction.
   for (const { cachegroup, from, to } of document.handovers)
     owners.set(cachegroup, staying.has(to) ? to : from);
   const homes = new Map(owners);

@@ -33,8 +33,8 @@ describe('a new plan moves no more than an even distribution needs:', () => {
       return new Set(elsewhere.map(([name]) => (strategy === 'closest' ? name : bucketOf(name)))).size;
     };
 
-    it(`${strategy}: for a new group, its share moves, and only to it`, () => {
-      fc.assert(
+    it(`${strategy}: for a new group, its share moves, and only to it`, async () => {
+      await fc.assert(
         fc.property(inputs, (input) => {
           const before = assign(input);
           const added = group('new', 17, { strategy });
@@ -46,8 +46,8 @@ describe('a new plan moves no more than an even distribution needs:', () => {
       );
     });
 
-    it(`${strategy}: for a deleted group, only its cachegroups move`, () => {
-      fc.assert(
+    it(`${strategy}: for a deleted group, only its cachegroups move`, async () => {
+      await fc.assert(
         fc.property(inputs, fc.nat(), (input, which) => {
           fc.pre(input.groups.length > 1);
           const gone = input.groups[which % input.groups.length]?.name;
@@ -60,8 +60,8 @@ describe('a new plan moves no more than an even distribution needs:', () => {
       );
     });
 
-    it(`${strategy}: for a new cachegroup nothing moves, for a deleted one at most one`, () => {
-      fc.assert(
+    it(`${strategy}: for a new cachegroup nothing moves, for a deleted one at most one`, async () => {
+      await fc.assert(
         fc.property(inputs, (input) => {
           const smaller = { ...input, cachegroups: input.cachegroups.slice(1) };
           const [small, large] = [assign(smaller), assign(input)];
@@ -71,8 +71,8 @@ describe('a new plan moves no more than an even distribution needs:', () => {
       );
     });
 
-    it(`${strategy}: for a group that is down, only its cachegroups move, and they all move back later`, () => {
-      fc.assert(
+    it(`${strategy}: for a group that is down, only its cachegroups move, and they all move back later`, async () => {
+      await fc.assert(
         fc.property(inputs, fc.nat(), (input, which) => {
           fc.pre(input.groups.length > 1);
           const down = input.groups[which % input.groups.length]?.name;
@@ -89,14 +89,14 @@ describe('a new plan moves no more than an even distribution needs:', () => {
     });
   }
 
-  it('after any sequence of changes the plan is still even and complete', () => {
+  it('after any sequence of changes the plan is still even and complete', async () => {
     const changes = fc.array(
       fc.record({ groups: sizes, cachegroups: fc.integer({ min: 0, max: 60 }), down: fc.nat() }),
       {
         maxLength: 8,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(changes, fc.constantFrom(...strategies), (steps, strategy) => {
         let previous: Plan | null = null;
         for (const { groups, cachegroups, down } of steps) {

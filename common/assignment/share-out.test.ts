@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { NOBODY, shareOut } from './share-out.ts';
 
 /**
- * `costs` by taker: one digit for each item, `-` if the taker may not have it. `had`: the previous taker, or
- * `-`.
+ * `costs` has a row per group with a digit per item, or `-` if forbidden. `had` has each item's previous
+ * group, or `-`.
  */
 function shared(costs: readonly string[], had: string, loads = costs.map(() => 0)): string {
   const numbers = (text: string, none: number) => [...text].map((one) => (one === '-' ? none : Number(one)));
@@ -13,10 +13,10 @@ function shared(costs: readonly string[], had: string, loads = costs.map(() => 0
     loads,
     previous: Int32Array.from(numbers(had, NOBODY)),
   });
-  return [...owners].map((taker) => (taker === NOBODY ? '-' : String(taker))).join('');
+  return [...owners].map((group) => (group === NOBODY ? '-' : String(group))).join('');
 }
 
-describe('items are shared out', () => {
+describe('items are assigned', () => {
   const cases: readonly (readonly [
     what: string,
     costs: readonly string[],
@@ -24,25 +24,25 @@ describe('items are shared out', () => {
     expected: string,
     loads?: number[],
   ])[] = [
-    ['in turn, each taker the cheapest that is left', ['1234', '1234'], '----', '0101'],
+    ['in turn, each group picking the cheapest that is left', ['1234', '1234'], '----', '0101'],
     [
-      'of items that cost the same, the first one first, also after others were taken',
+      'in index order if they cost the same, even after others were taken',
       ['22122', '22222'],
       '-----',
       '10010',
     ],
-    ['to the takers with the fewest items first', ['111', '111'], '---', '111', [3, 0]],
-    ['to their previous takers', ['9999', '1111'], '0-1-', '0011'],
-    ['but not to previous takers that may not have them any more', ['-1', '11'], '00', '10'],
+    ['to the groups with the fewest items first', ['111', '111'], '---', '111', [3, 0]],
+    ['to their previous groups', ['9999', '1111'], '0-1-', '0011'],
+    ['but not to previous groups that are now forbidden to have them', ['-1', '11'], '00', '10'],
     [
-      'evenly: a taker that has two more gives one away, the cheapest for the other',
+      'evenly: a group that has two more gives one away, the cheapest for the other',
       ['1111', '3212'],
       '0000',
       '0110',
     ],
     ['to nobody, if nobody may have them', ['-1', '-1'], '--', '-0'],
     [
-      'until they are as even as possible, also by takers that found nothing at first',
+      'until they are as even as possible, also by groups that found nothing at first',
       ['1------', '1111111', '-111111'],
       '1222222',
       '0111222',

@@ -1,37 +1,33 @@
 import { finish, type Work } from '../work.ts';
 
-/** Items to share out over takers. Both are numbers; lower numbers win ties. */
+/** The input for distributing items over groups. Both are indexes, and the lower index wins a tie. */
 export interface Sharing {
-  /**
-   * By taker, then item: the cost if the taker has the item; lower is better. Infinity: it must not have it.
-   */
+  /** The cost of an item for a group, indexed by group and then by item. Infinity forbids the pairing. */
   readonly costs: readonly Float64Array[];
-  /** By taker: how many other items it has already. */
+  /** The number of other items that each group already has. */
   readonly loads: readonly number[];
-  /** By item: its previous taker; -1: none. */
+  /** The previous group of each item, or `NOBODY`. */
   readonly previous: Int32Array;
 }
 
-/** The taker of an item that nobody has. */
+/** The owner of an unassigned item. */
 export const NOBODY = -1;
 
 /**
- * Gives every item a taker and moves as few items as possible:
- * - An item keeps its previous taker.
- * - Items without one are given out in turn: the taker with the fewest items takes the item that costs it
- *   least.
- * - While one taker has at least two items fewer than another, it takes an item from the taker with the most.
+ * Assigns every item to a group, moving as few as possible:
+ * - An item keeps its previous group.
+ * - Free items go out one by one: the group with the fewest items picks its cheapest.
+ * - While a group has at least two items fewer than another, it takes one from the group with the most.
  *
- * So if every taker may have every item, loads differ by one at most. Of `n` items at most ceil(n / takers)
- * move when a taker is added, and only its own when one is removed. Items that nobody may take stay with
- * `NOBODY`.
+ * If no pairing is forbidden, loads differ by at most one. Adding a group moves at most ceil(n / groups) of
+ * `n` items, and removing one moves only its own. Items forbidden to all groups stay with `NOBODY`.
  */
 export const shareOut = (sharing: Sharing): Int32Array => finish(shareOutInSteps(sharing));
 
 export function* shareOutInSteps(sharing: Sharing): Work<Int32Array> {
   const run = new ShareOut(sharing);
-  yield* run.giveOutFree();
-  while (yield* run.even());
+  yield* run.assignFree();
+  while (yield* run.rebalance());
   return run.owners;
 }
 
@@ -43,56 +39,56 @@ class ShareOut {
   constructor({ costs, loads, previous }: Sharing) {
     this.#costs = costs;
     this.#loads = [...loads];
-    this.owners = previous.map((taker, item) => (this.#cost(taker, item) < Infinity ? taker : NOBODY));
-    for (const taker of this.owners) this.#carry(taker, 1);
+    this.owners = previous.map((group, item) => (this.#cost(group, item) < Infinity ? group : NOBODY));
+    for (const group of this.owners) this.#addLoad(group, 1);
   }
 
-  *giveOutFree(): Work {
+  *assignFree(): Work {
     const free = Uint32Array.from([...this.owners.keys()].filter((item) => this.owners[item] === NOBODY));
     let count = free.length;
-    const takers = new Set(this.#costs.keys());
+    const groups = new Set(this.#costs.keys());
     while (count > 0) {
       yield;
-      const taker = this.#leastLoaded(takers);
-      if (taker === NOBODY) return;
-      const place = this.#cheapest(taker, free.subarray(0, count));
+      const group = this.#leastLoaded(groups);
+      if (group === NOBODY) return;
+      const place = this.#cheapest(group, free.subarray(0, count));
       const item = free[place];
       if (item === undefined) {
-        takers.delete(taker);
+        groups.delete(group);
         continue;
       }
-      this.#give(item, taker);
-      // The others keep their order, which decides ties.
+      this.#assign(item, group);
+      // Keep the order of the remaining items, because it breaks ties.
       free.copyWithin(place, place + 1, count);
       count--;
     }
   }
 
   /**
-   * Returns whether anything moved. If so, call it again: a taker that found nothing to take may find
-   * something now.
+   * Evens out the loads. Returns true if anything moved; call it again then, because a group that found
+   * nothing to take may find something now.
    */
-  *even(): Work<boolean> {
+  *rebalance(): Work<boolean> {
     let moved = false;
-    const takers = new Set(this.#costs.keys());
-    for (let taker = this.#leastLoaded(takers); taker !== NOBODY; taker = this.#leastLoaded(takers)) {
+    const groups = new Set(this.#costs.keys());
+    for (let group = this.#leastLoaded(groups); group !== NOBODY; group = this.#leastLoaded(groups)) {
       yield;
-      const item = this.#takeOver(taker);
+      const item = this.#itemToMove(group);
       if (item === NOBODY) {
-        takers.delete(taker);
+        groups.delete(group);
       } else {
-        this.#give(item, taker);
+        this.#assign(item, group);
         moved = true;
       }
     }
     return moved;
   }
 
-  /** The cheapest item to take from the most loaded owner; `NOBODY` if no owner can spare one. */
-  #takeOver(taker: number): number {
-    const costs = this.#costs[taker];
+  /** Returns the cheapest item of the most loaded owner, or `NOBODY` if no owner can spare one. */
+  #itemToMove(group: number): number {
+    const costs = this.#costs[group];
     let best = NOBODY;
-    let most = this.#load(taker) + 2;
+    let most = this.#load(group) + 2;
     let least = Infinity;
     for (const [item, owner] of this.owners.entries()) {
       const load = owner === NOBODY ? 0 : this.#load(owner);
@@ -105,9 +101,9 @@ class ShareOut {
     return best;
   }
 
-  /** Index in `items` of the cheapest item; -1: the taker may take none. */
-  #cheapest(taker: number, items: Uint32Array): number {
-    const costs = this.#costs[taker];
+  /** Returns the index in `items` of the group's cheapest item, or -1 if all are forbidden. */
+  #cheapest(group: number, items: Uint32Array): number {
+    const costs = this.#costs[group];
     let best = -1;
     let least = Infinity;
     if (costs === undefined) return best;
@@ -121,32 +117,32 @@ class ShareOut {
     return best;
   }
 
-  #leastLoaded(takers: ReadonlySet<number>): number {
+  #leastLoaded(groups: ReadonlySet<number>): number {
     let best = NOBODY;
     let least = Infinity;
-    for (const taker of takers) {
-      if (this.#load(taker) >= least) continue;
-      best = taker;
-      least = this.#load(taker);
+    for (const group of groups) {
+      if (this.#load(group) >= least) continue;
+      best = group;
+      least = this.#load(group);
     }
     return best;
   }
 
-  #give(item: number, taker: number): void {
-    this.#carry(this.owners[item] ?? NOBODY, -1);
-    this.owners[item] = taker;
-    this.#carry(taker, 1);
+  #assign(item: number, group: number): void {
+    this.#addLoad(this.owners[item] ?? NOBODY, -1);
+    this.owners[item] = group;
+    this.#addLoad(group, 1);
   }
 
-  #carry(taker: number, change: number): void {
-    if (taker !== NOBODY) this.#loads[taker] = this.#load(taker) + change;
+  #addLoad(group: number, change: number): void {
+    if (group !== NOBODY) this.#loads[group] = this.#load(group) + change;
   }
 
-  #cost(taker: number, item: number): number {
-    return this.#costs[taker]?.[item] ?? Infinity;
+  #cost(group: number, item: number): number {
+    return this.#costs[group]?.[item] ?? Infinity;
   }
 
-  #load(taker: number): number {
-    return this.#loads[taker] ?? 0;
+  #load(group: number): number {
+    return this.#loads[group] ?? 0;
   }
 }

@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { cachegroupName } from '../ids.ts';
 import { assign } from './assign.ts';
 import { leavesGap } from './plan-problem.ts';
-import { group, names, place, told } from './testing/plan-inputs.ts';
+import { group, names, place, problemTexts } from './testing/plan-inputs.ts';
 
 describe('while a group is down', () => {
   const cachegroups = Array.from({ length: 18 }, (_, i) => place(`cg-${10 + i}`, i * 10));
   const groups = ['a', 'b', 'c', 'd', 'e', 'f'].map((name, i) => group(name, i * 30));
   const withDown = (...down: string[]) => groups.map((one) => ({ ...one, onDuty: !down.includes(one.name) }));
 
-  it('the three closest groups stand in for it, each for a third', () => {
+  it('the three closest groups each take over a third of its cachegroups', () => {
     const before = assign({ groups, cachegroups, previous: null });
     const plan = assign({ groups: withDown('a'), cachegroups, previous: before });
     assert.deepEqual(plan.failovers.map(({ standIn }) => standIn).sort(), ['b', 'c', 'd']);
@@ -19,7 +19,7 @@ describe('while a group is down', () => {
     );
   });
 
-  it('and another goes down too, live stand-ins stay', () => {
+  it('and another goes down too, live backup groups keep what they took over', () => {
     const one = assign({
       groups: withDown('a'),
       cachegroups,
@@ -31,7 +31,7 @@ describe('while a group is down', () => {
     assert.ok(![...two.owners.values()].some((owner) => owner === 'a' || owner === 'c'));
   });
 
-  it('and a group closer than a stand-in returns, the stand-ins stay', () => {
+  it('and a group closer than a backup group returns, the failovers stay', () => {
     const two = assign({
       groups: withDown('a', 'b'),
       cachegroups,
@@ -53,7 +53,7 @@ describe('while a group is down', () => {
     });
     const none = assign({ groups: withDown('a', 'b', 'c', 'd', 'e', 'f'), cachegroups, previous: one });
     assert.deepEqual(none.owners, one.owners);
-    assert.deepEqual(told(none), [
+    assert.deepEqual(problemTexts(none), [
       'no group has a live monitor: cachegroups stay assigned as before; find out why the monitors do not run',
     ]);
     assert.ok(none.problems.every(leavesGap));
@@ -63,7 +63,7 @@ describe('while a group is down', () => {
     const only = withDown('a').map((one) => (one.name === 'a' ? one : { ...one, excludes: names('cg-10') }));
     const plan = assign({ groups: only, cachegroups, previous: null });
     assert.equal(plan.owners.get(cachegroupName('cg-10')), 'a');
-    assert.deepEqual(told(plan), [
+    assert.deepEqual(problemTexts(plan), [
       `nobody polls cachegroup "cg-10": its group "a" is down, and every other group is down or excludes it; repair "a", or remove the cachegroup from a live group's exclude`,
     ]);
   });

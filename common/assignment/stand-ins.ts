@@ -11,49 +11,49 @@ import { type Owners, shareByDistance, shareByHash } from './strategies.ts';
  */
 const NEIGHBOURS = 3;
 
-export interface StandInQuestion {
-  /** In byte order. */
+export interface FailoverInput {
+  /** Sorted in byte order. */
   readonly groups: readonly AssignableGroup[];
-  /** In byte order. */
+  /** Sorted in byte order. */
   readonly cachegroups: readonly CachegroupPlace[];
   readonly strategy: Strategy;
   readonly homes: Owners;
-  /** Who polled what before: a group that stands in already continues. */
+  /** The previous owners. A group that has already taken over a cachegroup keeps it. */
   readonly previousOwners: Owners;
 }
 
 /**
- * Who polls the cachegroups of groups that are not on duty. With `closest`, the three closest groups on duty
- * share them; with `buckets`, all groups on duty do. If these groups exclude a cachegroup, any other group on
- * duty may get it. Cachegroups that no group may take are not in the result.
+ * Returns a backup group for each cachegroup of an inactive group. With `closest`, the three closest active
+ * groups share them; with `buckets`, all active groups do. If these exclude a cachegroup, any other active
+ * group may get it. Cachegroups that no group may poll are left out.
  */
-export function findStandIns(question: StandInQuestion): Owners {
-  const { groups, cachegroups, strategy, homes, previousOwners } = question;
-  const onDuty = groups.filter((group) => group.onDuty);
+export function planFailovers(input: FailoverInput): Owners {
+  const { groups, cachegroups, strategy, homes, previousOwners } = input;
+  const active = groups.filter((group) => group.onDuty);
   const orphansByHome = Map.groupBy(cachegroups, ({ name }) => homes.get(name));
-  const standIns = new Map<CachegroupName, GroupName>();
+  const backups = new Map<CachegroupName, GroupName>();
   const evenly = strategy === 'buckets' ? shareByHash : shareByDistance;
-  // With `closest`, only the load by stand-ins counts: the groups' own cachegroups are shared out already.
+  // With `closest`, only failover load counts, because the groups' own cachegroups are already balanced.
   const own =
-    strategy === 'buckets' ? [...homes].filter(([, home]) => onDuty.some(({ name }) => name === home)) : [];
+    strategy === 'buckets' ? [...homes].filter(([, home]) => active.some(({ name }) => name === home)) : [];
   for (const down of groups) {
     const orphans = orphansByHome.get(down.name) ?? [];
     if (down.onDuty || orphans.length === 0) continue;
     const before = new Set(orphans.map(({ name }) => previousOwners.get(name)));
-    const close = strategy === 'buckets' ? onDuty : neighboursOf(down, onDuty);
-    const candidates = onDuty.filter((group) => close.includes(group) || before.has(group.name));
-    const pool = { previous: previousOwners, others: new Map([...own, ...standIns]) };
+    const close = strategy === 'buckets' ? active : neighboursOf(down, active);
+    const candidates = active.filter((group) => close.includes(group) || before.has(group.name));
+    const pool = { previous: previousOwners, others: new Map([...own, ...backups]) };
     const found = evenly({ ...pool, groups: candidates, cachegroups: orphans });
     const left = orphans.filter(({ name }) => !found.has(name));
-    const further = evenly({ ...pool, groups: onDuty, cachegroups: left });
-    for (const [cachegroup, group] of [...found, ...further]) standIns.set(cachegroup, group);
+    const further = evenly({ ...pool, groups: active, cachegroups: left });
+    for (const [cachegroup, group] of [...found, ...further]) backups.set(cachegroup, group);
   }
-  return standIns;
+  return backups;
 }
 
-function neighboursOf(down: AssignableGroup, onDuty: readonly AssignableGroup[]): AssignableGroup[] {
+function neighboursOf(down: AssignableGroup, active: readonly AssignableGroup[]): AssignableGroup[] {
   const from = placeAt(down.coordinates);
-  return onDuty
+  return active
     .map((group) => ({ group, km: distanceKm(from, placeAt(group.coordinates)) }))
     .sort((a, b) => a.km - b.km || byByteOrder(a.group.name, b.group.name))
     .slice(0, NEIGHBOURS)

@@ -7,7 +7,7 @@ import { NOBODY, shareOut } from './share-out.ts';
 
 export type Owners = ReadonlyMap<CachegroupName, GroupName>;
 
-/** What a strategy shares out. Groups and cachegroups are in byte order. */
+/** The input of a strategy. Groups and cachegroups are in byte order. */
 export interface SharedPool {
   readonly groups: readonly AssignableGroup[];
   readonly cachegroups: readonly CachegroupPlace[];
@@ -18,17 +18,16 @@ export interface SharedPool {
 }
 
 /**
- * Each group takes the cachegroups closest to it; without previous owners this is reference 7.6. Cachegroups
- * that every group excludes are not in the result.
+ * Gives each group the cachegroups closest to it. Without previous owners, the result equals the Go
+ * monitor's. Cachegroups that every group excludes are left out.
  */
 export function shareByDistance(pool: SharedPool): Owners {
   return shareSingly(pool, distancesKm(pool.groups, pool.cachegroups));
 }
 
 /**
- * A hash of its name puts each cachegroup into a bucket, and groups share the used buckets evenly. A bucket
- * moves as a whole. It is split only if exclusions forbid every group to take all of it. Cachegroups that
- * every group excludes are not in the result.
+ * Hashes each cachegroup into a bucket and distributes the used buckets evenly. A bucket moves as a whole,
+ * and is split only if every group excludes part of it. Cachegroups that every group excludes are left out.
  */
 export function shareByBuckets(pool: SharedPool): Owners {
   const { groups, cachegroups, others, previous } = pool;
@@ -59,7 +58,7 @@ export function shareByBuckets(pool: SharedPool): Owners {
   return new Map([...whole, ...shareByHash({ ...pool, cachegroups: split, others: new Map() })]);
 }
 
-/** Shares single cachegroups evenly. A hash decides which group takes which. */
+/** Distributes individual cachegroups evenly. A hash decides which group gets which. */
 export function shareByHash(pool: SharedPool): Owners {
   const costs = pool.groups.map((group) =>
     Float64Array.from(pool.cachegroups, ({ name }) => stableHash(`${group.name}/${name}`)),
@@ -67,7 +66,7 @@ export function shareByHash(pool: SharedPool): Owners {
   return shareSingly(pool, costs);
 }
 
-/** @param costs of each group for each cachegroup; changed here */
+/** @param costs indexed by group and then by cachegroup; modified in place */
 function shareSingly({ groups, cachegroups, others, previous }: SharedPool, costs: Float64Array[]): Owners {
   forbidExcluded(costs, groups, cachegroups);
   const number = numbersOf(groups);
@@ -84,16 +83,16 @@ function forbidExcluded(
   groups: readonly AssignableGroup[],
   cachegroups: readonly CachegroupPlace[],
 ): void {
-  for (const [taker, { excludes }] of groups.entries()) {
+  for (const [index, { excludes }] of groups.entries()) {
     if (excludes.length === 0) continue;
     const excluded = new Set(excludes);
     for (const [item, { name }] of cachegroups.entries())
-      if (excluded.has(name)) costs[taker]?.fill(Infinity, item, item + 1);
+      if (excluded.has(name)) costs[index]?.fill(Infinity, item, item + 1);
   }
 }
 
 function numbersOf(groups: readonly AssignableGroup[]): (group: GroupName | undefined) => number {
-  const numbers = new Map(groups.map(({ name }, taker) => [name, taker]));
+  const numbers = new Map(groups.map(({ name }, index) => [name, index]));
   return (group) => (group === undefined ? NOBODY : (numbers.get(group) ?? NOBODY));
 }
 
@@ -116,9 +115,9 @@ function ownersByName(
   return byName;
 }
 
-/** The most frequent taker, ignoring NOBODY; of several equally frequent ones the lowest. */
-function mostFrequent(takers: readonly number[]): number {
-  const known = takers.filter((taker) => taker !== NOBODY).sort((a, b) => a - b);
-  const count = (taker: number) => known.filter((one) => one === taker).length;
-  return known.reduce((best, taker) => (count(taker) > count(best) ? taker : best), known[0] ?? NOBODY);
+/** Returns the most frequent group index, the lowest on a tie, ignoring `NOBODY`. */
+function mostFrequent(indexes: readonly number[]): number {
+  const known = indexes.filter((index) => index !== NOBODY).sort((a, b) => a - b);
+  const count = (index: number) => known.filter((one) => one === index).length;
+  return known.reduce((best, index) => (count(index) > count(best) ? index : best), known[0] ?? NOBODY);
 }

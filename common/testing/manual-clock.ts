@@ -22,14 +22,14 @@ export class ManualClock implements Clock {
       });
     });
 
-  /** Milliseconds to the next sleeper's end; null: nobody sleeps. */
+  /** Milliseconds until the next sleep ends, or null if nothing is sleeping. */
   get nextMs(): number | null {
     if (this.#sleepers.size === 0) return null;
     return Math.min(...[...this.#sleepers].map(({ dueMs }) => dueMs)) - this.#nowMs;
   }
 
   /**
-   * Moves the clock and wakes sleepers in their order. Their work is done when this ends, unless it waits for
+   * Advances the clock and wakes sleepers in order. Resolves when their work is done, unless that waits for
    * I/O.
    */
   async advance(ms: number): Promise<void> {

@@ -15,13 +15,13 @@ export class ManualTimers implements Timers {
 
   readonly clear = (timer: object): void => void this.#due.delete(timer);
 
-  /** Milliseconds until the next timer fires; null: there is none. */
+  /** Milliseconds until the next timer fires, or null if there is none. */
   get nextMs(): number | null {
     if (this.#due.size === 0) return null;
     return Math.min(...[...this.#due.values()].map(({ dueMs }) => dueMs)) - this.#nowMs;
   }
 
-  /** Moves the clock and calls what is due, in its order. */
+  /** Advances the clock and fires the due timers in order. */
   pass(ms: number): void {
     const endMs = this.#nowMs + ms;
     for (;;) {
@@ -35,7 +35,7 @@ export class ManualTimers implements Timers {
     this.#nowMs = endMs;
   }
 
-  /** The clock moves while this process is held up: what is due is called late. */
+  /** Simulates an event loop stall: the clock advances and due timers fire late. */
   holdUp(ms: number): void {
     this.#nowMs += ms;
     this.pass(0);

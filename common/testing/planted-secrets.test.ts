@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { PlantedSecrets } from './planted-secrets.ts';
 
-it('a planted secret is found in any form, also if it is cut', () => {
+it('a planted secret is found in any form, even if it is truncated', () => {
   const planted = new PlantedSecrets();
   const secret = planted.plant('password');
   const request = JSON.stringify({ u: 'me', p: secret });

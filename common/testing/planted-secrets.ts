@@ -1,22 +1,25 @@
 import { randomBytes } from 'node:crypto';
 
-/** Secrets that a test gives to a program, to search for them in everything that the program shows. */
+/** Secrets that a test gives to a program and then searches for in all of its output. */
 export class PlantedSecrets {
   readonly #cores = new Map<string, string>();
 
-  /** A new secret with characters that JSON and URLs escape. @param name for people */
+  /** Returns a new secret with characters that JSON and URLs escape. `name` identifies it in results. */
   plant(name: string): string {
     return `${this.plantPlain(name)} "&/+ü`;
   }
 
-  /** A new secret of letters and digits. */
+  /** Returns a new alphanumeric secret. */
   plantPlain(name: string): string {
     const core = randomBytes(12).toString('hex');
     this.#cores.set(name, core);
     return core;
   }
 
-  /** Names of the secrets in a text: in plain, escaped or in base64, and even if only a half is there. */
+  /**
+   * Returns the names of the secrets found in `text`, whether plain, escaped or in base64. Half a secret
+   * counts.
+   */
   in(text: string): string[] {
     const searched = text.replace(/%2B/gi, '+').replace(/%2F/gi, '/');
     return [...this.#cores]
@@ -28,7 +31,7 @@ export class PlantedSecrets {
   }
 }
 
-/** What is sure to be in the base64 of each text that contains this one: it may begin at three places. */
+/** Returns the base64 fragments of `text` for its three possible alignments within a longer string. */
 const inBase64 = (text: string): string[] =>
   [0, 1, 2].map((before) => {
     const encoded = Buffer.from('\0'.repeat(before) + text).toString('base64');

@@ -9,23 +9,22 @@ import { settle } from './manual-clock.ts';
 export interface SlowServer {
   readonly port: number;
   /**
-   * Lets it accept connections. Clients that have tried before connect with their next packet, a second after
-   * the first.
+   * Starts accepting connections. Clients that already tried connect when they retransmit, a second later.
    */
   wake(): void;
 }
 
 /**
- * An HTTP server at 127.0.0.2 that seems far away: its queue is full, so the system drops new connections. If
- * the system does not do that, this skips the test and returns null.
+ * Starts an HTTP server on 127.0.0.2 that seems far away: its listen queue is full, so the kernel drops new
+ * connections. On systems that behave differently, it skips the test and returns null.
  */
 export async function slowServer(t: TestContext): Promise<SlowServer | null> {
   if (process.platform !== 'linux') {
-    t.skip('only Linux has 127.0.0.2 and drops what a full queue cannot take');
+    t.skip('only Linux has 127.0.0.2 and drops connections when the listen queue is full');
     return null;
   }
-  const gate = new Int32Array(new SharedArrayBuffer(4));
-  const thread = new Worker(new URL('./slow-server-thread.ts', import.meta.url), { workerData: gate });
+  const wakeFlag = new Int32Array(new SharedArrayBuffer(4));
+  const thread = new Worker(new URL('./slow-server-thread.ts', import.meta.url), { workerData: wakeFlag });
   const waiting: Socket[] = [];
   t.after(async () => {
     for (const socket of waiting) socket.destroy();
@@ -33,26 +32,27 @@ export async function slowServer(t: TestContext): Promise<SlowServer | null> {
   });
   const [{ port }] = (await once(thread, 'message')) as [AddressInfo];
   const wake = (): void => {
-    Atomics.store(gate, 0, 1);
-    Atomics.notify(gate, 0);
+    Atomics.store(wakeFlag, 0, 1);
+    Atomics.notify(wakeFlag, 0);
   };
   for (let tries = 0; tries < 8; tries++) {
     const socket = connect(port, '127.0.0.2').on('error', () => {});
     waiting.push(socket);
     await Promise.race([once(socket, 'connect'), sleep(50)]);
-    // If this process was held up, the connection may be ready and not noticed yet.
+    // After an event loop stall, the connection may be established but not yet reported.
     await settle();
     if (socket.connecting) return { port, wake };
   }
-  t.skip('this system takes more connections than the queue is long');
+  t.skip('this system accepts more connections than the listen queue holds');
   return null;
 }
 
-/** Longer than any deadline in a test, shorter than the 10 s after which undici gives up connecting by itself. */
+/** Longer than any test deadline, but shorter than undici's own 10 s connect timeout. */
 const STILL_CONNECTING_MS = 8000;
 
 /**
- * Fails if a request to a `slowServer` outlasts its own deadline. Timers fire in their order even on a slow machine.
+ * Fails if a request to a `slowServer` outlasts its own deadline. Timers fire in order even on a slow
+ * machine.
  */
 export async function beforeConnected<T>(request: Promise<T>): Promise<T> {
   const { promise: late, reject } = Promise.withResolvers<never>();
@@ -75,11 +75,11 @@ interface KnownName {
 const known = new Set<KnownName>();
 const { lookup } = dns;
 
-/** Until the end of the test, a name resolves to these addresses in this process, to be tried in this order. */
+/** Makes `name` resolve to these addresses, in this order, until the test ends. */
 export function nameHas(t: TestContext, name: string, ...addresses: readonly string[]): void {
   const added = { name, addresses };
   known.add(added);
-  // Not `mock`: tests that run at the same time would restore each other's.
+  // `mock` would not work here: concurrent tests would restore each other's mocks.
   dns.lookup = lookupKnown as typeof lookup;
   t.after(() => {
     known.delete(added);
@@ -87,10 +87,10 @@ export function nameHas(t: TestContext, name: string, ...addresses: readonly str
   });
 }
 
-function lookupKnown(...asked: unknown[]): void {
-  const [wanted, , done] = asked;
+function lookupKnown(...args: unknown[]): void {
+  const [wanted, , done] = args;
   const found = [...known].find(({ name }) => name === wanted);
-  if (found === undefined || typeof done !== 'function') Reflect.apply(lookup, dns, asked);
+  if (found === undefined || typeof done !== 'function') Reflect.apply(lookup, dns, args);
   else
     done(
       null,

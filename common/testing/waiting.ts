@@ -6,12 +6,14 @@ const now = performance.now.bind(performance);
 /** Long enough for a very busy machine. */
 const LIMIT_MS = 60_000;
 
-/** Between two checks, in ms: a twentieth of the wait so far. Checks cost time that what is awaited may need. */
-const [SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS] = [5, 100];
+/**
+ * Checks are a twentieth of the elapsed time apart, within these limits, to leave CPU for the awaited work.
+ */
+const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [5, 100];
 
 /**
- * Checks repeatedly until `isTrue` returns true. After `limitMs` it throws an error that names `what`. Use it
- * instead of waiting for an amount of time.
+ * Polls until `isTrue` returns true, and throws an error that names `what` after `limitMs`. Use it instead of
+ * a fixed sleep.
  */
 export async function until(
   what: string,
@@ -22,7 +24,7 @@ export async function until(
   while (!(await isTrue())) {
     const waitedMs = now() - started;
     if (waitedMs > limitMs) throw new Error(`waited ${limitMs} ms for: ${what}`);
-    await sleep(Math.min(Math.max(waitedMs / 20, SHORTEST_PAUSE_MS), LONGEST_PAUSE_MS));
+    await sleep(Math.min(Math.max(waitedMs / 20, MIN_PAUSE_MS), MAX_PAUSE_MS));
   }
 }
 

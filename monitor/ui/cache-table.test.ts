@@ -132,9 +132,9 @@ describe('caches are picked', () => {
     assert.equal(picked[0]?.name, 'edge-4');
   });
 
-  it('once each, whatever the order', () => {
+  it('once each, whatever the order', async () => {
     const sorts = ['condition', 'name', 'kbps', 'use', 'reason', 'loadAverage'] as const;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(
           fc.record({

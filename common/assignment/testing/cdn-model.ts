@@ -14,19 +14,19 @@ import { assignable, place } from './plan-inputs.ts';
 const TIMES = { failoverAfterMs: 100, failbackAfterMs: 200 };
 const TIMEOUT_MS = 500;
 
-/** Events between two turns of the operator. */
-export type CdnHappening =
+/** An event between two reconciles. */
+export type CdnEvent =
   | {
       readonly kind: 'dies' | 'returns' | 'applies and polls' | 'is made' | 'is deleted';
       readonly group: number;
     }
   | { readonly kind: 'time passes'; readonly ms: number }
   | { readonly kind: 'cachegroups'; readonly count: number }
-  | { readonly kind: 'operator starts anew' };
+  | { readonly kind: 'operator restarts' };
 
 const kinds = ['dies', 'returns', 'applies and polls', 'is made', 'is deleted'] as const;
 
-export const cdnHistories: fc.Arbitrary<CdnHappening[]> = fc.array(
+export const cdnHistories: fc.Arbitrary<CdnEvent[]> = fc.array(
   fc.oneof(
     { weight: 8, arbitrary: fc.record({ kind: fc.constantFrom(...kinds), group: fc.nat({ max: 4 }) }) },
     {
@@ -37,7 +37,7 @@ export const cdnHistories: fc.Arbitrary<CdnHappening[]> = fc.array(
       weight: 1,
       arbitrary: fc.record({ kind: fc.constant('cachegroups' as const), count: fc.nat({ max: 12 }) }),
     },
-    { weight: 1, arbitrary: fc.constant({ kind: 'operator starts anew' as const }) },
+    { weight: 1, arbitrary: fc.constant({ kind: 'operator restarts' as const }) },
   ),
   { minLength: 1, maxLength: 60 },
 );
@@ -53,8 +53,8 @@ interface ModelGroup {
 }
 
 /**
- * A CDN: its operator plans and hands over, and its monitors follow the newest document when it is their
- * turn.
+ * A model of a CDN. The operator plans and runs handovers; monitors apply the newest document when an event
+ * says so.
  */
 export class CdnModel {
   readonly groups = new Map<GroupName, ModelGroup>();
@@ -68,19 +68,19 @@ export class CdnModel {
   constructor(strategy: Strategy, groups: number, cachegroups: number) {
     this.#strategy = strategy;
     this.cachegroups = cachegroupsOf(cachegroups);
-    for (let i = 0; i < groups; i++) this.happen({ kind: 'is made', group: i });
-    this.look();
+    for (let i = 0; i < groups; i++) this.apply({ kind: 'is made', group: i });
+    this.reconcile();
   }
 
-  happen(happening: CdnHappening): void {
-    if (happening.kind === 'time passes') this.#nowMs += happening.ms;
-    else if (happening.kind === 'cachegroups') this.cachegroups = cachegroupsOf(happening.count);
-    else if (happening.kind === 'operator starts anew') this.#startAnew();
-    else this.#happenTo(groupName(`group-${happening.group}`), happening.kind, happening.group * 40);
+  apply(event: CdnEvent): void {
+    if (event.kind === 'time passes') this.#nowMs += event.ms;
+    else if (event.kind === 'cachegroups') this.cachegroups = cachegroupsOf(event.count);
+    else if (event.kind === 'operator restarts') this.#restartOperator();
+    else this.#applyToGroup(groupName(`group-${event.group}`), event.kind, event.group * 40);
   }
 
-  /** One turn of the operator: what it knows → plan → handovers → document. */
-  look(): { readonly changed: boolean; readonly plan: Plan } {
+  /** Runs one reconcile: liveness → plan → handovers → document. */
+  reconcile(): { readonly changed: boolean; readonly plan: Plan } {
     for (const group of this.groups.values()) group.wasOnDuty = isOnDuty(group, TIMES, this.#nowMs);
     const plan = assign({
       groups: [...this.groups]
@@ -125,11 +125,11 @@ export class CdnModel {
     return this.#ownership.pending.length;
   }
 
-  /** Whether a handover is being reversed: its old owner is the desired one again. */
-  get takesBack(): boolean {
-    const isTakenBack = ({ cachegroup, from }: Handover) => this.#previous?.owners.get(cachegroup) === from;
+  /** True if a handover is being reversed, because its old owner is the desired one again. */
+  get isReversingHandover(): boolean {
+    const isReversed = ({ cachegroup, from }: Handover) => this.#previous?.owners.get(cachegroup) === from;
     return this.#ownership.pending.some(
-      (one) => isTakenBack(one) && this.groups.get(one.to)?.deleted === false,
+      (one) => isReversed(one) && this.groups.get(one.to)?.deleted === false,
     );
   }
 
@@ -143,7 +143,7 @@ export class CdnModel {
     return new Set(this.cachegroups.map(({ name }) => name).filter(isPolled));
   }
 
-  #happenTo(name: GroupName, kind: (typeof kinds)[number], longitude: number): void {
+  #applyToGroup(name: GroupName, kind: (typeof kinds)[number], longitude: number): void {
     const group = this.groups.get(name);
     if (kind === 'is made' && group === undefined)
       this.groups.set(name, {
@@ -189,7 +189,7 @@ export class CdnModel {
   }
 
   /** After a restart the operator knows only the document, not how long groups have been live or down. */
-  #startAnew(): void {
+  #restartOperator(): void {
     if (this.#document === null) return;
     const document = decodeAssignment(encodeAssignment(this.#document));
     const staying = [...this.groups].filter(([, { deleted }]) => !deleted).map(([name]) => name);

@@ -12,7 +12,7 @@ const group = fc.record({
   members: fc.array(fc.record({ host, port: fc.integer({ min: 1, max: 65_535 }) }), { maxLength: 3 }),
 });
 
-/** All kinds of valid documents. */
+/** Generates valid documents of every shape. */
 export const assignmentDocuments: fc.Arbitrary<AssignmentDocument> = fc
   .record({
     revision: fc.integer({ min: 1 }),

@@ -5,15 +5,15 @@ import { type HandoverStep, type Ownership, planHandover } from '../handover.ts'
 const groups: readonly GroupName[] = ['a', 'b', 'c'].map(groupName);
 const cachegroup = cachegroupName('cg');
 
-/** An event before the next turn of the operator. */
-type Happening =
+/** An event before the next reconcile. */
+type ModelEvent =
   | { readonly kind: 'dies' | 'returns' | 'applies and polls' | 'desired'; readonly group: GroupName }
   | { readonly kind: 'time passes'; readonly ms: number };
 
-/** Events. `seen`: the operator has a turn before the next event. */
-export type History = readonly { readonly happening: Happening; readonly seen: boolean }[];
+/** A sequence of events. `seen` means that the operator reconciles before the next event. */
+export type History = readonly { readonly event: ModelEvent; readonly seen: boolean }[];
 
-const happening: fc.Arbitrary<Happening> = fc.oneof(
+const event: fc.Arbitrary<ModelEvent> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc.record({
@@ -27,15 +27,15 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   },
 );
 
-export const handoverHistories: fc.Arbitrary<History> = fc.array(
-  fc.record({ happening, seen: fc.boolean() }),
-  { minLength: 1, maxLength: 60 },
-);
+export const handoverHistories: fc.Arbitrary<History> = fc.array(fc.record({ event, seen: fc.boolean() }), {
+  minLength: 1,
+  maxLength: 60,
+});
 
 interface Group {
   live: boolean;
   polledRevision: number;
-  /** Whether it polls the cachegroup and knows its caches. */
+  /** True if it polls the cachegroup and knows the state of its caches. */
   polls: boolean;
 }
 
@@ -44,17 +44,16 @@ export interface Observed {
   readonly step: HandoverStep;
   readonly desired: GroupName;
   readonly owners: readonly GroupName[];
-  /** Whether a live owner knew the caches before and after the step. */
+  /** True if a live owner knew the state of the caches before, and after, the step. */
   readonly polledBefore: boolean;
   readonly polledAfter: boolean;
   readonly liveOwner: boolean;
-  /** Whether a previous owner or the desired one is live. */
+  /** True if a previous owner or the desired one is live. */
   readonly liveCandidate: boolean;
 }
 
 /**
- * Runs a history with monitors that follow the newest document. Patient: no handover ever reaches its
- * timeout.
+ * Replays events with monitors that follow the newest document. In `patient` mode, handovers never time out.
  */
 export function runHistory(history: History, mode: 'patient' | 'hasty'): Observed[] {
   const state = new Map(
@@ -63,10 +62,10 @@ export function runHistory(history: History, mode: 'patient' | 'hasty'): Observe
   let current: Ownership = { revision: 0, owners: new Map(), pending: [] };
   let [desired] = groups;
   let nowMs = 0;
-  return history.flatMap(({ happening: one, seen }, at): Observed[] => {
+  return history.flatMap(({ event: one, seen }, at): Observed[] => {
     if (one.kind === 'time passes') nowMs += one.ms;
     else if (one.kind === 'desired') desired = one.group;
-    else happen(state.get(one.group), one, current);
+    else apply(state.get(one.group), one, current);
     if (desired === undefined || !seen) return [];
     const before = ownersOf(current);
     const polledBefore = isPolled(before, state);
@@ -96,9 +95,9 @@ export function runHistory(history: History, mode: 'patient' | 'hasty'): Observe
   });
 }
 
-function happen(
+function apply(
   group: Group | undefined,
-  { kind, group: name }: Exclude<Happening, { ms: number }>,
+  { kind, group: name }: Exclude<ModelEvent, { ms: number }>,
   current: Ownership,
 ): void {
   if (group === undefined) return;

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { cachegroupName, groupName } from '../../ids.ts';
 import type { CachegroupPlace, GroupPlace } from '../closest.ts';
 
-/** Few different values, so that ties happen. */
+/** Few different values, so that ties apply. */
 const coordinates = fc.option(
   fc.record({
     latitude: fc.integer({ min: -9, max: 9 }).map((tens) => tens * 10),

@@ -24,7 +24,7 @@ export const group = (
   changes: Partial<AssignableGroup> = {},
 ): AssignableGroup => assignable({ name: groupName(name), coordinates: { latitude: 0, longitude } }, changes);
 
-export const told = (plan: Plan): string[] => plan.problems.map(describeProblem);
+export const problemTexts = (plan: Plan): string[] => plan.problems.map(describeProblem);
 
 export function assignable(place: GroupPlace, changes: Partial<AssignableGroup> = {}): AssignableGroup {
   return { strategy: 'closest', claims: [], excludes: [], onDuty: true, ...place, ...changes };
@@ -40,7 +40,7 @@ export const plainInputs: fc.Arbitrary<PlanInput> = fc
     previous: null,
   }));
 
-/** With contradicting claims and exclusions, unknown names, and groups that are down. */
+/** Inputs with conflicting claims and exclusions, unknown names, and groups that are down. */
 export const anyInputs: fc.Arbitrary<PlanInput> = fc
   .record({ groups: groupPlaces, cachegroups: cachegroupPlaces })
   .chain(({ groups, cachegroups }) => {
@@ -64,7 +64,7 @@ export const anyInputs: fc.Arbitrary<PlanInput> = fc
     });
   });
 
-/** How many of the cachegroups that are in both plans have moved. */
+/** Counts the cachegroups that are in both plans and have changed owner. */
 export function moved(
   before: ReadonlyMap<CachegroupName, GroupName>,
   after: ReadonlyMap<CachegroupName, GroupName>,
@@ -77,7 +77,7 @@ export function countsOf(plan: Plan, groups: readonly GroupPlace[]): number[] {
   return groups.map(({ name }) => owners.filter((owner) => owner === name).length);
 }
 
-/** A CDN of this size, spread over the world; the same with each call. */
+/** Returns a deterministic CDN of this size, spread over the world. */
 export function worldOf(
   groups: number,
   cachegroups: number,
