@@ -1,7 +1,7 @@
 import { assign } from '../common/assignment/assign.ts';
 import type { CachegroupPlace, GroupPlace } from '../common/assignment/closest.ts';
 import type { AssignmentDocument, Failover, GroupMember } from '../common/assignment/document.ts';
-import { isOnDuty } from '../common/assignment/duty.ts';
+import { isOnDuty } from '../common/assignment/group-activity.ts';
 import { type GroupProgress, type Ownership, planHandover } from '../common/assignment/handover.ts';
 import type { CachegroupName, CdnName, GroupName } from '../common/ids.ts';
 

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { answersArguments, type Program } from '../common/command-line.ts';
 import { cachegroupName, monitorName } from '../common/ids.ts';
+import { answersArguments, type Program } from '../common/program-info.ts';
 import { direct } from './director.ts';
 import { writeMonitorFiles } from './monitor-files.ts';
 import { numberOption } from './number-option.ts';

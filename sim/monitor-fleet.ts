@@ -1,7 +1,10 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AssignmentDocument, GroupMember } from '../common/assignment/document.ts';
-import { encodeAssignment } from '../common/assignment/encode-document.ts';
+import {
+  type AssignmentDocument,
+  encodeAssignment,
+  type GroupMember,
+} from '../common/assignment/document.ts';
 import type { CachegroupName, GroupName } from '../common/ids.ts';
 import type { GroupSeen } from './acting-operator.ts';
 import { type MonitorFiles, writeMonitorFiles } from './monitor-files.ts';

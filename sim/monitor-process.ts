@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { pathToFileURL } from 'node:url';
-import { moduleFile, projectFolder } from '../common/project.ts';
+import { moduleFile, projectFolder } from '../common/program-info.ts';
 import type { MonitorFiles } from './monitor-files.ts';
 
 const keptLines = 40;

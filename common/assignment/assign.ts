@@ -1,11 +1,8 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
-import type { AssignableGroup, Strategy } from './assignable-group.ts';
-import { resolveClaims } from './claims.ts';
-import { inByteOrder } from './closest.ts';
-import type { Plan, PlanInput } from './plan.ts';
-import type { PlanProblem } from './plan-problem.ts';
-import { planFailovers } from './stand-ins.ts';
-import { type Owners, shareByBuckets, shareByDistance } from './strategies.ts';
+import { byByteOrder } from '../strings.ts';
+import { type CachegroupPlace, distanceKm, inByteOrder, placeAt } from './closest.ts';
+import type { AssignableGroup, Plan, PlanInput, PlanProblem, Strategy } from './plan.ts';
+import { type Owners, shareByBuckets, shareByDistance, shareByHash } from './strategies.ts';
 
 /**
  * Plans which group polls which cachegroup in one CDN. A group gets the cachegroups that it claims, and the
@@ -113,4 +110,92 @@ function gaps(groups: readonly AssignableGroup[], homes: Owners, backups: Owners
   return [...homes]
     .filter(([cachegroup, home]) => down.has(home) && !backups.has(cachegroup))
     .map(([cachegroup, home]) => ({ kind: 'no-stand-in', cachegroup, home }));
+}
+
+/** The owners of the cachegroups that groups claim by name. */
+export interface Claims {
+  readonly claimed: ReadonlyMap<CachegroupName, GroupName>;
+  readonly problems: readonly PlanProblem[];
+}
+
+/**
+ * Resolves claims. An exclusion overrides the group's own claim; if two groups claim a cachegroup, the first
+ * wins.
+ */
+function resolveClaims(groups: readonly AssignableGroup[], cachegroups: readonly CachegroupPlace[]): Claims {
+  const known = new Set(cachegroups.map(({ name }) => name));
+  const claimed = new Map<CachegroupName, GroupName>();
+  const problems: PlanProblem[] = [];
+  for (const { name: group, claims, excludes } of groups) {
+    for (const cachegroup of new Set(excludes)) {
+      if (!known.has(cachegroup))
+        problems.push({ kind: 'unknown-cachegroup', cachegroup, group, list: 'exclude' });
+    }
+    for (const cachegroup of new Set(claims)) {
+      const winner = claimed.get(cachegroup);
+      if (!known.has(cachegroup))
+        problems.push({ kind: 'unknown-cachegroup', cachegroup, group, list: 'cacheGroups' });
+      else if (excludes.includes(cachegroup))
+        problems.push({ kind: 'claimed-and-excluded', cachegroup, group });
+      else if (winner !== undefined)
+        problems.push({ kind: 'claimed-twice', cachegroup, winner, loser: group });
+      else claimed.set(cachegroup, group);
+    }
+  }
+  return { claimed, problems };
+}
+
+/**
+ * This many of the closest groups share the cachegroups of a group that is down, so that each gets a third of
+ * them at most.
+ */
+const NEIGHBOURS = 3;
+
+export interface FailoverInput {
+  /** Sorted in byte order. */
+  readonly groups: readonly AssignableGroup[];
+  /** Sorted in byte order. */
+  readonly cachegroups: readonly CachegroupPlace[];
+  readonly strategy: Strategy;
+  readonly homes: Owners;
+  /** The previous owners. A group that has already taken over a cachegroup keeps it. */
+  readonly previousOwners: Owners;
+}
+
+/**
+ * Returns a backup group for each cachegroup of an inactive group. With `closest`, the three closest active
+ * groups share them; with `buckets`, all active groups do. If these exclude a cachegroup, any other active
+ * group may get it. Cachegroups that no group may poll are left out.
+ */
+function planFailovers(input: FailoverInput): Owners {
+  const { groups, cachegroups, strategy, homes, previousOwners } = input;
+  const active = groups.filter((group) => group.onDuty);
+  const orphansByHome = Map.groupBy(cachegroups, ({ name }) => homes.get(name));
+  const backups = new Map<CachegroupName, GroupName>();
+  const evenly = strategy === 'buckets' ? shareByHash : shareByDistance;
+  // With `closest`, only failover load counts, because the groups' own cachegroups are already balanced.
+  const own =
+    strategy === 'buckets' ? [...homes].filter(([, home]) => active.some(({ name }) => name === home)) : [];
+  for (const down of groups) {
+    const orphans = orphansByHome.get(down.name) ?? [];
+    if (down.onDuty || orphans.length === 0) continue;
+    const before = new Set(orphans.map(({ name }) => previousOwners.get(name)));
+    const close = strategy === 'buckets' ? active : neighboursOf(down, active);
+    const candidates = active.filter((group) => close.includes(group) || before.has(group.name));
+    const pool = { previous: previousOwners, others: new Map([...own, ...backups]) };
+    const found = evenly({ ...pool, groups: candidates, cachegroups: orphans });
+    const left = orphans.filter(({ name }) => !found.has(name));
+    const further = evenly({ ...pool, groups: active, cachegroups: left });
+    for (const [cachegroup, group] of [...found, ...further]) backups.set(cachegroup, group);
+  }
+  return backups;
+}
+
+function neighboursOf(down: AssignableGroup, active: readonly AssignableGroup[]): AssignableGroup[] {
+  const from = placeAt(down.coordinates);
+  return active
+    .map((group) => ({ group, km: distanceKm(from, placeAt(group.coordinates)) }))
+    .sort((a, b) => a.km - b.km || byByteOrder(a.group.name, b.group.name))
+    .slice(0, NEIGHBOURS)
+    .map(({ group }) => group);
 }

@@ -1,5 +1,4 @@
-import { byByteOrder } from '../byte-order.ts';
-import { stableHash } from '../stable-hash.ts';
+import { byByteOrder, stableHash } from '../strings.ts';
 import type { Redundancy } from './document.ts';
 
 /** Caches (inside a group) and cachegroups (between groups) fall into this many buckets. */

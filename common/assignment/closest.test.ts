@@ -2,11 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { byByteOrder } from '../byte-order.ts';
 import { type CachegroupName, cachegroupName, type GroupName, groupName } from '../ids.ts';
-import { assignClosest, type CachegroupPlace, type GroupPlace } from './closest.ts';
-import { distanceKm, placeAt } from './distance.ts';
-import { cachegroupPlaces, groupPlaces } from './testing/places.ts';
+import { byByteOrder } from '../strings.ts';
+import { assignClosest, type CachegroupPlace, distanceKm, type GroupPlace, placeAt } from './closest.ts';
+import { cachegroupPlaces, groupPlaces } from './testing/plan-inputs.ts';
 
 const at = (latitude: number, longitude: number) => ({ latitude, longitude });
 const group = (name: string, coordinates: GroupPlace['coordinates'] = null): GroupPlace => ({

@@ -4,8 +4,7 @@ import { describe, it } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as fc from 'fast-check';
 import { decodeAssignment } from './decode-document.ts';
-import type { AssignmentDocument } from './document.ts';
-import { encodeAssignment, sameContent, succession } from './encode-document.ts';
+import { type AssignmentDocument, encodeAssignment, sameContent, succession } from './document.ts';
 import { assignmentDocuments } from './testing/documents.ts';
 
 const schema = JSON.parse(

@@ -1,8 +1,8 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
-import { stableHash } from '../stable-hash.ts';
-import type { AssignableGroup } from './assignable-group.ts';
+import { stableHash } from '../strings.ts';
 import { bucketOf } from './buckets.ts';
 import { type CachegroupPlace, distancesKm } from './closest.ts';
+import type { AssignableGroup } from './plan.ts';
 import { NOBODY, shareOut } from './share-out.ts';
 
 export type Owners = ReadonlyMap<CachegroupName, GroupName>;

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { settle } from './manual-clock.ts';
+import { settle } from './manual-time.ts';
 
 export interface SlowServer {
   readonly port: number;

@@ -1,6 +1,6 @@
 import { open, readFile, realpath, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import { crConfigProblem, decodeCrConfig, loadCrConfig } from './cr-config.ts';
 import { decodeMonitoringBytes, loadMonitoring } from './decode-monitoring.ts';
 import { GzippedDocument } from './gzipped-document.ts';

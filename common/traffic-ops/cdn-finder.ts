@@ -1,9 +1,8 @@
 import type { CdnName } from '../ids.ts';
-import { messageOf } from '../message-of.ts';
-import type { TrafficOpsClient } from './client.ts';
+import { messageOf } from '../log.ts';
+import type { OwnCdn, TrafficOpsClient } from './client.ts';
 import type { FeedReport } from './feed-report.ts';
 import type { FeedState } from './feed-state.ts';
-import type { OwnCdn } from './own-cdn.ts';
 
 const LOOKUP_INTERVAL_MS = 60_000;
 

@@ -1,6 +1,5 @@
 import type { CacheName, CdnName } from '../ids.ts';
-import type { Log } from '../log.ts';
-import { LogThrottle } from '../log-throttle.ts';
+import { type Log, LogThrottle } from '../log.ts';
 import { isInterval, MAX_INTERVAL_MS, MIN_INTERVAL_MS } from './backoff.ts';
 import type { Snapshot } from './monitoring.ts';
 

@@ -1,23 +1,29 @@
 import { type CdnName, cdnName, monitorName } from '../ids.ts';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import { type Clock, systemClock } from '../time.ts';
-import { documentSlicer } from './answer-body.ts';
 import { loginDelayMs, mayUseDisk, pollIntervalMs, TOO_LARGE_PAUSE_MS } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
+import type { PollingProtocol } from './cache-probes.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
 import { crConfigProblem, loadCrConfig } from './cr-config.ts';
 import { loadMonitoring } from './decode-monitoring.ts';
 import { DecodeOnce } from './decode-once.ts';
-import { TrafficOpsError } from './errors.ts';
+import { TrafficOpsError } from './exchange.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
 import { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
-import type { PollingProtocol } from './polling-protocol.ts';
-import { type GuardConditions, lostPolls, RECENT_MS, ShrinkGuard } from './shrink-guard.ts';
-import { bytesWithStatuses, changedStatusesInSteps } from './status-changes.ts';
+import { documentSlicer } from './response-body.ts';
+import {
+  bytesWithStatuses,
+  changedStatusesInSteps,
+  type GuardConditions,
+  lostPolls,
+  RECENT_MS,
+  ShrinkGuard,
+} from './shrink-guard.ts';
 
 /** The address that the Go monitor records in the history when it continues with its own copy. */
 const OWN_COPY = '127.0.0.1';

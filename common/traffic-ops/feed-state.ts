@@ -2,10 +2,8 @@ import type { CdnName } from '../ids.ts';
 import type { TrafficOpsClient } from './client.ts';
 import type { PreviousCrConfig } from './cr-config.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import { LastingProblem } from './lasting-problem.ts';
-import type { Snapshot } from './monitoring.ts';
+import type { CrConfigStats, Snapshot } from './monitoring.ts';
 import { ShrinkGuard } from './shrink-guard.ts';
-import { SnapshotHistory } from './snapshot-history.ts';
 
 /** The snapshot in force. */
 export interface Accepted {
@@ -106,4 +104,91 @@ export function isSameSnapshot(old: Snapshot | undefined, fresh: Snapshot): bool
     old.monitoring === fresh.monitoring &&
     old.crConfig === fresh.crConfig
   );
+}
+
+/** Shorter failures are not reported. */
+const LASTING_MS = 60_000;
+
+/**
+ * Reports a failure to other programs once it has lasted for a minute. They act on each change, so the text changes
+ * at most once a minute, even if each attempt fails for another reason.
+ */
+export class LastingProblem {
+  #failingSinceMs: number | null = null;
+  #reported: { readonly text: string; readonly atMs: number } | null = null;
+
+  /** The reported problem, or null if there is none. */
+  get text(): string | null {
+    return this.#reported?.text ?? null;
+  }
+
+  /** @param problem the error of the last attempt, or null if it succeeded */
+  observe(problem: string | null, nowMs: number): void {
+    if (problem === null) {
+      this.#failingSinceMs = null;
+      this.#reported = null;
+      return;
+    }
+    this.#failingSinceMs ??= nowMs;
+    // Use the absolute value, because the system clock may be set back.
+    const sinceMs = this.#reported?.atMs ?? this.#failingSinceMs;
+    if (Math.abs(nowMs - sinceMs) >= LASTING_MS) this.#reported = { text: problem, atMs: nowMs };
+  }
+}
+
+/** One fetch of the CDN snapshot, as shown by `/api/crconfig-history`. */
+export interface SnapshotHistoryEntry {
+  /** The error message, or null if accepted. The Go monitor shows `{}` instead of a message (D15). */
+  readonly error: string | null;
+  /** `ip:port` of Traffic Ops, `127.0.0.1` if our own copy was used, empty when unknown. */
+  readonly request_address: string;
+  /** RFC 3339, with milliseconds. */
+  readonly request_time: string;
+  readonly stats: CrConfigStats;
+}
+
+/** The last fetches, oldest first. */
+export class SnapshotHistory {
+  #size: number;
+  #entries: SnapshotHistoryEntry[] = [];
+
+  /** @param size the number of entries to keep, at least 1 (D6) */
+  constructor(size: number) {
+    this.#size = atLeastOne(size);
+  }
+
+  /**
+   * Adds a fetch, unless the newest entry has the same address, date, CDN and outcome. The outcome matters
+   * because a held-back snapshot may be accepted later.
+   */
+  add(entry: SnapshotHistoryEntry): void {
+    const newest = this.#entries.at(-1);
+    if (
+      newest?.request_address === entry.request_address &&
+      newest.stats.date === entry.stats.date &&
+      newest.stats.CDN_name === entry.stats.CDN_name &&
+      (newest.error === null) === (entry.error === null)
+    ) {
+      return;
+    }
+    this.#entries.push(entry);
+    this.#trim();
+  }
+
+  resize(size: number): void {
+    this.#size = atLeastOne(size);
+    this.#trim();
+  }
+
+  entries(): readonly SnapshotHistoryEntry[] {
+    return [...this.#entries];
+  }
+
+  #trim(): void {
+    if (this.#entries.length > this.#size) this.#entries = this.#entries.slice(-this.#size);
+  }
+}
+
+function atLeastOne(size: number): number {
+  return Math.max(1, Math.trunc(size) || 1);
 }

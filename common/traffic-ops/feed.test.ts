@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { profileName } from '../ids.ts';
-import { settle } from '../testing/manual-clock.ts';
+import { settle } from '../testing/manual-time.ts';
 import { type Clock, systemClock } from '../time.ts';
 import { decodeBackup } from './backup-files.ts';
 import { GzippedDocument } from './gzipped-document.ts';

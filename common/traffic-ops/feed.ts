@@ -1,13 +1,11 @@
 import { type CdnName, cdnName } from '../ids.ts';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedRun } from './feed-run.ts';
-import { FeedState, type TrafficOpsStatus } from './feed-state.ts';
-import type { SnapshotHistoryEntry } from './snapshot-history.ts';
+import { FeedState, type SnapshotHistoryEntry, type TrafficOpsStatus } from './feed-state.ts';
 
 export type { TrafficOpsFeedOptions } from './feed-options.ts';
-export type { TrafficOpsStatus } from './feed-state.ts';
-export type { SnapshotHistoryEntry } from './snapshot-history.ts';
+export type { SnapshotHistoryEntry, TrafficOpsStatus } from './feed-state.ts';
 
 /**
  * Supplies snapshots from Traffic Ops, or from the backup files if Traffic Ops is down at startup. A snapshot

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip, gzipSync } from 'node:zlib';
 import { finish, type Work } from '../work.ts';
-import { decompress, documentSlicer } from './answer-body.ts';
+import { decompress, documentSlicer } from './response-body.ts';
 
 const gzipAsync = promisify(gzip);
 

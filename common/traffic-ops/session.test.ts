@@ -3,8 +3,8 @@ import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { nameHas } from '../testing/slow-server.ts';
 import { until } from '../testing/waiting.ts';
-import { TrafficOpsError } from './errors.ts';
-import { TrafficOpsSession } from './session.ts';
+import { TrafficOpsError } from './exchange.ts';
+import { connectionRisk, TrafficOpsSession } from './session.ts';
 import { FakeTrafficOps } from './testing/fake-traffic-ops.ts';
 import { CDN } from './testing/fixtures.ts';
 
@@ -298,5 +298,28 @@ test('a keep-alive connection that the server has closed causes no failure', asy
   for (let round = 0; round < 5; round++) {
     trafficOps.closeIdle();
     await session.get(SNAPSHOT, never);
+  }
+});
+
+test('an unencrypted or unverified connection to Traffic Ops gives one warning', () => {
+  const cases: [url: string, insecure: boolean, warning: RegExp | null][] = [
+    ['https://to.test', false, null],
+    [
+      'http://me:secret@to.test:8080/x',
+      false,
+      /^the connection to Traffic Ops at to\.test:8080 is not .* "url"$/,
+    ],
+    ['HTTP://to.test', true, /not encrypted/],
+    ['https://to.test', true, /certificate .* not verified.*"insecure"/],
+    ['http://localhost:8080', false, null],
+    ['http://127.0.0.1:8080', true, null],
+    ['http://[::1]', false, null],
+    ['http://127.example.net', false, /not encrypted/],
+    ['', true, null],
+  ];
+  for (const [url, insecure, warning] of cases) {
+    const risk = connectionRisk({ url, insecure });
+    if (warning === null) assert.equal(risk, null, url);
+    else assert.match(risk ?? '', warning);
   }
 });

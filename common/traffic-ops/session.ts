@@ -1,14 +1,11 @@
 import { CookieJar } from 'tough-cookie';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import { withoutCredentials } from '../secrets.ts';
-import { alertsOf, quoteResponse } from './alerts.ts';
-import { documentSlicer } from './answer-body.ts';
-import { TrafficOpsError } from './errors.ts';
-import { type Answer, HttpExchange, type Request } from './exchange.ts';
+import { type Answer, HttpExchange, type Request, TrafficOpsError } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
 import { topLevelValueInSteps } from './json-document.ts';
-import { SessionSecrets } from './session-secrets.ts';
-import { type Validators, validatorHeaders, validatorsOf } from './validators.ts';
+import { documentSlicer } from './response-body.ts';
+import { alertsOf, quoteResponse, SessionSecrets } from './server-messages.ts';
 
 export interface Connection {
   /** Base URL; it may end in one `/`. */
@@ -242,3 +239,45 @@ export class TrafficOpsSession {
 
 /** Strips the query of a redirect, which may contain the request or the keys of a login page. */
 const withoutQuery = (url: string): string => withoutCredentials(url).replace(/[?#].*$/s, '');
+
+/** The response headers needed to make a conditional request later. */
+
+export interface Validators {
+  readonly etag?: string;
+  readonly lastModified?: string;
+}
+
+/** Returns undefined if the response has no reliable validator. */
+function validatorsOf(answer: { header(name: string): string | undefined }): Validators | undefined {
+  const etag = answer.header('etag');
+  if (etag !== undefined) return { etag };
+  const lastModified = answer.header('last-modified');
+  if (lastModified === undefined) return undefined;
+  // Last-Modified has one-second resolution, so a second change within that second would be missed (RFC 9110,
+  // 8.8.2.2).
+  const age = Date.parse(answer.header('date') ?? '') - Date.parse(lastModified);
+  return age >= 1000 ? { lastModified } : undefined;
+}
+
+function validatorHeaders(validators: Validators | undefined): Record<string, string> {
+  return {
+    ...(validators?.etag === undefined ? {} : { 'If-None-Match': validators.etag }),
+    ...(validators?.lastModified === undefined ? {} : { 'If-Modified-Since': validators.lastModified }),
+  };
+}
+
+const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[::1\])$/;
+
+/**
+ * Returns a warning, with the setting to change, if others on the network could read the Traffic Ops password
+ * or send false data. Returns null if the connection is safe; a proxy on the same host counts as safe.
+ */
+export function connectionRisk({ url, insecure }: Pick<Connection, 'url' | 'insecure'>): string | null {
+  const { protocol, hostname, host } = URL.parse(url) ?? { protocol: '', hostname: '', host: '' };
+  if (LOOPBACK.test(hostname)) return null;
+  if (protocol === 'http:')
+    return `the connection to Traffic Ops at ${host} is not encrypted: others on the network can read the password and send a false snapshot; use an https URL in "url"`;
+  if (protocol === 'https:' && insecure)
+    return `the certificate of Traffic Ops at ${host} is not verified: another server can take its place, get the password and send a false snapshot; set "insecure" to false, and trust the authority of the certificate instead`;
+  return null;
+}

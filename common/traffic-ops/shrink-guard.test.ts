@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type CacheName, cacheName, profileName } from '../ids.ts';
+import { decodeMonitoring, decodeMonitoringBytes } from './decode-monitoring.ts';
+import { GzippedDocument } from './gzipped-document.ts';
 import type { CacheServer, Profile } from './monitoring.ts';
-import { type GuardedSnapshot, ShrinkGuard } from './shrink-guard.ts';
+import { changedStatuses, type GuardedSnapshot, ShrinkGuard, withStatuses } from './shrink-guard.ts';
+import { goMonitoringBackup, monitoringWithCaches } from './testing/fixtures.ts';
 
 const conditions = { holdMs: 60_000, intervalMs: 10_000, nowMs: 0, pollingProtocol: 'both' } as const;
 
@@ -237,4 +240,56 @@ test('a time without answers, or a step of the clock, counts only as much as a s
   assert.match(check(300_000) ?? '', /until 1970-01-01T00:05:30\.000Z/);
   for (const nowMs of [310_000, 320_000]) assert.notEqual(check(nowMs), undefined);
   assert.equal(check(330_000), undefined);
+});
+
+const documentOf = (document: object): GzippedDocument =>
+  new GzippedDocument(Buffer.from(JSON.stringify(document)));
+
+test('the monitoring config counts first, then the CDN snapshot; without both, the old status stays', () => {
+  const inForce = decodeMonitoring(monitoringWithCaches(5));
+  const fresh = decodeMonitoringBytes(
+    withStatuses(
+      documentOf(monitoringWithCaches(2)),
+      new Map([[cacheName('edge-1'), 'ADMIN_DOWN']]),
+    ).unpack(),
+  );
+  const forRouters = {
+    'edge-1': 'ONLINE',
+    'edge-2': '',
+    'edge-3': 'OFFLINE',
+    'edge-4': '',
+    'edge-9': 'ONLINE',
+  };
+  const caches = new Map(Object.entries(forRouters).map(([name, status]) => [cacheName(name), status]));
+  assert.deepEqual(
+    changedStatuses(inForce, { monitoring: fresh, crConfig: { caches } }, 'both'),
+    new Map([
+      ['edge-1', 'ADMIN_DOWN'],
+      ['edge-3', 'OFFLINE'],
+    ]),
+  );
+});
+
+test('only the statuses in a document change, also in one of the Go Traffic Monitor', () => {
+  for (const document of [monitoringWithCaches(2), goMonitoringBackup()]) {
+    const before = decodeMonitoring(document);
+    const name = cacheName('edge-1');
+    const after = decodeMonitoringBytes(
+      withStatuses(documentOf(document), new Map([[name, 'OFFLINE']])).unpack(),
+    );
+    assert.equal(after.caches.get(name)?.status, 'OFFLINE');
+    const caches = new Map([...after.caches].map(([key, cache]) => [key, { ...cache, status: 'REPORTED' }]));
+    assert.deepEqual({ ...after, caches }, before);
+  }
+});
+
+test('a cache that could not be polled with the old snapshot is not switched on', () => {
+  const inForce = decodeMonitoring(monitoringWithCaches(2));
+  const withoutUrl = new Map(
+    [...inForce.profiles].map(([name, profile]) => [name, { ...profile, pollingUrl: '' }]),
+  );
+  const old = new Map([...inForce.caches].map(([name, cache]) => [name, { ...cache, status: 'ONLINE' }]));
+  const fresh = { monitoring: inForce, crConfig: { caches: new Map() } };
+  assert.equal(changedStatuses({ caches: old, profiles: inForce.profiles }, fresh, 'both').size, 2);
+  assert.equal(changedStatuses({ caches: old, profiles: withoutUrl }, fresh, 'both').size, 0);
 });

@@ -6,7 +6,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { BackupFiles } from './backup-files.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { SEED_FILES, seedBackupFiles } from './snapshot-seed.ts';
+import { pieceNames, SEED_FILES, seedBackupFiles } from './snapshot-seed.ts';
 import { crConfigText, monitoringDocument } from './testing/fixtures.ts';
 
 const monitoring = JSON.stringify(monitoringDocument());
@@ -117,3 +117,17 @@ describe('a snapshot seed', () => {
     await assert.rejects(seedBackupFiles(root, files), /crconfig\.json\.gz not read: incorrect header check/);
   });
 });
+
+const cases: readonly [what: string, names: readonly string[], found: readonly string[]][] = [
+  ['a document that is whole', ['a.gz', 'b.gz'], ['a.gz']],
+  [
+    'pieces in order of their numbers',
+    ['a.gz.10', 'a.gz.2', 'b.gz.0', 'a.gz.0'],
+    ['a.gz.0', 'a.gz.2', 'a.gz.10'],
+  ],
+  ['a missing document', ['b.gz', 'a.gz.tmp', '..data'], []],
+];
+
+for (const [what, names, found] of cases) {
+  test(what, () => assert.deepEqual(pieceNames(names, 'a.gz'), found));
+}

@@ -2,14 +2,13 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import type { BackupDocuments, BackupFiles } from './backup-files.ts';
+import type { PollingProtocol } from './cache-probes.ts';
 import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
 import { decodeMonitoringBytes } from './decode-monitoring.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import type { PollingProtocol } from './polling-protocol.ts';
 import { lostPolls, RECENT_MS } from './shrink-guard.ts';
-import { pieceNames } from './snapshot-pieces.ts';
 
 /** The snapshot that the operator keeps for monitors. Each document is a gzip file, whole or in pieces. */
 export const SEED_FILES = { monitoring: 'tmconfig.json.gz', crConfig: 'crconfig.json.gz' } as const;
@@ -98,4 +97,18 @@ async function namesIn(directory: string): Promise<string[]> {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
     throw error;
   }
+}
+
+/**
+ * Returns the files of a document in order, or none if it is missing. A document is stored whole as `NAME`
+ * or, where object size is limited, in pieces as `NAME.0`, `NAME.1`, …
+ */
+export function pieceNames(names: Iterable<string>, document: string): string[] {
+  const pieces: { readonly name: string; readonly number: number }[] = [];
+  for (const name of names) {
+    if (name === document) return [name];
+    const number = name.startsWith(`${document}.`) ? name.slice(document.length + 1) : '';
+    if (/^\d+$/.test(number)) pieces.push({ name, number: Number(number) });
+  }
+  return pieces.sort((a, b) => a.number - b.number).map(({ name }) => name);
 }

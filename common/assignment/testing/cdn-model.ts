@@ -1,14 +1,12 @@
 import * as fc from 'fast-check';
 import { type CachegroupName, cdnName, type GroupName, groupName } from '../../ids.ts';
 import { assign } from '../assign.ts';
-import type { Strategy } from '../assignable-group.ts';
 import type { CachegroupPlace } from '../closest.ts';
 import { decodeAssignment } from '../decode-document.ts';
-import type { AssignmentDocument, Handover } from '../document.ts';
-import { isOnDuty } from '../duty.ts';
-import { encodeAssignment } from '../encode-document.ts';
+import { type AssignmentDocument, encodeAssignment, type Handover } from '../document.ts';
+import { isOnDuty } from '../group-activity.ts';
 import { type Ownership, ownershipIn, planHandover } from '../handover.ts';
-import { type Plan, plannedIn } from '../plan.ts';
+import { type Plan, plannedIn, type Strategy } from '../plan.ts';
 import { assignable, place } from './plan-inputs.ts';
 
 const TIMES = { failoverAfterMs: 100, failbackAfterMs: 200 };

@@ -1,11 +1,27 @@
 import * as fc from 'fast-check';
-import type { CachegroupName, GroupName } from '../../ids.ts';
-import { cachegroupName, groupName } from '../../ids.ts';
-import type { AssignableGroup, Strategy } from '../assignable-group.ts';
+import { type CachegroupName, cachegroupName, type GroupName, groupName } from '../../ids.ts';
 import type { CachegroupPlace, GroupPlace } from '../closest.ts';
-import type { Plan, PlanInput } from '../plan.ts';
-import { describeProblem } from '../plan-problem.ts';
-import { cachegroupPlaces, groupPlaces } from './places.ts';
+import { type AssignableGroup, describeProblem, type Plan, type PlanInput, type Strategy } from '../plan.ts';
+
+/** Few different values, so that ties apply. */
+const coordinates = fc.option(
+  fc.record({
+    latitude: fc.integer({ min: -9, max: 9 }).map((tens) => tens * 10),
+    longitude: fc.integer({ min: -18, max: 18 }).map((tens) => tens * 10),
+  }),
+);
+
+const name = fc.stringMatching(/^[a-c][0-9]{1,2}$/);
+
+export const groupPlaces: fc.Arbitrary<GroupPlace[]> = fc.uniqueArray(
+  fc.record({ name: name.map(groupName), coordinates }),
+  { maxLength: 12, selector: (group) => group.name },
+);
+
+export const cachegroupPlaces: fc.Arbitrary<CachegroupPlace[]> = fc.uniqueArray(
+  fc.record({ name: name.map(cachegroupName), coordinates }),
+  { maxLength: 60, selector: (cachegroup) => cachegroup.name },
+);
 
 export const strategies: readonly Strategy[] = ['closest', 'buckets'];
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LogThrottle } from './log-throttle.ts';
+import { LogThrottle, messageOf } from './log.ts';
 
 test('a failure is logged once, again after a minute, and again after a reset', () => {
   const throttle = new LogThrottle();
@@ -26,4 +26,10 @@ test('setting the clock back does not suppress log lines', () => {
   assert.equal(throttle.shouldLog('to', 'refused', 86_400_000), true);
   assert.equal(throttle.shouldLog('to', 'refused', 0), true);
   assert.equal(throttle.shouldLog('to', 'refused', 1), false);
+});
+
+test('the Node.js hint is removed from certificate errors', () => {
+  const message =
+    'unable to verify the first certificate; if the root CA is installed locally, try running Node.js with --use-system-ca';
+  assert.equal(messageOf(new Error(message)), 'unable to verify the first certificate');
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { answersArguments, startedAs } from './command-line.ts';
+import { answersArguments, startedAs } from './program-info.ts';
 
 describe('a program', () => {
   const program = { command: 'tool', module: 'tool', help: (command: string) => `usage: ${command}` };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isIP } from 'node:net';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { type ServiceAddresses, serviceAddressesOf } from './service-addresses.ts';
+import { type ServiceAddresses, serviceAddressesOf } from './cache-probes.ts';
 
 /** Builds an interface. Addresses in parentheses are not service addresses. */
 const withAddresses = (name: string, ...texts: string[]) => ({

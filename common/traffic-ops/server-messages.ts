@@ -1,4 +1,51 @@
 import { withoutSecrets } from '../secrets.ts';
+import { Fields } from './fields.ts';
+import { topLevelValue } from './json-document.ts';
+
+export interface Alert {
+  readonly level: string;
+  readonly text: string;
+}
+
+/** A larger response is not an error message, and searching it would block the event loop. */
+const MAX_ALERT_BYTES = 2 ** 20;
+
+/** Returns the alerts in a Traffic Ops response, or none if it has a different shape. */
+export function alertsOf(body: Buffer): Alert[] {
+  if (body.length > MAX_ALERT_BYTES) return [];
+  try {
+    const bytes = topLevelValue(body, 'alerts');
+    const value: unknown = bytes === undefined ? [] : JSON.parse(bytes.toString());
+    return new Fields({ alerts: value }, '')
+      .objects('alerts')
+      .map((alert) => ({ level: alert.string('level'), text: alert.string('text') }));
+  } catch {
+    return [];
+  }
+}
+
+/** Only this much of a body is considered: more is never shown, and masking its secrets would be slow. */
+const MAX_QUOTED_BYTES = 16_384;
+
+/**
+ * Returns a suffix for an error message: the alerts, or else the start of the body, truncated.
+ * @param mayQuoteBody false if a body without alerts must not be shown
+ * @param clean masks secrets
+ */
+export function quoteResponse(
+  body: Buffer,
+  mayQuoteBody = true,
+  clean: (text: string) => string = (text) => text,
+): string {
+  const texts = alertsOf(body).map((alert) => alert.text);
+  if (texts.length > 0) return `: ${shorten(clean(texts.join('; ').slice(0, MAX_QUOTED_BYTES)))}`;
+  if (body.length === 0 || !mayQuoteBody) return '';
+  return `: ${JSON.stringify(shorten(clean(body.toString('utf8', 0, MAX_QUOTED_BYTES))))}`;
+}
+
+function shorten(text: string): string {
+  return text.length > 200 ? `${text.slice(0, 200)}…` : text;
+}
 
 /**
  * Traffic Ops may send a new cookie with each response, and a document may be decoded after later ones

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { dutyChangesAtMs, isOnDuty } from './duty.ts';
+import { dutyChangesAtMs, isOnDuty } from './group-activity.ts';
 
 const times = { failoverAfterMs: 10_000, failbackAfterMs: 60_000 };
 

@@ -1,0 +1,64 @@
+import type { Readable } from 'node:stream';
+import { promisify } from 'node:util';
+import { crc32, gunzip } from 'node:zlib';
+import { Slicer } from '../slicer.ts';
+import { concatenated } from '../work.ts';
+
+/**
+ * The default response size limit: twice the CDN snapshot of 10,000 caches with 200 delivery services each.
+ */
+export const MAX_ANSWER_BYTES = 128 * 2 ** 20;
+
+/** The slicer for copying, comparing and decoding Traffic Ops documents. */
+export const documentSlicer = new Slicer();
+
+/** A response exceeds the size limit, before or after decompression. */
+export class AnswerTooLarge extends Error {
+  override readonly name = 'AnswerTooLarge';
+}
+
+/** A body as received, possibly compressed. */
+export interface RawBody {
+  readonly chunks: readonly Buffer[];
+  /** Size and CRC: enough to notice a change, at a tenth of the cost of a hash. */
+  readonly checksum: string;
+}
+
+/** @throws AnswerTooLarge as soon as the limit is exceeded */
+export async function receive(stream: Readable, maxBytes: number): Promise<RawBody> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  let crc = 0;
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > maxBytes) throw new AnswerTooLarge();
+    chunks.push(chunk);
+    crc = crc32(chunk, crc);
+  }
+  return { chunks, checksum: `${size} ${crc}` };
+}
+
+/**
+ * Joins and decompresses a body without blocking the event loop.
+ * @throws AnswerTooLarge, or Error for invalid gzip
+ */
+export async function bytesOf({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
+  const bytes = await documentSlicer.run(concatenated(chunks));
+  return isGzipped && bytes.length > 0 ? decompress(bytes, maxBytes) : bytes;
+}
+
+const gunzipAsync = promisify(gunzip);
+
+/** Decompresses in the thread pool. @throws AnswerTooLarge */
+export async function decompress(gzipped: Buffer, maxBytes: number): Promise<Buffer> {
+  // A gzip stream ends with its original size. A single chunk of that size avoids a copy on the main thread.
+  const claimed = gzipped.length < 4 ? 0 : gzipped.readUInt32LE(gzipped.length - 4);
+  const chunkSize = Math.max(Math.min(claimed, maxBytes) + 1, 16_384);
+  try {
+    return await gunzipAsync(gzipped, { chunkSize, maxOutputLength: Math.max(1, maxBytes) });
+  } catch (error) {
+    const isTooLarge =
+      error instanceof RangeError && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
+    throw isTooLarge ? new AnswerTooLarge(`it has more than ${maxBytes} bytes`) : error;
+  }
+}
