@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { cachegroupName, cdnName, type GroupName, groupName, monitorName } from '../ids.ts';
+import { describeValue, type FieldRules, Fields, MAX_QUOTED_LENGTH } from '../json/fields.ts';
 import type {
   AssignedGroup,
   AssignmentDocument,
@@ -8,7 +9,11 @@ import type {
   Handover,
   Redundancy,
 } from './document.ts';
-import { AssignmentError, DocumentReader } from './document-reader.ts';
+
+/** An assignment document cannot be used. The message names the path, the value and the rule. */
+export class AssignmentError extends Error {
+  override readonly name = 'AssignmentError';
+}
 
 /**
  * Reads an assignment document. Unknown keys are ignored, so that a newer operator can add some while older
@@ -26,73 +31,79 @@ export function decodeAssignment(text: string): AssignmentDocument {
 }
 
 /**
- * The same for a document that is parsed already, from JSON or any other format.
+ * Reads an assignment document that is already parsed, from JSON or YAML.
  * @throws AssignmentError naming the path, the value and the rule
  */
 export function assignmentOf(value: unknown): AssignmentDocument {
-  const root = DocumentReader.of(value);
-  const version = root.whole('version', 1);
-  if (version !== 1) throw root.wrong('version', 'must be 1, the only version that this program knows');
+  const root = new Fields(value, '', RULES);
+  const version = positiveInteger(root, 'version');
+  if (version !== 1) throw root.error('version', '1, the only version that this program knows');
   const document: AssignmentDocument = {
     version,
-    revision: root.whole('revision', 1),
-    cdn: cdnName(root.name('cdn')),
-    group: groupName(root.name('group')),
+    revision: positiveInteger(root, 'revision'),
+    cdn: cdnName(nameIn(root, 'cdn')),
+    group: groupName(nameIn(root, 'group')),
     redundancy: decodeRedundancy(root),
     groups: root.objects('groups').map(decodeGroup),
-    handovers: root.optionalObjects('handovers').map(decodeHandover),
-    failovers: root.optionalObjects('failovers').map(decodeFailover),
+    handovers: optionalObjects(root, 'handovers').map(decodeHandover),
+    failovers: optionalObjects(root, 'failovers').map(decodeFailover),
   };
   checkNames(document);
   return document;
 }
 
-function decodeRedundancy(root: DocumentReader): Redundancy {
+function decodeRedundancy(root: Fields): Redundancy {
   if (root.raw('redundancy') === 'All') return 'All';
-  return root.whole('redundancy', 1, '"All" or a whole number from 1 up');
+  return positiveInteger(root, 'redundancy', '"All" or a whole number from 1 up');
 }
 
-function decodeGroup(reader: DocumentReader): AssignedGroup {
-  const name = groupName(reader.name('name'));
-  reader.call(name);
+function decodeGroup(fields: Fields): AssignedGroup {
+  const name = groupName(nameIn(fields, 'name'));
+  fields.setName(name);
   return {
     name,
-    cachegroups: reader.names('cachegroups').map(cachegroupName),
-    members: reader.objects('members').map(decodeMember),
+    cachegroups: fields
+      .list('cachegroups')
+      .map((item, index) => cachegroupName(checkedName(item, `${fields.place('cachegroups')}[${index}]`))),
+    members: fields.objects('members').map(decodeMember),
   };
 }
 
-function decodeMember(reader: DocumentReader): GroupMember {
-  const name = monitorName(reader.name('name'));
-  reader.call(name);
-  return { name, host: decodeHost(reader), port: reader.whole('port', 1, undefined, 65_535) };
+function decodeMember(fields: Fields): GroupMember {
+  const name = monitorName(nameIn(fields, 'name'));
+  fields.setName(name);
+  return {
+    name,
+    host: decodeHost(fields),
+    port: fields.integer('port', 'a whole number from 1 to 65535', 1, 65_535),
+  };
 }
 
 const DNS_NAME_OR_IPV4 = /^[0-9A-Za-z_](?:[0-9A-Za-z_.-]{0,251}[0-9A-Za-z_.])?$/;
 
-function decodeHost(reader: DocumentReader): string {
-  const host = reader.name('host');
+function decodeHost(fields: Fields): string {
+  const host = nameIn(fields, 'host');
   if (DNS_NAME_OR_IPV4.test(host) || isIPv6(host)) return host;
-  throw reader.wrong('host', 'must be an IP address (IPv6 without brackets) or a DNS name');
+  throw fields.error('host', 'an IP address (IPv6 without brackets) or a DNS name');
 }
 
-function decodeHandover(reader: DocumentReader): Handover {
+function decodeHandover(fields: Fields): Handover {
   return {
-    cachegroup: cachegroupName(reader.name('cachegroup')),
-    from: groupName(reader.name('from')),
-    to: groupName(reader.name('to')),
+    cachegroup: cachegroupName(nameIn(fields, 'cachegroup')),
+    from: groupName(nameIn(fields, 'from')),
+    to: groupName(nameIn(fields, 'to')),
   };
 }
 
-function decodeFailover(reader: DocumentReader): Failover {
+function decodeFailover(fields: Fields): Failover {
   return {
-    cachegroup: cachegroupName(reader.name('cachegroup')),
-    home: groupName(reader.name('home')),
-    standIn: groupName(reader.name('standIn')),
+    cachegroup: cachegroupName(nameIn(fields, 'cachegroup')),
+    home: groupName(nameIn(fields, 'home')),
+    standIn: groupName(nameIn(fields, 'standIn')),
   };
 }
 
-/** The rules that a JSON schema cannot express: which names must exist, and which must be unique. */
+/** Checks what a JSON schema cannot express: which names must exist, and which must be unique. */
 function checkNames({ group, groups }: AssignmentDocument): void {
   const known = new Set<GroupName>();
   const groupOfMember = new Map<string, GroupName>();
@@ -118,3 +129,24 @@ function checkNames({ group, groups }: AssignmentDocument): void {
 }
 
 const quote = (name: string): string => JSON.stringify(name);
+
+const RULES: FieldRules = { lookup: 'strict', error: invalid };
+
+function invalid(place: string, value: unknown, wanted: string): AssignmentError {
+  const isLong = typeof value === 'string' && value.length > MAX_QUOTED_LENGTH;
+  const shown = isLong ? quote(`${value.slice(0, MAX_QUOTED_LENGTH)}…`) : describeValue(value);
+  return new AssignmentError(`${place || 'the assignment'} is ${shown}: must be ${wanted}`);
+}
+
+function checkedName(value: unknown, place: string): string {
+  if (typeof value === 'string' && value !== '') return value;
+  throw invalid(place, value, 'a text that is not empty');
+}
+
+const nameIn = (fields: Fields, key: string): string => checkedName(fields.raw(key), fields.place(key));
+
+const positiveInteger = (fields: Fields, key: string, wanted = 'a whole number from 1 up'): number =>
+  fields.integer(key, wanted, 1, Number.MAX_SAFE_INTEGER);
+
+const optionalObjects = (fields: Fields, key: string): Fields[] =>
+  fields.raw(key) === undefined ? [] : fields.objects(key);

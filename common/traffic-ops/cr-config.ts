@@ -1,12 +1,11 @@
 import { type CacheName, cacheName } from '../ids.ts';
-import { keysOf } from '../large-json.ts';
+import { parseDocument } from '../json/document.ts';
+import { FieldError, Fields, type JsonObject, keysOf } from '../json/fields.ts';
 import { messageOf } from '../message-of.ts';
 import { StringInterner } from '../string-interner.ts';
 import { finish, mapOf, type Work } from '../work.ts';
 import { documentSlicer } from './answer-body.ts';
-import { FieldError, Fields } from './fields.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import { parseDocument } from './json-document.ts';
 import type { CrConfig, CrConfigStats } from './monitoring.ts';
 
 /** The CDN snapshot cannot be used. */
@@ -15,18 +14,18 @@ export class CrConfigError extends Error {
 }
 
 /**
- * Decodes the few fields that a monitor needs of a CDN snapshot and keeps the document as it is (reference D14).
+ * Decodes the few fields of a CDN snapshot that a monitor needs, and keeps the document unchanged.
  *
- * @throws CrConfigError if it is no JSON object, or a field of `stats` has the wrong type
+ * @throws CrConfigError if it is not a JSON object, or a field of `stats` has the wrong type
  */
 export const decodeCrConfig = (document: GzippedDocument): CrConfig =>
   finish(decode(document, document.unpack()));
 
-/** The same, without blocking the event loop. */
+/** Decodes a CDN snapshot without blocking the event loop. */
 export const loadCrConfig = async (document: GzippedDocument): Promise<CrConfig> =>
   documentSlicer.run(decode(document, await document.unpackAside()));
 
-/** Drops all but `stats` and the statuses of caches while the document is parsed. */
+/** Drops everything except `stats` and the cache statuses while the document is parsed. */
 function condense([top, ...below]: readonly string[], value: unknown): unknown {
   if (top === undefined || top.toLowerCase() === 'stats') return value;
   if (top.toLowerCase() !== 'contentservers' || below.length > 1) return null;
@@ -52,8 +51,8 @@ function* decode(document: GzippedDocument, bytes: Buffer): Work<CrConfig> {
   }
 }
 
-/** A status of a wrong type is left out: a monitor needs none here. */
-function decodeStatuses(servers: Readonly<Record<string, unknown>>): Work<Map<CacheName, string>> {
+/** A status of the wrong type becomes empty instead of an error, because a monitor can do without it. */
+function decodeStatuses(servers: JsonObject): Work<Map<CacheName, string>> {
   const shared = new StringInterner();
   return mapOf(keysOf(servers), (name) => {
     const status = statusIn(servers[name]);
@@ -86,12 +85,11 @@ export interface PreviousCrConfig {
   readonly acceptedAt: number;
 }
 
-/** Clocks do not differ by more than this. */
-const AHEAD_MS = 300_000;
+const MAX_CLOCK_SKEW_MS = 300_000;
 
 /**
- * Why a snapshot must not replace the previous one; undefined: it may. An equal date is allowed. Rule:
- * reference 2.6, D18. A previous date in the future was a mistake, so it does not block older snapshots.
+ * Returns the reason why a snapshot must not replace the previous one, or undefined if it may. An equal date is
+ * allowed. A previous date in the future was a mistake, so it does not block older snapshots.
  */
 export function crConfigProblem(
   stats: CrConfigStats,
@@ -104,11 +102,11 @@ export function crConfigProblem(
   if (previous === undefined) return undefined;
   const received = `received at ${new Date(previous.acceptedAt).toISOString()}`;
   const { CDN_name: lastCdn, date: lastDate } = previous.stats;
-  // After a CDN was renamed, its snapshot has the old name until somebody takes a new snapshot.
+  // A renamed CDN keeps its old name in the snapshot until the next snapshot is taken.
   if (lastCdn !== undefined && stats.CDN_name !== lastCdn && stats.CDN_name !== previous.cdn) {
     return `${invalid}.CDN ${stats.CDN_name} different than last received CRConfig.Stats.CDNName ${lastCdn} ${received}`;
   }
-  const isAhead = (lastDate ?? 0) * 1000 > nowMs + AHEAD_MS;
+  const isAhead = (lastDate ?? 0) * 1000 > nowMs + MAX_CLOCK_SKEW_MS;
   if (lastDate !== undefined && stats.date < lastDate && !isAhead) {
     return `${invalid}.Date ${stats.date} older than last received CRConfig.Stats.Date ${lastDate} ${received}`;
   }

@@ -1,39 +1,37 @@
 import { cachegroupName } from '../ids.ts';
+import { parseDocument } from '../json/document.ts';
+import { FieldError, Fields, wrongType } from '../json/fields.ts';
 import { messageOf } from '../message-of.ts';
 import { StringInterner } from '../string-interner.ts';
 import { finish, mapOf, mapped, type Work } from '../work.ts';
 import { documentSlicer } from './answer-body.ts';
-import { decodeProfile } from './decode-profiles.ts';
-import { decodeCache, decodeDeliveryService, decodeMonitor } from './decode-servers.ts';
-import { FieldError, Fields, wrongType } from './fields.ts';
+import { decodeCache, decodeDeliveryService, decodeMonitor, decodeProfile } from './decode-servers.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import { parseDocument } from './json-document.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
 
-/** The monitoring config cannot be used at all. The message says exactly why. */
+/** The whole monitoring config is unusable. The message gives the reason. */
 export class MonitoringError extends Error {
   override readonly name = 'MonitoringError';
 }
 
 /**
- * Decodes and validates the monitoring config: the value of `response`, or a backup file of ours or of the Go
- * Traffic Monitor. If several servers have the same name, the last one wins. Rules: reference 2.4, 2.5, D6,
- * D17.
+ * Decodes and validates the monitoring config: the value of `response`, or a backup file written by this monitor
+ * or the Go monitor. If several servers have the same name, the last one wins.
  *
  * @throws MonitoringError naming the place and the value, or the rule that is broken
  */
 export const decodeMonitoring = (value: unknown): MonitoringConfig =>
   finish(validated(value, new StringInterner()));
 
-/** As `decodeMonitoring`, from JSON text. @throws MonitoringError also if it is no JSON */
+/** Decodes the monitoring config from JSON text. @throws MonitoringError, also for invalid JSON */
 export const decodeMonitoringBytes = (bytes: Buffer): MonitoringConfig => finish(decodeBytes(bytes));
 
-/** The same, without blocking the event loop. */
+/** Decodes the monitoring config without blocking the event loop. */
 export const loadMonitoring = async (document: GzippedDocument): Promise<MonitoringConfig> =>
   documentSlicer.run(decodeBytes(await document.unpackAside()));
 
-/** A cache that was decoded while the document was parsed: as JSON, all of them would take ten times the memory. */
+/** Marks a cache that was decoded during parsing. Keeping all caches as JSON would take ten times the memory. */
 class DecodedCache {
   readonly cache: CacheServer;
 
@@ -49,7 +47,7 @@ function* decodeBytes(bytes: Buffer): Work<MonitoringConfig> {
     try {
       return new DecodedCache(decodeCache(new Fields(member, ''), shared));
     } catch {
-      // `decode` meets the same error, and knows its place.
+      // `decode` hits the same error later and reports it with its place.
       return member;
     }
   };
@@ -99,7 +97,7 @@ function* decode(value: unknown, shared: StringInterner): Work<MonitoringConfig>
 
 function decodeCachegroup(group: Fields) {
   const name = group.string('name');
-  group.call(name);
+  group.setName(name);
   const coordinates = group.object('coordinates');
   const position = {
     latitude: coordinates.number('latitude'),
@@ -113,7 +111,7 @@ function decodeTopology([name, value]: [string, unknown]) {
   return [name, topology.strings('nodes').map(cachegroupName)] as const;
 }
 
-/** Keeps numbers, texts and booleans. A Traffic Monitor has no use for null, arrays and objects. */
+/** Keeps numbers, strings and booleans. A Traffic Monitor has no use for null, arrays and objects. */
 function decodeParameters(entries: [string, unknown][]): Map<string, ParameterValue> {
   const parameters = new Map<string, ParameterValue>();
   for (const [key, value] of entries) {
@@ -127,7 +125,7 @@ function decodeParameters(entries: [string, unknown][]): Map<string, ParameterVa
   return parameters;
 }
 
-/** The first broken rule of reference 2.4, and D6 for the intervals. */
+/** Returns the first broken rule. These are the Go monitor's checks, plus a minimum for the intervals. */
 function monitoringProblem(config: MonitoringConfig): string | undefined {
   if (config.caches.size === 0) {
     return 'MonitorConfig.TrafficServer empty (is the monitoring.json an empty object?)';

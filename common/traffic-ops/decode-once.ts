@@ -1,8 +1,8 @@
 import type { GzippedDocument } from './gzipped-document.ts';
 
 /**
- * Remembers the result for the last document, a value or an error. Decoding a large CDN again would cost far
- * more than fetching it.
+ * Caches the value or error for the last document. Decoding a large CDN again would cost far more than fetching
+ * it.
  */
 export class DecodeOnce<Value> {
   readonly #decode: (document: GzippedDocument) => Value | Promise<Value>;
@@ -12,7 +12,7 @@ export class DecodeOnce<Value> {
     this.#decode = decode;
   }
 
-  /** @param accepted the document in force: Traffic Ops may return to it after it sent another one */
+  /** @param accepted the document in use; Traffic Ops may send it again after a different one */
   async decode(
     document: GzippedDocument,
     accepted: { readonly document: GzippedDocument; readonly value: Value } | undefined,

@@ -6,20 +6,24 @@ import {
   monitorName,
   profileName,
 } from '../ids.ts';
+import { Fields, wrongType } from '../json/fields.ts';
+import { withoutCredentials } from '../secrets.ts';
 import type { StringInterner } from '../string-interner.ts';
-import { Fields } from './fields.ts';
 import type {
   CacheServer,
   DeliveryService,
   InterfaceAddress,
   MonitorServer,
   NetworkInterface,
+  Profile,
 } from './monitoring.ts';
+import type { CacheParameter } from './parameters.ts';
+import { decodeThresholds } from './thresholds.ts';
 
-/** One element of `trafficServers`; rule: reference 2.4. @throws FieldError */
+/** Decodes one element of `trafficServers`. @throws FieldError */
 export function decodeCache(server: Fields, shared: StringInterner): CacheServer {
   const name = server.string('hostName');
-  server.call(name);
+  server.setName(name);
   const hashId = server.string('hashId');
   return {
     name: cacheName(name),
@@ -30,15 +34,15 @@ export function decodeCache(server: Fields, shared: StringInterner): CacheServer
     port: server.integer('port'),
     httpsPort: server.integer('httpsPort'),
     type: shared.text(server.string('type')),
-    // Saves memory: it mostly equals the name, but is another string object.
+    // Saves memory: the hash ID usually equals the name, but is a separate string.
     hashId: hashId === name ? name : hashId,
-    deliveryServices: shared.list(assignedOf(server)),
+    deliveryServices: shared.list(assignedServices(server)),
     interfaces: server.objects('interfaces').map((each) => decodeInterface(each, shared)),
   };
 }
 
 /** A large CDN has millions of these entries, so the usual `{"xmlId":"…"}` is read directly. */
-const assignedOf = (server: Fields): readonly DeliveryServiceId[] =>
+const assignedServices = (server: Fields): readonly DeliveryServiceId[] =>
   server.list('deliveryServices').map((entry, index) => {
     const xmlId = typeof entry === 'object' && entry !== null && 'xmlId' in entry ? entry.xmlId : null;
     if (typeof xmlId === 'string' && Object.keys(entry as object).length === 1)
@@ -50,7 +54,7 @@ const assignedOf = (server: Fields): readonly DeliveryServiceId[] =>
 
 function decodeInterface(networkInterface: Fields, shared: StringInterner): NetworkInterface {
   const name = networkInterface.string('name');
-  networkInterface.call(name);
+  networkInterface.setName(name);
   return {
     name: shared.text(name),
     monitor: networkInterface.boolean('monitor'),
@@ -68,10 +72,10 @@ function decodeAddress(address: Fields, shared: StringInterner): InterfaceAddres
   };
 }
 
-/** One element of `trafficMonitors`; rule: reference 2.4. @throws FieldError */
+/** Decodes one element of `trafficMonitors`. @throws FieldError */
 export function decodeMonitor(server: Fields): MonitorServer {
   const name = server.string('hostName');
-  server.call(name);
+  server.setName(name);
   return {
     name: monitorName(name),
     fqdn: server.string('fqdn'),
@@ -84,10 +88,10 @@ export function decodeMonitor(server: Fields): MonitorServer {
   };
 }
 
-/** One element of `deliveryServices`; rule: reference 2.4. @throws FieldError */
+/** Decodes one element of `deliveryServices`. @throws FieldError */
 export function decodeDeliveryService(service: Fields): DeliveryService {
   const name = service.string('xmlId');
-  service.call(name);
+  service.setName(name);
   return {
     xmlId: deliveryServiceId(name),
     type: service.string('type'),
@@ -96,5 +100,41 @@ export function decodeDeliveryService(service: Fields): DeliveryService {
     totalTpsThreshold: service.integer('totalTpsThreshold'),
     totalKbpsThreshold: service.integer('totalKbpsThreshold'),
     status: service.string('status'),
+  };
+}
+
+/**
+ * Decodes one element of `profiles`. The keys of `parameters` are data, so they are case-sensitive and null is a
+ * wrong type.
+ *
+ * @throws FieldError naming the parameter
+ */
+export function decodeProfile(profile: Fields): Profile {
+  const name = profile.string('name');
+  profile.setName(name);
+  const parameters = new Map(profile.entries('parameters'));
+  const placeOf = (key: string) => `${profile.place('parameters')}[${JSON.stringify(key)}]`;
+
+  const text = (key: CacheParameter): string => {
+    const value = parameters.has(key) ? parameters.get(key) : '';
+    if (typeof value === 'string') return value;
+    throw wrongType(placeOf(key), value, 'a string');
+  };
+  const integerPart = (key: CacheParameter): number => {
+    const value = parameters.has(key) ? parameters.get(key) : 0;
+    if (typeof value === 'number' && Number.isFinite(value)) return Math.trunc(value);
+    throw wrongType(placeOf(key), value, 'a number');
+  };
+
+  return {
+    name: profileName(name),
+    type: profile.string('type'),
+    // Polls never send credentials.
+    pollingUrl: withoutCredentials(text('health.polling.url')),
+    pollingFormat: text('health.polling.format'),
+    pollingType: text('health.polling.type'),
+    connectionTimeoutMs: integerPart('health.connection.timeout'),
+    historyCount: integerPart('history.count'),
+    thresholds: decodeThresholds(parameters, placeOf),
   };
 }

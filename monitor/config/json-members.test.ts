@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
-import { JsonFault, jsonMembers } from './json-members.ts';
+import { JsonSyntaxError, jsonMembers } from './json-members.ts';
 
 describe('the members of a JSON object', () => {
   test('come in the order of the file, repeated keys included, with the line of each', () => {
@@ -43,16 +43,16 @@ describe('the members of a JSON object', () => {
   });
 });
 
-const outcome = (parse: (text: string) => unknown, text: string): 'taken' | 'refused' => {
+const outcome = (parse: (text: string) => unknown, text: string): 'accepted' | 'refused' => {
   try {
     parse(text);
-    return 'taken';
+    return 'accepted';
   } catch {
     return 'refused';
   }
 };
 
-describe('a text that is not one JSON object is refused at the place of the fault', () => {
+describe('a text that is not one JSON object is refused with the position of the error', () => {
   const cases: [text: string, line: number, column: number, message: string][] = [
     ['', 1, 1, 'expected a "{", because the file must hold one JSON object, found the end of the file'],
     ['null', 1, 1, 'expected a "{", because the file must hold one JSON object, found "n"'],
@@ -88,7 +88,7 @@ describe('a text that is not one JSON object is refused at the place of the faul
       assert.throws(
         () => jsonMembers(text),
         (error) => {
-          assert.ok(error instanceof JsonFault);
+          assert.ok(error instanceof JsonSyntaxError);
           assert.deepEqual([error.line, error.column, error.message], [line, column, message]);
           return true;
         },

@@ -1,191 +1,145 @@
+import {
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COMMA,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  QUOTE,
+  Tokenizer,
+} from '../../common/json/tokenizer.ts';
+
 /** One `"key": value` of the outermost object. */
 export interface JsonMember {
   readonly key: string;
   readonly value: unknown;
-  /** Line of the key; from 1. */
+  /** The line of the key, counted from 1. */
   readonly line: number;
 }
 
-/** Where a text stops being JSON. Quotes at most one character of the file, which may hold a password. */
-export class JsonFault extends Error {
+/** A syntax error with its position. Quotes at most one character of the file, which may hold a password. */
+export class JsonSyntaxError extends Error {
+  override readonly name = 'JsonSyntaxError';
   readonly line: number;
   readonly column: number;
 
   constructor(message: string, line: number, column: number) {
     super(message);
-    this.name = 'JsonFault';
     this.line = line;
     this.column = column;
   }
 }
 
 /**
- * Returns the members of the one object that `text` must hold, in the file's order, with repeated keys.
- * `JSON.parse` is not enough: it drops repeated keys, gives no line for a key, and for a short text no line
- * for the error.
+ * Returns the members of a JSON object in file order, including duplicates. `JSON.parse` is not enough: it drops
+ * duplicate keys, gives no line for a key, and for a short text no line for the error.
  *
- * @throws {JsonFault} if `text` is not JSON or not an object.
+ * @throws {JsonSyntaxError} if `text` is not JSON or not an object.
  */
 export function jsonMembers(text: string): JsonMember[] {
-  const scan = new Scanner(text);
-  if (!scan.take('{')) scan.fail('a "{", because the file must hold one JSON object');
+  const tokens = new ValidatingTokenizer(Buffer.from(text));
   const members: JsonMember[] = [];
-  if (!scan.take('}')) {
-    do {
-      scan.space();
-      const line = scan.position().line;
-      const key = scan.key();
-      members.push({ key, value: scan.value(), line });
-    } while (scan.take(','));
-    scan.expect('}', '"," or "}"');
+  let key = tokens.firstKey('a "{", because the file must hold one JSON object');
+  for (; key !== null; key = tokens.nextKey()) {
+    const { line } = tokens.position(tokens.scalarStart);
+    members.push({ key, value: tokens.value(), line });
   }
-  scan.end();
+  if (tokens.peek() !== undefined) throw tokens.error('the end of the file');
   return members;
 }
 
-const SPACE = /[ \t\r\n]*/y;
-// JSON forbids control characters below the space (U+0020), and no others.
-const STRING_BEFORE_ITS_END =
-  /"[^"\\[\p{Cc}--[\x7f-\x9f]]]*(?:\\(?:["\\\/bfnrt]|u[\da-fA-F]{4})[^"\\[\p{Cc}--[\x7f-\x9f]]]*)*/vy;
-const SCALAR = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+/** Matches a string up to its closing quote or its first invalid character. */
+const VALID_STRING_PART = /"[ !#-[\]-\xff]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[ !#-[\]-\xff]*)*/y;
+const NUMBER_OR_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
-/** Characters that look like a space, or like nothing, are shown by their number. */
-function shown(code: number): string {
-  const character = String.fromCodePoint(code);
-  if (!/[\p{Z}\p{C}]/u.test(character)) return JSON.stringify(character);
-  return `U+${code.toString(16).toUpperCase().padStart(4, '0')}`;
-}
+/** Validates every token, and words its errors for someone who edits the file by hand. */
+class ValidatingTokenizer extends Tokenizer {
+  /** One character per byte, so that offsets are the same in both. */
+  readonly #latin1 = this.bytes.toString('latin1');
+  /** Offset of the last key or scalar value. */
+  scalarStart = 0;
 
-/** On a character that people put where JSON does not allow it. */
-function adviceFor(character: string): string {
-  if (/[#/]/.test(character)) return '; JSON has no comments';
-  return /['`‘’“”„«]/.test(character) ? '; strings need straight double quotes: "' : '';
-}
-
-class Scanner {
-  readonly #text: string;
-  #at = 0;
-
-  constructor(text: string) {
-    this.#text = text;
+  /** Reads one value without recursion, so that deep nesting cannot overflow the stack. */
+  value(): unknown {
+    const start = this.at;
+    const closers: number[] = [];
+    do {
+      const closer = this.#enter();
+      if (closer !== null) closers.push(closer);
+      else while (closers.length > 0 && !this.#hasNext(closers.at(-1))) closers.pop();
+    } while (closers.length > 0);
+    return JSON.parse(this.bytes.toString('utf8', start, this.at));
   }
 
-  space(): void {
-    this.#match(SPACE);
+  override skipScalar(): void {
+    const isString = this.peek() === QUOTE;
+    const pattern = isString ? VALID_STRING_PART : NUMBER_OR_LITERAL;
+    this.scalarStart = this.at;
+    pattern.lastIndex = this.at;
+    if (!pattern.test(this.#latin1)) throw this.error('a value');
+    this.at = pattern.lastIndex;
+    if (!isString) return;
+    if (this.bytes[this.at] !== QUOTE) throw this.#syntaxError(stringProblem(this.#character()));
+    this.at++;
   }
 
-  take(token: string): boolean {
-    this.space();
-    if (!this.#text.startsWith(token, this.#at)) return false;
-    this.#at += token.length;
+  override error(expected: string): JsonSyntaxError {
+    const character = this.#character();
+    if (expected === 'a key' && character === '}')
+      return this.#syntaxError('the comma before this "}" must be deleted');
+    const wanted = expected === 'a key' ? 'a key in double quotes' : expected;
+    const found = character === '' ? 'the end of the file' : printable(character);
+    return this.#syntaxError(`expected ${wanted}, found ${found}${hintFor(character)}`);
+  }
+
+  position(at: number): { line: number; column: number } {
+    const before = this.bytes.toString('utf8', 0, at);
+    return { line: before.split('\n').length, column: before.length - before.lastIndexOf('\n') };
+  }
+
+  /** Enters a non-empty object or array and returns its closing bracket, or skips any other value. */
+  #enter(): number | null {
+    if (this.peek() === OPEN_OBJECT) return this.firstKey() === null ? null : CLOSE_OBJECT;
+    if (this.accept(OPEN_ARRAY)) return this.accept(CLOSE_ARRAY) ? null : CLOSE_ARRAY;
+    this.skipScalar();
+    return null;
+  }
+
+  /** Moves to the next member, or past the closing bracket. */
+  #hasNext(closer: number | undefined): boolean {
+    if (closer === CLOSE_OBJECT) return this.nextKey() !== null;
+    if (this.accept(CLOSE_ARRAY)) return false;
+    this.expect(COMMA, '"," or "]"');
     return true;
   }
 
-  expect(token: string, expected = `"${token}"`): void {
-    if (!this.take(token)) this.fail(expected);
+  #character(): string {
+    const [character = ''] = this.bytes.toString('utf8', this.at, this.at + 4);
+    return character;
   }
 
-  #failWithoutKey(): never {
-    // An object without keys has been read already.
-    if (this.#text[this.#at] === '}') this.#refuse('the comma before this "}" must be deleted');
-    this.fail('a key in double quotes');
+  #syntaxError(message: string): JsonSyntaxError {
+    const { line, column } = this.position(this.at);
+    return new JsonSyntaxError(message, line, column);
   }
+}
 
-  /** A key and its colon. */
-  key(): string {
-    this.space();
-    const quoted = this.#string() ?? this.#failWithoutKey();
-    this.expect(':');
-    return JSON.parse(quoted) as string;
-  }
+function stringProblem(character: string): string {
+  if (character === '') return 'the file ends within a string: a double quote is missing';
+  if (character === '\\') return 'a backslash in a string must be written twice: \\\\';
+  if (character === '\t') return 'a tab in a string must be written as \\t';
+  if (character === '\n' || character === '\r')
+    return 'the line ends within a string: a double quote is missing';
+  return `a string cannot contain the character ${printable(character)}`;
+}
 
-  /** Scans one value without recursion, so that deeply nested brackets cannot overflow the stack. */
-  value(): unknown {
-    this.space();
-    const start = this.#at;
-    const open: ('}' | ']')[] = [];
-    do {
-      this.#begin(open);
-    } while (this.#goesOn(open));
-    return JSON.parse(this.#text.slice(start, this.#at));
-  }
+/** Shows spaces and invisible characters by their code point. */
+function printable(character: string): string {
+  if (!/[\p{Z}\p{C}]/u.test(character)) return JSON.stringify(character);
+  return `U+${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;
+}
 
-  end(): void {
-    this.space();
-    if (this.#at < this.#text.length) this.fail('the end of the file');
-  }
-
-  position(): { line: number; column: number } {
-    const before = this.#text.slice(0, this.#at);
-    return { line: before.split('\n').length, column: this.#at - before.lastIndexOf('\n') };
-  }
-
-  fail(expected: string): never {
-    const code = this.#text.codePointAt(this.#at);
-    const found = code === undefined ? 'the end of the file' : shown(code);
-    this.#refuse(`expected ${expected}, found ${found}${adviceFor(this.#text[this.#at] ?? '')}`);
-  }
-
-  #refuse(message: string): never {
-    const { line, column } = this.position();
-    throw new JsonFault(message, line, column);
-  }
-
-  /** `undefined` if no string begins here. */
-  #string(): string | undefined {
-    const begun = this.#match(STRING_BEFORE_ITS_END);
-    if (begun === undefined) return undefined;
-    if (this.#text[this.#at] !== '"') this.#refuse(this.#faultInString());
-    this.#at++;
-    return `${begun}"`;
-  }
-
-  #faultInString(): string {
-    const code = this.#text.codePointAt(this.#at);
-    if (code === undefined) return 'the file ends within a string: a double quote is missing';
-    const character = String.fromCodePoint(code);
-    if (character === '\\') return 'a backslash in a string must be written twice: \\\\';
-    if (character === '\t') return 'a tab in a string must be written as \\t';
-    if (character === '\n' || character === '\r')
-      return 'the line ends within a string: a double quote is missing';
-    return `a string cannot contain the character ${shown(code)}`;
-  }
-
-  /** Scans to the next scalar or empty bracket. */
-  #begin(open: ('}' | ']')[]): void {
-    for (;;) {
-      if (this.take('{')) {
-        if (this.take('}')) return;
-        open.push('}');
-        this.key();
-      } else if (this.take('[')) {
-        if (this.take(']')) return;
-        open.push(']');
-      } else {
-        if ((this.#string() ?? this.#match(SCALAR)) === undefined) this.fail('a value');
-        return;
-      }
-    }
-  }
-
-  /** Closes the brackets that end here. Returns true if another value follows. */
-  #goesOn(open: ('}' | ']')[]): boolean {
-    for (let bracket = open.at(-1); bracket !== undefined; bracket = open.at(-1)) {
-      if (this.take(bracket)) {
-        open.pop();
-        continue;
-      }
-      this.expect(',', `"," or "${bracket}"`);
-      if (bracket === '}') this.key();
-      return true;
-    }
-    return false;
-  }
-
-  #match(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#text)?.[0];
-    this.#at += found?.length ?? 0;
-    return found;
-  }
+/** Explains the two common mistakes: comments and the wrong kind of quotes. */
+function hintFor(character: string): string {
+  if (/[#/]/.test(character)) return '; JSON has no comments';
+  return /['`‘’“”„«]/.test(character) ? '; strings need straight double quotes: "' : '';
 }

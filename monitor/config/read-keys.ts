@@ -1,5 +1,5 @@
 import { UNDECODABLE } from './file-text.ts';
-import { JsonFault, type JsonMember, jsonMembers } from './json-members.ts';
+import { type JsonMember, JsonSyntaxError, jsonMembers } from './json-members.ts';
 import type { Key } from './key-kinds.ts';
 import { SettingsError } from './settings-error.ts';
 
@@ -72,7 +72,7 @@ function membersOf(text: string, file: string): JsonMember[] {
   try {
     return jsonMembers(text);
   } catch (error) {
-    if (!(error instanceof JsonFault)) throw error;
+    if (!(error instanceof JsonSyntaxError)) throw error;
     throw new SettingsError(file, [
       `line ${error.line}, column ${error.column}: not valid JSON: ${error.message}`,
     ]);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { astats } from './astats.ts';
-import { astatsDsnames } from './astats-dsnames.ts';
+import { astats, astatsDsnames, readLoadavgLine, readNetDevLine } from './astats.ts';
 import { interfacesOf, LOADAVG, NET_DEV, reasonFor, sampleOf, statsOf } from './testing/payloads.ts';
 
 const system = { 'inf.name': 'eth0', 'inf.speed': 10_000, 'proc.net.dev': NET_DEV, 'proc.loadavg': LOADAVG };
@@ -143,4 +142,154 @@ describe('astats-dsnames', () => {
     assert.equal(sample.stats.get('plugin.remap_stats.demo.out_bytes'), 900);
     assert.deepEqual(interfacesOf(sample), { eth0: { speedMbps: 10_000, bytesIn: 1000n, bytesOut: 5000n } });
   });
+});
+
+const SYSTEM_LINES = [
+  'inf.name,eth0',
+  'inf.speed,10000',
+  `proc.net.dev,${NET_DEV}`,
+  `proc.loadavg,${LOADAVG}`,
+];
+const csv = (...lines: readonly string[]) => `${lines.join('\n')}\n`;
+const csvWithout = (key: string) => csv(...SYSTEM_LINES.filter((line) => !line.startsWith(`${key},`)));
+const sampleOfCsv = (body: string) => sampleOf(astats, body, 'text/csv');
+
+describe('astats in CSV', () => {
+  it('says load, interface and traffic', () => {
+    const sample = sampleOfCsv(csv('plugin.remap_stats.edge1.demo.cdn.test.out_bytes,900', ...SYSTEM_LINES));
+    assert.deepEqual(sample.loadAverages, [0.3, 0.12, 0.21]);
+    assert.deepEqual(interfacesOf(sample), { eth0: { speedMbps: 10_000, bytesIn: 1000n, bytesOut: 5000n } });
+    assert.deepEqual(statsOf(sample), { 'plugin.remap_stats.edge1.demo.cdn.test.out_bytes': 900 });
+  });
+
+  it('keeps numbers, texts of proc. and inf.name keys, and nothing of the system', () => {
+    const about = ['astatsLoad,1', 'lastReloadRequest,2', 'version,3', 'something,4', 'lastReload,5'];
+    const more = [
+      'configReloadRequests,6',
+      'configReloads,7',
+      'other.proc.line,8 of 9',
+      'server,9.2.1',
+      ',7',
+      'x,',
+    ];
+    assert.deepEqual(statsOf(sampleOfCsv(csv(...SYSTEM_LINES, ...about, ...more))), {
+      'other.proc.line': '8 of 9',
+      '': 7,
+    });
+  });
+
+  it('cannot ask not to be used', () => {
+    assert.equal(sampleOfCsv(csv(...SYSTEM_LINES, 'notAvailable,1')).notAvailable, false);
+  });
+
+  it('cuts the fraction off a speed', () => {
+    const sample = sampleOfCsv(csv(...SYSTEM_LINES, 'inf.speed,2500.9'));
+    assert.equal(sample.interfaces.get('eth0')?.speedMbps, 2500);
+  });
+
+  const refused: readonly [what: string, body: string, reason: string][] = [
+    ['nothing', '', "no 'global' data object found in stats_over_http payload"],
+    ['no usable line', 'a\nb,c\n', "no 'global' data object found in stats_over_http payload"],
+    [
+      'no load',
+      csvWithout('proc.loadavg'),
+      "failed to parse loadavg line for cache 'edge-1': no proc.loadavg in Astats response",
+    ],
+    [
+      'a short load',
+      csv('proc.loadavg,1 2 3'),
+      "parsing loadavg for cache 'edge-1': Expected 6 fields in a loadavg line, got 3",
+    ],
+    [
+      'no interface line',
+      csvWithout('proc.net.dev'),
+      "failed to parse interface line for cache 'edge-1': no proc.net.dev in Astats response",
+    ],
+    [
+      'a short interface line',
+      csv(...SYSTEM_LINES, 'proc.net.dev,eth0:1 2'),
+      "failed to parse interface line for cache 'edge-1': Expected at least 9 /proc/net/dev fields, got 2",
+    ],
+    [
+      'no interface name',
+      csvWithout('inf.name'),
+      "failed to parse inf line for cache 'edge-1': no inf.name in Astats response",
+    ],
+    [
+      'another interface',
+      csv(...SYSTEM_LINES, 'inf.name,eth9'),
+      "/proc/net/dev line didn't match reported interface line",
+    ],
+  ];
+  for (const [what, body, reason] of refused) {
+    it(`cannot be read: ${what}`, () => assert.equal(reasonFor(astats, body, 'text/csv'), reason));
+  }
+});
+
+describe('a /proc/net/dev line', () => {
+  it('has received bytes first and sent bytes ninth', () => {
+    assert.deepEqual(readNetDevLine('eth0:1000 1 0 0 0 0 0 0 5000 1 0 0 0 0 0 0'), {
+      name: 'eth0',
+      bytesIn: 1000n,
+      bytesOut: 5000n,
+    });
+  });
+
+  it('may be padded as the kernel pads it', () => {
+    assert.equal(readNetDevLine('  eth0:  1  0 0 0 0 0 0 0\t2').name, 'eth0');
+  });
+
+  it('keeps counters exact beyond what a float holds', () => {
+    const line = readNetDevLine('eth0:9007199254740993 0 0 0 0 0 0 0 18446744073709551615');
+    assert.equal(line.bytesIn, 9007199254740993n);
+    assert.equal(line.bytesOut, 18446744073709551615n);
+  });
+
+  const format = "Expected /proc/net/dev line to be in the format '{{name}}:{{info}}', but got ";
+  const refused: readonly [line: string, reason: string][] = [
+    ['', `${format}''`],
+    ['eth0 1 2 3', `${format}'eth0 1 2 3'`],
+    ['eth0:1:2', `${format}'eth0:1:2'`],
+    ['x'.repeat(5000), `${format}'${'x'.repeat(200)}…'`],
+    ['eth0:1 2 3', 'Expected at least 9 /proc/net/dev fields, got 3'],
+    ['eth0:', 'Expected at least 9 /proc/net/dev fields, got 0'],
+    ['eth0:-1 0 0 0 0 0 0 0 2', "Error parsing BytesIn: '-1' is not an unsigned 64-bit number"],
+    ['eth0:1.5 0 0 0 0 0 0 0 2', "Error parsing BytesIn: '1.5' is not an unsigned 64-bit number"],
+    [
+      'eth0:1 0 0 0 0 0 0 0 18446744073709551616',
+      "Error parsing BytesOut: '18446744073709551616' is not an unsigned 64-bit number",
+    ],
+  ];
+  for (const [line, reason] of refused) {
+    it(`'${line.slice(0, 30)}': ${reason.slice(0, 60)}`, () => {
+      assert.throws(() => readNetDevLine(line), { message: reason });
+    });
+  }
+});
+
+describe('a /proc/loadavg line', () => {
+  it('has the averages first', () => {
+    assert.deepEqual(readLoadavgLine('0.30 0.12 0.21 8/863 1421'), [0.3, 0.12, 0.21]);
+  });
+
+  it('is split at spaces, tabs and slashes, however many', () => {
+    assert.deepEqual(readLoadavgLine(' 1\t2/3  4//5 -6 '), [1, 2, 3]);
+  });
+
+  const refused: readonly [line: string, reason: string][] = [
+    ['', 'Expected 6 fields in a loadavg line, got 0'],
+    ['0.1 0.2 0.3', 'Expected 6 fields in a loadavg line, got 3'],
+    ['0.1 0.2 0.3 1/2 3 4', 'Expected 6 fields in a loadavg line, got 7'],
+    ['low 0.2 0.3 1/2 3', "Error parsing one-minute loadavg: 'low' is not a valid number"],
+    ['0.1 high 0.3 1/2 3', "Error parsing five-minute loadavg: 'high' is not a valid number"],
+    ['0.1 0.2 0,3 1/2 3', "Error parsing fifteen-minute loadavg: '0,3' is not a valid number"],
+    ['0.1 0.2 0.3 -1/2 3', "Error parsing currently executing processes: '-1' is not a valid number"],
+    ['0.1 0.2 0.3 1/2.5 3', "Error parsing total processes: '2.5' is not a valid number"],
+    ['0.1 0.2 0.3 1/2 pid', "Error parsing latest process ID: 'pid' is not a valid number"],
+  ];
+  for (const [line, reason] of refused) {
+    it(`'${line}': ${reason}`, () => {
+      assert.throws(() => readLoadavgLine(line), { message: reason });
+    });
+  }
 });

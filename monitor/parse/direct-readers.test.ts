@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { readAstats } from './astats.ts';
-import { readAstatsCsv } from './astats-csv.ts';
-import { readAstatsJson } from './astats-json.ts';
-import { learnShape } from './learn-shape.ts';
-import { ShapeMemory } from './shape-memory.ts';
-import { readShaped } from './shaped-payload.ts';
-import { tabulated } from './stat-table.ts';
-import { readStatsOverHttpCsv } from './stats-over-http-csv.ts';
-import { readStatsOverHttpJson } from './stats-over-http-json.ts';
+import { readAstats, readAstatsCsv, readAstatsJson } from './astats.ts';
+import { learnShape, ShapeMemory } from './fast-json/shape-memory.ts';
+import { readShaped } from './payload.ts';
+import { tabulated } from './payload-stats.ts';
+import { readStatsOverHttpCsv, readStatsOverHttpJson } from './stats-over-http.ts';
 import { CACHE, LOADAVG, NET_DEV } from './testing/payloads.ts';
 
 const payloadOf = (text: string) => ({ cache: cacheName(CACHE), body: Buffer.from(text), contentType: '' });

@@ -1,11 +1,22 @@
-import { astats } from './astats.ts';
-import { astatsDsnames } from './astats-dsnames.ts';
-import { noop } from './noop.ts';
-import type { PayloadFormat } from './sample.ts';
+import { astats, astatsDsnames } from './astats.ts';
+import { payloadFormat } from './payload.ts';
+import { NO_STATS } from './payload-stats.ts';
+import type { PayloadFormat, Sample } from './sample.ts';
 import { statsOverHttp } from './stats-over-http.ts';
 import { vstats } from './vstats.ts';
 
-/** All formats. A new one is added here and nowhere else. */
+const IDLE_SAMPLE: Sample = Object.freeze({
+  loadAverages: [0.1, 0.05, 0.05] as const,
+  interfaces: new Map([['bond0', { speedMbps: 20_000, bytesIn: 10_000n, bytesOut: 100_000n }]]),
+  notAvailable: false,
+  timestampMs: null,
+  stats: NO_STATS,
+});
+
+/** Reports an idle `bond0` whatever the body is. It is meant for caches that cannot be polled. */
+export const noop = payloadFormat('noop', () => IDLE_SAMPLE);
+
+/** All formats. README.md in this folder explains how to add one. */
 export const FORMATS: readonly PayloadFormat[] = [astats, astatsDsnames, statsOverHttp, vstats, noop];
 
 const BY_NAME: ReadonlyMap<string, PayloadFormat> = new Map([
@@ -13,12 +24,12 @@ const BY_NAME: ReadonlyMap<string, PayloadFormat> = new Map([
   ...FORMATS.map((format) => [format.name, format] as const),
 ]);
 
-/** The format that `health.polling.format` names; empty means `astats` (reference 4.1). */
+/** Returns the format for a value of `health.polling.format`. Empty means `astats`. */
 export function formatNamed(name: string): PayloadFormat | undefined {
   return BY_NAME.get(name);
 }
 
-/** Why every poll fails if the cache's format is unknown. Published as the status of the cache. */
+/** Returns the status text of a cache whose format is unknown. */
 export function unknownFormatReason(name: string): string {
   return `No decoder registered for format '${name}'`;
 }

@@ -1,10 +1,10 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
-import { keysOf, PART_BYTES } from '../../common/large-json.ts';
+import { isJsonObject, type JsonObject, keysOf } from '../../common/json/fields.ts';
+import { PART_BYTES } from '../../common/json/large-json.ts';
 import { StringInterner } from '../../common/string-interner.ts';
 import { finish, type Work } from '../../common/work.ts';
-import { booleanField, objectField, stringField } from './json-fields.ts';
-import { isJsonObject, type JsonObject, readJsonObject, readLargeJsonObject } from './json-value.ts';
-import { explaining, quotable, typeName, Unreadable } from './unreadable.ts';
+import { PayloadFields, readJsonObject, readLargeJsonObject } from './payload.ts';
+import { quotable, typeName, Unreadable, withPrefix } from './unreadable.ts';
 
 /** A peer's verdict on one cache. */
 export interface PeerOpinion {
@@ -12,84 +12,84 @@ export interface PeerOpinion {
   readonly ipv4Available: boolean;
   readonly ipv6Available: boolean;
   readonly status: string;
-  /** ms since the epoch; null: never polled. */
+  /** Milliseconds since the epoch, or null if the cache was never polled. */
   readonly lastPollMs: number | null;
 }
 
-/** A `/publish/CrStates` of another monitor. */
+/** Another monitor's response to `/publish/CrStates`. */
 export interface PeerAnswer {
   readonly caches: ReadonlyMap<CacheName, PeerOpinion>;
-  /** Which delivery services are available. */
+  /** The availability of each delivery service. */
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, boolean>;
 }
 
-/** For a peer that has not answered, or whose answer could not be read. */
+/** Stands in for a peer that has not answered, or whose response was unreadable. */
 export const NO_ANSWER: PeerAnswer = { caches: new Map(), deliveryServices: new Map() };
 
 /**
- * Reads the CrStates of a peer, which may be a Go Traffic Monitor: reference 7.2 and 11.5. Keys match in any
- * case. Missing fields are false or empty. Text after the document is ignored.
+ * Reads the CrStates of a peer, which may be a Go monitor. Keys are case-insensitive, missing fields are false
+ * or empty, and text after the document is ignored.
  *
- * @throws Unreadable that names the entry and its fault
+ * @throws Unreadable naming the invalid entry
  */
 export const readPeerAnswer = (text: string): PeerAnswer => finish(answerOf(readJsonObject(text)));
 
-/** Six for each cache: enough for 150,000 caches. */
-const MOST_VALUES = 1_000_000;
+/** Each cache needs six values, so this allows 150,000 caches. */
+const MAX_VALUES = 1_000_000;
 
-/** Like `readPeerAnswer`, in steps. */
+/** Reads the CrStates of a peer in steps. */
 export function* readPeerBody(body: Buffer): Work<PeerAnswer> {
   const isSmall = body.length <= PART_BYTES;
   return yield* answerOf(
-    isSmall ? readJsonObject(body.toString()) : yield* readLargeJsonObject(body, MOST_VALUES),
+    isSmall ? readJsonObject(body.toString(), body) : yield* readLargeJsonObject(body, MAX_VALUES),
   );
 }
 
-function* answerOf(document: JsonObject): Work<PeerAnswer> {
+function* answerOf(object: JsonObject): Work<PeerAnswer> {
+  const document = new PayloadFields(object);
   const caches = new Map<CacheName, PeerOpinion>();
   const shared = new StringInterner();
-  const cacheEntries = objectField(document, 'caches');
+  const cacheEntries = document.dictionary('caches');
   for (const name of keysOf(cacheEntries)) {
     const opinion = readEntry('caches', name, cacheEntries[name], (entry) => opinionOf(entry, shared));
     caches.set(cacheName(name), opinion);
     yield;
   }
   const services = new Map<DeliveryServiceId, boolean>();
-  const serviceEntries = objectField(document, 'deliveryServices');
+  const serviceEntries = document.dictionary('deliveryServices');
   for (const id of keysOf(serviceEntries)) {
-    const read = (entry: JsonObject): boolean => booleanField(entry, 'isAvailable');
+    const read = (entry: PayloadFields): boolean => entry.boolean('isAvailable');
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
     yield;
   }
   return { caches, deliveryServices: services };
 }
 
-function readEntry<T>(place: string, name: string, value: unknown, read: (of: JsonObject) => T): T {
-  return explaining(
-    () => `${place}["${quotable(name)}"]: `,
-    () => {
-      if (!isJsonObject(value)) throw new Unreadable(`expected an object, got ${typeName(value)}`);
-      return read(value);
-    },
-  );
+function readEntry<T>(place: string, name: string, value: unknown, read: (entry: PayloadFields) => T): T {
+  try {
+    if (!isJsonObject(value)) throw new Unreadable(`expected an object, got ${typeName(value)}`);
+    return read(new PayloadFields(value));
+  } catch (error) {
+    throw withPrefix(`${place}["${quotable(name)}"]: `, error);
+  }
 }
 
-const opinionOf = (entry: JsonObject, shared: StringInterner): PeerOpinion => ({
-  isAvailable: booleanField(entry, 'isAvailable'),
-  ipv4Available: booleanField(entry, 'ipv4Available'),
-  ipv6Available: booleanField(entry, 'ipv6Available'),
-  status: shared.text(stringField(entry, 'status')),
-  lastPollMs: timeOf(stringField(entry, 'lastPoll')),
+const opinionOf = (entry: PayloadFields, shared: StringInterner): PeerOpinion => ({
+  isAvailable: entry.boolean('isAvailable'),
+  ipv4Available: entry.boolean('ipv4Available'),
+  ipv6Available: entry.boolean('ipv6Available'),
+  status: shared.text(entry.string('status')),
+  lastPollMs: timeOf(entry.string('lastPoll')),
 });
 
-/** Go's unset time. A missing time means the same. */
+/** Go's zero time. */
 const UNSET = '0001-01-01T00:00:00Z';
 
-const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
 function timeOf(text: string): number | null {
   if (text === '' || text === UNSET) return null;
-  const timeMs = rfc3339.test(text) ? Date.parse(text) : Number.NaN;
+  const timeMs = RFC_3339.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(timeMs)) throw new Unreadable(`lastPoll is no RFC 3339 time: '${quotable(text)}'`);
   return timeMs;
 }

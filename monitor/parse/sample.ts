@@ -1,60 +1,60 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Work } from '../../common/work.ts';
+import type { ShapeMemory } from './fast-json/shape-memory.ts';
 import type { PayloadStats } from './payload-stats.ts';
-import type { ShapeMemory } from './shape-memory.ts';
 
-/** The content of one answer of a cache, independent of its format. */
+/** The content of one response of a cache, independent of its format. */
 export interface Sample {
   /** Load averages over one, five and fifteen minutes; only the first one is always known. */
   readonly loadAverages: readonly [number, number, number];
-  /** Every interface that the payload names, in its order. */
+  /** Every interface in the payload, in payload order. */
   readonly interfaces: ReadonlyMap<string, InterfaceCounters>;
-  /** The cache asks not to be used (`system.notAvailable`). */
+  /** The cache has taken itself out of service (`system.notAvailable`). */
   readonly notAvailable: boolean;
-  /** `plugin.system_stats.timestamp_ms`, whole ms since the epoch; null if it is missing or odd. */
+  /** `plugin.system_stats.timestamp_ms` in ms since the epoch, or null if it is missing or invalid. */
   readonly timestampMs: number | null;
   /**
-   * The counters of interfaces were read for this answer. Then `timestampMs` is not their time: it comes from
-   * the plugin `system_stats`, which may be loaded together with astats (D150).
+   * The interface counters were read for this response. `timestampMs` then does not date them: it comes from the
+   * `system_stats` plugin, which may be loaded beside astats.
    */
   readonly isLive?: true;
   /**
-   * How often the counters of interfaces are refreshed, in ms: they may be this old. Absent or 0: they were
-   * read for this answer, or at `timestampMs`.
+   * The refresh interval of the interface counters, and so their maximum age. If it is absent or 0, they were
+   * read for this response or at `timestampMs`.
    */
   readonly refreshMs?: number;
-  /** Everything else that the payload holds, by raw name (no `ats.` prefix). */
+  /** All other statistics, under their raw names (without the `ats.` prefix). */
   readonly stats: PayloadStats;
 }
 
 export interface InterfaceCounters {
-  /** Whole Mbit/s, as the cache reports it; 0: it has not read it yet; -1: not known. */
+  /** Whole Mbit/s. It is 0 until the cache has read it, and -1 if it is unknown. */
   readonly speedMbps: number;
-  /** Cumulative, 64 bits, exact. */
+  /** An exact, cumulative 64-bit counter. */
   readonly bytesIn: bigint;
   readonly bytesOut: bigint;
 }
 
 export interface Payload {
   readonly cache: CacheName;
-  /** Decompressed. */
+  /** The decompressed body. */
   readonly body: Buffer;
   /** The Content-Type header as received, empty if there was none. */
   readonly contentType: string;
-  /** Known shapes of payloads. They only save time. */
+  /** Known payload shapes. They speed up parsing and never change the result. */
   readonly shapes?: ShapeMemory;
 }
 
 export type ParseOutcome =
   | { readonly kind: 'sample'; readonly sample: Sample }
-  /** The reason is published in the cache's status: the Go monitor's text where reference section 4 gives one. */
+  /** The reason is published in the cache's status. It is the Go monitor's text if there is one. */
   | { readonly kind: 'error'; readonly reason: string };
 
-/** One payload format. Parsers never throw on any input: what cannot be read is an error outcome. */
+/** One payload format. Parsing never throws: unreadable input gives an error outcome. */
 export interface PayloadFormat {
-  /** Value of `health.polling.format`. */
+  /** The value of `health.polling.format`. */
   readonly name: string;
   parse(payload: Payload): ParseOutcome;
-  /** The same in steps, for large bodies. */
+  /** Parses in steps, so that a large body does not block the event loop. */
   parseInSteps(payload: Payload): Work<ParseOutcome>;
 }

@@ -1,9 +1,9 @@
 import { messageOf } from '../../common/message-of.ts';
 
-/** Why a payload cannot be read. Readers throw it, and `payloadFormat` turns it into an error outcome. */
+/** A payload cannot be read. Readers throw this, and `payloadFormat` turns it into an error outcome. */
 export class Unreadable extends Error {}
 
-/** Is in the reason of every payload that exceeds a limit. */
+/** The reason for every payload that exceeds a limit contains this text. */
 export const TOO_LARGE = 'the answer is too large';
 
 /** A payload that exceeds a limit of the monitor. */
@@ -13,35 +13,38 @@ export class TooLarge extends Unreadable {
   }
 }
 
-const LONGEST_QUOTE = 200;
+const MAX_QUOTE_LENGTH = 200;
 
 /** Shortens a piece of the payload for a reason, because reasons are published and logged. */
 export function quotable(piece: unknown): string {
   const text = typeof piece === 'string' ? piece : printed(piece);
-  return text.length <= LONGEST_QUOTE ? text : `${text.slice(0, LONGEST_QUOTE)}…`;
+  return text.length <= MAX_QUOTE_LENGTH ? text : `${text.slice(0, MAX_QUOTE_LENGTH)}…`;
 }
 
-/** Objects are not printed, only their type: they may have megabytes. */
+/** Prints only the type of an object, which may be megabytes in size. */
 function printed(piece: unknown): string {
   return typeof piece === 'object' && piece !== null ? typeName(piece) : String(piece);
 }
 
-/** The type of a JSON value, for people: `null` and `array` are not called objects. */
+/** Returns the JSON type for a message. Unlike `typeof`, it separates `null` and `array` from `object`. */
 export function typeName(value: unknown): string {
   if (value === null) return 'null';
   return Array.isArray(value) ? 'array' : typeof value;
 }
 
-/** Calls `read`. If it fails, the prefix is put before the reason. */
-export function explaining<T>(prefix: () => string, read: () => T): T {
+/** Calls `read`, and prefixes the reason if it fails. */
+export function withErrorPrefix<T>(prefix: () => string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Unreadable(prefix() + reasonOf(error));
+    throw withPrefix(prefix(), error);
   }
 }
 
-/** The text of whatever was thrown, never empty. */
+export const withPrefix = (prefix: string, error: unknown): Unreadable =>
+  new Unreadable(prefix + reasonOf(error));
+
+/** Returns the message of any thrown value. It is never empty. */
 export function reasonOf(error: unknown): string {
   const text = messageOf(error);
   return text === '' ? 'payload cannot be read' : text;

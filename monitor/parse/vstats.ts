@@ -1,36 +1,31 @@
 import type { Work } from '../../common/work.ts';
-import { readCacheBody } from './cache-json.ts';
-import { flagField, speedField, statsField, stringField } from './json-fields.ts';
-import type { JsonObject } from './json-value.ts';
-import { payloadFormat } from './payload-format.ts';
+import { interfaceOf, readLoadavgLine, readNetDevLine } from './astats.ts';
+import { PayloadFields, payloadFormat, readCacheBody, speedOf, timestampOf } from './payload.ts';
 import { ObjectStats } from './payload-stats.ts';
-import { readLoadavgLine } from './proc-loadavg.ts';
-import { interfaceOf, readNetDevLine } from './proc-net-dev.ts';
 import type { Payload, Sample } from './sample.ts';
-import { timestampOf } from './timestamp.ts';
-import { explaining, quotable, reasonOf, Unreadable } from './unreadable.ts';
+import { quotable, withErrorPrefix, withPrefix } from './unreadable.ts';
 
 const NOTHING_HIDDEN: ReadonlySet<string> = new Set();
 
 /**
- * Varnish statistics: one flat JSON object whatever the Content-Type (reference 4.5).
- * `inf_speed` is the speed of the interface in `proc.net.dev`, whatever its name (D27).
+ * Varnish statistics: one JSON object with the same /proc lines as astats, whatever the Content-Type.
+ * `inf_speed` is the speed of the interface in `proc.net.dev`.
  */
 export const vstats = payloadFormat('vstats', readVstats);
 
 function* readVstats({ body }: Payload): Work<Sample> {
   let fields: ReturnType<typeof readFields>;
   try {
-    fields = readFields(yield* readCacheBody(body));
+    fields = readFields(new PayloadFields(yield* readCacheBody(body)));
   } catch (error) {
-    throw new Unreadable(`failed to decode reader data: ${reasonOf(error)}`);
+    throw withPrefix('failed to decode reader data: ', error);
   }
   const { procNetDev, procLoadavg } = fields;
-  const netDev = explaining(
+  const netDev = withErrorPrefix(
     () => `failed to add interface data ${quotable(procNetDev)}: `,
     () => readNetDevLine(procNetDev),
   );
-  const loadAverages = explaining(
+  const loadAverages = withErrorPrefix(
     () => `failed to read average load data ${quotable(procLoadavg)}: `,
     () => readLoadavgLine(procLoadavg),
   );
@@ -45,12 +40,12 @@ function* readVstats({ body }: Payload): Work<Sample> {
   };
 }
 
-function readFields(top: JsonObject) {
+function readFields(top: PayloadFields) {
   return {
-    procNetDev: stringField(top, 'proc.net.dev'),
-    procLoadavg: stringField(top, 'proc.loadavg'),
-    notAvailable: flagField(top, 'not_available'),
-    infSpeed: speedField(top, 'inf_speed'),
-    stats: statsField(top, 'stats'),
+    procNetDev: top.string('proc.net.dev'),
+    procLoadavg: top.string('proc.loadavg'),
+    notAvailable: top.flag('not_available'),
+    infSpeed: speedOf(top.raw('inf_speed')),
+    stats: top.stats('stats'),
   };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { JsonDocumentError, parseJson, topLevelValue } from './json-document.ts';
+import { JsonDocumentError, parseJson, topLevelValue } from './document.ts';
 
 const find = (text: string) => topLevelValue(Buffer.from(text), 'response')?.toString();
 
@@ -23,7 +23,7 @@ test('a document without response has no value', () => {
   assert.equal(find('{"a":{"response":1}}'), undefined);
 });
 
-test('a document that is no object, or ends early, is refused with the place', () => {
+test('a document that is not an object, or is truncated, is refused with the offset', () => {
   for (const document of [
     '',
     '[]',
@@ -81,7 +81,7 @@ test('it agrees with JSON.parse on any object', () => {
   );
 });
 
-test('deep nesting and large documents need no deep stack, and end: quadratic time would be hours', () => {
+test('deep nesting and large documents need neither a deep stack nor quadratic time', () => {
   const deep = '['.repeat(500_000) + ']'.repeat(500_000);
   assert.equal(find(`{"x":${deep},"response":${deep}}`)?.length, deep.length);
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { floatFromText, int64FromText, uint64FromText } from './number-text.ts';
+import { floatFromText, int64FromText, uint64FromText } from './numbers.ts';
 
-describe('a float in a text', () => {
+describe('a float in a string', () => {
   const readable: readonly [text: string, value: number][] = [
     ['7', 7],
     ['-0.5', -0.5],
@@ -38,15 +38,15 @@ describe('a float in a text', () => {
     'edge',
   ];
   for (const text of [...unreadable, '-nan', 'infinit', 'null', 'true', '1e999']) {
-    it(`'${text}' is none`, () => assert.equal(floatFromText(text), undefined));
+    it(`'${text}' is refused`, () => assert.equal(floatFromText(text), undefined));
   }
 
-  it('takes linear time for digits without end', () => {
+  it('takes linear time for a million digits', () => {
     assert.equal(floatFromText(`${'1'.repeat(1_000_000)}x`), undefined);
   });
 });
 
-describe('an integer in a text', () => {
+describe('an integer in a string', () => {
   it('is exact over all 64 bits', () => {
     assert.equal(uint64FromText('0'), 0n);
     assert.equal(uint64FromText('9007199254740993'), 9007199254740993n);
@@ -68,10 +68,10 @@ describe('an integer in a text', () => {
     '18446744073709551616',
     '9'.repeat(1_000_000),
   ]) {
-    it(`'${text.slice(0, 24)}' is no unsigned one`, () => assert.equal(uint64FromText(text), undefined));
+    it(`'${text.slice(0, 24)}' is refused as unsigned`, () => assert.equal(uint64FromText(text), undefined));
   }
 
   for (const text of ['', '-', '+', '--1', '9223372036854775808', '-9223372036854775809', '1.5']) {
-    it(`'${text}' is no signed one`, () => assert.equal(int64FromText(text), undefined));
+    it(`'${text}' is refused as signed`, () => assert.equal(int64FromText(text), undefined));
   }
 });

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { keysOf, parseLargeJson } from './large-json.ts';
-import { randomRuns } from './testing/full-run.ts';
-import { finish } from './work.ts';
+import { randomRuns } from '../testing/full-run.ts';
+import { finish } from '../work.ts';
+import { keysOf } from './fields.ts';
+import { parseLargeJson } from './large-json.ts';
 
-const LIMITS = { mostDepth: 64, mostValues: 1_000_000, parse: JSON.parse };
+const LIMITS = { maxDepth: 64, maxValues: 1_000_000, parse: JSON.parse };
 
 const parsed = (text: string, partBytes: number, options = {}) =>
   finish(parseLargeJson(Buffer.from(text), { ...LIMITS, ...options }, partBytes));
 
-/** The value with ordinary prototypes; undefined: the text is refused. */
+/** Returns the value with ordinary prototypes, or undefined if the text is refused. */
 function outcome(read: () => unknown) {
   try {
     return JSON.parse(JSON.stringify(read()));
@@ -71,7 +72,7 @@ describe('JSON that is parsed in parts', () => {
     const long = ['x'.repeat(30), `${'x'.repeat(17)}\\u00e9xxxx`, '\\\\'.repeat(30)];
     const json = `{"a":1,"b":[${long.map((each) => `"${each}"`)}],"c":2}`;
     assert.deepEqual(
-      outcome(() => parsed(json, 1000, { longestText: 20 }).value),
+      outcome(() => parsed(json, 1000, { maxStringBytes: 20 }).value),
       { a: 1, b: ['x'.repeat(20), 'x'.repeat(17), ''], c: 2 },
     );
   });
@@ -89,7 +90,7 @@ describe('JSON that is parsed in parts', () => {
   it('is refused with too many values before any part is parsed', () => {
     const parse = () => assert.fail('parsed');
     const json = JSON.stringify(new Array(100_000).fill(1));
-    assert.throws(() => parsed(json, 100, { mostValues: 1000, parse }), /more than 1000 values/);
+    assert.throws(() => parsed(json, 100, { maxValues: 1000, parse }), /more than 1000 values/);
     assert.throws(() => parsed('['.repeat(65), 100), /nested deeper than 64 levels/);
   });
 });

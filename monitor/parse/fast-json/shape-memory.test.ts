@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { cacheName } from '../../common/ids.ts';
-import { isFullRun, randomRuns } from '../../common/testing/full-run.ts';
-import { formatNamed } from './formats.ts';
-import type { ParseOutcome } from './sample.ts';
+import { cacheName } from '../../../common/ids.ts';
+import { isFullRun, randomRuns } from '../../../common/testing/full-run.ts';
+import { formatNamed } from '../formats.ts';
+import type { ParseOutcome } from '../sample.ts';
+import { LOADAVG, NET_DEV } from '../testing/payloads.ts';
 import { ShapeMemory } from './shape-memory.ts';
-import { LOADAVG, NET_DEV } from './testing/payloads.ts';
 
 const SYSTEM = { 'inf.name': 'eth0', 'inf.speed': 10, 'proc.net.dev': NET_DEV, 'proc.loadavg': LOADAVG };
 const PREFIX = 'plugin.system_stats';
@@ -46,7 +46,7 @@ function parse(format: string, body: Buffer, shapes?: ShapeMemory, cache = 'edge
 }
 
 /** All that an outcome says, in a form that can be compared. */
-function told(outcome: ParseOutcome): unknown {
+function comparable(outcome: ParseOutcome): unknown {
   if (outcome.kind === 'error') return outcome;
   const { stats, ...rest } = outcome.sample;
   const entries: unknown[] = [];
@@ -109,7 +109,7 @@ describe('the shape of payloads', () => {
         }
         const body = Buffer.from(payload(format, stats));
         if (shapes.read(cacheName('edge-1'), body) !== null) shaped++;
-        assert.deepEqual(told(parse(format, body, shapes)), told(parse(format, body)));
+        assert.deepEqual(comparable(parse(format, body, shapes)), comparable(parse(format, body)));
       },
     );
     fc.assert(property, randomRuns(100, 1000));
@@ -135,7 +135,10 @@ describe('the shape of payloads', () => {
             body.subarray(instead ? at + 1 : at),
           ]);
         }
-        assert.deepEqual(told(parse(format, body, memoryOf(format, original))), told(parse(format, body)));
+        assert.deepEqual(
+          comparable(parse(format, body, memoryOf(format, original))),
+          comparable(parse(format, body)),
+        );
       },
     );
     fc.assert(property, randomRuns(100, 1500));
@@ -164,7 +167,7 @@ describe('the shape of payloads', () => {
       it(`changes nothing in what is read: ${format} that ends in ${JSON.stringify(tail.slice(0, 30))}`, () => {
         const body = Buffer.from(payload(format, plain(7), tail));
         const shapes = memoryOf(format, payload(format, plain(1)));
-        assert.deepEqual(told(parse(format, body, shapes)), told(parse(format, body)));
+        assert.deepEqual(comparable(parse(format, body, shapes)), comparable(parse(format, body)));
       });
     }
   }
@@ -182,8 +185,8 @@ describe('the shape of payloads', () => {
       const shapes = memoryOf('astats', body);
       assert.equal(shapes.size, 0, body.slice(0, 60));
       assert.deepEqual(
-        told(parse('astats', Buffer.from(body), shapes)),
-        told(parse('astats', Buffer.from(body))),
+        comparable(parse('astats', Buffer.from(body), shapes)),
+        comparable(parse('astats', Buffer.from(body))),
       );
     }
   });
@@ -247,7 +250,10 @@ describe('the shape of payloads', () => {
     for (let cache = 0; cache < 10; cache++) {
       const stats = [...plain(1), [`of.cache.${cache}`, '1'] as const];
       const body = Buffer.from(payload('astats', stats));
-      assert.deepEqual(told(parse('astats', body, shapes, `edge-${cache}`)), told(parse('astats', body)));
+      assert.deepEqual(
+        comparable(parse('astats', body, shapes, `edge-${cache}`)),
+        comparable(parse('astats', body)),
+      );
     }
     assert.ok(shapes.size > 0 && shapes.size < 20_000, String(shapes.size));
   });

@@ -1,25 +1,24 @@
-import { STEP_ITEMS, type Work } from '../../common/work.ts';
-import { DIGITS, MOST_EXACT_DIGITS, NUMBER, type StatNames, StatTable } from './stat-table.ts';
+import { BACKSLASH, QUOTE } from '../../../common/json/tokenizer.ts';
+import { STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { DIGITS, MAX_EXACT_DIGITS, NUMBER, type StatNames, StatTable } from '../payload-stats.ts';
 
 /** The names of a payload's values, and the bytes between them. */
 export interface ShapeParts {
   /** The bytes before each value, from the end of the previous one; then the bytes that end the object. */
   readonly gaps: Uint8Array;
-  /** Where each of them ends in `gaps`. */
+  /** The end offset of each gap in `gaps`. */
   readonly gapEnds: Uint32Array;
   readonly names: StatNames;
-  /** Per value: the index of its name. */
+  /** The index of each value's name. */
   readonly columns: Uint32Array;
 }
 
-/** What a shape reads: the statistics, and where their object ends in the body. */
+/** The statistics that a shape has read, and the offset at which their object ends. */
 export interface FlatReading {
   readonly table: StatTable;
   readonly end: number;
 }
 
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
 const ZERO = 0x30;
 const FIRST_PRINTABLE = 0x20;
 
@@ -29,17 +28,16 @@ const LITERALS: readonly (readonly [bytes: Buffer, value: boolean | null])[] = [
   [Buffer.from('null'), null],
 ];
 
-/** JSON's numbers. */
-const NUMBER_TEXT = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
-/** Real ones have about twenty characters. */
-const LONGEST_NUMBER = 100;
-/** Longer texts are left to the JSON parser, so that a step stays short. */
-export const LONGEST_SHAPED_TEXT = 2048;
+const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+/** Real numbers have about twenty characters. */
+const MAX_NUMBER_LENGTH = 100;
+/** Longer strings are left to the JSON parser, so that a step stays short. */
+export const MAX_SHAPED_STRING = 2048;
 
 /**
- * The form of a cache's payloads: the same two thousand names in the same order, poll after poll. If all
- * bytes between the values match the shape, only the values have to be read: this needs no objects and no
- * names, and makes hardly any garbage. Anything unexpected is left to the JSON parser.
+ * A cache sends the same two thousand names in the same order, poll after poll. If all bytes between the values
+ * match the shape, only the values have to be read, which makes hardly any garbage. Anything unexpected is left
+ * to the JSON parser.
  */
 export class FlatShape {
   readonly names: StatNames;
@@ -59,7 +57,7 @@ export class FlatShape {
     return this.#gaps.byteLength + this.#gapEnds.byteLength + this.#columns.byteLength;
   }
 
-  /** null: the body does not have this shape, or has a value that needs the JSON parser. */
+  /** Returns null if the body has another shape, or a value that needs the JSON parser. */
   *read(body: Buffer): Work<FlatReading | null> {
     const view = viewOf(body);
     if (body.length < this.#gaps.byteLength || this.#afterGap(0, view, 0) < 0) return null;
@@ -76,7 +74,7 @@ export class FlatShape {
     return end < 0 ? null : { table, end };
   }
 
-  /** @returns where the last value ends; -1: the body differs */
+  /** Returns the end of the last value, or -1 if the body differs. */
   #readValues(reader: ValueReader, body: DataView, start: number, first: number, end: number): number {
     const columns = this.#columns;
     let at = start;
@@ -87,7 +85,7 @@ export class FlatShape {
     return at;
   }
 
-  /** End of the gap that must begin at `at`; -1: the bytes differ. */
+  /** Returns the end of the gap that must start at `at`, or -1 if the bytes differ. */
   #afterGap(index: number, body: DataView, at: number): number {
     const gaps = this.#gaps;
     const start = index === 0 ? 0 : (this.#gapEnds[index - 1] ?? 0);
@@ -95,7 +93,7 @@ export class FlatShape {
     if (at + end - start > body.byteLength) return -1;
     const shift = at - start;
     let byte = start;
-    // Four bytes at a time: this loop is most of the cost of a stat poll.
+    // Compare four bytes at a time: this loop is most of the cost of a stat poll.
     for (; byte + 4 <= end; byte += 4)
       if (gaps.getInt32(byte, true) !== body.getInt32(shift + byte, true)) return -1;
     for (; byte < end; byte++) if (gaps.getUint8(byte) !== body.getUint8(shift + byte)) return -1;
@@ -106,7 +104,9 @@ export class FlatShape {
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, length);
 
-/** Reads single values into a table. All methods return where the value ends; -1: it needs the JSON parser. */
+/**
+ * Reads single values into a table. Each method returns the end of the value, or -1 if it needs the JSON parser.
+ */
 class ValueReader {
   readonly #body: Buffer;
   readonly #table: StatTable;
@@ -120,37 +120,37 @@ class ValueReader {
     const body = this.#body;
     const first = (body[start] ?? 0) - ZERO;
     if (first < 0 || first > 9) {
-      return first + ZERO === QUOTE ? this.#readText(start + 1, index) : this.#readOther(start, index);
+      return first + ZERO === QUOTE ? this.#readString(start + 1, index) : this.#readOther(start, index);
     }
     let number = first;
     let at = start + 1;
     let digit = (body[at] ?? 0) - ZERO;
-    while (digit >= 0 && digit <= 9 && at - start <= MOST_EXACT_DIGITS) {
+    while (digit >= 0 && digit <= 9 && at - start <= MAX_EXACT_DIGITS) {
       number = number * 10 + digit;
       digit = (body[++at] ?? 0) - ZERO;
     }
-    const isPlain = at - start <= MOST_EXACT_DIGITS && (first !== 0 || at === start + 1);
+    const isPlain = at - start <= MAX_EXACT_DIGITS && (first !== 0 || at === start + 1);
     if (!isPlain || isNumberPart(body[at])) return this.#readNumber(start, index);
     this.#table.kinds[index] = NUMBER;
     this.#table.numbers[index] = number;
     return at;
   }
 
-  /** Reads a text without escapes. `start` is the position after its opening quote. */
-  #readText(start: number, index: number): number {
+  /** Reads a string without escapes. `start` is the offset after its opening quote. */
+  #readString(start: number, index: number): number {
     const body = this.#body;
     let number = 0;
     let isDigits = true;
     let at = start;
     for (let byte = body[at] ?? 0; byte !== QUOTE; byte = body[++at] ?? 0) {
-      // After the end of the body, `byte` is 0, which a JSON text cannot contain either.
-      if (byte < FIRST_PRINTABLE || byte === BACKSLASH || at - start > LONGEST_SHAPED_TEXT) return -1;
+      // `byte` is 0 past the end of the body, which is invalid in a JSON string too.
+      if (byte < FIRST_PRINTABLE || byte === BACKSLASH || at - start > MAX_SHAPED_STRING) return -1;
       const digit = byte - ZERO;
       if (digit < 0 || digit > 9) isDigits = false;
       number = number * 10 + digit;
     }
     const length = at - start;
-    const isCanonical = isDigits && length > 0 && length <= MOST_EXACT_DIGITS;
+    const isCanonical = isDigits && length > 0 && length <= MAX_EXACT_DIGITS;
     if (isCanonical && (body[start] !== ZERO || length === 1)) {
       this.#table.kinds[index] = DIGITS;
       this.#table.numbers[index] = number;
@@ -169,19 +169,19 @@ class ValueReader {
     return this.#readNumber(start, index);
   }
 
-  /** Numbers with signs, fractions, exponents or many digits. */
+  /** Reads a number with a sign, a fraction, an exponent or many digits. */
   #readNumber(start: number, index: number): number {
     let end = start;
-    while (end - start <= LONGEST_NUMBER && isNumberPart(this.#body[end])) end++;
+    while (end - start <= MAX_NUMBER_LENGTH && isNumberPart(this.#body[end])) end++;
     const text = this.#body.toString('latin1', start, end);
-    if (!NUMBER_TEXT.test(text) || text.length > LONGEST_NUMBER) return -1;
+    if (!JSON_NUMBER.test(text) || text.length > MAX_NUMBER_LENGTH) return -1;
     this.#table.kinds[index] = NUMBER;
     this.#table.numbers[index] = Number(text);
     return end;
   }
 }
 
-/** Digits, `+ - .` and the `e` of an exponent. */
+/** Returns true for digits, `+ - .` and the `e` of an exponent. */
 function isNumberPart(byte = 0): boolean {
   return (
     (byte >= ZERO && byte <= 0x39) ||
