@@ -6,18 +6,18 @@ export interface DocumentCommand {
   /** Path from the project's root, with `/`. */
   readonly document: string;
   readonly line: number;
-  /** The title above it. */
+  /** The heading above it. */
   readonly title: string;
-  /** `block`: a code block, which may have several commands; `inline`: a command in running text. */
+  /** A code block, which may hold several commands, or a single command in running text. */
   readonly form: 'block' | 'inline';
   readonly text: string;
 }
 
 /**
- * Program → the minimal number of words of a command. Fewer words only name it: "`helm test` passes" does not
- * ask anybody to run `helm test`.
+ * The minimum number of words in a command, keyed by program. Anything shorter is only a mention: "`helm test`
+ * passes" does not ask the reader to run it.
  */
-const programs: Readonly<Record<string, number>> = {
+const MIN_WORDS: Readonly<Record<string, number>> = {
   kubectl: 3,
   helm: 3,
   curl: 2,
@@ -32,16 +32,16 @@ const programs: Readonly<Record<string, number>> = {
   systemctl: 2,
 };
 
-/** Whether a line of code begins with a program that people run, and says more than its name. */
+/** Returns true if the text runs a known program, rather than just naming it. */
 export function isCommand(text: string): boolean {
   const words = text.replace(/^(\w+=\S+ )+/, '').split(' ');
-  return words.length >= (programs[words[0] ?? ''] ?? Number.POSITIVE_INFINITY);
+  return words.length >= (MIN_WORDS[words[0] ?? ''] ?? Number.POSITIVE_INFINITY);
 }
 
 const isBlock = ({ language }: Fence): boolean => language === 'sh';
 const isInline = ({ text }: CodeSpan): boolean => isCommand(text);
 
-/** All commands of a document, in the order in which they are read. */
+/** Returns a document's commands in reading order. */
 export function commandsIn(document: string, markdown: string): readonly DocumentCommand[] {
   const { fences, spans } = codeIn(document, markdown);
   const blocks = fences
@@ -51,7 +51,7 @@ export function commandsIn(document: string, markdown: string): readonly Documen
   return [...blocks, ...inline].sort((one, other) => one.line - other.line);
 }
 
-/** The single commands of a block. Not for blocks with texts of several lines. */
+/** Splits a block into commands. Does not handle here-documents or multi-line strings. */
 export function singleCommands(block: string): readonly string[] {
   return block
     .replace(/\s*\\\n\s*/g, ' ')
@@ -60,15 +60,16 @@ export function singleCommands(block: string): readonly string[] {
     .filter((line) => line !== '');
 }
 
-/** The documents for users. Decisions are excluded: their commands were run in the past. */
+/** Lists the documents whose commands are tested. Decisions are not instructions, so they are left out. */
 export function userDocuments(): readonly string[] {
   return listProjectFiles().filter(
     (file) =>
-      file === 'README.md' || (/^(docs|helm)\/.*\.md$/.test(file) && !file.startsWith('docs/decisions/')),
+      ['README.md', 'sim/README.md'].includes(file) ||
+      (/^(docs|helm)\/.*\.md$/.test(file) && !file.startsWith('docs/decisions/')),
   );
 }
 
-/** Every command of every document for users. */
+/** Returns the commands of all user documents. */
 export function allCommands(): readonly DocumentCommand[] {
   return userDocuments().flatMap((document) => commandsIn(document, readProjectFile(document)));
 }

@@ -22,7 +22,7 @@ const left = allCommands()
   .flatMap((command) => singleCommands(command.text).map((text) => ({ at: place(command), text })))
   .filter(({ text }) => !run.has(text) && !/\bnpm run /.test(text));
 const reasonFor = (command: string): string | undefined =>
-  Object.keys(notRun).find((beginning) => `${command} `.startsWith(`${beginning} `));
+  Object.keys(notRun).find((prefix) => `${command} `.startsWith(`${prefix} `));
 
 test('every command in a document for users is run by a test, or there is a reason why not', () => {
   const forgotten = left.filter(({ text }) => reasonFor(text) === undefined);
@@ -32,7 +32,7 @@ test('every command in a document for users is run by a test, or there is a reas
 test('reasons exist only for commands that are in a document and are not run', () => {
   const needed = new Set(left.map(({ text }) => reasonFor(text)));
   assert.deepEqual(
-    Object.keys(notRun).filter((beginning) => !needed.has(beginning)),
+    Object.keys(notRun).filter((prefix) => !needed.has(prefix)),
     [],
   );
 });
@@ -48,7 +48,7 @@ test('every listed test exists, and runs at least one command', () => {
 test('every block names its language: sh for commands, text for output', () => {
   const fences = everyDocument.flatMap((document) => codeOf(document).fences);
   assert.deepEqual(fences.filter(({ language }) => language === '').map(place), []);
-  // A synopsis is no command.
+  // A synopsis is not a command.
   const isRun = (line: string): boolean => isCommand(line) && !line.endsWith('[options]');
   const hidden = fences.filter(({ language, text }) => language === 'text' && text.split('\n').some(isRun));
   assert.deepEqual(hidden.map(place), []);
@@ -67,31 +67,31 @@ test('every npm script that a document names exists', () => {
 test('all placeholders are known', () => {
   for (const { text } of commandsOf('e2e/cluster/faults.itest.ts'))
     assert.equal(fillIn(text, asWritten), text);
-  assert.throws(() => fillIn('kubectl describe pod THING', asWritten), /what is THING/);
+  assert.throws(() => fillIn('kubectl describe pod THING', asWritten), /unknown placeholder THING/);
 });
 
 test('the chart accepts the values that documents show', () => {
   const schema = valuesSchema();
-  const isTaken = new Ajv({ strictTypes: false }).compile(schema);
+  const isAccepted = new Ajv({ strictTypes: false }).compile(schema);
   const known = Object.keys(schema['properties'] as object);
   const wrong = userDocuments()
     .flatMap((document) => codeOf(document).fences)
     .filter(({ language }) => language === 'yaml')
     .map((fence) => ({ at: place(fence), values: load(fence.text) as object }))
     .filter(({ values }) => Object.keys(values).some((key) => known.includes(key)))
-    .filter(({ values }) => !isTaken({ cdn: 'my-cdn', ...values }));
+    .filter(({ values }) => !isAccepted({ cdn: 'my-cdn', ...values }));
   assert.deepEqual(wrong, []);
 });
 
 test('runbooks have complete commands that can be copied', () => {
-  const halves = userDocuments()
+  const incomplete = userDocuments()
     .filter((document) => document.startsWith('docs/runbooks/'))
     .flatMap((document) => codeOf(document).spans)
     .filter(({ text }) => /^(kubectl|helm|curl) /.test(text) && !isCommand(text));
-  assert.deepEqual(halves, []);
+  assert.deepEqual(incomplete, []);
 });
 
-test('build arguments in the page about the image are those of the Dockerfile', () => {
+test('docs/image.md lists the build arguments of the Dockerfile', () => {
   const page = readProjectFile('docs/image.md');
   const stated = [...readProjectFile('Dockerfile').matchAll(/^ARG (\w+)/gm)].map(([, name]) => name);
   const table = [...page.matchAll(/^\| ((?:`[A-Z]+`(?:, )?)+) \|/gm)].flatMap(([, names = '']) =>
@@ -101,9 +101,9 @@ test('build arguments in the page about the image are those of the Dockerfile', 
   for (const [, name] of page.matchAll(/--build-arg (\w+)=/g)) assert.ok(stated.includes(name), name);
 });
 
-test('the page about the routes has every route of a monitor, and no other', () => {
+test('docs/routes.md lists exactly the routes of the monitor', () => {
   const sources = listProjectFiles().filter((file) =>
-    /^monitor\/(serve|stats)\/(?!testing\/)[\w/-]+\.ts$/.test(file),
+    /^monitor\/(serve|stats|distributed)\/(?!testing\/)[\w/-]+\.ts$/.test(file),
   );
   const routesIn = (file: string): readonly string[] =>
     readProjectFile(file).match(/(?<=['`])\/(publish|api)\/[\w-]+(?=['`?])/g) ?? [];

@@ -3,13 +3,13 @@ interface Place {
   /** Path from the project's root, with `/`. */
   readonly document: string;
   readonly line: number;
-  /** The title above it. */
+  /** The heading above it. */
   readonly title: string;
 }
 
 /** A fenced block. */
 export interface Fence extends Place {
-  /** The language of the fence; empty: none. */
+  /** The language of the fence, or empty if it names none. */
   readonly language: string;
   readonly text: string;
 }
@@ -26,7 +26,7 @@ export interface Code {
   readonly spans: readonly CodeSpan[];
 }
 
-/** Finds the code in a document's Markdown, as far as this project uses it. */
+/** Finds the code in a document. Supports only the Markdown that this project uses. */
 export function codeIn(document: string, markdown: string): Code {
   const fences: Fence[] = [];
   const spans: CodeSpan[] = [];
@@ -40,7 +40,7 @@ export function codeIn(document: string, markdown: string): Code {
     paragraph = [];
     for (const { index, 1: code = '' } of text.matchAll(/`([^`]+)`/g)) {
       const line = first + text.slice(0, index).split('\n').length - 1;
-      // In tables, a pipe is written as `\|`.
+      // Tables escape a pipe as `\|`.
       spans.push({ document, title, line, text: code.replace(/\s+/g, ' ').replaceAll('\\|', '|') });
     }
   };

@@ -1,4 +1,4 @@
-/** The placeholders in commands of running text. */
+/** The placeholders that inline commands may use. */
 const placeholders = [
   'CACHE',
   'GROUP',
@@ -13,18 +13,18 @@ const placeholders = [
 ] as const;
 type Placeholder = (typeof placeholders)[number];
 
-/** Placeholder → its value. */
+/** Values, keyed by placeholder. */
 export type Filling = Readonly<Partial<Record<Placeholder, string>>>;
 
 /** Replaces the placeholders of a command by their values. @throws {Error} when one has no value */
 export function fillIn(command: string, filling: Filling): string {
   return command.replace(/\b(HOST:PORT|[A-Z]{3,})\b/g, (word) => {
-    const meant = filling[word as Placeholder];
-    if (meant === undefined)
-      throw new Error(`what is ${word} in "${command}"? Known: ${Object.keys(filling)}`);
-    return meant;
+    const value = filling[word as Placeholder];
+    if (value === undefined)
+      throw new Error(`unknown placeholder ${word} in "${command}"; known: ${Object.keys(filling)}`);
+    return value;
   });
 }
 
-/** Keeps every placeholder, to check whether all are known. */
+/** Maps each placeholder to itself, so that `fillIn` only checks that it is known. */
 export const asWritten: Filling = Object.fromEntries(placeholders.map((word) => [word, word]));

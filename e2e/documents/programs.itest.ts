@@ -14,20 +14,20 @@ import { type Shell, startCommand } from './shell.ts';
 
 /** The parts of the project that the programs need. */
 const linked = ['common', 'monitor', 'node_modules', 'package.json', 'sim'];
-/** No grace period: monitors would continue to answer for a while, so that routers can switch. */
+/** Skips the drain period, in which a stopped monitor keeps serving. */
 const graceMs = 0;
 
-/** A monitor knows a CDN after two polls of each kind; shorter intervals make the test faster. */
-const quickly = ' --health-interval 500 --stat-interval 1000';
+/** A monitor is ready after two polls of each kind, so short intervals speed up the test. */
+const shortIntervals = ' --health-interval 500 --stat-interval 1000';
 
 const commandOf = (document: string): string =>
   commandsOf('e2e/documents/programs.itest.ts').find((one) => one.document === document)?.text ?? '';
 
-/** The README's example of a file. */
+/** Returns the README's example of a config file. */
 function exampleOf(file: string): Readonly<Record<string, unknown>> {
   const markdown = readProjectFile('README.md');
-  const behind = codeIn('README.md', markdown.slice(markdown.indexOf(`\`${file}\`:`)));
-  return JSON.parse(behind.fences[0]?.text ?? '') as Readonly<Record<string, unknown>>;
+  const following = codeIn('README.md', markdown.slice(markdown.indexOf(`\`${file}\`:`)));
+  return JSON.parse(following.fences[0]?.text ?? '') as Readonly<Record<string, unknown>>;
 }
 
 describe('without Kubernetes, as the documents say,', () => {
@@ -39,16 +39,16 @@ describe('without Kubernetes, as the documents say,', () => {
   const start = async (
     document: string,
     what: string,
-    isSo: (program: BackgroundProgram) => Promise<boolean>,
+    isReady: (program: BackgroundProgram) => Promise<boolean>,
   ): Promise<BackgroundProgram> => {
     const command = commandOf(document)
       .replace('http://tm-1.example.net', `http://127.0.0.1:${port}`)
       .replaceAll('/etc/', `${shell.folder}/`)
-      .replace(/(?<=sim\/main\.ts)/, quickly);
+      .replace(/(?<=sim\/main\.ts)/, shortIntervals);
     const program = startCommand(`${started.length}`, command, shell);
     started.push(program);
-    await until(`${command}: ${what}`, async () => !program.running || (await isSo(program)));
-    assert.ok(program.running, `${command}: it has ended: ${program.lastWords}`);
+    await until(`${command}: ${what}`, async () => !program.running || (await isReady(program)));
+    assert.ok(program.running, `${command}: exited: ${program.lastWords}`);
     return program;
   };
   const answers = async (where: string): Promise<boolean> => {
@@ -69,9 +69,7 @@ describe('without Kubernetes, as the documents say,', () => {
   });
 
   test('the simulated CDN starts, and writes files for a monitor', async () => {
-    await start('docs/simulated-cdn.md', 'files', async ({ lastWords }) =>
-      lastWords.includes('Ctrl-C ends it'),
-    );
+    await start('sim/README.md', 'files', async ({ lastWords }) => lastWords.includes('Ctrl-C ends it'));
     assert.deepEqual(fs.readdirSync(path.join(shell.folder, 'cfg')).sort(), [
       'traffic_monitor.cfg',
       'traffic_ops.cfg',
@@ -81,9 +79,7 @@ describe('without Kubernetes, as the documents say,', () => {
   test("a monitor with the README's files monitors it", async () => {
     const read = (file: string): Readonly<Record<string, unknown>> =>
       JSON.parse(fs.readFileSync(path.join(shell.folder, 'cfg', file), 'utf8'));
-    /**
-     * Replaces the reader's own values by those of the simulated CDN; everything else stays as in the README.
-     */
+    /** Writes the README's example, with the given values of the simulated CDN. */
     const write = (file: string, own: Readonly<Record<string, unknown>>): void => {
       const example = exampleOf(file);
       for (const key of Object.keys(own)) assert.ok(key in example, `${file}: ${key}`);
@@ -97,11 +93,11 @@ describe('without Kubernetes, as the documents say,', () => {
       tmconfig_backup_file: path.join(shell.folder, 'tmconfig.backup'),
     });
     const monitor = await start('README.md', 'CrStates', () => answers('/publish/CrStates'));
-    await start('docs/page.md', 'events', async ({ lastWords }) => /^data: /m.test(lastWords));
+    await start('docs/web-ui.md', 'events', async ({ lastWords }) => /^data: /m.test(lastWords));
     await monitor.stop(graceMs);
   });
 
-  test('and also with the command on the page about its command line', async () => {
-    await start('docs/configuration.md', 'the page', () => answers('/'));
+  test('a monitor starts with the command in docs/configuration.md', async () => {
+    await start('docs/configuration.md', 'the web UI', () => answers('/'));
   });
 });

@@ -1,19 +1,19 @@
 import { allCommands, type DocumentCommand, singleCommands } from './document-commands.ts';
 
 /** Commands that one test runs. */
-interface Reading {
+interface Selection {
   readonly form: DocumentCommand['form'];
-  /** Only commands of these documents, in this order; null: of all documents. */
+  /** The documents to take commands from, in this order, or null for all documents. */
   readonly documents: readonly string[] | null;
-  /** The beginnings of the commands. */
+  /** Matches the start of the commands. */
   readonly programs: RegExp;
 }
 
 /**
- * Test → the commands that it runs. They are selected by patterns, so that a new command in a document is run
+ * The commands to run, keyed by test file. Patterns select them, so a new command in a document is run
  * automatically.
  */
-const readings = {
+const selections = {
   'e2e/chart/documents.itest.ts': {
     form: 'block',
     documents: [
@@ -39,7 +39,7 @@ const readings = {
   },
   'e2e/documents/programs.itest.ts': {
     form: 'block',
-    documents: ['docs/simulated-cdn.md', 'README.md', 'docs/configuration.md', 'docs/page.md'],
+    documents: ['sim/README.md', 'README.md', 'docs/configuration.md', 'docs/web-ui.md'],
     programs: /^(node_modules\/\.bin\/node|curl) /,
   },
   'e2e/packages/rpm.itest.ts': {
@@ -53,41 +53,38 @@ const readings = {
     programs: /^dpkg /,
   },
   'e2e/cluster/faults.itest.ts': { form: 'inline', documents: null, programs: /^(kubectl|helm|curl) / },
-} as const satisfies Readonly<Record<string, Reading>>;
+} as const satisfies Readonly<Record<string, Selection>>;
 
-export type Runner = keyof typeof readings;
+export type Runner = keyof typeof selections;
 
-export const runners = Object.keys(readings) as readonly Runner[];
+export const runners = Object.keys(selections) as readonly Runner[];
 
-/** The commands that a test has to run, in this order, without duplicates. */
+/** Returns the commands that a test must run, in order and without duplicates. */
 export function commandsOf(runner: Runner): readonly DocumentCommand[] {
-  const { form, documents, programs }: Reading = readings[runner];
+  const { form, documents, programs }: Selection = selections[runner];
   const all = allCommands().filter((one) => one.form === form && programs.test(one.text));
   const ordered = documents?.flatMap((document) => all.filter((one) => one.document === document)) ?? all;
-  const said = new Set<string>();
+  const seen = new Set<string>();
   return ordered.filter(({ text }) => {
-    const fresh = singleCommands(text).filter((one) => !said.has(one));
-    for (const one of fresh) said.add(one);
+    const fresh = singleCommands(text).filter((one) => !seen.has(one));
+    for (const one of fresh) seen.add(one);
     return fresh.length > 0;
   });
 }
 
 /**
- * Beginnings of commands that no test runs, and the reasons. `npm run` is not among them: its scripts only
+ * The reasons why no test runs a command, keyed by its prefix. `npm run` needs none: its scripts only
  * have to exist.
  */
 export const notRun: Readonly<Record<string, string>> = {
-  'npm ci': 'CI begins with it, and has no tests before',
-  'npm test': 'would be this test within itself',
+  'npm ci': 'CI runs it before any test',
+  'npm test': 'would run this test recursively',
   'npm pack': 'e2e/npm runs it in a copy of the project',
   'npm install --global': 'would change this machine; e2e/npm installs the package into a folder',
-  'npm audit': 'needs a registry that knows of weaknesses',
-  'npm outdated': 'needs a registry, and fails by what others publish',
-  'docker build --tag':
-    'needs a registry for the images it begins with; e2e/cluster builds by the same Dockerfile',
+  'docker build --tag': 'needs a registry for its base images; e2e/cluster builds the same Dockerfile',
   'docker push': 'needs a registry',
-  'docker buildx': 'needs a registry, and the processors of others',
+  'docker buildx': 'needs a registry, and other CPU architectures',
   'buildah manifest': 'needs a registry',
-  'buildah build --platform': 'needs a registry, and the processors of others',
+  'buildah build --platform': 'needs a registry, and other CPU architectures',
   'cosign attest': 'needs a registry, and a key',
 };

@@ -2,19 +2,19 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { BackgroundProgram } from '../api/background-program.ts';
 
-const limitMs = 180_000;
+const timeoutMs = 180_000;
 
-/** The folder and environment of a person who runs the documents' commands. */
+/** The working directory and environment for the documents' commands. */
 export interface Shell {
   readonly folder: string;
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Runs commands as a person would, and returns their output. @throws {Error} when one of them fails */
+/** Runs commands in bash, and returns their output. @throws {Error} when one of them fails */
 export async function runCommands(commands: string, { folder, environment }: Shell): Promise<string> {
   const { stdout } = await promisify(execFile)('bash', ['--norc', '-euo', 'pipefail', '-c', commands], {
     cwd: folder,
-    timeout: limitMs,
+    timeout: timeoutMs,
     maxBuffer: 2 ** 26,
     env: environment,
   });
