@@ -3,21 +3,21 @@ import type { AvailabilityEvent } from '../health/events.ts';
 export type Level = 'ERROR' | 'WARNING' | 'INFO' | 'DEBUG';
 
 /**
- * `<PREFIX>: <component>: <RFC 3339, UTC>: <message>`: reference 10, with the component where the Go
- * monitor has file and line.
+ * Formats `<LEVEL>: <component>: <RFC 3339, UTC>: <message>`. The Go monitor has file and line in place of
+ * the component.
  *
- * @param timeMs since the epoch.
+ * @param timeMs ms since the epoch
  */
 export const levelledLine = (level: Level, component: string, timeMs: number, message: string): string =>
   `${level}: ${component}: ${new Date(timeMs).toISOString()}: ${oneLine(message)}`;
 
-/** A line of the event log: reference 10, with D65 corrected. */
+/** Formats a line of the event log like the Go monitor, but escapes control characters and quotes. */
 export const eventLine = (event: AvailabilityEvent): string =>
   `${unixSeconds(event.timeMs)} host="${quotable(event.name)}", type=${oneLine(event.type)}, ` +
   `available=${event.isAvailable}, ipv4Available=${event.ipv4Available}, ` +
   `ipv6Available=${event.ipv6Available}, msg="${quotable(event.description)}"`;
 
-/** One request that was answered. */
+/** One completed request. */
 export interface AccessRecord {
   /** End of the request, ms since the epoch. */
   readonly timeMs: number;
@@ -27,15 +27,17 @@ export interface AccessRecord {
   readonly method: string;
   /** Percent-decoded. */
   readonly path: string;
-  /** As received, without the question mark. */
+  /** The raw query, without the question mark. */
   readonly query: string;
   readonly status: number;
-  /** Of the body as sent, so after compression. */
+  /** The size of the body after compression. */
   readonly bytes: number;
   readonly userAgent: string;
 }
 
-/** A line of the access log: reference 10, with D65 corrected. The `?` is there without a query too. */
+/**
+ * Formats a line of the access log like the Go monitor, but escaped. The `?` is there even without a query.
+ */
 export const accessLine = (record: AccessRecord): string =>
   `${unixSeconds(record.timeMs)} chi=${remote(record)} cqhm=${oneLine(record.method)} ` +
   `url="${quotable(record.path)}?${quotable(record.query)}" pssc=${record.status} b=${record.bytes} ` +
@@ -43,21 +45,23 @@ export const accessLine = (record: AccessRecord): string =>
 
 const unixSeconds = (timeMs: number): string => (timeMs / 1000).toFixed(3);
 
-/** As Go writes it: IPv6 in brackets, an IPv4 client of an IPv6 socket as IPv4. `-` if the client is gone. */
+/**
+ * Formats the client like Go: IPv6 in brackets, an IPv4-mapped address as IPv4, `-` if the client is gone.
+ */
 function remote({ remoteAddress, remotePort }: AccessRecord): string {
   if (remoteAddress === undefined) return '-';
   const address = remoteAddress.replace(/^::ffff:(?=[\d.]+$)/i, '');
   return `${address.includes(':') ? `[${address}]` : address}:${remotePort ?? 0}`;
 }
 
-/** Control characters, and others that some readers take for the end of a line. */
+/** Control characters, and others that some log readers treat as line breaks. */
 const BREAKS = /[\p{Cc}\u2028\u2029]/gu;
 const BREAKS_AND_QUOTES = /[\p{Cc}\u2028\u2029"\\]/gu;
 
 /** Escapes line breaks, so that no message can forge a log line. */
 const oneLine = (text: string): string => text.replace(BREAKS, escaped);
 
-/** The same for a text between double quotes, which is then a valid JSON string. */
+/** Also escapes quotes and backslashes, so that the quoted text is a valid JSON string. */
 const quotable = (text: string): string => text.replace(BREAKS_AND_QUOTES, escaped);
 
 function escaped(character: string): string {

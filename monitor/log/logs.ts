@@ -6,49 +6,52 @@ import type { LogLocation, LogName } from '../config/settings.ts';
 import { type Level, levelledLine } from './lines.ts';
 import { Sink } from './sink.ts';
 
-/** Every log of the process: reference 10. Nothing here throws except `reopen`. */
+/** All logs of the process. Only `reopen` throws. */
 export interface MonitorLogs {
-  /** A log for one part of the program, which its lines name. It stays valid after `reopen`. */
+  /** Returns a log whose lines name this component. It stays valid after `reopen`. */
   for(component: string): Log;
-  /** Logs an INFO line that should always be seen: in the warning log if the info log is off, as by default. */
+  /**
+   * Logs an INFO line that must be seen. It goes to the warning log if the info log is off, as it is by
+   * default.
+   */
   notice(component: string, message: string): void;
-  /** False: the log is off, so there is no need to make a line. */
+  /** False if the log is off, so that callers can skip formatting the line. */
   readonly eventEnabled: boolean;
   readonly accessEnabled: boolean;
-  /** @param line of `eventLine`. */
+  /** Writes a line from `eventLine`. */
   event(line: string): void;
-  /** @param line of `accessLine`. */
+  /** Writes a line from `accessLine`. */
   access(line: string): void;
   /**
-   * Opens every log again, for SIGHUP. Lines that wait for the old files are still written there.
+   * Reopens every log, for SIGHUP. Pending lines still go to the old files.
    *
-   * @throws {Error} naming log and path of a file that cannot be opened; then nothing changes.
+   * @throws {Error} if a file cannot be opened, naming the log and its path; the old files stay in use
    */
   reopen(locations: LogLocations): void;
-  /** Writes the waiting lines, for two seconds at most. Later lines are dropped. */
+  /** Flushes pending lines for up to two seconds. Later lines are dropped. */
   close(): Promise<void>;
 }
 
 export type LogLocations = Readonly<Record<LogName, LogLocation>>;
 
 export interface LogsOptions {
-  /** Called when lines are lost. `location`: `stdout`, `stderr` or a path. */
+  /** Called when lines are lost. `location` is `stdout`, `stderr` or a path. */
   readonly onDropped: (location: string, lines: number) => void;
   /** ms since the epoch. */
   readonly now?: () => number;
-  /** Most bytes that wait for a file before lines are dropped. */
+  /** The buffer size for each file. Lines are dropped when it is full. */
   readonly limitBytes?: number;
   readonly retryMs?: number;
-  /** How long `close` and `reopen` still write the waiting lines of an old file; two seconds if absent. */
+  /** The time that `close` and `reopen` allow for flushing an old file. Default: two seconds. */
   readonly closeDeadlineMs?: number;
 }
 
 const CLOSE_DEADLINE_MS = 2000;
 
 /**
- * Opens the logs. Two logs to one file share it. A log that is off costs nothing.
+ * Opens the logs. Logs with the same path share one file. A log that is off costs nothing.
  *
- * @throws {Error} naming log and path of a file that cannot be opened.
+ * @throws {Error} if a file cannot be opened, naming the log and its path
  */
 export const createLogs = (locations: LogLocations, options: LogsOptions): MonitorLogs =>
   new OpenLogs(locations, options);
@@ -157,7 +160,7 @@ class OpenLogs implements MonitorLogs {
 }
 
 /** One open file, and the logs that go there. */
-export interface Target {
+interface Target {
   /** `stdout`, `stderr` or a path. */
   readonly location: string;
   readonly fd: number;
@@ -165,16 +168,16 @@ export interface Target {
   readonly logs: readonly LogName[];
 }
 
-// O_NONBLOCK: opening a named pipe that nobody reads fails at once instead of stopping the process.
+// With O_NONBLOCK, opening a named pipe without a reader fails instead of blocking the process.
 const APPEND = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
 const MODE = 0o644;
 
 /**
- * Opens every place that `locations` names, each once: reference 1.2, "Log location values".
+ * Opens each distinct location once.
  *
- * @throws {Error} naming log and path of a file that cannot be opened; nothing stays open then.
+ * @throws {Error} if a file cannot be opened, naming the log and its path; the other files are closed again
  */
-export function openTargets(locations: Readonly<Record<LogName, LogLocation>>): Target[] {
+function openTargets(locations: Readonly<Record<LogName, LogLocation>>): Target[] {
   const opened: Target[] = [];
   try {
     for (const place of placesOf(locations)) opened.push(open(place));
@@ -187,7 +190,7 @@ export function openTargets(locations: Readonly<Record<LogName, LogLocation>>): 
 
 interface Place {
   readonly to: 'stdout' | 'stderr' | 'file';
-  /** Empty, if it is no file. */
+  /** Empty for stdout and stderr. */
   readonly path: string;
   readonly logs: LogName[];
 }

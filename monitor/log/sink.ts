@@ -6,38 +6,38 @@ export interface SinkOptions {
   readonly fd: number;
   /** False for the process's own stdout and stderr. */
   readonly closesFd: boolean;
-  /** Most bytes that wait. */
+  /** The buffer size. Lines are dropped when it is full. */
   readonly limitBytes?: number;
-  /** Pause after a failed write, ms. */
+  /** The delay before a failed write is retried. */
   readonly retryMs?: number;
   /** Called when lines are lost. */
   readonly onDropped: (lines: number) => void;
-  /** Called when writing begins to fail; then not again until it has worked. */
+  /** Called on the first failed write, and again only after a write has succeeded. */
   readonly onFailure: (error: Error) => void;
-  /** Called when half of the room is free again, after `lost` lines were lost. */
+  /** Called after `lost` lines were dropped, as soon as half of the buffer is free again. */
   readonly onDrained: (lost: number) => void;
 }
 
 const LIMIT_BYTES = 8 * 1024 * 1024;
 const RETRY_MS = 1000;
-/** For a pipe that is only full. */
+/** The retry delay for a full pipe. */
 const FULL_RETRY_MS = 20;
 
 /**
- * Appends lines to an open file in order, without ever blocking or throwing. Lines that cannot be written (a
- * full disk, a pipe without a reader) wait and are tried again. Beyond the limit new lines are dropped and
+ * Appends lines to an open file in order, and never blocks or throws. Lines that cannot be written (a full
+ * disk, a pipe without a reader) are buffered and retried. If the buffer is full, new lines are dropped and
  * counted.
  *
- * Not a stream: `process.stdout` blocks the event loop while a pipe is full, and an `fs.WriteStream` ends
- * with its first error.
+ * A stream would not do: `process.stdout` blocks the event loop while a pipe is full, and an `fs.WriteStream`
+ * closes on its first error.
  */
 export class Sink {
   readonly #options: SinkOptions;
   readonly #limitBytes: number;
   #lines: string[] = [];
-  /** What is being written; empty if nothing is. */
+  /** The bytes being written; empty while idle. */
   #batch: Buffer = Buffer.alloc(0);
-  /** Bytes of batch and lines. */
+  /** The size of `#batch` and `#lines` together. */
   #waitingBytes = 0;
   #lost = 0;
   #isFailing = false;
@@ -52,7 +52,7 @@ export class Sink {
     this.#limitBytes = options.limitBytes ?? LIMIT_BYTES;
   }
 
-  /** @param line without its line break. */
+  /** Appends the line and a line break. */
   write(line: string): void {
     const bytes = Buffer.byteLength(line) + 1;
     if (this.#isClosed || this.#waitingBytes + bytes > this.#limitBytes) {
@@ -65,10 +65,7 @@ export class Sink {
     if (this.#batch.length === 0) this.#nextBatch();
   }
 
-  /**
-   * Writes the waiting lines, and those that still arrive, for `deadlineMs` at most. Then it drops and counts
-   * the rest, and every later line.
-   */
+  /** Keeps writing for up to `deadlineMs`, then drops and counts the rest and all later lines. */
   async close(deadlineMs: number): Promise<void> {
     if (this.#isClosing) return;
     this.#isClosing = true;
@@ -79,8 +76,8 @@ export class Sink {
       this.#options.onDropped(this.#lines.length + linesIn(this.#batch));
       this.#lines = [];
     }
-    // If a write still hangs, closing the file now could send its data to another file. It closes the file at
-    // its end.
+    // Closing the file during a write could send that data to another file. The write callback closes it
+    // instead.
     if (!this.#isWriting) await this.#closeFile();
   }
 
@@ -144,7 +141,7 @@ export class Sink {
       this.#lost = 0;
       this.#options.onDrained(lost);
     }
-    // `onDrained` may have logged a line, and so begun the next batch.
+    // `onDrained` may have logged a line, which starts the next batch.
     if (this.#batch.length === 0) this.#nextBatch();
   }
 }

@@ -5,9 +5,9 @@ import { float64, int64 } from '../stats/go-numbers.ts';
 import { objectParts } from './http/pieces.ts';
 
 /**
- * `/api/cache-statuses`: reference 9.15.
+ * Writes `/api/cache-statuses`.
  *
- * @param capacityKbps capacity of a cache, from stat polls or, without them, from health polls
+ * @param capacityKbps the capacity of a cache, from stat polls if they are on, otherwise from health polls
  */
 export const cacheStatusParts = (
   caches: readonly CacheState[],
@@ -20,7 +20,7 @@ export const cacheStatuses = (...args: Parameters<typeof cacheStatusParts>): str
 
 function cacheStatus(state: CacheState, capacityKbps: number): Record<string, unknown> {
   const { subject, health, stat, verdict } = state;
-  const vitals = newestVitals(state);
+  const vitals = currentVitals(state);
   return {
     type: subject.type === 'invalid' ? '' : subject.type,
     load_average: float64(vitals?.loadAverage ?? 0),
@@ -46,11 +46,11 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
   };
 }
 
-/** The published reason of a verdict; empty: there is no verdict yet. */
+/** Returns the published reason for the verdict; empty if there is no verdict yet. */
 export const statusText = ({ subject, verdict }: CacheState): string =>
   subject.status === 'ONLINE' ? 'ONLINE - available' : (verdict?.status ?? '');
 
-/** The published status of one interface of the config. */
+/** The published status of one configured interface. */
 export interface InterfaceStatus {
   readonly status: string;
   readonly status_poller: string;
@@ -76,7 +76,7 @@ export function interfaceStatus(networkInterface: NetworkInterface, state: Cache
     };
   }
   const { last } = state.health;
-  const vitals = newestVitals(state);
+  const vitals = currentVitals(state);
   const error = last?.error ?? null;
   const found = vitals === null ? undefined : interfaceVitals(vitals, networkInterface.name);
   const problem = interfaceProblem(networkInterface, found?.kbpsOut ?? null, last !== null);
@@ -94,12 +94,14 @@ function interfaceProblem(
   isPolled: boolean,
 ): string | null {
   if (!isPolled) return 'unavailable - interface not found';
-  // The Go monitor reports an interface that it must not monitor as not found (D70).
+  // The Go monitor reports an unmonitored interface as not found.
   if (!monitor) return 'not monitored';
   if (kbpsOut === null) return 'not found in health polling data';
   return maxBandwidth !== null && kbpsOut > maxBandwidth ? 'maximum bandwidth exceeded' : null;
 }
 
-/** What health polls found; null: the cache does not answer, and older values must not pass for current ones. */
-export const newestVitals = ({ health }: CacheState): Vitals | null =>
+/**
+ * Returns the values of the last health poll, or null while the cache does not respond: they would be stale.
+ */
+export const currentVitals = ({ health }: CacheState): Vitals | null =>
   health.isAnswering ? health.vitals : null;

@@ -4,7 +4,7 @@ import type { OpsSettings } from '../config/settings.ts';
 import { int64 } from '../stats/go-numbers.ts';
 import { objectParts } from './http/pieces.ts';
 
-/** `/publish/ConfigDoc`: reference 9.14. User name and password are replaced by asterisks. */
+/** Writes `/publish/ConfigDoc`, with user name and password masked. */
 export function configDoc(ops: OpsSettings, cdn: string, usingDummyTO: boolean): string {
   return JSON.stringify({
     cdnName: cdn,
@@ -22,7 +22,7 @@ export function configDoc(ops: OpsSettings, cdn: string, usingDummyTO: boolean):
 
 const masked = (text: string): string => (text === '' ? '' : '*****');
 
-/** `/api/monitor-config`: the monitoring config in force, in the Go monitor's shape, reference 9.15. */
+/** Writes `/api/monitor-config`: the current monitoring config in the Go monitor's format. */
 export function* monitorConfigParts(config: MonitoringConfig): Generator<string> {
   yield '{"TrafficServer":';
   yield* mapped(config.caches, cacheServer);

@@ -3,47 +3,50 @@ import type { CacheStates } from '../health/cache-states.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { CrStatesView } from './cr-states.ts';
 
-/** Which verdicts other monitors get: reference 7.5, distributed mode. */
-export interface GroupWords {
-  /** Whether this monitor polls the cache itself, and has polled it often enough for a verdict. */
+/** Selects the verdicts that other monitors get in distributed mode. */
+export interface GroupVerdicts {
+  /** Returns true if this monitor polls the cache itself and has a verdict on it. */
   isOwnWord(cache: CacheName): boolean;
-  /** Whether this monitor's group polls the cache, or still hands it over, and its verdict is known. */
+  /**
+   * Returns true if this monitor's group polls the cache, or is still handing it over, and has a verdict on
+   * it.
+   */
   isGroupsWord(cache: CacheName): boolean;
 }
 
 /** The three views of `/publish/CrStates`. */
 export interface CrStatesViews {
-  /** Without a query. */
+  /** The default view, for routers. */
   readonly all: CrStatesView;
-  /** `?raw`. */
+  /** `?raw`: this monitor's own verdicts, without its peers. */
   readonly raw: CrStatesView;
-  /** `?local`. */
+  /** `?local`: the verdicts of this monitor's group. */
   readonly local: CrStatesView;
 }
 
-/** @param words null: legacy mode, in which a monitor answers for all caches */
+/** @param group null in legacy mode, where a monitor reports on all caches */
 export function crStatesViews(
   states: CacheStates,
   combined: CombinedStates,
-  words: GroupWords | null,
+  group: GroupVerdicts | null,
 ): CrStatesViews {
-  if (words === null) {
+  if (group === null) {
     const raw = viewOf(() => states.sorted, combined.localServices);
     return { all: combined, raw, local: combined };
   }
   return {
     all: combined,
     raw: viewOf(
-      steady(
+      stableFilter(
         () => states.sorted,
-        ({ subject }) => words.isOwnWord(subject.name),
+        ({ subject }) => group.isOwnWord(subject.name),
       ),
       combined.localServices,
     ),
     local: viewOf(
-      steady(
+      stableFilter(
         () => combined.sorted,
-        ({ subject }) => words.isGroupsWord(subject.name),
+        ({ subject }) => group.isGroupsWord(subject.name),
       ),
       combined.deliveryServices,
     ),
@@ -60,8 +63,11 @@ const viewOf = (
   deliveryServices,
 });
 
-/** Returns the caches that fit: the same array while they are the same, so the document can be updated. */
-function steady<T>(all: () => readonly T[], fits: (one: T) => boolean): () => readonly T[] {
+/**
+ * Filters the list, and returns the same array until the result changes, so that the writer keeps its
+ * entries.
+ */
+function stableFilter<T>(all: () => readonly T[], fits: (one: T) => boolean): () => readonly T[] {
   let last: readonly T[] = [];
   return () => {
     const now = all().filter(fits);

@@ -4,18 +4,18 @@ import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 
-/** What is published about one cache. */
+/** The published state of one cache. */
 export interface PublishedCache {
   readonly subject: Pick<MonitoredCache, 'name'>;
-  /** null: there is none yet. A changed verdict is a new object. */
+  /** Null until the first verdict. A changed verdict is a new object. */
   readonly verdict: Verdict | null;
-  /** ms since the epoch; null: never polled. */
+  /** ms since the epoch, or null if never polled. */
   readonly lastPollMs: number | null;
 }
 
-/** One of the three views of `/publish/CrStates`: reference 7.5. */
+/** One of the three views of `/publish/CrStates`. */
 export interface CrStatesView {
-  /** Sorted by name. A new array when the set of caches changes. */
+  /** Sorted by name. The array is replaced when the set of caches changes. */
   readonly sorted: readonly PublishedCache[];
   readonly deliveryServices: {
     readonly sorted: readonly DeliveryServiceId[];
@@ -36,7 +36,7 @@ interface Entry {
 export class CrStatesWriter {
   readonly #view: CrStatesView;
   #caches: readonly PublishedCache[] = [];
-  /** In the order of `#caches`. */
+  /** The entries, in the order of `#caches`. */
   #entries: Entry[] = [];
 
   constructor(view: CrStatesView) {

@@ -301,7 +301,7 @@ describe('monitor-config', () => {
 });
 
 describe('Stats', () => {
-  const figures = {
+  const runtime = {
     collectedMs: T,
     collectingShare: 0.01,
     nowMs: T + 7000,
@@ -318,7 +318,7 @@ describe('Stats', () => {
 
   it('has keys, order and types of the Go monitor', () => {
     assert.equal(
-      processStats(identity, figures, fiveCaches(), []),
+      processStats(identity, runtime, fiveCaches(), []),
       '{"stats":{"Max Memory (MB)":"4","git-revision":"0123456789","Error Count":"7","uptime":"61",' +
         '"Free Memory (MB)":"5","Total Memory (MB)":"2","version":"1.2.3","deploy-dir":"/opt","Fetch Count":"8",' +
         '"Query Interval Delta":"60","Iteration Count":"0","name":"traffic_monitor","buildTimestamp":"today",' +
@@ -331,7 +331,7 @@ describe('Stats', () => {
   });
 
   it('before any cache was polled twice has a percentile of 0 (D3)', () => {
-    const { stats } = JSON.parse(processStats(identity, figures, [], []));
+    const { stats } = JSON.parse(processStats(identity, runtime, [], []));
     assert.equal(stats['Query Interval 95th Percentile (ms)'], 0);
     assert.equal(stats['Slowest Cache'], '');
     assert.equal(stats['Query Interval Actual'], '0');
@@ -342,7 +342,7 @@ describe('Stats', () => {
     peers.apply(['tm-b', 'tm-c', 'tm-d'], 10_000);
     peers.record(answered('tm-b', answerOf({}), T + 5000));
     peers.record(failed('tm-c', T + 4000));
-    const { stats } = JSON.parse(processStats(identity, figures, [], peers.sorted));
+    const { stats } = JSON.parse(processStats(identity, runtime, [], peers.sorted));
     assert.deepEqual([stats['Oldest Polled Peer'], stats['Oldest Polled Peer Time (ms)']], ['tm-c', 3000]);
   });
 
@@ -353,7 +353,7 @@ describe('Stats', () => {
       recordGood(states, name, T);
       recordGood(states, name, T + 100 * (i + 1));
     }
-    const { stats } = JSON.parse(processStats(identity, figures, states.sorted, []));
+    const { stats } = JSON.parse(processStats(identity, runtime, states.sorted, []));
     assert.equal(stats['Query Interval 95th Percentile (ms)'], 2000);
     assert.equal(stats['Slowest Cache'], 'edge-19');
   });
@@ -379,7 +379,7 @@ describe('JSON text', () => {
   ];
   for (const [text, json] of strings) {
     it(`${JSON.stringify(text)} is ${json}`, () => {
-      // Twice: a regex that keeps its position would fail every other time.
+      // Check twice: a regex that keeps its position would fail every other time.
       assert.equal(htmlSafeString(text), json);
       assert.equal(htmlSafeString(text), json);
     });

@@ -5,7 +5,7 @@ import { until } from '../../common/testing/waiting.ts';
 import { type AvailabilityEvent, EventRing } from '../health/events.ts';
 import { ask } from '../testing/asking.ts';
 import { httpServer } from '../testing/servers.ts';
-import { EventStream, MOST_LISTENERS } from './events.ts';
+import { EventStream, MAX_LISTENERS } from './events.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 
@@ -19,7 +19,7 @@ const change = (name: string): AvailabilityEvent => ({
   ipv6Available: false,
 });
 
-/** A stream on a server of its own, over a log that may have events already. */
+/** Serves a stream on its own server. The log may already have events. */
 async function stream(t: TestContext, past: readonly string[] = [], limit = 1000) {
   const log = new EventRing(limit);
   for (const name of past) log.add(change(name));
@@ -30,7 +30,7 @@ async function stream(t: TestContext, past: readonly string[] = [], limit = 1000
   return { events, port, happen };
 }
 
-/** Listens as a browser does; `ids` and `names` grow as events come. */
+/** Listens like a browser. `ids` and `names` grow as events arrive. */
 async function listen(t: TestContext, port: number, path = '/', headers: Record<string, string> = {}) {
   const heard = { text: '', ended: false };
   const outgoing = request({ host: '127.0.0.1', port, path, headers, agent: false });
@@ -128,11 +128,11 @@ describe('the event stream', () => {
 
   it('refuses too many listeners, and accepts the next one when another leaves', async (t) => {
     const { events, port } = await stream(t);
-    const crowd = await Promise.all(Array.from({ length: MOST_LISTENERS }, () => listen(t, port)));
+    const crowd = await Promise.all(Array.from({ length: MAX_LISTENERS }, () => listen(t, port)));
     const { status, headers } = await ask({ port });
     assert.deepEqual([status, headers['retry-after']], [503, '30']);
     crowd[0]?.hangUp();
-    await until('one has left', () => events.listeners === MOST_LISTENERS - 1);
+    await until('one has left', () => events.listeners === MAX_LISTENERS - 1);
     const { response } = await listen(t, port);
     assert.equal(response.statusCode, 200);
   });
@@ -143,17 +143,17 @@ describe('the event stream', () => {
     const slow = await listen(t, port);
     slow.response.pause();
     const long = 'x'.repeat(500_000);
-    let told = 0;
-    // The system buffers some megabytes for a client that does not read. The rest waits here.
-    while (told < 100 && events.listeners === 2) {
+    let received = 0;
+    // The kernel buffers some megabytes for a client that does not read. The rest stays in this process.
+    while (received < 100 && events.listeners === 2) {
       happen(long);
-      told++;
-      // An event has its name twice. To look for ids in all that text each time would take longer than all the rest.
-      await until('the good one has read it', () => good.heard.text.length > told * 2 * long.length);
+      received++;
+      // Count by length: each event has its name twice, and searching that much text for ids would be slow.
+      await until('the good one has read it', () => good.heard.text.length > received * 2 * long.length);
     }
     assert.equal(events.listeners, 1);
     assert.equal(good.heard.ended, false);
-    await until('the good one has read all', () => good.ids().length === told);
+    await until('the good one has read all', () => good.ids().length === received);
   });
 
   it('answers HEAD without a stream', async (t) => {

@@ -3,12 +3,12 @@ import type { NumberedEvent } from '../health/events.ts';
 import { OpenStreams } from './http/open-streams.ts';
 import { parseQuery, queryOf } from './http/url.ts';
 
-/** `/publish/EventLog`: reference 9.12. */
+/** Writes `/publish/EventLog`. */
 export const eventLog = (newestFirst: readonly NumberedEvent[]): string =>
   JSON.stringify({ events: newestFirst.map(eventRecord) });
 
-/** One event as it is published, with its time in whole seconds. */
-export const eventRecord = (event: NumberedEvent): Readonly<Record<string, unknown>> => ({
+/** Returns an event in its published form, with the time in whole seconds. */
+const eventRecord = (event: NumberedEvent): Readonly<Record<string, unknown>> => ({
   time: Math.floor(event.timeMs / 1000),
   index: event.index,
   description: event.description,
@@ -21,33 +21,32 @@ export const eventRecord = (event: NumberedEvent): Readonly<Record<string, unkno
 });
 
 /** Enough for any team. Each listener costs a connection and one write for each burst of events. */
-export const MOST_LISTENERS = 64;
+export const MAX_LISTENERS = 64;
 
-/** Most past events that a new listener gets. */
-const MOST_REPLAYED = 500;
+/** The maximum number of past events that a new listener gets. */
+const MAX_REPLAYED = 500;
 
-/** Events are collected for this long: a mass failure is one write to each listener, not thousands. */
-const GATHER_MS = 20;
+/** Events are batched, so that a mass failure causes one write per listener instead of thousands. */
+const BATCH_MS = 20;
 
-/** How soon a browser reconnects after its connection was lost. */
+/** The delay before a browser reconnects. */
 const RETRY_MS = 2000;
 
-/** What the stream needs from the event log. */
+/** The part of the event log that the stream reads. */
 export interface EventSource {
   readonly newestFirst: readonly NumberedEvent[];
 }
 
 /**
- * `/api/events`: sends the events of the event log as they happen, as server-sent events. Every event has an
- * id. A client that reconnects with the last id it saw (`Last-Event-ID`, or `after=ID`) gets what it missed;
- * any other client gets the latest events.
+ * Serves `/api/events`: the event log as server-sent events. A client that reconnects with its last event id
+ * (`Last-Event-ID` or `after=ID`) gets what it missed; any other client gets the latest events.
  */
 export class EventStream {
   readonly #log: EventSource;
-  /** Identifies this run of the process: event numbers start again with the next one. */
+  /** Identifies this run of the process, because event numbers restart with each run. */
   readonly #boot: string;
-  readonly #streams = new OpenStreams(MOST_LISTENERS, '/publish/EventLog');
-  #gathered: NumberedEvent[] = [];
+  readonly #streams = new OpenStreams(MAX_LISTENERS, '/publish/EventLog');
+  #pending: NumberedEvent[] = [];
 
   constructor(log: EventSource, boot: string) {
     this.#log = log;
@@ -57,16 +56,16 @@ export class EventStream {
   /** Sends the event to all listeners. Costs nothing while there are none. */
   publish(event: NumberedEvent): void {
     if (this.#streams.size === 0) return;
-    if (this.#gathered.length === 0) setTimeout(() => this.#flush(), GATHER_MS).unref();
-    this.#gathered.push(event);
+    if (this.#pending.length === 0) setTimeout(() => this.#flush(), BATCH_MS).unref();
+    this.#pending.push(event);
   }
 
-  /** Starts a stream; answers 503 if there are too many. */
+  /** Starts a stream, or responds 503 if there are too many. */
   answer(request: IncomingMessage, response: ServerResponse): void {
-    // Collected events are in the log already. The new listener must get them only from there, not twice.
+    // Pending events are already in the log. Flush first, so that the new listener does not get them twice.
     this.#flush();
     if (!this.#streams.begin(request, response)) return;
-    const missed = this.#missedSince(lastSeen(request)).slice(0, MOST_REPLAYED).toReversed();
+    const missed = this.#missedSince(lastSeen(request)).slice(0, MAX_REPLAYED).toReversed();
     response.write(`retry: ${RETRY_MS}\n\n${this.#textOf(missed)}`);
   }
 
@@ -81,9 +80,9 @@ export class EventStream {
   }
 
   #flush(): void {
-    if (this.#gathered.length === 0) return;
-    const text = this.#textOf(this.#gathered);
-    this.#gathered = [];
+    if (this.#pending.length === 0) return;
+    const text = this.#textOf(this.#pending);
+    this.#pending = [];
     this.#streams.write(text);
   }
 

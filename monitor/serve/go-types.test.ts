@@ -35,7 +35,7 @@ import { textOf } from './testing/reply-text.ts';
 const T = Date.UTC(2026, 4, 7, 4, 5, 6);
 const FULL = 2n ** 64n - 1n;
 
-/** Statistics that a cache may send, the odder the better. `step` changes some of them. */
+/** Deliberately odd statistics that a cache might send. `step` changes some of them. */
 const payload = (step: number) => ({
   fraction: 0.1 * step,
   tiny: 1.5e-7 * step,

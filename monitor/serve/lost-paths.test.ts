@@ -9,7 +9,7 @@ import { lostPathsOf, upFromOf } from './lost-paths.ts';
 const NOW_MS = Date.UTC(2026, 4, 7);
 const edge = cacheName('edge-1');
 
-/** What monitors of emea find when only amer reaches the cache. */
+/** The second opinion that emea gets when only amer reaches the cache. */
 const opinion = (): Promise<SecondOpinion | null> =>
   new Promise((resolve) => {
     const ask = () => Promise.resolve({ isReached: true, isHealthy: true, reason: 'available' });

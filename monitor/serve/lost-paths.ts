@@ -9,7 +9,7 @@ export interface LostPath {
   caches: number;
 }
 
-/** Counts only what this monitor has found itself, not what others report. */
+/** Counts only this monitor's own polls, not the reports of others. */
 export function lostPathsOf(caches: readonly CacheState[]): readonly LostPath[] {
   const paths = new Map<string, LostPath>();
   caches.forEach(({ upFrom: groups, subject }) => {

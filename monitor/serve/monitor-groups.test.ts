@@ -43,12 +43,12 @@ const view = groupsView(
   NOW_MS,
 );
 
-const told = (states: ReturnType<typeof statesOf>) =>
+const documentOf = (states: ReturnType<typeof statesOf>) =>
   JSON.parse(monitorGroups(view, states.sorted, () => groupName('emea'), 'emea-0', NOW_MS));
 
 describe('/api/monitor-groups', () => {
   it('has the groups, their live members, and the age of their verdicts', () => {
-    const { mode, group, revision, source, redundancy, groups } = told(statesOf({}));
+    const { mode, group, revision, source, redundancy, groups } = documentOf(statesOf({}));
     assert.deepEqual([mode, group, revision, source, redundancy], ['distributed', 'emea', 7, 'file', 2]);
     assert.deepEqual(
       groups.map(({ name, own, reachable, ageMs }: Record<string, unknown>) => [name, own, reachable, ageMs]),
@@ -67,7 +67,7 @@ describe('/api/monitor-groups', () => {
   });
 
   it('has the document that was refused last', () => {
-    assert.deepEqual(told(statesOf({})).refused, {
+    assert.deepEqual(documentOf(statesOf({})).refused, {
       source: 'configmap',
       reason: 'too old',
       time: '2026-01-02T00:00:00.000Z',
@@ -85,7 +85,7 @@ describe('/api/monitor-groups', () => {
       from: 'apac',
       receivedMs: NOW_MS - 300,
     });
-    const { caches } = told(states);
+    const { caches } = documentOf(states);
     assert.deepEqual(
       Object.entries(caches as Record<string, Record<string, unknown>>).map(([name, { from, ageMs }]) => [
         name,

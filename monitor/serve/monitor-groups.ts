@@ -6,7 +6,10 @@ import { rfc3339 } from './http/json-text.ts';
 import { objectParts } from './http/pieces.ts';
 import type { Served } from './served.ts';
 
-/** `/api/monitor-groups`: which group polls what, and who reported each verdict. docs/distributed.md. */
+/**
+ * Writes `/api/monitor-groups`: each group's cachegroups, and the source of each verdict
+ * (docs/distributed.md).
+ */
 export function* monitorGroupParts(
   view: GroupsView,
   caches: readonly CacheState[],
@@ -33,7 +36,7 @@ export const monitorGroups = (...args: Parameters<typeof monitorGroupParts>): st
 function cacheEntry(state: CacheState, group: GroupName | null, self: string, nowMs: number) {
   const { subject, source, isDirect, lastPollMs } = state;
   const cachegroup = subject.server.cachegroup;
-  // For verdicts of other monitors, the age counts from their arrival: their clocks may differ from ours.
+  // The age of a received verdict counts from its arrival, because the sender's clock may differ from ours.
   const sinceMs = source?.kind === 'received' ? source.receivedMs : lastPollMs;
   return {
     cachegroup,
@@ -60,7 +63,7 @@ export function withContacts(
   };
   const groupOf = (group: GroupView): GroupView & PeerContact => ({
     ...group,
-    // The own group may have been there before this monitor.
+    // This monitor's group may be older than this process.
     ...(group.own
       ? { since: { timeMs: identity.startedMs, isLonger: true }, error: null }
       : contactOf(groups?.states.get(group.name))),

@@ -13,7 +13,7 @@ const types = new Map<string, CacheType>([
   ['mid-1', 'MID'],
 ]);
 
-/** `tm-b` knows three caches, one of them strange; `tm-c` fails. */
+/** `tm-b` reports three caches, one of them not in the config; `tm-c` fails. */
 function ask(query: string, argument = ''): Reply {
   const peers = new PeerStates<string>(PEERS, () => {});
   peers.apply(['tm-c', 'tm-b'], 1000);

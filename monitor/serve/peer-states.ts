@@ -7,19 +7,19 @@ import { badRequest, json, type Reply } from './http/reply.ts';
 import { type Query, queryText } from './http/url.ts';
 import { type PeerFilter, passes, peerFilter } from './statistics/stat-filters.ts';
 
-/** What `/publish/PeerStates` is made from. */
+/** The input of `/publish/PeerStates`. */
 export interface PeerStatesSource {
   /** Peers, or groups of monitors, sorted by name. */
   readonly peers: readonly PeerState<string>[];
-  /** undefined: the cache is not in the config. */
+  /** Returns undefined if the cache is not in the config. */
   readonly typeOf: (cache: CacheName) => CacheType | undefined;
   readonly nowMs: number;
 }
 
 /**
- * `/publish/PeerStates` and `/publish/DistributedPeerStates`: reference 9.11.
+ * Serves `/publish/PeerStates` and `/publish/DistributedPeerStates`.
  *
- * @param argument the part of the path after the route: one more peer
+ * @param argument the path segment after the route, which names one more peer
  */
 export function peerStates(
   query: Query,
@@ -28,14 +28,14 @@ export function peerStates(
 ): Reply {
   const filter = peerFilter(query, argument);
   if ('problem' in filter) return badRequest(filter.problem);
-  const asked = peers.filter(({ name }) => filter.peers?.has(name) ?? true);
+  const selected = peers.filter(({ name }) => filter.peers?.has(name) ?? true);
   const head = `{"pp":${JSON.stringify(queryText(query))},"date":"${commonDate(nowMs)}","peers":{`;
-  const pieces = piecesOf(head, asked, filter, typeOf);
-  const isSmall = asked.reduce((sum, { answer }) => sum + answer.caches.size, 0) <= OPINIONS_A_PIECE;
+  const pieces = piecesOf(head, selected, filter, typeOf);
+  const isSmall = selected.reduce((sum, { answer }) => sum + answer.caches.size, 0) <= VERDICTS_PER_PIECE;
   return json(isSmall ? [...pieces].join('') : { pieces });
 }
 
-const OPINIONS_A_PIECE = 256;
+const VERDICTS_PER_PIECE = 256;
 
 function* piecesOf(
   head: string,
@@ -52,9 +52,9 @@ function* piecesOf(
     for (const [name, { isAvailable, ipv4Available, ipv6Available }] of answer.caches) {
       if (passes(caches, name) && (type === null || typeOf(name) === type))
         members.add(name, JSON.stringify([{ value: isAvailable, ipv4Available, ipv6Available }]));
-      if (++seen % OPINIONS_A_PIECE === 0) yield text.isFull ? text.take() : '';
+      if (++seen % VERDICTS_PER_PIECE === 0) yield text.isFull ? text.flush() : '';
     }
     text.add('}');
   }
-  yield `${text.take()}}}`;
+  yield `${text.flush()}}}`;
 }

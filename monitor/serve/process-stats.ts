@@ -5,10 +5,10 @@ import { float64, int64, uint64 } from '../stats/go-numbers.ts';
 import type { Identity } from './identity.ts';
 
 /** Values of the running process. */
-export interface ProcessFigures {
-  /** End of the newest collection; null: none yet. */
+export interface ProcessState {
+  /** The end of the last garbage collection, or null before the first. */
   readonly collectedMs: number | null;
-  /** Share of the time that collections took, 0 to 1. */
+  /** The share of time spent in garbage collection, 0 to 1. */
   readonly collectingShare: number;
   /** ms since the epoch. */
   readonly nowMs: number;
@@ -26,13 +26,16 @@ export interface ProcessFigures {
 }
 
 const MB = 2 ** 20;
-/** The value of the Go monitor when no peer has been polled: the longest time that it can represent. */
+/** The Go monitor's value when no peer has been polled: its longest possible duration. */
 const NO_PEER_MS = 9223372036854;
 
-/** `/publish/Stats`: keys, order and types of reference 9.13, with real values where the Go monitor has constants (D60). */
+/**
+ * Writes `/publish/Stats` with the Go monitor's keys, order and types, but real values where it has
+ * constants.
+ */
 export function processStats(
   identity: Identity,
-  figures: ProcessFigures,
+  runtime: ProcessState,
   caches: readonly CacheState[],
   peers: readonly PeerState<string>[],
 ): string {
@@ -46,19 +49,19 @@ export function processStats(
     if (spanMs >= (slowest?.health.spanMs ?? 0)) slowest = state;
   }
   const actual = Math.round(slowest?.health.spanMs ?? 0);
-  const target = Math.round(figures.targetIntervalMs);
-  // If no cache was polled twice, there is no percentile. The Go monitor drops the connection then (D3).
+  const target = Math.round(runtime.targetIntervalMs);
+  // There is no percentile until a cache was polled twice. We report 0; the Go monitor drops the connection.
   const percentile = Math.round(Float64Array.from(spans).sort()[Math.floor(spans.length * 0.95)] ?? 0);
   const stats = {
-    'Max Memory (MB)': text(figures.residentBytes / MB),
+    'Max Memory (MB)': text(runtime.residentBytes / MB),
     'git-revision': identity.gitRevision,
-    'Error Count': text(figures.errors),
-    uptime: text(figures.uptimeSeconds),
-    'Free Memory (MB)': text(figures.freeMemoryBytes / MB),
-    'Total Memory (MB)': text(figures.heapUsedBytes / MB),
+    'Error Count': text(runtime.errors),
+    uptime: text(runtime.uptimeSeconds),
+    'Free Memory (MB)': text(runtime.freeMemoryBytes / MB),
+    'Total Memory (MB)': text(runtime.heapUsedBytes / MB),
     version: identity.version,
     'deploy-dir': identity.directory,
-    'Fetch Count': text(figures.polls),
+    'Fetch Count': text(runtime.polls),
     'Query Interval Delta': text(actual - target),
     'Iteration Count': '0',
     name: identity.program,
@@ -67,20 +70,20 @@ export function processStats(
     'Query Interval Actual': text(actual),
     'Slowest Cache': slowest?.subject.name ?? '',
     'Last Query Interval': text(Math.max(actual, target)),
-    Goroutines: figures.activeResources,
-    'Last Garbage Collection': goTime(figures.collectedMs),
-    'Memory Bytes Allocated': uint64(figures.heapUsedBytes),
-    'Total Bytes Allocated': uint64(figures.heapTotalBytes),
-    'System Bytes Allocated': uint64(figures.residentBytes),
+    Goroutines: runtime.activeResources,
+    'Last Garbage Collection': goTime(runtime.collectedMs),
+    'Memory Bytes Allocated': uint64(runtime.heapUsedBytes),
+    'Total Bytes Allocated': uint64(runtime.heapTotalBytes),
+    'System Bytes Allocated': uint64(runtime.residentBytes),
     'Oldest Polled Peer': oldest?.name ?? '',
-    'Oldest Polled Peer Time (ms)': oldest === null ? NO_PEER_MS : uint64(figures.nowMs - oldest.lastMs),
+    'Oldest Polled Peer Time (ms)': oldest === null ? NO_PEER_MS : uint64(runtime.nowMs - oldest.lastMs),
     'Query Interval 95th Percentile (ms)': percentile,
-    'gc-cpu-fraction': float64(figures.collectingShare),
+    'gc-cpu-fraction': float64(runtime.collectingShare),
   };
   return JSON.stringify({ stats });
 }
 
-/** The peer whose last result, good or bad, is the oldest. */
+/** Returns the peer with the oldest last poll, successful or not. */
 function oldestPolled(peers: readonly PeerState<string>[]): { name: string; lastMs: number } | null {
   let oldest: { name: string; lastMs: number } | null = null;
   for (const { name, lastMs } of peers) {
@@ -89,20 +92,20 @@ function oldestPolled(peers: readonly PeerState<string>[]): { name: string; last
   return oldest;
 }
 
-/** As Go prints a time; the unset one is 1970. */
+/** Formats a time like Go. Null becomes 1970. */
 const goTime = (timeMs: number | null): string =>
   new Date(timeMs ?? 0).toISOString().replace('T', ' ').replace('Z', ' +0000 UTC');
 
 const text = (value: number): string => String(int64(value));
 
 export interface GarbageCollection {
-  /** ms since the epoch; null: none yet. */
+  /** The end of the last collection in ms since the epoch, or null before the first. */
   readonly lastMs: number | null;
   /** Total duration of all collections, in ms. */
   readonly totalMs: number;
 }
 
-/** Starts to watch the garbage collector. @returns a function that reports its work since then */
+/** Starts watching the garbage collector. Returns a function that reports its work so far. */
 export function watchGarbageCollection(): () => GarbageCollection {
   let lastMs: number | null = null;
   let totalMs = 0;

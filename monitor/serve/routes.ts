@@ -15,12 +15,12 @@ import { eventLog } from './events.ts';
 import type { Route } from './http/app.ts';
 import {
   CachedResponse,
-  type Prepared,
-  prepared,
-  preparedDocument,
-  preparedLater,
+  documentBody,
+  pendingBody,
+  type ResponseBody,
+  responseBody,
 } from './http/cached-response.ts';
-import { answerSlicer, bytesOf } from './http/pieces.ts';
+import { bytesOf, responseSlicer } from './http/pieces.ts';
 import { json, type Reply, unavailable } from './http/reply.ts';
 import type { Query } from './http/url.ts';
 import { versionText } from './identity.ts';
@@ -31,12 +31,12 @@ import { sighting } from './second-opinion.ts';
 import type { Served } from './served.ts';
 import { type ServedCache, servedCache } from './statistics/cache-document.ts';
 import { statisticsRoutes } from './statistics/routes.ts';
-import { availableCount, cacheCount, downCount, sharedFigures } from './totals.ts';
-import { pageRoutes } from './web-ui/routes.ts';
+import { availableCount, cacheCount, downCount, sharedValues } from './totals.ts';
+import { webUiRoutes } from './web-ui/routes.ts';
 
 const GROUPS_SETTLE_MS = 1000;
 
-/** The data routes of reference 9, the busiest first. */
+/** Returns the data routes. The busiest come first, because Express tries them in order. */
 export function routesOf(served: Served): readonly Route[] {
   const { identity, states, combined, peering } = served;
   const boot = identity.startedMs.toString(36);
@@ -45,8 +45,8 @@ export function routesOf(served: Served): readonly Route[] {
     const { statBufferIntervalMs, statFlushIntervalMs } = served.settings().monitor;
     return statBufferIntervalMs + statFlushIntervalMs;
   };
-  /** A body that is built again when the states of the caches change. */
-  const ofStates = (build: () => Work<Buffer>, slicer = answerSlicer): (() => Prepared) => {
+  /** Caches a body until the state of a cache changes. */
+  const stateBody = (build: () => Work<Buffer>, slicer = responseSlicer): (() => ResponseBody) => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
     const body = new CachedResponse({
@@ -60,20 +60,20 @@ export function routesOf(served: Served): readonly Route[] {
     return () => body.current(performance.now());
   };
   const { statistics } = served;
-  const figures = sharedFigures(served);
+  const values = sharedValues(served);
   const caches = (): ServedCache[] =>
     combined.sorted.map((cache) => servedCache(cache.state, cache.isAvailable));
-  // Its own, so that CrStates never waits for other answers.
+  // CrStates has its own slicer, so that it never waits for other responses.
   const crStatesSlicer = new Slicer();
-  const crStatesBody = (view: CrStatesView): (() => Prepared) => {
+  const crStatesBody = (view: CrStatesView): (() => ResponseBody) => {
     const writer = new CrStatesWriter(view);
-    return ofStates(() => writer.writeInSteps(), crStatesSlicer);
+    return stateBody(() => writer.writeInSteps(), crStatesSlicer);
   };
   const views = crStatesViews(states, combined, served.groups);
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
-  const crStates = (query: Query): Prepared =>
+  const crStates = (query: Query): ResponseBody =>
     query.has('raw') ? raw() : query.has('local') && served.groups !== null ? local() : all();
-  const statusesBody = ofStates(() => bytesOf(cacheStatusParts(states.configured, figures.capacityOf)));
+  const statusesBody = stateBody(() => bytesOf(cacheStatusParts(states.configured, values.capacityOf)));
   const events = new CachedResponse({
     urgent: () => served.events.revision,
     revision: () => served.events.revision,
@@ -84,7 +84,7 @@ export function routesOf(served: Served): readonly Route[] {
   const groupsBody = (caches: () => readonly CacheState[]): CachedResponse =>
     new CachedResponse({
       urgent: () => states.pollersRevision,
-      // Ages grow all the time, so the document is made again once a second, however many clients request it.
+      // The ages keep growing, so the document is rebuilt once a second, however many clients request it.
       revision: () => Date.now(),
       build: () => {
         const nowMs = Date.now();
@@ -105,7 +105,7 @@ export function routesOf(served: Served): readonly Route[] {
   });
   const number = (path: string, body: () => string): Route => text(path, 'application/json', body);
 
-  const tellsOf =
+  const peerStatesOf =
     (peers: () => readonly PeerState<string>[]): Route['answer'] =>
     ({ query, argument }) => {
       const typeOf = (name: CacheName) => states.get(name)?.subject.type;
@@ -117,7 +117,7 @@ export function routesOf(served: Served): readonly Route[] {
       path: '/publish/CrStates',
       isUrgent: true,
       answer: ({ query }) => {
-        // The verdicts of this monitor alone need no quorum: reference 7.4.
+        // This monitor's own verdicts need no quorum.
         const problem = query.has('raw') ? null : peering.quorumProblem();
         return problem === null ? json(crStates(query)) : unavailable(problem);
       },
@@ -132,11 +132,14 @@ export function routesOf(served: Served): readonly Route[] {
       cdn: () => cdnName(served.trafficOps().cdn ?? served.settings().ops.cdnName),
       others: served.otherMonitors,
     }),
-    { path: '/publish/PeerStates', answer: tellsOf(() => peering.states.sorted) },
-    { path: '/publish/DistributedPeerStates', answer: tellsOf(() => served.groups?.states.sorted ?? []) },
+    { path: '/publish/PeerStates', answer: peerStatesOf(() => peering.states.sorted) },
+    {
+      path: '/publish/DistributedPeerStates',
+      answer: peerStatesOf(() => served.groups?.states.sorted ?? []),
+    },
     { path: '/publish/EventLog', answer: () => json(events.current(performance.now())) },
     number('/publish/Stats', () =>
-      processStats(identity, figuresOf(served), states.sorted, peering.states.sorted),
+      processStats(identity, processState(served), states.sorted, peering.states.sorted),
     ),
     number('/publish/ConfigDoc', () => {
       const { cdn, usingDummyTo } = served.trafficOps();
@@ -147,11 +150,11 @@ export function routesOf(served: Served): readonly Route[] {
     number('/api/cache-count', () => cacheCount(states.sorted)),
     number('/api/cache-available-count', () => availableCount(states.sorted)),
     number('/api/cache-down-count', () => downCount(states.sorted)),
-    number('/api/bandwidth-kbps', () => finish(figures.bandwidthKbps())),
-    number('/api/bandwidth-capacity-kbps', () => finish(figures.capacityKbps())),
+    number('/api/bandwidth-kbps', () => finish(values.bandwidthKbps())),
+    number('/api/bandwidth-capacity-kbps', () => finish(values.capacityKbps())),
     text('/api/version', 'text/plain', () => versionText(identity)),
     text('/api/traffic-ops-uri', 'text/uri-list', () => withoutCredentials(served.settings().ops.url)),
-    { path: '/api/monitor-config', answer: () => json(documents.monitoring(needed(served))) },
+    { path: '/api/monitor-config', answer: () => json(documents.monitoring(requireSnapshot(served))) },
     number('/api/crconfig-history', () => JSON.stringify(served.history())),
     {
       path: '/api/monitor-groups',
@@ -165,25 +168,25 @@ export function routesOf(served: Served): readonly Route[] {
       isUngated: true,
       answer: ({ query }) => sighting(query, served.guests),
     },
-    ...pageRoutes(served, figures),
+    ...webUiRoutes(served, values),
   ];
 }
 
-/** Bodies of the documents from Traffic Ops. Each is kept until its document is replaced. */
+/** Caches the bodies of the Traffic Ops documents until a new snapshot replaces them. */
 function snapshotBodies(boot: string) {
-  const kept = <D extends object>(prepare: (document: D, etag: string) => Prepared) => {
-    const bodies = new WeakMap<D, Prepared>();
+  const cached = <D extends object>(prepare: (document: D, etag: string) => ResponseBody) => {
+    const bodies = new WeakMap<D, ResponseBody>();
     let version = 0;
-    return (document: D): Prepared => {
+    return (document: D): ResponseBody => {
       const body = bodies.get(document) ?? prepare(document, `W/"${boot}-${++version}"`);
       bodies.set(document, body);
       return body;
     };
   };
-  const crConfigBody = kept<Snapshot['crConfig']>(({ document }, etag) => preparedDocument(document, etag));
-  const monitoringBody = kept<Snapshot['monitoring']>((config, etag) =>
-    preparedLater(
-      answerSlicer.run(bytesOf(monitorConfigParts(config))).then((bytes) => prepared(bytes, etag)),
+  const crConfigBody = cached<Snapshot['crConfig']>(({ document }, etag) => documentBody(document, etag));
+  const monitoringBody = cached<Snapshot['monitoring']>((config, etag) =>
+    pendingBody(
+      responseSlicer.run(bytesOf(monitorConfigParts(config))).then((bytes) => responseBody(bytes, etag)),
       etag,
     ),
   );
@@ -193,22 +196,25 @@ function snapshotBodies(boot: string) {
   };
 }
 
-/** Traffic Ops' own bytes (D14), with the age of their last acceptance; no header if there is none (D16). */
+/**
+ * Serves the bytes from Traffic Ops unchanged. `Age` is the time since they were last accepted, if that is
+ * known.
+ */
 function crConfig(served: Served, documents: ReturnType<typeof snapshotBodies>): Reply {
-  const snapshot = needed(served);
+  const snapshot = requireSnapshot(served);
   const { acceptedAt } = served.trafficOps();
   const age =
     acceptedAt === null ? {} : { Age: String(Math.max(0, Math.round((Date.now() - acceptedAt) / 1000))) };
   return json(documents.crConfig(snapshot), age);
 }
 
-function needed({ snapshot }: Served): Snapshot {
+function requireSnapshot({ snapshot }: Served): Snapshot {
   const current = snapshot();
   if (current === null) throw new Error('no snapshot from Traffic Ops has been accepted yet');
   return current;
 }
 
-function figuresOf(served: Served): Parameters<typeof processStats>[1] {
+function processState(served: Served): Parameters<typeof processStats>[1] {
   const { heapUsed, heapTotal, rss } = process.memoryUsage();
   const uptimeMs = Date.now() - served.identity.startedMs;
   const { lastMs, totalMs } = served.garbageCollection();

@@ -1,16 +1,16 @@
 import { cacheName } from '../../common/ids.ts';
 import type { Sighting } from '../parse/sighting.ts';
-import { badRequest, json, type Reply, refusal } from './http/reply.ts';
+import { badRequest, json, type Reply, textError } from './http/reply.ts';
 import type { Query } from './http/url.ts';
-import type { ServedGuests } from './served.ts';
+import type { ServedSecondOpinions } from './served.ts';
 
 const DEFAULT_TIMEOUT_MS = '800';
 
 /**
- * `/api/second-opinion?cache=NAME&family=ipv4&timeoutMs=800`: polls a cache once, and says what it found.
- * Other groups ask when they cannot reach the cache: docs/distributed.md.
+ * Serves `/api/second-opinion?cache=NAME&family=ipv4&timeoutMs=800`: polls a cache once and returns the
+ * result. Other groups request it when they cannot reach the cache (docs/distributed.md).
  */
-export function sighting(query: Query, guests: ServedGuests): Reply | Promise<Reply> {
+export function sighting(query: Query, guests: ServedSecondOpinions): Reply | Promise<Reply> {
   const [cache] = query.get('cache') ?? [];
   const [family = 'ipv4'] = query.get('family') ?? [];
   if (cache === undefined) return badRequest('name the cache: /api/second-opinion?cache=NAME');
@@ -20,10 +20,10 @@ export function sighting(query: Query, guests: ServedGuests): Reply | Promise<Re
   const timeoutMs = Number(timeout);
   if (!(timeoutMs > 0)) return badRequest(`timeoutMs must be a positive number, not '${timeout}'`);
   const found = guests.poll(cacheName(cache), family, timeoutMs);
-  return typeof found === 'string' ? refusal(503, found) : found.then(replyOf);
+  return typeof found === 'string' ? textError(503, found) : found.then(replyOf);
 }
 
 const replyOf = (found: Sighting | null): Reply =>
   found === null
-    ? refusal(503, 'the poll failed, perhaps because of this monitor or its network')
+    ? textError(503, 'the poll failed, perhaps because of this monitor or its network')
     : json(`${JSON.stringify(found)}\n`);

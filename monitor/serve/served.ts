@@ -15,21 +15,21 @@ import type { PeerStates } from '../peers/peer-states.ts';
 import type { PeerContact } from '../peers/since.ts';
 import type { OtherMonitors } from '../stats/other-monitors.ts';
 import type { Statistics } from '../stats/statistics.ts';
-import type { GroupWords } from './cr-states-views.ts';
+import type { GroupVerdicts } from './cr-states-views.ts';
 import type { Identity } from './identity.ts';
 import type { GarbageCollection } from './process-stats.ts';
 
-/** What the routes need from the peers. */
+/** The peers, as the routes see them. */
 export interface ServedPeers {
   readonly states: PeerStates<MonitorName>;
-  /** Why the combined states must not be published; null: they may be. */
+  /** Returns the reason why the combined states must not be published, or null if they may be. */
   quorumProblem(): string | null;
 }
 
-/** What the routes need from the other groups, in distributed mode. */
-export interface ServedGroups extends GroupWords {
+/** The other groups, as the routes see them in distributed mode. */
+export interface ServedGroups extends GroupVerdicts {
   readonly states: PeerStates<GroupName>;
-  /** How the last requests to a member of another group went; undefined: it was not asked yet. */
+  /** Returns the outcome of the last requests to a member of another group, or undefined before the first. */
   memberContact(member: MonitorName): PeerContact | undefined;
   /** Assignment documents refused so far. */
   readonly refusals: number;
@@ -37,25 +37,30 @@ export interface ServedGroups extends GroupWords {
   readonly leaving: number;
   /** Groups whose caches are polled here because none of their monitors answers. */
   readonly silentGroups: ReadonlySet<GroupName>;
-  /** Whether this monitor publishes nothing because it is cut off from the caches. */
+  /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
 }
 
-/** What the routes need to poll a cache for another group. */
-export interface ServedGuests {
-  /** So far. */
+/** Polls caches on behalf of other groups. */
+export interface ServedSecondOpinions {
+  /** The number of such polls so far. */
   readonly total: number;
-  /** Polls a cache once. @returns why it cannot, for people; null: the poll says nothing about the cache */
+  /**
+   * Polls a cache once; resolves to null if the poll is inconclusive. Returns a message if it cannot poll.
+   */
   poll(cache: CacheName, family: Family, withinMs: number): Promise<Sighting | null> | string;
 }
 
-/** Which group polls what, and the group of each cache. */
+/** The assignment, and the group of each cache. */
 export interface ServedGroupsView {
   readonly view: GroupsView;
   readonly groupOf: (cache: CacheState) => GroupName | null;
 }
 
-/** All that the routes need. They read it again for each request, because a SIGHUP may have replaced it. */
+/**
+ * The state that the routes read. They call its functions for each request, because a SIGHUP may change the
+ * results.
+ */
 export interface Served {
   readonly identity: Identity;
   /** The verdicts of this monitor. */
@@ -63,9 +68,9 @@ export interface Served {
   /** The combined verdicts of this monitor and its peers. */
   readonly combined: CombinedStates;
   readonly peering: ServedPeers;
-  /** null: legacy mode. */
+  /** Null in legacy mode. */
   readonly groups: ServedGroups | null;
-  /** For statistics of caches that other monitors poll; null: legacy mode, or no statistics. */
+  /** Fetches statistics from other monitors. Null in legacy mode, or if statistics are off. */
   readonly otherMonitors: OtherMonitors | null;
   readonly groupsView: (nowMs: number) => ServedGroupsView;
   readonly statistics: Statistics;
@@ -78,12 +83,12 @@ export interface Served {
   readonly healthIntervalMs: () => number;
   readonly errors: () => number;
   readonly garbageCollection: () => GarbageCollection;
-  /** How many caches are polled less often because their answers cost too much. */
+  /** Returns the number of caches that are polled less often because their responses cost too much. */
   readonly throttled: (poller: PollerName) => number;
   readonly recent: RecentPolls;
   /** Polls of caches that another group cannot reach. */
-  readonly guests: ServedGuests;
+  readonly guests: ServedSecondOpinions;
   readonly monitorName: () => string;
-  /** Why data routes answer 503, or null. */
+  /** Returns the reason why data routes respond 503, or null if the gate is open. */
   readonly closedBecause: () => string | null;
 }

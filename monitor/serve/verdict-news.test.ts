@@ -8,15 +8,15 @@ import { SPACING_MS, VerdictNews } from './verdict-news.ts';
 
 async function served(
   t: TestContext,
-  mostMonitors?: number,
+  maxMonitors?: number,
 ): Promise<{ news: VerdictNews; server: RunningServer }> {
-  const news = new VerdictNews(mostMonitors);
+  const news = new VerdictNews(maxMonitors);
   const server = await httpServer(t, (request, response) => news.answer(request, response));
   t.after(() => news.close());
   return { news, server };
 }
 
-/** Another monitor that listens, and how often it has heard of news. */
+/** Starts another monitor that listens, and counts its notifications. */
 function listener(t: TestContext, { port }: RunningServer): { heard: number; line: NewsLine } {
   const listening = {
     heard: 0,

@@ -1,39 +1,39 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { OpenStreams } from './http/open-streams.ts';
 
-/** More than a CDN has monitors. Each costs a connection. */
-const MOST_MONITORS = 1000;
+/** More than any CDN has. Each monitor costs a connection. */
+const MAX_MONITORS = 1000;
 
-/** Changes are collected for this long, so that a mass failure is one line to each monitor. */
-const GATHER_MS = 20;
+/** Changes are batched, so that a mass failure sends one event to each monitor. */
+const BATCH_MS = 20;
 
-/** Shortest pause between two lines. Listeners need no more, and hundreds of lines take milliseconds. */
+/** The minimum time between two events. Listeners need no more, and hundreds of writes take milliseconds. */
 export const SPACING_MS = 250;
 
-/** If a change is this recent, CrStates may still lack it, so a second line follows. */
-const YOUNG_MS = 20;
+/** CrStates may not show a change this recent yet, so a second event follows. */
+const RECENT_MS = 20;
 
 /**
- * `/api/verdict-news`: notifies other monitors at once that CrStates has changed, by empty server-sent
- * events. They then request CrStates before their regular turn.
+ * Serves `/api/verdict-news`: an empty server-sent event whenever CrStates changes. Other monitors then poll
+ * CrStates early.
  */
 export class VerdictNews {
   readonly #streams: OpenStreams;
   #next: NodeJS.Timeout | null = null;
   #changedMs = Number.NEGATIVE_INFINITY;
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #sentMs = Number.NEGATIVE_INFINITY;
 
-  constructor(mostMonitors = MOST_MONITORS) {
-    this.#streams = new OpenStreams(mostMonitors, '/publish/CrStates');
+  constructor(maxMonitors = MAX_MONITORS) {
+    this.#streams = new OpenStreams(maxMonitors, '/publish/CrStates');
   }
 
   /** Announces a change. Costs nothing while there are no listeners. */
   publish(): void {
     this.#changedMs = performance.now();
-    if (this.#streams.size > 0) this.#tellSoon();
+    if (this.#streams.size > 0) this.#scheduleSend();
   }
 
-  /** Starts a stream; answers 503 if there are too many. */
+  /** Starts a stream, or responds 503 if there are too many. */
   answer(request: IncomingMessage, response: ServerResponse): void {
     // Otherwise the response headers would wait for the first change.
     if (this.#streams.begin(request, response)) response.write(': listening\n\n');
@@ -44,15 +44,15 @@ export class VerdictNews {
     this.#streams.close();
   }
 
-  #tellSoon(): void {
-    const waitMs = Math.max(GATHER_MS, this.#toldMs + SPACING_MS - performance.now());
-    this.#next ??= setTimeout(() => this.#tell(), waitMs).unref();
+  #scheduleSend(): void {
+    const waitMs = Math.max(BATCH_MS, this.#sentMs + SPACING_MS - performance.now());
+    this.#next ??= setTimeout(() => this.#send(), waitMs).unref();
   }
 
-  #tell(): void {
+  #send(): void {
     this.#next = null;
-    this.#toldMs = performance.now();
+    this.#sentMs = performance.now();
     this.#streams.write('data:\n\n');
-    if (this.#toldMs - this.#changedMs < YOUNG_MS) this.#tellSoon();
+    if (this.#sentMs - this.#changedMs < RECENT_MS) this.#scheduleSend();
   }
 }

@@ -5,16 +5,18 @@ import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { GateScope } from '../../health/gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
-import { LargeAnswers } from './large-responses.ts';
-import { busy, limitTime, type Reply, send, sendText, sentBytes } from './reply.ts';
+import { LargeResponses } from './large-responses.ts';
+import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout } from './reply.ts';
 import type { RequestTally } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
 import { cleanPath, parseQuery, pathOf, type Query, queryOf, routedPath, targetOf } from './url.ts';
 
-/** A data route: in the access log, and compressed on request. Most need an open gate. */
+/**
+ * A data route. Requests are logged, and responses are gzipped on request. Most wait for the readiness gate.
+ */
 export interface Route {
   readonly path: string;
-  /** Answers while the gate is closed, too. */
+  /** Responds even while the readiness gate is closed. */
   readonly isUngated?: true;
   /** Routers and verdicts depend on it, so its requests never wait behind others. */
   readonly isUrgent?: true;
@@ -23,35 +25,35 @@ export interface Route {
 
 export interface RouteRequest {
   readonly query: Query;
-  /** The part of the path after the route, percent-encoded: reference 9.1. */
+  /** The path segment after the route, percent-encoded. */
   readonly argument: string;
 }
 
 export interface AppOptions {
   readonly routes: readonly Route[];
-  /** Endless answers, by path. The gate, the time limit and compression do not apply to them. */
+  /** Event streams, keyed by path. The gate, the write timeout and compression do not apply to them. */
   readonly streams: ReadonlyMap<string, RequestListener>;
   readonly pages: () => StaticPages;
-  /** Why data routes answer 503, or null. */
+  /** Returns the reason why data routes respond 503, or null if the gate is open. */
   readonly closedBecause: (scope: GateScope) => string | null;
-  /** Why `/readyz` fails, so that routers use other monitors; null: it succeeds. */
+  /** Returns the reason why `/readyz` fails, or null if routers may use this monitor. */
   readonly notReadyBecause: () => string | null;
-  /** `/metrics`: answers while the gate is closed, too. */
+  /** Builds the response to `/metrics`, which ignores the gate. */
   readonly metrics: () => Promise<Reply>;
   readonly answers: RequestTally;
   readonly onError: (message: string) => void;
-  /** null while there is no access log. */
+  /** Returns null while the access log is off. */
   readonly accessLog: () => ((record: AccessRecord) => void) | null;
-  /** Longest time to send an answer, in ms. Then the connection is closed. */
+  /** The time limit for sending a response. The connection is closed after it. */
   readonly writeTimeoutMs: () => number;
 }
 
-/** All routes of the monitor. Any method acts like GET (D63). */
+/** Returns the handler for all routes of the monitor. Every method acts like GET, as in the Go monitor. */
 export function createApp(options: AppOptions): RequestListener {
   // A full Express application changes the prototypes of each request and response, which costs 15 % more CPU.
   const router = express.Router({ caseSensitive: true });
   for (const route of options.routes) {
-    const answer = dataAnswer(route, options);
+    const answer = dataHandler(route, options);
     router.use(route.path, (request, response) => answer(request, response, request.originalUrl));
   }
   for (const [path, stream] of options.streams) {
@@ -63,15 +65,15 @@ export function createApp(options: AppOptions): RequestListener {
     if (reason === null) sendText(response, 200, 'ready');
     else sendText(response, 503, `not ready: ${reason}`);
   });
-  const scrapes = new LargeAnswers();
+  const scrapes = new LargeResponses();
   router.use('/metrics', (request, response) => {
-    limitTime(response, options.writeTimeoutMs());
-    const tell = tellerOf(request.originalUrl, options);
+    setWriteTimeout(response, options.writeTimeoutMs());
+    const logError = errorLogger(request.originalUrl, options);
     const reply = (): Promise<Reply> =>
-      options.metrics().then((made) => limited(made, scrapes, request, response));
-    void Promise.resolve(inTurn(response, reply))
-      .catch((error) => failed(error, tell))
-      .then((made) => send(request, response, made, tell));
+      options.metrics().then((result) => limitLarge(result, scrapes, request, response));
+    void Promise.resolve(enqueue(response, reply))
+      .catch((error) => internalError(error, logError))
+      .then((result) => send(request, response, result, logError));
   });
   router.use((request, response) => sendPage(request, response, options));
   return (request, response) => {
@@ -79,7 +81,7 @@ export function createApp(options: AppOptions): RequestListener {
     if (redirectUnclean(request.url, response)) return;
     // The last handler answers every request, so only an exception reaches the callback.
     router(request as Request, response as Response, (error) => {
-      tellerOf(request.url ?? '', options)(error);
+      errorLogger(request.url ?? '', options)(error);
       if (response.headersSent) response.destroy();
       else sendText(response, 500, 'Internal Server Error');
     });
@@ -94,107 +96,107 @@ function redirectUnclean(url: string, response: ServerResponse): boolean {
   return clean !== path;
 }
 
-/** Routers repeat their requests while the gate is closed or the quorum lost. One line a second is enough. */
-const REFUSAL_LINE_EVERY_MS = 1000;
+/** Routers keep retrying while the gate is closed or the quorum is lost. One log line a second is enough. */
+const REFUSAL_LOG_INTERVAL_MS = 1000;
 
-/** Answers a request. `url` is the path and query as received. */
-type DataAnswer = (request: IncomingMessage, response: ServerResponse, url: string) => void;
+/** Handles a request. `url` is the path and query as received. */
+type DataHandler = (request: IncomingMessage, response: ServerResponse, url: string) => void;
 
-function dataAnswer(route: Route, options: AppOptions): DataAnswer {
+function dataHandler(route: Route, options: AppOptions): DataHandler {
   const count = options.answers.counterOf(route.path);
-  const large = new LargeAnswers();
-  let toldMs = Number.NEGATIVE_INFINITY;
-  const tell = (url: string, refusal: string): void => {
+  const large = new LargeResponses();
+  let loggedMs = Number.NEGATIVE_INFINITY;
+  const logError = (url: string, refusal: string): void => {
     const nowMs = performance.now();
-    if (nowMs - toldMs < REFUSAL_LINE_EVERY_MS) return;
+    if (nowMs - loggedMs < REFUSAL_LOG_INTERVAL_MS) return;
     options.onError(`Request Error: ${url}: ${refusal}`);
-    toldMs = nowMs;
+    loggedMs = nowMs;
   };
   return (request, response, url) => {
-    limitTime(response, options.writeTimeoutMs());
+    setWriteTimeout(response, options.writeTimeoutMs());
     logAccess(request, response, url, options);
-    const closed = route.isUngated === true ? null : closedFor(url, options);
+    const closed = route.isUngated === true ? null : gateClosedReasonFor(url, options);
     if (closed !== null) {
-      tell(url, closed);
+      logError(url, closed);
       endConnection(response);
       sendText(response, 503, 'Service Unavailable');
       count(503, url, request.headers['user-agent']);
       return;
     }
     const finish = (reply: Reply): void => {
-      if (reply.refusal !== undefined) tell(url, reply.refusal);
+      if (reply.refusal !== undefined) logError(url, reply.refusal);
       if (reply.status === 503) endConnection(response);
-      send(request, response, reply, tellerOf(url, options));
-      // `send` may have answered 304. If it answers later, only `reply` has the right status already.
+      send(request, response, reply, errorLogger(url, options));
+      // `send` may have responded 304. If it responds later, only `reply` has the right status by now.
       count(response.statusCode === 304 ? 304 : reply.status, url, request.headers['user-agent']);
     };
     const make = (): Reply | Promise<Reply> => {
       const reply = replyOf(route, url, options);
-      return reply instanceof Promise ? reply : limited(reply, large, request, response, url);
+      return reply instanceof Promise ? reply : limitLarge(reply, large, request, response, url);
     };
-    const reply = route.isUrgent === true ? make() : inTurn(response, make);
+    const reply = route.isUrgent === true ? make() : enqueue(response, make);
     if (reply instanceof Promise)
-      void reply.catch((error) => failed(error, tellerOf(url, options))).then(finish);
+      void reply.catch((error) => internalError(error, errorLogger(url, options))).then(finish);
     else finish(reply);
   };
 }
 
-/** Requests take turns with the polls: one may take milliseconds, and a client can send thousands. */
+/** Interleaves requests with polls: a request may take milliseconds, and a client can send thousands. */
 const requestSlicer = new Slicer();
-const MOST_WAITING_REQUESTS = 2000;
+const MAX_WAITING_REQUESTS = 2000;
 
-function inTurn(response: ServerResponse, make: () => Reply | Promise<Reply>): Reply | Promise<Reply> {
-  if (requestSlicer.size >= MOST_WAITING_REQUESTS) return busy('too many requests are waiting');
-  const reply = (): Reply | Promise<Reply> => (response.req.socket.destroyed ? GONE : make());
-  return requestSlicer.run(oneStep(reply)).then((made) => made);
+function enqueue(response: ServerResponse, make: () => Reply | Promise<Reply>): Reply | Promise<Reply> {
+  if (requestSlicer.size >= MAX_WAITING_REQUESTS) return busy('too many requests are waiting');
+  const reply = (): Reply | Promise<Reply> => (response.req.socket.destroyed ? CLIENT_GONE : make());
+  return requestSlicer.run(oneStep(reply)).then((result) => result);
 }
 
-/** Nobody gets it. */
-const GONE: Reply = { status: 408, contentType: 'text/plain; charset=utf-8', body: '' };
+/** A placeholder for a client that has disconnected. It is never sent. */
+const CLIENT_GONE: Reply = { status: 408, contentType: 'text/plain; charset=utf-8', body: '' };
 
-/** A reply whose body comes in pieces may have to share its body, or be refused. */
-function limited(
+/** Applies the limits for large responses to a streamed body: it may be shared, or refused with 503. */
+function limitLarge(
   reply: Reply,
-  large: LargeAnswers,
+  large: LargeResponses,
   { method, socket }: IncomingMessage,
   response: ServerResponse,
   key = '',
 ): Reply | Promise<Reply> {
   const { body } = reply;
   if (typeof body !== 'object' || !('pieces' in body) || method === 'HEAD') return reply;
-  if (socket.destroyed) return GONE;
+  if (socket.destroyed) return CLIENT_GONE;
   const ended = new AbortController();
   response.once('close', () => ended.abort());
   return large
     .answer({ key, client: socket.remoteAddress ?? '', ended: ended.signal }, body.pieces)
-    .then((made) => {
-      if (made !== null) return { ...reply, body: made };
+    .then((result) => {
+      if (result !== null) return { ...reply, body: result };
       return ended.signal.aborted
-        ? GONE
+        ? CLIENT_GONE
         : busy('too many large answers are being sent; try again, or request less');
     })
     .catch((error: Error) => {
-      // The same as when it fails later, while it is sent.
+      // Close the connection, just as for a failure during sending.
       response.destroy();
       throw error;
     });
 }
 
-function failed(error: unknown, tell: (error: unknown) => void): Reply {
-  tell(error);
+function internalError(error: unknown, logError: (error: unknown) => void): Reply {
+  logError(error);
   return { status: 500, contentType: 'text/plain; charset=utf-8', body: 'Internal Server Error' };
 }
 
 /**
- * Ends the connection after the answer. Routers keep theirs for as long as they can: behind a Service, they would stay
+ * Closes the connection after the response. Routers reuse connections, so behind a Service they would stay
  * with a monitor that has no data for them.
  */
 const endConnection = (response: ServerResponse): void => {
   response.setHeader('Connection', 'close');
 };
 
-/** Other monitors request only what this one polls itself, and need not wait for the rest: reference 6.4. */
-function closedFor(url: string, { closedBecause }: AppOptions): string | null {
+/** Other monitors (`?raw`, `?local`) need only the caches polled here, so their gate opens earlier. */
+function gateClosedReasonFor(url: string, { closedBecause }: AppOptions): string | null {
   const closed = closedBecause('all');
   if (closed === null) return null;
   const query = parseQuery(queryOf(url));
@@ -206,11 +208,11 @@ function replyOf(route: Route, url: string, options: AppOptions): Reply | Promis
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
     return route.answer({ query: parseQuery(queryOf(url)), argument });
   } catch (error) {
-    return failed(error, tellerOf(url, options));
+    return internalError(error, errorLogger(url, options));
   }
 }
 
-const tellerOf =
+const errorLogger =
   (url: string, { onError }: AppOptions) =>
   (error: unknown): void =>
     onError(`Request Error: ${url}: ${messageOf(error)}`);
@@ -251,6 +253,6 @@ function decoded(path: string): string {
 
 function sendPage(request: Request, response: Response, options: AppOptions): void {
   const page = options.pages().get(routedPath(request.url));
-  if (page !== undefined) send(request, response, page, tellerOf(request.originalUrl, options));
+  if (page !== undefined) send(request, response, page, errorLogger(request.originalUrl, options));
   else sendText(response, 404, '404 page not found\n');
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
-import { CachedResponse, prepared, preparedDocument } from './cached-response.ts';
+import { CachedResponse, documentBody, responseBody } from './cached-response.ts';
 
 /** A body whose source a test changes. */
 function bodyOf(settleMs = 200) {
@@ -75,9 +75,9 @@ describe('a prepared body', () => {
   ] as const) {
     it(`of ${size} size is compressed once, at the first request`, async () => {
       const raw = Buffer.from('x'.repeat(bytes));
-      const body = prepared(raw, '');
-      const first = body.packed();
-      assert.equal(body.packed(), first);
+      const body = responseBody(raw, '');
+      const first = body.gzipped();
+      assert.equal(body.gzipped(), first);
       assert.ok((await first).length < bytes);
       assert.deepEqual(gunzipSync(await first), raw);
     });
@@ -89,11 +89,11 @@ describe('the body of a document that is kept compressed', () => {
   const document = new GzippedDocument(bytes);
 
   it('is sent as it is to clients that accept gzip', () => {
-    assert.equal(preparedDocument(document, '').packed(), document.packed);
+    assert.equal(documentBody(document, '').gzipped(), document.packed);
   });
 
   it('is uncompressed once for all simultaneous requests without gzip', async () => {
-    const body = preparedDocument(document, '');
+    const body = documentBody(document, '');
     const [first, second] = await Promise.all([body.plain(), body.plain()]);
     assert.deepEqual(first, bytes);
     assert.equal(second, first);

@@ -3,45 +3,47 @@ import { gzip, gzipSync } from 'node:zlib';
 import type { Slicer } from '../../../common/slicer.ts';
 import type { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
 import type { Work } from '../../../common/work.ts';
-import { answerSlicer } from './pieces.ts';
+import { responseSlicer } from './pieces.ts';
 
 /** One version of a body, shared by all requests for it. */
-export interface Prepared {
-  /** Bytes, uncompressed; Infinity while the body is being built. */
+export interface ResponseBody {
+  /** The uncompressed size in bytes, or Infinity while the body is being built. */
   readonly size: number;
-  /** A weak tag, because the compressed and the plain form have the same content; empty: none. */
+  /** A weak ETag, because the gzipped and the plain body share it. Empty if there is none. */
   readonly etag: string;
   plain(): Buffer | Promise<Buffer>;
-  /** Compressed once, for the first request that needs it. */
-  packed(): Buffer | Promise<Buffer>;
+  /** Compresses on the first call, and reuses the result. */
+  gzipped(): Buffer | Promise<Buffer>;
 }
 
 export interface BodySource {
-  /** Changes with the important content. The next request then gets a new body. */
+  /** A revision of the important content. When it changes, the next request gets a new body. */
   readonly urgent: () => number;
-  /** Changes with anything else in the body, above all times. A new body is built after `settleMs`. */
+  /**
+   * A revision of everything else, mostly timestamps. When it changes, the body is rebuilt after `settleMs`.
+   */
   readonly revision: () => number;
   readonly build: () => string | Buffer | Work<Buffer>;
-  /** For a body that is built in steps; absent: that of all large answers. */
+  /** Runs a build that has steps. Default: `responseSlicer`. */
   readonly slicer?: Slicer;
-  /** ms that a body may lag behind `revision`. */
+  /** The time that a body may lag behind `revision`. */
   readonly settleMs: () => number;
-  /** Identifies this run of the process in entity tags. */
+  /** Identifies this run of the process in ETags. */
   readonly boot: string;
 }
 
-/** Even urgent changes are collected for this long, so that a mass failure rebuilds a large body rarely. */
+/** Even urgent changes are batched, so that a mass failure does not rebuild a large body for each cache. */
 const URGENT_SPACING_MS = 10;
 
-/** To compress more than this in the main thread would delay the polls. */
+/** Compressing more than this on the main thread would delay polls. */
 const SYNC_GZIP_BYTES = 32_768;
 
-const gzipAside = promisify(gzip);
+const gzipAsync = promisify(gzip);
 
 /** A body that is built at most once for each change, and only if it is requested. */
 export class CachedResponse {
   readonly #source: BodySource;
-  #prepared: Prepared | null = null;
+  #prepared: ResponseBody | null = null;
   #urgent = -1;
   #revision = -1;
   #builtMs = 0;
@@ -52,8 +54,8 @@ export class CachedResponse {
     this.#source = source;
   }
 
-  /** The current version; `nowMs` of any steady clock. */
-  current(nowMs: number): Prepared {
+  /** Returns the current version. `nowMs` comes from a monotonic clock. */
+  current(nowMs: number): ResponseBody {
     if (this.#prepared === null || this.#isStale(nowMs)) return this.#rebuild(nowMs);
     return this.#prepared;
   }
@@ -65,29 +67,29 @@ export class CachedResponse {
     return this.#source.revision() !== this.#revision && age >= this.#source.settleMs();
   }
 
-  #rebuild(nowMs: number): Prepared {
+  #rebuild(nowMs: number): ResponseBody {
     this.#urgent = this.#source.urgent();
     this.#revision = this.#source.revision();
     this.#builtMs = nowMs;
     const built = this.#source.build();
     const etag = `W/"${this.#source.boot}-${++this.#version}"`;
     if (typeof built === 'string' || Buffer.isBuffer(built)) {
-      this.#prepared = prepared(typeof built === 'string' ? Buffer.from(built) : built, etag);
+      this.#prepared = responseBody(typeof built === 'string' ? Buffer.from(built) : built, etag);
       return this.#prepared;
     }
     this.#isBuilding = true;
-    const building = (this.#source.slicer ?? answerSlicer).run(this.#build(built, etag));
+    const building = (this.#source.slicer ?? responseSlicer).run(this.#build(built, etag));
     // Requests that wait for the body report the error.
     building.catch(() => {});
     if (!this.#isBuilding && this.#prepared !== null) return this.#prepared;
-    const waiting = preparedLater(building, etag);
+    const waiting = pendingBody(building, etag);
     if (this.#isBuilding) this.#prepared = waiting;
     return waiting;
   }
 
-  *#build(work: Work<Buffer>, etag: string): Work<Prepared> {
+  *#build(work: Work<Buffer>, etag: string): Work<ResponseBody> {
     try {
-      this.#prepared = prepared(yield* work, etag);
+      this.#prepared = responseBody(yield* work, etag);
       return this.#prepared;
     } catch (error) {
       this.#prepared = null;
@@ -98,53 +100,53 @@ export class CachedResponse {
   }
 }
 
-/** A body that is still being built. */
-export const preparedLater = (building: Promise<Prepared>, etag: string): Prepared => ({
+/** Wraps a body that is still being built. */
+export const pendingBody = (building: Promise<ResponseBody>, etag: string): ResponseBody => ({
   size: Number.POSITIVE_INFINITY,
   etag,
   plain: () => building.then((body) => body.plain()),
-  packed: () => building.then((body) => body.packed()),
+  gzipped: () => building.then((body) => body.gzipped()),
 });
 
-/** A body for a single answer. */
-export function prepared(raw: Buffer, etag: string): Prepared {
-  let packed: Buffer | Promise<Buffer> | null = null;
+/** Wraps finished bytes. */
+export function responseBody(raw: Buffer, etag: string): ResponseBody {
+  let gzipped: Buffer | Promise<Buffer> | null = null;
   return {
     size: raw.length,
     etag,
     plain: () => raw,
-    packed() {
-      packed ??=
+    gzipped() {
+      gzipped ??=
         raw.length <= SYNC_GZIP_BYTES
           ? gzipSync(raw, { level: 1 })
-          : gzipAside(raw, { level: 1, chunkSize: 262_144 });
-      return packed;
+          : gzipAsync(raw, { level: 1, chunkSize: 262_144 });
+      return gzipped;
     },
   };
 }
 
-/** A document that is kept compressed. Clients without gzip share one uncompressed copy. */
-export function preparedDocument(document: GzippedDocument, etag: string): Prepared {
-  let unpacked: WeakRef<Buffer> | null = null;
-  let underWay: Promise<Buffer> | null = null;
-  const unpack = async (): Promise<Buffer> => {
+/** Wraps a document that is stored gzipped. Clients without gzip share one uncompressed copy. */
+export function documentBody(document: GzippedDocument, etag: string): ResponseBody {
+  let cached: WeakRef<Buffer> | null = null;
+  let pending: Promise<Buffer> | null = null;
+  const decompress = async (): Promise<Buffer> => {
     try {
       const bytes = await document.unpackAside();
-      unpacked = new WeakRef(bytes);
+      cached = new WeakRef(bytes);
       return bytes;
     } finally {
-      underWay = null;
+      pending = null;
     }
   };
   return {
     size: document.size,
     etag,
     plain() {
-      const known = unpacked?.deref();
+      const known = cached?.deref();
       if (known !== undefined) return known;
-      underWay ??= unpack();
-      return underWay;
+      pending ??= decompress();
+      return pending;
     },
-    packed: () => document.packed,
+    gzipped: () => document.packed,
   };
 }

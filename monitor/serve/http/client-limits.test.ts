@@ -5,28 +5,28 @@ import { describe, it, type TestContext } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
 import { ask, askRaw } from '../../testing/asking.ts';
 import { settings } from '../../testing/configs.ts';
-import { MOST_PIPELINED, UnreadBodies } from './client-limits.ts';
+import { MAX_PIPELINED, UnreadBodies } from './client-limits.ts';
 import { Listeners } from './listeners.ts';
 
 /** A server that answers only `/quick`. */
 async function served(t: TestContext) {
-  const told = { begun: 0, ended: 0 };
+  const counts = { started: 0, ended: 0 };
   const listeners = new Listeners((request, response) => {
-    told.begun++;
-    response.once('close', () => told.ended++);
+    counts.started++;
+    response.once('close', () => counts.ended++);
     if (request.url === '/quick') response.end('ok');
   });
   t.after(() => listeners.close(0));
   await listeners.apply(settings({ httpListener: '127.0.0.1:0' }));
-  return { told, port: listeners.ports[0] ?? 0 };
+  return { counts, port: listeners.ports[0] ?? 0 };
 }
 
 describe('a client', () => {
   it('is disconnected if it sends too many requests ahead, and all its responses end', async (t) => {
-    const { told, port } = await served(t);
+    const { counts, port } = await served(t);
     await askRaw(port, 'GET / HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(1000), 3_600_000);
-    await until('its responses have ended', () => told.ended === told.begun);
-    assert.equal(told.begun, MOST_PIPELINED + 1);
+    await until('its responses have ended', () => counts.ended === counts.started);
+    assert.equal(counts.started, MAX_PIPELINED + 1);
   });
 
   it('is disconnected if 32 others are sending long heads already', async (t) => {

@@ -2,18 +2,18 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { countConnection } from '../../../common/next-turn.ts';
 
-/** A request head may have a megabyte, but only this many connections may be sending a long one at a time. */
-const MOST_LONG_HEADS = 32;
+/** Request headers may be a megabyte long, but only this many connections may send long ones at a time. */
+const MAX_LONG_HEADS = 32;
 const LONG_HEAD_BYTES = 32_768;
-const LOOK_EVERY_MS = 200;
+const CHECK_INTERVAL_MS = 200;
 
-/** Requests that one connection may send before it has their answers. */
-export const MOST_PIPELINED = 100;
+/** The maximum number of pipelined requests on one connection. */
+export const MAX_PIPELINED = 100;
 
 interface Connection {
-  /** Bytes that were read when its last request began. */
+  /** The bytes read from the socket when its last request began. */
   readBytes: number;
-  /** For each request that has no complete answer yet: what to call if the connection ends first. */
+  /** One callback per queued response, to call if the connection closes first. */
   readonly open: Set<() => void>;
 }
 
@@ -22,7 +22,7 @@ const connections = new WeakMap<Socket, Connection>();
 /**
  * Disconnects clients that would fill the memory with unfinished requests.
  *
- * @param event the one with which the server gets the socket that carries HTTP
+ * @param event the server event that delivers the socket that carries HTTP
  */
 export function limitClients(server: Server, event: 'connection' | 'secureConnection'): void {
   const sockets = new Map<Socket, Connection>();
@@ -39,34 +39,34 @@ export function limitClients(server: Server, event: 'connection' | 'secureConnec
   const timer = setInterval(() => {
     let long = 0;
     for (const [socket, { readBytes }] of sockets)
-      if (socket.bytesRead - readBytes > LONG_HEAD_BYTES && ++long > MOST_LONG_HEADS) socket.destroy();
-  }, LOOK_EVERY_MS).unref();
+      if (socket.bytesRead - readBytes > LONG_HEAD_BYTES && ++long > MAX_LONG_HEADS) socket.destroy();
+  }, CHECK_INTERVAL_MS).unref();
   server.once('close', () => clearInterval(timer));
 }
 
-/** Counts a request of a connection. @returns false if it has sent too many; then it is closed */
+/** Counts a request. Closes the connection and returns false if it has pipelined too many. */
 export function admit({ socket }: IncomingMessage, response: ServerResponse): boolean {
   const connection = connections.get(socket);
   if (connection === undefined) return true;
   connection.readBytes = socket.bytesRead;
   if (response.socket !== null) return true;
-  if (connection.open.size >= MOST_PIPELINED) socket.destroy();
+  if (connection.open.size >= MAX_PIPELINED) socket.destroy();
   if (socket.destroyed) return false;
-  // Node.js never closes a response that waits behind another one when their connection ends.
+  // Node.js never closes a queued response when its connection closes.
   const end = (): void => void response.emit('close');
   connection.open.add(end);
   response.once('socket', () => connection.open.delete(end));
   return true;
 }
 
-/** The kernel takes a smaller body at once. */
+/** A body up to this size fits into the kernel's send buffer. */
 const UNCOUNTED_BYTES = 65_536;
 
 const LIMIT_BYTES = 128 * 2 ** 20;
 
 /**
- * Limits the memory of bodies that clients have not read yet. Clients share a body, but each client that
- * does not read keeps its version of it. Over the limit, those with the oldest versions are disconnected.
+ * Limits the memory of bodies that clients have not read yet. Each stalled client pins its version of a
+ * shared body. Above the limit, the clients with the oldest versions are disconnected.
  */
 export class UnreadBodies {
   readonly #limitBytes: number;
@@ -77,7 +77,7 @@ export class UnreadBodies {
     this.#limitBytes = limitBytes;
   }
 
-  /** @returns what to call when the response has ended; null: the body does not count */
+  /** Returns a function to call when the response has ended, or null if the body is too small to count. */
   hold(body: Buffer, response: Pick<ServerResponse, 'destroy'>): (() => void) | null {
     if (body.length <= UNCOUNTED_BYTES) return null;
     const readers = this.#readers.get(body) ?? new Set();

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { LargeAnswers, MOST_SHARED_BYTES, STREAMS } from './large-responses.ts';
+import { LargeResponses, MAX_SHARED_BYTES, STREAMS } from './large-responses.ts';
 
 function* endless(): Generator<string> {
-  for (;;) yield 'x'.repeat(MOST_SHARED_BYTES + 1);
+  for (;;) yield 'x'.repeat(MAX_SHARED_BYTES + 1);
 }
 
 describe('large answers', () => {
@@ -11,7 +11,7 @@ describe('large answers', () => {
 
   it('of moderate size are made once for equal requests, and share their buffer', async (t) => {
     t.mock.method(performance, 'now', () => 0);
-    const answers = new LargeAnswers();
+    const answers = new LargeResponses();
     const made: string[] = [];
     function* pieces(key: string): Generator<string> {
       made.push(key);
@@ -25,7 +25,7 @@ describe('large answers', () => {
   });
 
   it('are limited for each client and for all, until one ends', async () => {
-    const answers = new LargeAnswers();
+    const answers = new LargeResponses();
     const first = new AbortController();
     const accepted = async (client: string, requests: number, signal = ended) => {
       let count = 0;
@@ -34,8 +34,8 @@ describe('large answers', () => {
       return count;
     };
     assert.equal(await accepted('one', 1, first.signal), 1);
-    assert.equal(await accepted('one', 20), STREAMS.ofClient - 1);
-    assert.equal(await accepted('two', 20, new AbortController().signal), STREAMS.all - STREAMS.ofClient);
+    assert.equal(await accepted('one', 20), STREAMS.perClient - 1);
+    assert.equal(await accepted('two', 20, new AbortController().signal), STREAMS.all - STREAMS.perClient);
     assert.equal(await accepted('three', 1), 0);
     first.abort();
     assert.equal(await accepted('three', 2), 1);

@@ -1,57 +1,57 @@
 import { concatenated } from '../../../common/work.ts';
-import { type Prepared, prepared } from './cached-response.ts';
-import { answerSlicer, inTurns, type Pieces } from './pieces.ts';
+import { type ResponseBody, responseBody } from './cached-response.ts';
+import { type Pieces, responseSlicer, withPauses } from './pieces.ts';
 
-/** An answer up to this size is made once for all equal requests, if that takes no longer than `GATHER_MS`. */
-export const MOST_SHARED_BYTES = 4 * 2 ** 20;
-const GATHER_MS = 1000;
+/** Identical requests share a response up to this size, if it is built within `MAX_BUFFERING_MS`. */
+export const MAX_SHARED_BYTES = 4 * 2 ** 20;
+const MAX_BUFFERING_MS = 1000;
 
-/** Answers whose beginning is being made. That is quick, and does not depend on the client. */
-const GATHERING = { all: 32, ofClient: 24 };
+/** Limits for responses that are being buffered. That is quick, and does not depend on the client. */
+const BUFFERING = { all: 32, perClient: 24 };
 
-/** Answers that are too long to share, and are made while their clients read them. */
-export const STREAMS = { all: 16, ofClient: 8 };
+/** Limits for responses that are too large to share, and are built while their clients read them. */
+export const STREAMS = { all: 16, perClient: 8 };
 
-/** A request for a large answer. */
+/** A request for a large response. */
 export interface LargeRequest {
-  /** Equal for requests that may get the same answer. */
+  /** Requests with the same key may share a response. */
   readonly key: string;
   /** The address of the client. */
   readonly client: string;
-  /** Is aborted when the response has ended or the client has gone. */
+  /** Aborted when the response has ended or the client has disconnected. */
   readonly ended: AbortSignal;
 }
 
-/** Limits how many large answers of one route are made at a time, and shares those of moderate size. */
-export class LargeAnswers {
-  readonly #gathering = new Places(GATHERING);
-  readonly #streams = new Places(STREAMS);
-  /** By key; null: the answer turned out too long to share. */
-  readonly #shared = new Map<string, Promise<Prepared | null>>();
+/** Limits concurrent large responses of one route. Identical requests share a response of moderate size. */
+export class LargeResponses {
+  readonly #buffering = new Slots(BUFFERING);
+  readonly #streams = new Slots(STREAMS);
+  /** Responses being buffered, by request key. One that turns out too large to share resolves to null. */
+  readonly #shared = new Map<string, Promise<ResponseBody | null>>();
 
-  /** @returns the body; null: too many are being made */
+  /** Returns the body, or null if too many are in progress. */
   async answer(
     request: LargeRequest,
     pieces: Pieces,
-  ): Promise<Prepared | { readonly pieces: Pieces } | null> {
+  ): Promise<ResponseBody | { readonly pieces: Pieces } | null> {
     const { key } = request;
     const shared = this.#shared.get(key);
     if (shared !== undefined) return (await shared) ?? this.#stream(request, pieces);
     if (this.#streams.has(key)) return this.#stream(request, pieces);
-    if (!this.#gathering.take(request)) return null;
-    const rest = inTurns(pieces);
-    const begun: Buffer[] = [];
-    const gathering = gather(rest, begun);
-    this.#shared.set(key, gathering);
+    if (!this.#buffering.acquire(request)) return null;
+    const rest = withPauses(pieces);
+    const buffered: Buffer[] = [];
+    const buffering = bufferWhole(rest, buffered);
+    this.#shared.set(key, buffering);
     try {
-      const whole = await gathering;
+      const whole = await buffering;
       if (whole !== null) return whole;
     } finally {
       this.#shared.delete(key);
-      this.#gathering.release(request);
+      this.#buffering.release(request);
     }
-    const stream = this.#stream(request, continued(begun, rest));
-    // This also ends requests to other monitors.
+    const stream = this.#stream(request, continued(buffered, rest));
+    // This also aborts requests to other monitors.
     const close = (): void => void rest.return(undefined).catch(() => {});
     if (stream === null) close();
     else request.ended.addEventListener('abort', close);
@@ -59,54 +59,57 @@ export class LargeAnswers {
   }
 
   #stream(request: LargeRequest, pieces: Pieces): { readonly pieces: Pieces } | null {
-    if (request.ended.aborted || !this.#streams.take(request)) return null;
+    if (request.ended.aborted || !this.#streams.acquire(request)) return null;
     request.ended.addEventListener('abort', () => this.#streams.release(request));
     return { pieces };
   }
 }
 
-/** @returns the whole answer; null: it is too long or too slow, and its beginning is in `begun` */
-async function gather(pieces: AsyncIterator<string | Buffer>, begun: Buffer[]): Promise<Prepared | null> {
-  const endMs = performance.now() + GATHER_MS;
-  for (let bytes = 0; bytes <= MOST_SHARED_BYTES && performance.now() < endMs; ) {
+/** Returns the whole body, or null if it is too large or too slow. Its start is then in `buffered`. */
+async function bufferWhole(
+  pieces: AsyncIterator<string | Buffer>,
+  buffered: Buffer[],
+): Promise<ResponseBody | null> {
+  const endMs = performance.now() + MAX_BUFFERING_MS;
+  for (let bytes = 0; bytes <= MAX_SHARED_BYTES && performance.now() < endMs; ) {
     const next = await pieces.next();
-    if (next.done === true) return prepared(await answerSlicer.run(concatenated(begun)), '');
+    if (next.done === true) return responseBody(await responseSlicer.run(concatenated(buffered)), '');
     const piece = Buffer.from(next.value);
-    if (piece.length > 0) begun.push(piece);
+    if (piece.length > 0) buffered.push(piece);
     bytes += piece.length;
   }
   return null;
 }
 
 async function* continued(
-  begun: Buffer[],
+  buffered: Buffer[],
   rest: AsyncIterable<string | Buffer>,
 ): AsyncGenerator<string | Buffer> {
-  for (let piece = begun.shift(); piece !== undefined; piece = begun.shift()) yield piece;
+  for (let piece = buffered.shift(); piece !== undefined; piece = buffered.shift()) yield piece;
   yield* rest;
 }
 
-/** A limited number of places, of which one client cannot take all. */
-class Places {
+/** A limited number of slots. A single client cannot take them all. */
+class Slots {
   readonly #limits: typeof STREAMS;
-  readonly #taken = new Set<LargeRequest>();
+  readonly #holders = new Set<LargeRequest>();
 
   constructor(limits: typeof STREAMS) {
     this.#limits = limits;
   }
 
-  take(request: LargeRequest): boolean {
-    const own = [...this.#taken].filter(({ client }) => client === request.client).length;
-    const isFree = this.#taken.size < this.#limits.all && own < this.#limits.ofClient;
-    if (isFree) this.#taken.add(request);
+  acquire(request: LargeRequest): boolean {
+    const own = [...this.#holders].filter(({ client }) => client === request.client).length;
+    const isFree = this.#holders.size < this.#limits.all && own < this.#limits.perClient;
+    if (isFree) this.#holders.add(request);
     return isFree;
   }
 
   release(request: LargeRequest): void {
-    this.#taken.delete(request);
+    this.#holders.delete(request);
   }
 
   has(key: string): boolean {
-    return [...this.#taken].some((request) => request.key === key);
+    return [...this.#holders].some((request) => request.key === key);
   }
 }

@@ -28,14 +28,14 @@ function portsOf(listeners: Listeners): { plain: number; secure: number } {
 const ANY = '127.0.0.1:0';
 
 /** A client stays connected for this long, so that only the server can have ended a connection. */
-const PATIENCE_MS = 3_600_000;
+const CLIENT_TIMEOUT_MS = 3_600_000;
 
-/** Listeners with a client in the middle of an answer that never ends. */
+/** Starts listeners with a client in the middle of an endless response. */
 async function clungTo(t: TestContext) {
   const begun = Promise.withResolvers<void>();
   const listeners = listenersOf(t, (_request, response) => response.write('forever', () => begun.resolve()));
   await listeners.apply(settings({ httpListener: ANY }));
-  const clinging = askRaw(portsOf(listeners).plain, 'GET / HTTP/1.1\r\nHost: a\r\n\r\n', PATIENCE_MS);
+  const clinging = askRaw(portsOf(listeners).plain, 'GET / HTTP/1.1\r\nHost: a\r\n\r\n', CLIENT_TIMEOUT_MS);
   await begun.promise;
   return { listeners, clinging };
 }
@@ -114,8 +114,8 @@ describe('listening', { concurrency: true }, () => {
     const { certFile, keyFile } = made;
     await listeners.apply(settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile }));
     const { secure } = portsOf(listeners);
-    const silent = askRaw(secure, '', PATIENCE_MS);
-    // A later client has its answer, so the silent one was accepted.
+    const silent = askRaw(secure, '', CLIENT_TIMEOUT_MS);
+    // A later client got its response, so the silent one was accepted.
     assert.equal((await ask({ port: secure, secure: true })).text, 'hello');
     await listeners.apply(settings({ httpListener: ANY }));
     await silent;
@@ -124,7 +124,7 @@ describe('listening', { concurrency: true }, () => {
   it('disconnects a client that never finishes its request', async (t) => {
     const listeners = listenersOf(t);
     await listeners.apply(settings({ httpListener: ANY }, { serveReadTimeoutMs: 200 }));
-    await askRaw(portsOf(listeners).plain, 'GET / HTTP/1.1\r\nHost:', PATIENCE_MS);
+    await askRaw(portsOf(listeners).plain, 'GET / HTTP/1.1\r\nHost:', CLIENT_TIMEOUT_MS);
   });
 });
 

@@ -12,26 +12,26 @@ import { admit, limitClients } from './client-limits.ts';
 import { NO_SNIFFING } from './reply.ts';
 import { targetOf } from './url.ts';
 
-/** How long the running answers of a replaced listener may still take. */
+/** The time that a replaced listener gets to finish its responses. */
 const RETIRE_GRACE_MS = 1000;
 
 const limits = {
-  /** How often a server checks for requests that take too long, in ms. They may end this much too late. */
+  /** The interval of the check for slow requests, in ms. A request may time out this much too late. */
   connectionsCheckingInterval: 1000,
-  /** The limit of Go, because queries may name thousands of caches. The default of Node.js is 16 KiB. */
+  /** Go's limit, because a query may name thousands of caches. Node.js defaults to 16 KiB. */
   maxHeaderSize: 2 ** 20,
 };
 
 interface Listener<S extends Server | SecureServer> {
   readonly address: string;
   readonly server: S;
-  /** Open connections, including those in a TLS handshake: HTTP does not know these, but waits for them. */
+  /** Open connections, including those in a TLS handshake: `close` waits for these, but cannot end them. */
   readonly sockets: ReadonlySet<Socket>;
 }
 
 /**
- * The ports of the monitor: reference 1.3 and 1.5. New listeners open before old ones close. So a SIGHUP that
- * fails changes nothing (D7), and one that removes HTTPS works (D62).
+ * The HTTP and HTTPS listeners. New ones open before old ones close, so a failed SIGHUP changes nothing. A
+ * SIGHUP can also remove HTTPS.
  */
 export class Listeners {
   readonly #handler: RequestListener;
@@ -46,7 +46,7 @@ export class Listeners {
     this.#plainHandler = handler;
   }
 
-  /** Listens as the settings say. Throws, and changes nothing, if an address or certificate is unusable. */
+  /** Applies the settings. Throws, and changes nothing, if an address or certificate is unusable. */
   async apply(settings: Settings): Promise<void> {
     const { ops } = settings;
     const before = { plain: this.#plain, secure: this.#secure };
@@ -62,7 +62,7 @@ export class Listeners {
     this.#secure = secure;
     this.#certificate = certificate;
     this.#plainHandler = secure === null ? this.#handler : redirectTo(portOf(secure));
-    for (const { server } of this.#open()) limitReading(server, settings.monitor.serveReadTimeoutMs);
+    for (const { server } of this.#open()) setReadTimeouts(server, settings.monitor.serveReadTimeoutMs);
     const kept = this.#open();
     const old = [before.plain, before.secure].filter((listener) => listener !== null);
     await closeWithin(
@@ -72,23 +72,23 @@ export class Listeners {
   }
 
   /**
-   * Uses the certificate that is in the files now: a renewal sends no signal. Open connections stay open.
+   * Reloads the certificate from its files, because a renewal sends no signal. Open connections stay open.
    *
-   * @returns whether it has changed
-   * @throws Error if it cannot be used; then the old one stays in use
+   * @returns true if it has changed
+   * @throws Error if it is unusable; the old one stays in use
    */
   async renewCertificate(): Promise<boolean> {
-    const shown = this.#certificate;
-    if (shown === null) return false;
-    const certificate = await readCertificate(shown.certFile, shown.keyFile);
+    const current = this.#certificate;
+    if (current === null) return false;
+    const certificate = await readCertificate(current.certFile, current.keyFile);
     // A SIGHUP may have replaced it in the meantime.
-    if (this.#certificate !== shown || isSameCertificate(certificate, shown)) return false;
+    if (this.#certificate !== current || isSameCertificate(certificate, current)) return false;
     this.#secure?.server.setSecureContext(certificate);
     this.#certificate = certificate;
     return true;
   }
 
-  /** Accepts no more connections, and waits for the running answers. Ends them after `graceMs`. */
+  /** Stops accepting connections, and waits up to `graceMs` for responses in progress. */
   async close(graceMs: number): Promise<void> {
     const open = this.#open();
     this.#plain = null;
@@ -96,7 +96,7 @@ export class Listeners {
     await closeWithin(open, graceMs);
   }
 
-  /** Ports that are listened on, HTTP first. */
+  /** The open ports, HTTP first. */
   get ports(): readonly number[] {
     return this.#open().map(portOf);
   }
@@ -182,7 +182,7 @@ const portOf = ({ server }: Listener<Server | SecureServer>): number => {
   return typeof address === 'object' && address !== null ? address.port : 0;
 };
 
-/** Accepts no more connections, and waits until the open ones have ended. Ends them after `graceMs`. */
+/** Stops accepting connections, and waits for the open ones. Closes them after `graceMs`. */
 async function closeWithin(
   listeners: readonly Listener<Server | SecureServer>[],
   graceMs: number,
@@ -199,7 +199,7 @@ async function closeWithin(
   clearTimeout(cutOff);
 }
 
-function limitReading(server: Server | SecureServer, limitMs: number): void {
+function setReadTimeouts(server: Server | SecureServer, limitMs: number): void {
   server.requestTimeout = limitMs;
   server.headersTimeout = limitMs;
   // Go keeps an idle connection for as long as it would wait for a request.
@@ -208,42 +208,42 @@ function limitReading(server: Server | SecureServer, limitMs: number): void {
 
 const CERTIFICATE_CHECK_INTERVAL_MS = 10_000;
 
-/** Checks regularly whether the certificate for HTTPS has been renewed, and then uses the new one. */
+/** Checks regularly for a renewed HTTPS certificate, and switches to it. */
 export class CertificateWatch {
   readonly #listeners: Pick<Listeners, 'renewCertificate'>;
   readonly #log: Log;
-  readonly #notices = new LogThrottle();
+  readonly #logThrottle = new LogThrottle();
   readonly #timer: NodeJS.Timeout;
 
   constructor(
     listeners: Pick<Listeners, 'renewCertificate'>,
     log: Log,
-    lookEveryMs = CERTIFICATE_CHECK_INTERVAL_MS,
+    intervalMs = CERTIFICATE_CHECK_INTERVAL_MS,
   ) {
     this.#listeners = listeners;
     this.#log = log;
-    this.#timer = setInterval(() => void this.#look(), lookEveryMs);
+    this.#timer = setInterval(() => void this.#check(), intervalMs);
   }
 
   stop(): void {
     clearInterval(this.#timer);
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     try {
       if (await this.#listeners.renewCertificate()) this.#log.info('HTTPS uses the renewed certificate');
-      this.#notices.reset('certificate');
+      this.#logThrottle.reset('certificate');
     } catch (error) {
       const reason = messageOf(error);
-      if (this.#notices.shouldLog('certificate', reason, performance.now()))
+      if (this.#logThrottle.shouldLog('certificate', reason, performance.now()))
         this.#log.error(`the renewed certificate cannot be used, the old one stays in use: ${reason}`);
     }
   }
 }
 
 /**
- * Redirects every HTTP request to the HTTPS listener, if there is one: reference 1.5. The redirect keeps the
- * host that the client used, even if `httpsListener` has a host (D62).
+ * Redirects every HTTP request to HTTPS. Keeps the host that the client used, even if `httpsListener` has
+ * one.
  */
 export function redirectTo(httpsPort: number): RequestListener {
   return (request, response) => {

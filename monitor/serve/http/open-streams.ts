@@ -2,41 +2,41 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { NO_SNIFFING, sendText } from './reply.ts';
 
 /** A listener that has more unread data than this is disconnected. */
-const MOST_WAITING_BYTES = 4 * 1_048_576;
+const MAX_WAITING_BYTES = 4 * 1_048_576;
 
 /** Proxies close idle connections, often after a minute. */
 const HEARTBEAT_MS = 15_000;
 
 interface Listener {
   readonly response: ServerResponse;
-  /** Whether it had unread data at the last heartbeat. */
+  /** True if it had unread data at the last heartbeat. */
   isBehind: boolean;
 }
 
 /** Open streams of server-sent events, which all get the same events. */
 export class OpenStreams {
   readonly #limit: number;
-  readonly #instead: string;
+  readonly #fallbackRoute: string;
   readonly #listeners = new Set<Listener>();
   #heartbeat: NodeJS.Timeout | null = null;
 
   /**
-   * @param limit most streams; further requests get 503
-   * @param instead the route that the 503 answer recommends
+   * @param limit the maximum number of streams; further requests get 503
+   * @param fallbackRoute the route that the 503 response recommends
    */
-  constructor(limit: number, instead: string) {
+  constructor(limit: number, fallbackRoute: string) {
     this.#limit = limit;
-    this.#instead = instead;
+    this.#fallbackRoute = fallbackRoute;
   }
 
   get size(): number {
     return this.#listeners.size;
   }
 
-  /** Answers a request for the stream. @returns whether it is open now; then the caller may write */
+  /** Starts a stream. Returns true if it is open, so that the caller may write to it. */
   begin(request: IncomingMessage, response: ServerResponse): boolean {
     if (this.size >= this.#limit) {
-      sendText(response, 503, `${this.#limit} listeners already; read ${this.#instead} instead\n`, {
+      sendText(response, 503, `${this.#limit} listeners already; read ${this.#fallbackRoute} instead\n`, {
         'Retry-After': '30',
       });
       return false;
@@ -46,7 +46,7 @@ export class OpenStreams {
       'Cache-Control': 'no-store',
       'Permissions-Policy': 'interest-cohort=()',
       ...NO_SNIFFING,
-      // Tells nginx not to buffer the events.
+      // Stops nginx from buffering the events.
       'X-Accel-Buffering': 'no',
     });
     if (request.method === 'HEAD') {
@@ -60,7 +60,7 @@ export class OpenStreams {
   /** Sends the text to all listeners. */
   write(text: string): void {
     for (const { response } of this.#listeners) {
-      if (response.writableLength > MOST_WAITING_BYTES) response.destroy();
+      if (response.writableLength > MAX_WAITING_BYTES) response.destroy();
       else response.write(text);
     }
   }

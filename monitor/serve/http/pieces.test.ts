@@ -5,31 +5,31 @@ import { gunzipSync } from 'node:zlib';
 import { sleep, until } from '../../../common/testing/waiting.ts';
 import { ask, type Question } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { inTurns, type Pieces } from './pieces.ts';
-import { json, limitTime, send, sentBytes } from './reply.ts';
+import { type Pieces, withPauses } from './pieces.ts';
+import { json, send, sentBytes, setWriteTimeout } from './reply.ts';
 
 const PIECE = 'x'.repeat(1 << 16);
 
 /** Serves pieces, and records what happens to them. */
 async function serve(t: TestContext, pieces: () => Generator<string>) {
-  const told = { made: 0, ended: false, sent: 0 };
+  const progress = { made: 0, ended: false, sent: 0 };
   function* counted(): Generator<string> {
     try {
       for (const piece of pieces()) {
-        told.made++;
+        progress.made++;
         yield piece;
       }
     } finally {
-      told.ended = true;
+      progress.ended = true;
     }
   }
   const { port } = await httpServer(t, (request, response) => {
     response.once('close', () => {
-      told.sent = sentBytes(response);
+      progress.sent = sentBytes(response);
     });
     send(request, response, json({ pieces: counted() }), () => {});
   });
-  return { told, port, get: (question: Omit<Question, 'port'> = {}) => ask({ port, ...question }) };
+  return { progress, port, get: (question: Omit<Question, 'port'> = {}) => ask({ port, ...question }) };
 }
 
 function* times(count: number, piece: string): Generator<string> {
@@ -38,44 +38,44 @@ function* times(count: number, piece: string): Generator<string> {
 
 describe('a body in pieces', () => {
   it('arrives whole, and is counted for the access log', async (t) => {
-    const { get, told } = await serve(t, () => times(50, PIECE));
+    const { get, progress } = await serve(t, () => times(50, PIECE));
     const { status, headers, body } = await get();
     assert.deepEqual([status, headers['content-length'], headers['etag']], [200, undefined, undefined]);
     assert.equal(body.length, 50 * PIECE.length);
-    await until('the bytes to be counted', () => told.sent === body.length);
+    await until('the bytes to be counted', () => progress.sent === body.length);
   });
 
   it('is compressed if the client accepts that', async (t) => {
-    const { get, told } = await serve(t, () => times(50, PIECE));
+    const { get, progress } = await serve(t, () => times(50, PIECE));
     const { headers, body } = await get({ headers: { 'Accept-Encoding': 'gzip' } });
     assert.equal(headers['content-encoding'], 'gzip');
     assert.equal(gunzipSync(body).length, 50 * PIECE.length);
-    await until('the bytes to be counted', () => told.sent === body.length);
+    await until('the bytes to be counted', () => progress.sent === body.length);
   });
 
   it('is not made for HEAD', async (t) => {
-    const { get, told } = await serve(t, () => times(50, PIECE));
+    const { get, progress } = await serve(t, () => times(50, PIECE));
     assert.equal((await get({ method: 'HEAD' })).status, 200);
-    assert.equal(told.made, 0);
+    assert.equal(progress.made, 0);
   });
 
   it('is made as fast as the client reads, and no further when the client has gone', async (t) => {
-    const { port, told } = await serve(t, () => times(10_000, PIECE));
+    const { port, progress } = await serve(t, () => times(10_000, PIECE));
     const socket = connect(port, '127.0.0.1');
     socket.pause();
     socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
-    await until('the first piece', () => told.made > 0);
+    await until('the first piece', () => progress.made > 0);
     let before = -1;
     await until('the making to stand still', async () => {
       await sleep(100);
-      const stands = told.made === before;
-      before = told.made;
+      const stands = progress.made === before;
+      before = progress.made;
       return stands;
     });
-    assert.ok(told.made < 1000, `${told.made} pieces were made for a client that reads nothing`);
+    assert.ok(progress.made < 1000, `${progress.made} pieces were made for a client that reads nothing`);
     socket.destroy();
-    await until('the end of the making', () => told.ended);
-    assert.ok(told.made < 1000);
+    await until('the end of the making', () => progress.ended);
+    assert.ok(progress.made < 1000);
   });
 
   it('is aborted, not ended, if a piece cannot be made', async (t) => {
@@ -104,7 +104,7 @@ it('the process does its other work while pieces are made', async () => {
   }
   let text = '';
   const pieces: Pieces = slow();
-  for await (const piece of inTurns(pieces)) text += piece;
+  for await (const piece of withPauses(pieces)) text += piece;
   busy = false;
   assert.equal(text.length, 20);
   assert.ok(turns >= 8, `${turns} turns in 60 ms`);
@@ -115,7 +115,7 @@ it('the time limit of a streamed answer starts again with each piece', async (t)
   const refresh = t.mock.method(timer, 'refresh');
   const { port } = await httpServer(t, (request, response) => {
     t.mock.method(globalThis, 'setTimeout', () => timer, { times: 1 });
-    limitTime(response, 10_000);
+    setWriteTimeout(response, 10_000);
     send(request, response, json({ pieces: times(50, PIECE) }), () => {});
   });
   assert.equal((await ask({ port })).body.length, 50 * PIECE.length);

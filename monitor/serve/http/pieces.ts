@@ -9,8 +9,8 @@ import { concatenated, oneStep, STEP_ITEMS, type Work } from '../../../common/wo
 const PIECE_CHARACTERS = 1 << 16;
 
 /**
- * Collects many short texts into one long text, which is taken piece by piece. A complete answer about a
- * large CDN is longer than a string may be, and takes seconds to make.
+ * Buffers short texts and hands them out in pieces. A whole response about a large CDN would exceed the
+ * maximum string length, and takes seconds to build.
  */
 export class TextPieces {
   #text = '';
@@ -19,41 +19,41 @@ export class TextPieces {
     this.#text += text;
   }
 
-  /** Whether there is enough text to take a piece. */
+  /** True if there is enough text for a piece. */
   get isFull(): boolean {
     return this.#text.length >= PIECE_CHARACTERS;
   }
 
-  take(): string {
+  flush(): string {
     const text = this.#text;
     this.#text = '';
     return text;
   }
 }
 
-/** The same text in larger pieces, which are worth sending. */
-export function* gathered(parts: Iterable<string>): Generator<string> {
+/** Joins small parts into pieces that are worth sending. */
+export function* coalesced(parts: Iterable<string>): Generator<string> {
   const text = new TextPieces();
   for (const part of parts) {
     text.add(part);
-    if (text.isFull) yield text.take();
+    if (text.isFull) yield text.flush();
   }
-  yield text.take();
+  yield text.flush();
 }
 
-/** The bytes of a text that is made in parts, with a step for each. */
+/** Encodes the parts into one buffer, with a step for each part. */
 export function* bytesOf(parts: Iterable<string>): Work<Buffer> {
   const text = new TextPieces();
   const pieces: Buffer[] = [];
   for (const part of parts) {
     text.add(part);
-    if (text.isFull) pieces.push(Buffer.from(text.take()));
+    if (text.isFull) pieces.push(Buffer.from(text.flush()));
     yield;
   }
-  return yield* concatenated([...pieces, Buffer.from(text.take())]);
+  return yield* concatenated([...pieces, Buffer.from(text.flush())]);
 }
 
-/** A JSON object, with a part for each member. */
+/** Writes a JSON object, one part per member. */
 export function* objectParts<Item>(
   items: Iterable<Item>,
   memberOf: (item: Item) => readonly [name: string, value: unknown],
@@ -67,7 +67,7 @@ export function* objectParts<Item>(
   yield before === '{' ? '{}' : '}';
 }
 
-/** A JSON array, with a part for each element. */
+/** Writes a JSON array, one part per element. */
 export function* arrayParts<Item>(
   items: Iterable<Item>,
   elementOf: (item: Item) => unknown,
@@ -80,7 +80,7 @@ export function* arrayParts<Item>(
   yield before === '[' ? '[]' : ']';
 }
 
-/** The same with a part for many elements, which is much quicker if they are small. */
+/** Like `arrayParts`, with many elements per part. This is much faster for small elements. */
 export function* batchedArrayParts<Item>(
   items: readonly Item[],
   elementOf: (item: Item, index: number) => unknown,
@@ -102,36 +102,36 @@ export class Members {
     this.#text = text;
   }
 
-  /** @param value JSON */
+  /** Adds a member. `value` is JSON text. */
   add(name: string, value: string): void {
     this.#text.add(`${this.#separator}${JSON.stringify(name)}:${value}`);
     this.#separator = ',';
   }
 }
 
-/** A text in pieces. Each piece is made when it is read. */
+/** A text that is built lazily, piece by piece. */
 export type Pieces = Iterable<string> | AsyncIterable<string | Buffer>;
 
-/** Makes all large answers except CrStates. */
-export const answerSlicer = new Slicer();
+/** Builds all large responses except CrStates. */
+export const responseSlicer = new Slicer();
 
-/** How long a request may work on a body before the rest is left to `answerSlicer`. */
-export const TURN_MS = 5;
+/** The time that a request may spend on a body before `responseSlicer` takes over. */
+export const MAX_INLINE_MS = 5;
 
 /**
- * Sends a body while it is made, as fast as the client reads it. Rejects if the body could not be sent
- * completely: the client has disconnected, or a piece could not be made.
+ * Streams a body while building it, no faster than the client reads. Rejects if the client disconnects or a
+ * piece cannot be built.
  *
- * @param onSent gets the size of each part that was sent, and 0 for each piece that was made
+ * @param onSent gets the size of each chunk sent, and 0 for each piece built
  */
 export async function streamPieces(
   response: ServerResponse,
   pieces: Pieces,
-  isPacked: boolean,
+  isGzipped: boolean,
   onSent: (bytes: number) => void,
 ): Promise<void> {
   const source = Readable.from(
-    buffersOf(inTurns(pieces), () => onSent(0)),
+    buffersOf(withPauses(pieces), () => onSent(0)),
     { objectMode: false },
   );
   const counted = async function* (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
@@ -140,16 +140,16 @@ export async function streamPieces(
       yield chunk;
     }
   };
-  if (isPacked) await pipeline(source, createGzip({ level: 1 }), counted, response);
+  if (isGzipped) await pipeline(source, createGzip({ level: 1 }), counted, response);
   else await pipeline(source, counted, response);
 }
 
-/** The same pieces, with pauses in which the process does its other work. */
-export async function* inTurns(pieces: Pieces): AsyncGenerator<string | Buffer, void> {
+/** Yields the same pieces, and lets the event loop run between them. */
+export async function* withPauses(pieces: Pieces): AsyncGenerator<string | Buffer, void> {
   const iterator = Symbol.iterator in pieces ? pieces[Symbol.iterator]() : pieces[Symbol.asyncIterator]();
   try {
     for (;;) {
-      const next = await answerSlicer.run(oneStep(() => iterator.next()));
+      const next = await responseSlicer.run(oneStep(() => iterator.next()));
       if (next.done === true) return;
       yield next.value;
     }

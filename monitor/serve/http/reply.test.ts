@@ -3,12 +3,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { type Answer, ask, type Question } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
-import { prepared } from './cached-response.ts';
-import { badRequest, json, type Reply, send, sentBytes, takesGzip } from './reply.ts';
+import { responseBody } from './cached-response.ts';
+import { acceptsGzip, badRequest, json, type Reply, send, sentBytes } from './reply.ts';
 
 const body = '{"a":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}';
 
-/** What a client gets, and the bytes that the access log would show. */
+/** Returns the response that a client gets, and the size that the access log would show. */
 async function replied(
   t: TestContext,
   reply: Reply,
@@ -25,10 +25,10 @@ async function replied(
 }
 
 const gzip = { 'Accept-Encoding': 'gzip' };
-const shared = json(prepared(Buffer.from(body), 'W/"b-1"'));
+const shared = json(responseBody(Buffer.from(body), 'W/"b-1"'));
 
 describe('accepting gzip', () => {
-  const rows: readonly [header: string | undefined, taken: boolean][] = [
+  const rows: readonly [header: string | undefined, accepted: boolean][] = [
     [undefined, false],
     ['', false],
     ['gzip', true],
@@ -48,15 +48,15 @@ describe('accepting gzip', () => {
     ['x-gzip', false],
     ['gzipped', false],
   ];
-  for (const [header, taken] of rows) {
-    it(`${JSON.stringify(header)}: ${taken}`, () => {
-      assert.equal(takesGzip(header), taken);
-      assert.equal(takesGzip(header), taken);
+  for (const [header, accepted] of rows) {
+    it(`${JSON.stringify(header)}: ${accepted}`, () => {
+      assert.equal(acceptsGzip(header), accepted);
+      assert.equal(acceptsGzip(header), accepted);
     });
   }
 
   it('is correct for many different headers', () => {
-    for (let i = 0; i < 300; i++) assert.equal(takesGzip(`gzip;q=0.${i}`), Number(`0.${i}`) > 0);
+    for (let i = 0; i < 300; i++) assert.equal(acceptsGzip(`gzip;q=0.${i}`), Number(`0.${i}`) > 0);
   });
 });
 

@@ -1,25 +1,25 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Prepared, prepared } from './cached-response.ts';
+import { type ResponseBody, responseBody } from './cached-response.ts';
 import { UnreadBodies } from './client-limits.ts';
 import { type Pieces, streamPieces } from './pieces.ts';
 
-/** A body that is sent while it is made, because it may be too long to keep. */
+/** A body that is sent while it is built, because it may be too large to buffer. */
 export interface Streamed {
   readonly pieces: Pieces;
 }
 
-/** In every answer: browsers must not take data for a page. */
+/** Sent with every response, so that browsers never treat data as HTML. */
 export const NO_SNIFFING = { 'X-Content-Type-Options': 'nosniff' } as const;
 
-/** What a route answers. */
+/** The response of a route. */
 export interface Reply {
   readonly status: number;
   readonly contentType: string;
-  readonly body: Prepared | string | Buffer | Streamed;
+  readonly body: ResponseBody | string | Buffer | Streamed;
   readonly headers?: Readonly<Record<string, string>>;
   /** Never compressed, even if the client accepts gzip. */
   readonly isPlain?: true;
-  /** For the error log: why the route refuses to answer. */
+  /** The reason for a 503, for the error log. */
   readonly refusal?: string;
 }
 
@@ -30,21 +30,21 @@ export const json = (body: Reply['body'], headers: Reply['headers'] = {}): Reply
   headers,
 });
 
-/** For a filter that cannot be parsed: plain text with JSON's content type, as in the Go monitor (D56). */
+/** Rejects an invalid filter. The body is plain text with the JSON content type, as in the Go monitor. */
 export const badRequest = (message: string): Reply => ({
   status: 400,
   contentType: 'application/json',
   body: message,
 });
 
-/** The answer to a request that is wrong. `text` says what is wrong. */
-export const refusal = (status: number, text: string): Reply => ({
+/** Returns an error response with a line of plain text. */
+export const textError = (status: number, text: string): Reply => ({
   status,
   contentType: 'text/plain; charset=utf-8',
   body: `${text}\n`,
 });
 
-/** For a route that has data, but must not publish it now. */
+/** Responds 503 because the route must not publish its data now. */
 export const unavailable = (refusal: string): Reply => ({
   status: 503,
   contentType: 'text/plain; charset=utf-8',
@@ -52,7 +52,7 @@ export const unavailable = (refusal: string): Reply => ({
   refusal,
 });
 
-/** For a request that the monitor has no room for now. */
+/** Responds 503 because the monitor is overloaded. */
 export const busy = (refusal: string): Reply => ({
   status: 503,
   contentType: 'text/plain; charset=utf-8',
@@ -68,24 +68,23 @@ type Counted = ServerResponse & { [bodyBytes]?: number; [writeTimer]?: NodeJS.Ti
 const unreadBodies = new UnreadBodies();
 
 /**
- * Disconnects a client that reads too slowly: `serve_write_timeout_ms`, 0 for never. For a streamed body the
- * time starts again with each piece, so a client that keeps reading gets all of it.
+ * Disconnects a client that reads too slowly; 0 disables this. The timeout restarts with each piece of a
+ * streamed body, so a client that keeps reading gets all of it.
  */
-export function limitTime(response: Counted, limitMs: number): void {
+export function setWriteTimeout(response: Counted, limitMs: number): void {
   if (limitMs === 0) return;
   const timer = setTimeout(() => response.destroy(), limitMs);
   response[writeTimer] = timer;
   response.once('close', () => clearTimeout(timer));
 }
 
-/** Body bytes that were sent, for the access log. */
+/** Returns the number of body bytes sent, for the access log. */
 export const sentBytes = (response: Counted): number => response[bodyBytes] ?? 0;
 
 /**
- * Sends a reply as every data route does: gzip if the client accepts it (q-values count, D64), 304 if the
- * client already has the body, no body for HEAD.
+ * Sends a reply: gzipped if the client accepts that, 304 if its ETag matches, and without a body for HEAD.
  *
- * @param onError gets the reason if a body could not be made; the client's connection is closed then
+ * @param onError called if the body cannot be built; the connection is then closed
  */
 export function send(
   request: IncomingMessage,
@@ -104,11 +103,13 @@ export function send(
     sendStreamed(request, response, reply.status, reply.body, headers, onError);
     return;
   }
-  const isShared = typeof reply.body === 'object' && 'packed' in reply.body;
-  const body = isShared ? (reply.body as Prepared) : prepared(Buffer.from(reply.body as string | Buffer), '');
+  const isShared = typeof reply.body === 'object' && 'gzipped' in reply.body;
+  const body = isShared
+    ? (reply.body as ResponseBody)
+    : responseBody(Buffer.from(reply.body as string | Buffer), '');
   if (body.etag !== '') {
     headers['ETag'] = body.etag;
-    if (hasAlready(request.headers['if-none-match'], body.etag)) {
+    if (matchesEtag(request.headers['if-none-match'], body.etag)) {
       response.writeHead(304, headers).end();
       return;
     }
@@ -126,9 +127,10 @@ export function send(
     if (request.method !== 'HEAD') (response as Counted)[bodyBytes] = bytes.length;
     response.end(request.method === 'HEAD' ? undefined : bytes);
   };
-  const isPacked = reply.isPlain !== true && body.size > 0 && takesGzip(request.headers['accept-encoding']);
-  if (isPacked) headers['Content-Encoding'] = 'gzip';
-  const bytes = isPacked ? body.packed() : body.plain();
+  const isGzipped =
+    reply.isPlain !== true && body.size > 0 && acceptsGzip(request.headers['accept-encoding']);
+  if (isGzipped) headers['Content-Encoding'] = 'gzip';
+  const bytes = isGzipped ? body.gzipped() : body.plain();
   if (bytes instanceof Promise) bytes.then(finish, fail);
   else finish(bytes);
 }
@@ -142,28 +144,28 @@ function sendStreamed(
   headers: Record<string, string | number>,
   onError: (error: Error) => void,
 ): void {
-  const isPacked = takesGzip(request.headers['accept-encoding']);
-  if (isPacked) headers['Content-Encoding'] = 'gzip';
+  const isGzipped = acceptsGzip(request.headers['accept-encoding']);
+  if (isGzipped) headers['Content-Encoding'] = 'gzip';
   response.writeHead(status, headers);
   if (request.method === 'HEAD') {
     response.end();
     return;
   }
   response[bodyBytes] = 0;
-  streamPieces(response, pieces, isPacked, (bytes) => {
+  streamPieces(response, pieces, isGzipped, (bytes) => {
     response[bodyBytes] = sentBytes(response) + bytes;
     if (!response.destroyed) response[writeTimer]?.refresh();
   }).catch((error: NodeJS.ErrnoException) => {
-    if (!goneClient.has(error.code ?? '')) onError(error);
+    if (!DISCONNECT_CODES.has(error.code ?? '')) onError(error);
     // A body that cannot be completed must not look complete.
     response.destroy();
   });
 }
 
-/** Codes of errors that only mean that the client has disconnected, or was disconnected. */
-const goneClient: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
+/** Error codes that only mean that the client is gone. */
+const DISCONNECT_CODES: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
 
-/** Sends plain text, for example an error message, outside the data routes: reference 9.1. */
+/** Sends plain text without the headers of data routes, such as an error message. */
 export function sendText(
   response: ServerResponse,
   status: number,
@@ -180,26 +182,26 @@ export function sendText(
   response.end(text);
 }
 
-function hasAlready(ifNoneMatch: string | undefined, etag: string): boolean {
+function matchesEtag(ifNoneMatch: string | undefined, etag: string): boolean {
   if (ifNoneMatch === undefined) return false;
   const opaque = (tag: string): string => tag.trim().replace(/^W\//, '');
   return ifNoneMatch.split(',').some((tag) => tag.trim() === '*' || opaque(tag) === opaque(etag));
 }
 
 /** Routers send the same header with every request, so each header is parsed once. */
-const gzipAnswers = new Map<string, boolean>();
+const acceptsGzipCache = new Map<string, boolean>();
 
-/** Whether an Accept-Encoding header asks for gzip by name, with a weight that is not 0. */
-export function takesGzip(header: string | undefined): boolean {
+/** Returns true if an Accept-Encoding header names gzip with a weight other than 0. */
+export function acceptsGzip(header: string | undefined): boolean {
   if (header === undefined) return false;
-  const known = gzipAnswers.get(header);
+  const known = acceptsGzipCache.get(header);
   if (known !== undefined) return known;
   const answer = header.split(',').some((element) => {
     const [coding = '', ...parameters] = element.split(';').map((part) => part.trim().toLowerCase());
     return coding === 'gzip' && !parameters.some((parameter) => /^q\s*=\s*0(\.0*)?$/.test(parameter));
   });
-  if (gzipAnswers.size >= 100) gzipAnswers.clear();
+  if (acceptsGzipCache.size >= 100) acceptsGzipCache.clear();
   // A header can be a megabyte long.
-  if (header.length <= 100) gzipAnswers.set(header, answer);
+  if (header.length <= 100) acceptsGzipCache.set(header, answer);
   return answer;
 }

@@ -33,12 +33,12 @@ async function serve(t: TestContext, directory: string | null) {
   };
 }
 
-const packed = { headers: { 'Accept-Encoding': 'gzip' } };
+const withGzip = { headers: { 'Accept-Encoding': 'gzip' } };
 
 describe('the page that comes with the monitor', () => {
   it('is compressed, and not sent again to a client that has it', async (t) => {
     const { get } = await serve(t, null);
-    const { status, headers, body } = await get('/', packed);
+    const { status, headers, body } = await get('/', withGzip);
     assert.deepEqual([status, headers['content-type']], [200, 'text/html; charset=utf-8']);
     assert.match(gunzipSync(body).toString(), /^<!doctype html>/);
     assert.equal(headers['cache-control'], 'no-cache');
@@ -93,7 +93,7 @@ describe('a page in static_file_dir', () => {
       ['/script.js', 'script.js', 'text/javascript; charset=utf-8'],
       ['/style.css', 'style.css', 'text/css; charset=utf-8'],
     ]) {
-      const { status, text, headers } = await get(path ?? '', packed);
+      const { status, text, headers } = await get(path ?? '', withGzip);
       assert.deepEqual([status, text, headers['content-type']], [200, `this is ${file}`, type]);
       assert.equal(headers['permissions-policy'], 'interest-cohort=()');
       for (const header of ['etag', 'content-encoding', 'content-security-policy', 'cache-control'])

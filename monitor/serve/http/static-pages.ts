@@ -4,10 +4,10 @@ import path from 'node:path';
 import { messageOf } from '../../../common/message-of.ts';
 import { projectFolder } from '../../../common/project.ts';
 import { RUNBOOK_HEADERS, type Runbook, readRunbooks } from '../../../common/runbook-pages.ts';
-import { type Prepared, prepared } from './cached-response.ts';
+import { type ResponseBody, responseBody } from './cached-response.ts';
 import type { Reply } from './reply.ts';
 
-/** Replies by path of the request. */
+/** Replies, keyed by request path. */
 export type StaticPages = ReadonlyMap<string, Reply>;
 
 const files = [
@@ -23,17 +23,17 @@ const contentTypes: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-const OWN_PAGE = path.join(projectFolder, 'monitor/ui');
+const BUILT_IN_UI = path.join(projectFolder, 'monitor/ui');
 
-/** Parts of our own page: files of this folder, under the same name in the URL. */
+/** The folder with the modules of the built-in web UI. It has the same name in URLs. */
 const PARTS = 'page';
 
 /**
- * Our own page loads nothing from other hosts and runs no inline scripts. It may be framed: it changes
- * nothing, and dashboards on large screens frame several pages.
+ * The built-in web UI loads nothing from other hosts and runs no inline scripts. Framing is allowed: the UI
+ * is read-only, and wall displays embed it.
  */
-const ownHeaders: Readonly<Record<string, string>> = {
-  // The browser checks each time whether its copy is the newest, and mostly gets a 304.
+const builtInHeaders: Readonly<Record<string, string>> = {
+  // The browser revalidates its copy each time, and usually gets a 304.
   'Cache-Control': 'no-cache',
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'",
@@ -41,9 +41,9 @@ const ownHeaders: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads the page into memory: that of `static_file_dir`, or the built-in one if that is null or cannot be
- * read. The latter is reported as an error, but does not stop the monitor: routers need it even without a
- * page. Reference 9.16. The runbooks are served with either page.
+ * Reads the runbooks and the web UI into memory: from `static_file_dir`, or the built-in one if that is null.
+ * An unreadable directory is logged and replaced by the built-in UI, because routers need the monitor
+ * regardless.
  */
 export async function readStaticPages(
   directory: string | null,
@@ -64,32 +64,32 @@ async function runbooks(onError: (message: string) => void): Promise<StaticPages
 /** Converts the runbook on its first request, because most monitors never serve one. */
 function runbookReply({ source, html }: Runbook): Reply {
   const etag = etagOf(source);
-  let page: Promise<Prepared> | null = null;
-  const load = (): Promise<Prepared> => {
-    page ??= html().then((text) => prepared(Buffer.from(text), etag));
+  let page: Promise<ResponseBody> | null = null;
+  const load = (): Promise<ResponseBody> => {
+    page ??= html().then((text) => responseBody(Buffer.from(text), etag));
     return page;
   };
-  const body: Prepared = {
+  const body: ResponseBody = {
     size: Number.POSITIVE_INFINITY,
     etag,
     plain: async () => (await load()).plain(),
-    packed: async () => (await load()).packed(),
+    gzipped: async () => (await load()).gzipped(),
   };
   return { status: 200, contentType: contentTypeOf('page.html'), body, headers: RUNBOOK_HEADERS };
 }
 
 async function webUi(directory: string | null, onError: (message: string) => void): Promise<StaticPages> {
-  if (directory === null) return ownPages();
+  if (directory === null) return builtInPages();
   try {
-    return await pagesOf(directory);
+    return await customPages(directory);
   } catch (error) {
     onError(`static_file_dir cannot be read: ${messageOf(error)}; the built-in page is served`);
-    return ownPages();
+    return builtInPages();
   }
 }
 
-/** Like the Go monitor: serves these three files only, without headers that a custom page may not expect. */
-async function pagesOf(directory: string): Promise<StaticPages> {
+/** Serves only these three files, like the Go monitor, without headers that a custom UI may not expect. */
+async function customPages(directory: string): Promise<StaticPages> {
   const pages = files.map(async ({ route, file }) => {
     const body = await readFile(path.join(directory, file));
     return [route, { status: 200, contentType: contentTypeOf(file), body, isPlain: true }] as const;
@@ -97,14 +97,14 @@ async function pagesOf(directory: string): Promise<StaticPages> {
   return new Map(await Promise.all(pages));
 }
 
-async function ownPages(): Promise<StaticPages> {
-  const parts = (await readdir(path.join(OWN_PAGE, PARTS)))
+async function builtInPages(): Promise<StaticPages> {
+  const parts = (await readdir(path.join(BUILT_IN_UI, PARTS)))
     .filter((file) => path.extname(file) in contentTypes)
     .map((file) => ({ route: `/${PARTS}/${file}`, file: path.join(PARTS, file) }));
   const pages = [...files, ...parts].map(async ({ route, file }) => {
-    const bytes = await readFile(path.join(OWN_PAGE, file));
-    const body = prepared(bytes, etagOf(bytes));
-    return [route, { status: 200, contentType: contentTypeOf(file), body, headers: ownHeaders }] as const;
+    const bytes = await readFile(path.join(BUILT_IN_UI, file));
+    const body = responseBody(bytes, etagOf(bytes));
+    return [route, { status: 200, contentType: contentTypeOf(file), body, headers: builtInHeaders }] as const;
   });
   return new Map(await Promise.all(pages));
 }

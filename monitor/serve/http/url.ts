@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 
-/** Path and query of a request. Proxies may put scheme and host before them: RFC 9112, 3.2.2. */
+/** Returns the path and query of a request. Proxies may put scheme and host before them (RFC 9112, 3.2.2). */
 export function targetOf({ url = '/' }: Pick<IncomingMessage, 'url'>): string {
   if (url.startsWith('/')) return url;
   const target = url.replace(/^https?:\/\/[^/?]*/i, '');
@@ -26,8 +26,8 @@ export function routedPath(url: string): string {
 }
 
 /**
- * The path that Go's router would redirect to: without empty, `.` or `..` segments; a slash at the end stays.
- * Reference 9.1. Both paths are percent-encoded.
+ * Returns the path that Go's router would redirect to: without empty, `.` or `..` segments, but with its
+ * trailing slash. Both paths are percent-encoded.
  */
 export function cleanPath(path: string): string {
   if (!needsCleaning.test(path)) return path;
@@ -40,19 +40,18 @@ export function cleanPath(path: string): string {
   return path.endsWith('/') && clean !== '/' ? `${clean}/` : clean;
 }
 
-/** Most paths are clean: one test, no work. */
 const needsCleaning = /\/\/|\/\.\.?(?:\/|$)|^[^/]|^$/;
 
-/** Query parameters in the order that they were given. */
+/** Query parameters, in the order of the request. */
 export type Query = ReadonlyMap<string, readonly string[]>;
 
 /** Further pairs are ignored. No route has more than seven parameters. */
-const MOST_PAIRS = 1000;
+const MAX_PAIRS = 1000;
 
-/** By Go's rules: `+` is a space, pairs with `;` or broken escapes are dropped. Reference 9.1. */
+/** Parses a query like Go: `+` is a space, and pairs with `;` or invalid escapes are dropped. */
 export function parseQuery(text: string): Query {
   const query = new Map<string, string[]>();
-  for (const pair of text.split('&', MOST_PAIRS)) {
+  for (const pair of text.split('&', MAX_PAIRS)) {
     if (pair === '' || pair.includes(';')) continue;
     const equals = pair.indexOf('=');
     const key = unescaped(equals < 0 ? pair : pair.slice(0, equals));
@@ -65,13 +64,13 @@ export function parseQuery(text: string): Query {
   return query;
 }
 
-/** The `pp` of reference 9.2: the query, for people. */
+/** Formats the query for the `pp` field of the Go monitor's documents. */
 export const queryText = (query: Query): string =>
   [...query].flatMap(([key, values]) => values.map((value) => `${key}=[${value}]`)).join(', ');
 
-/** Why a query cannot be answered: a parameter that is not `allowed`, or more than `most`. Reference 9.6, 9.11. */
-export function queryProblem(query: Query, allowed: readonly string[], most: number): string | null {
-  if (query.size > most) return 'invalid query parameters';
+/** Returns an error message if the query has unknown or too many parameters, otherwise null. */
+export function queryProblem(query: Query, allowed: readonly string[], maxParameters: number): string | null {
+  if (query.size > maxParameters) return 'invalid query parameters';
   const unknown = [...query.keys()].find((key) => !allowed.includes(key));
   return unknown === undefined ? null : `invalid query parameter '${unknown}'`;
 }

@@ -1,7 +1,7 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
 import { STEP_ITEMS, setOf, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import { newestVitals } from '../cache-statuses.ts';
+import { currentVitals } from '../cache-statuses.ts';
 
 export interface CachegroupSums {
   caches: number;
@@ -53,21 +53,27 @@ export function* cachegroupSums(
     if (state.isDirect) total.direct++;
     if (!state.isKnown) total.unknown++;
     if (isOverridden(state)) total.overridden++;
-    total.kbps += newestVitals(state)?.kbpsOut ?? 0;
+    total.kbps += currentVitals(state)?.kbpsOut ?? 0;
     total.capacityKbps += state.capacityKbps;
   }
   return sums;
 }
 
-/** Traffic and capacity of the same caches, so their ratio holds even if a monitor polls only some of them. */
+/**
+ * Traffic and capacity of the same caches, so their ratio is right even if a monitor polls only some of them.
+ */
 export interface CachegroupLoad {
-  /** Includes caches that are down but answer, e.g. above a threshold: the others must take their traffic. */
+  /**
+   * Includes caches that respond but are down, e.g. above a threshold: the others must take their traffic.
+   */
   demandKbps: number;
-  /** Of available caches only. */
+  /** Counts only available caches. */
   usableKbps: number;
 }
 
-/** The load of each cachegroup in which this monitor measures a REPORTED cache. Needs only health polls. */
+/**
+ * Returns the load of each cachegroup in which this monitor measures a REPORTED cache. Health polls suffice.
+ */
 export function* cachegroupLoads(
   caches: readonly CacheState[],
   isAvailable: (cache: CacheState) => boolean,
@@ -75,7 +81,7 @@ export function* cachegroupLoads(
   const loads = new Map<string, CachegroupLoad>();
   for (const [index, cache] of caches.entries()) {
     if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-    const vitals = newestVitals(cache);
+    const vitals = currentVitals(cache);
     // The first poll has no rate yet.
     if (vitals === null || cache.health.goodPolls < 2) continue;
     if (!cache.isDirect || cache.subject.status !== 'REPORTED') continue;
@@ -92,10 +98,10 @@ export function* cachegroupLoads(
   return loads;
 }
 
-/** The states have a new list of caches for each snapshot. */
+/** Keyed by the list of caches, which is replaced with each snapshot. */
 const known = new WeakMap<readonly CacheState[], ReadonlySet<DeliveryServiceId>>();
 
-/** The delivery services that have caches. Worked out once for each snapshot. */
+/** Returns the delivery services that have caches. Computed once per snapshot. */
 export function* assignedServices(caches: readonly CacheState[]): Work<ReadonlySet<DeliveryServiceId>> {
   const found = known.get(caches);
   if (found !== undefined) return found;
@@ -115,19 +121,19 @@ export interface Failures<Item> {
 }
 
 /**
- * Counts the items that fail, and keeps the first `most`. Callers pass lists sorted by name, so all monitors
- * name the same items, scrape after scrape.
+ * Counts the items that fail, and keeps the first `maxNamed`. The lists are sorted by name, so every monitor
+ * names the same items in every scrape.
  */
 export function* failuresOf<Item>(
   items: readonly Item[],
   fails: (item: Item) => boolean,
-  most: number,
+  maxNamed: number,
 ): Work<Failures<Item>> {
   const named: Item[] = [];
   let count = 0;
   for (const [index, item] of items.entries()) {
     if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-    if (fails(item) && ++count <= most) named.push(item);
+    if (fails(item) && ++count <= maxNamed) named.push(item);
   }
   return { count, named };
 }

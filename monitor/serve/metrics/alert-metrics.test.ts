@@ -4,10 +4,10 @@ import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import type { MetricName } from './definitions.ts';
-import { type MonitorFigures, metricValues } from './values.ts';
+import { type MonitorState, metricValues } from './values.ts';
 
 /** The series of a metric, each as its label values and its value. */
-const seriesOf = (name: MetricName, figures: MonitorFigures): string[] =>
+const seriesOf = (name: MetricName, figures: MonitorState): string[] =>
   metricValues(figures)[name].map(({ labels, value }) => [...Object.values(labels), value].join(' '));
 
 const numbered = (prefix: string, count: number): string[] =>
@@ -23,7 +23,7 @@ describe('demand and usable capacity of a cachegroup', () => {
     }
     return monitor;
   }
-  const loadOf = (figures: MonitorFigures): string[] => [
+  const loadOf = (figures: MonitorState): string[] => [
     ...seriesOf('tm_cachegroup_demand_kbps', figures),
     ...seriesOf('tm_cachegroup_usable_capacity_kbps', figures),
   ];

@@ -1,7 +1,9 @@
-/** Most delivery services that a metric names. TrafficMonitorDeliveryServicesDown has the same number. */
+/**
+ * Limits the series of `tm_delivery_service_down`. TrafficMonitorDeliveryServicesDown uses the same number.
+ */
 export const MOST_NAMED_SERVICES = 50;
-/** Most flapping caches that a metric names. */
-export const MOST_NAMED_CACHES = 20;
+/** Limits the series of `tm_flapping_cache_changes`. */
+export const MAX_NAMED_CACHES = 20;
 /** A cache flaps if its availability has changed this often in 15 minutes. One or two reboots stay below. */
 export const FLAPPING_CHANGES = 6;
 
@@ -20,7 +22,7 @@ const histogram = (help: string, ...labels: string[]): DeclaredMetric => ({
   help,
 });
 
-/** All metrics except those of single caches, in seconds, bytes, or kbps where Traffic Control uses kbps. */
+/** All metrics except the per-cache ones. Units are seconds, bytes, and kbps as in Traffic Control. */
 export const METRICS = {
   tm_build_info: gauge('Always 1. The labels name the running version.', 'version', 'revision', 'node'),
   tm_monitor_info: gauge(
@@ -69,7 +71,7 @@ export const METRICS = {
     `REPORTED caches whose availability in CrStates has changed ${FLAPPING_CHANGES} times or more in the last 15 minutes.`,
   ),
   tm_flapping_cache_changes: gauge(
-    `Changes of a flapping cache in the last 15 minutes, up to 16. Only for the first ${MOST_NAMED_CACHES} such caches by name.`,
+    `Changes of a flapping cache in the last 15 minutes, up to 16. Only for the first ${MAX_NAMED_CACHES} such caches by name.`,
     'cache',
     'cachegroup',
   ),
@@ -177,14 +179,14 @@ export const METRICS = {
 
 export type MetricName = keyof typeof METRICS;
 
-const ofCache = (help: string): DeclaredMetric => gauge(help, 'cache', 'cachegroup', 'type');
+const cacheGauge = (help: string): DeclaredMetric => gauge(help, 'cache', 'cachegroup', 'type');
 
-/** Metrics of single caches, only with `metrics_per_cache`. */
+/** Per-cache metrics, enabled by `metrics_per_cache`. */
 export const CACHE_METRICS = {
-  tm_cache_available: ofCache('1: the cache is available in CrStates.'),
-  tm_cache_load_average: ofCache('One-minute load average; absent while the cache does not answer.'),
-  tm_cache_bandwidth_kbps: ofCache('Outgoing traffic. Absent while the cache does not answer.'),
-  tm_cache_poll_duration_seconds: ofCache('Duration of the last health poll, successful or not.'),
+  tm_cache_available: cacheGauge('1: the cache is available in CrStates.'),
+  tm_cache_load_average: cacheGauge('One-minute load average; absent while the cache does not answer.'),
+  tm_cache_bandwidth_kbps: cacheGauge('Outgoing traffic. Absent while the cache does not answer.'),
+  tm_cache_poll_duration_seconds: cacheGauge('Duration of the last health poll, successful or not.'),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 
 export type CacheMetricName = keyof typeof CACHE_METRICS;
@@ -194,7 +196,7 @@ type Described = Pick<DeclaredMetric, 'help'> & {
   readonly labels?: readonly string[];
 };
 
-/** The Markdown table of metrics, as docs/metrics.md holds it. */
+/** Returns the Markdown table for docs/metrics.md. */
 export const metricTable = (metrics: Readonly<Record<string, Described>>): string =>
   [
     '| Metric | Type | Labels | Meaning |',

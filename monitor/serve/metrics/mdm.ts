@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../../../common/message-of.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { gathered } from '../http/pieces.ts';
+import { coalesced } from '../http/pieces.ts';
 import type { StatsdOptions } from './statsd.ts';
 import type { CollectedMetric, MetricValue } from './text.ts';
 
@@ -14,17 +14,16 @@ type MdmSettings = Pick<
   'statsdMdmAccount' | 'statsdMdmNamespace' | 'statsdMdmSocket' | 'statsdIntervalMs'
 >;
 
-/** How long mdm may stop reading: ms. */
-const IDLE_MS = 10_000;
+/** The connection is closed if mdm reads nothing for this long. */
+const IDLE_TIMEOUT_MS = 10_000;
 
 /**
- * Sends all metrics at regular intervals to mdm, the agent of Azure's Geneva. Its Unix socket is a stream, so
- * this needs no native module. Each time uses a new connection, because mdm may have restarted. An error is
- * logged once until it works again, and never stops the monitor.
+ * Sends all metrics periodically to mdm, the agent of Azure's Geneva. Its Unix socket is a stream, so no
+ * native module is needed. Each run reconnects, because mdm may have restarted. An outage is logged once.
  */
 export class MdmSender {
   readonly #options: StatsdOptions;
-  /** Counters, as they were last sent, perhaps to an mdm that stopped reading. */
+  /** The counter values that were last sent, even if mdm did not read them. */
   #sent: ReadonlyMap<string, number> = new Map();
   #timer: NodeJS.Timeout | null = null;
   #isSending = false;
@@ -34,7 +33,7 @@ export class MdmSender {
     this.#options = options;
   }
 
-  /** Sends as these settings say from now on. */
+  /** Applies the settings and restarts the timer. */
   apply(settings: MdmSettings): void {
     this.stop();
     const { statsdMdmSocket: socket, statsdIntervalMs } = settings;
@@ -79,14 +78,16 @@ export class MdmSender {
     };
     const lines = mdmLines(await collect(), origin, this.#sent, counters);
     const socket = connect(path);
-    socket.setTimeout(IDLE_MS, () => socket.destroy(new Error(`it has read nothing for ${IDLE_MS} ms`)));
+    socket.setTimeout(IDLE_TIMEOUT_MS, () =>
+      socket.destroy(new Error(`it has read nothing for ${IDLE_TIMEOUT_MS} ms`)),
+    );
     try {
-      // No line counts as sent before mdm listens.
+      // Connect first, so that no line counts as sent while mdm is down.
       await once(socket, 'connect');
       await pipeline(Readable.from(piecesOf(lines)), socket);
       this.#sent = counters;
     } catch (error) {
-      // mdm may have read these. It is better to lose an increase than to send it again with each attempt.
+      // mdm may have read these lines. Losing an increase is better than repeating it with each retry.
       this.#sent = new Map([...this.#sent, ...counters]);
       throw error;
     } finally {
@@ -95,15 +96,15 @@ export class MdmSender {
   }
 }
 
-/** Polls get their turn between the pieces. */
+/** Lets polls run between the pieces. */
 async function* piecesOf(lines: Iterable<string>): AsyncGenerator<string> {
-  for (const piece of gathered(lines)) {
+  for (const piece of coalesced(lines)) {
     yield piece;
     await nextTurn();
   }
 }
 
-/** What every line says of its sender. */
+/** The fields that all lines share. */
 export interface MdmOrigin {
   readonly account: string;
   readonly namespace: string;
@@ -113,16 +114,16 @@ export interface MdmOrigin {
   readonly nowMs: number;
 }
 
-/** These have fractions. Of all others whole numbers are sent, so each metric always has the same type. */
+/** These metrics are sent as floats and all others as integers, so a metric never changes its type. */
 const FRACTIONAL = /_(?:seconds|ratio|average)(?:_total|_sum)?$/;
 
 /**
- * The metrics as lines for mdm: `{"Metric":"…","Account":"…","Namespace":"…","Dims":{…},"TS":"…"}:VALUE|TYPE`,
- * the form that Azure's ARO-RP sends. Its types are `g` for whole numbers and `f` for others. There are no
- * counters, so mdm gets the increase. Of histograms, only `_sum` and `_count` are sent.
+ * Formats the metrics for mdm, as Azure's ARO-RP does:
+ * `{"Metric":"…","Account":"…","Namespace":"…","Dims":{…},"TS":"…"}:VALUE|TYPE`. The type is `g` for integers
+ * and `f` for floats. mdm has no counters, so it gets their increase. Histogram buckets are left out.
  *
- * @param sent the last values of counters by `Metric` and `Dims`
- * @param now gets the values of counters that these lines are about
+ * @param sent the previous counter values, keyed by `Metric` and `Dims`
+ * @param now receives the counter values in these lines
  */
 export function* mdmLines(
   metrics: Iterable<CollectedMetric>,
@@ -131,11 +132,11 @@ export function* mdmLines(
   now: Map<string, number>,
 ): Generator<string> {
   for (const { name, type, values } of metrics) {
-    for (const told of values) {
-      if (told.suffix === '_bucket' || !Number.isFinite(told.value)) continue;
-      const metric = name + (told.suffix ?? '');
-      const dims = dimensionsOf(told, origin.monitor);
-      let { value } = told;
+    for (const sample of values) {
+      if (sample.suffix === '_bucket' || !Number.isFinite(sample.value)) continue;
+      const metric = name + (sample.suffix ?? '');
+      const dims = dimensionsOf(sample, origin.monitor);
+      let { value } = sample;
       if (type !== 'gauge') {
         const key = `${metric}${JSON.stringify(dims)}`;
         now.set(key, value);
@@ -149,13 +150,13 @@ export function* mdmLines(
 
 function lineOf(Metric: string, Dims: object, value: number, origin: MdmOrigin): string {
   const { account: Account, namespace: Namespace, nowMs } = origin;
-  // Without the Z at the end.
+  // mdm takes the time without the trailing Z.
   const TS = new Date(nowMs).toISOString().slice(0, -1);
   const amount = FRACTIONAL.test(Metric) ? `${value.toFixed(6)}|f` : `${Math.round(value)}|g`;
   return `${JSON.stringify({ Metric, Account, Namespace, Dims, TS })}:${amount}\n`;
 }
 
-/** Dimensions are always texts. */
+/** Dimensions are always strings. */
 const dimensionsOf = ({ labels }: MetricValue, monitor: string): Readonly<Record<string, string>> =>
   Object.fromEntries([
     ['monitor', monitor],

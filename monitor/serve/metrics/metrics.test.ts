@@ -8,12 +8,12 @@ import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { CACHE_METRICS, METRICS, metricTable } from './definitions.ts';
 import { MetricsRegistry } from './registry.ts';
-import type { MonitorFigures } from './values.ts';
+import type { MonitorState } from './values.ts';
 
 const london = cachegroupName('cg-london');
 const paris = cachegroupName('cg-paris');
 
-const registryOf = (figures: () => MonitorFigures, perCache = false): MetricsRegistry =>
+const registryOf = (figures: () => MonitorState, perCache = false): MetricsRegistry =>
   new MetricsRegistry({ figures, perCache: () => perCache });
 
 const textOfAll = async (registry: MetricsRegistry): Promise<string> => textOf(await registry.reply());
@@ -22,7 +22,7 @@ const textOfAll = async (registry: MetricsRegistry): Promise<string> => textOf(a
 const linesOf = (text: string, name: string): string[] =>
   text.split('\n').filter((line) => new RegExp(`^${name}(_bucket|_sum|_count)?[{ ]`).test(line));
 
-async function told(name: string, figures: () => MonitorFigures, perCache = false): Promise<string[]> {
+async function samplesOf(name: string, figures: () => MonitorState, perCache = false): Promise<string[]> {
   return linesOf(await textOfAll(registryOf(figures, perCache)), name).map((line) => line.slice(name.length));
 }
 
@@ -44,7 +44,7 @@ function twoCachegroups() {
   return monitor;
 }
 
-/** For a monitor of emea. A monitor of apac answers, none of amer does. */
+/** The groups as a monitor of emea sees them: one monitor of apac responds, none of amer does. */
 const member = (name: string, live: boolean) => ({
   name: monitorName(name),
   host: name,
@@ -53,7 +53,7 @@ const member = (name: string, live: boolean) => ({
   live,
   lastSeenMs: null,
 });
-const threeGroups: MonitorFigures['groups'] = {
+const threeGroups: MonitorState['groups'] = {
   group: 'emea',
   handovers: 2,
   revision: 12,
@@ -91,7 +91,7 @@ const threeGroups: MonitorFigures['groups'] = {
 };
 
 /** A monitor that has values for every metric. */
-function wholeMonitor(): MonitorFigures {
+function wholeMonitor(): MonitorState {
   const { states, figures } = twoCachegroups();
   recordPathLost(states, 'edge-2', NOW_MS, 'amer');
   const peers = [
@@ -115,11 +115,11 @@ describe('metrics of cachegroups', () => {
     ['tm_caches_unpolled', [' 1']],
   ];
   for (const [name, lines] of rows) {
-    it(name, async () => assert.deepEqual(await told(name, twoCachegroups().figures), lines));
+    it(name, async () => assert.deepEqual(await samplesOf(name, twoCachegroups().figures), lines));
   }
 
   it('have the group that still reaches caches which this monitor cannot reach', async () => {
-    assert.deepEqual(await told('tm_cachegroup_caches_path_lost', wholeMonitor), [
+    assert.deepEqual(await samplesOf('tm_cachegroup_caches_path_lost', wholeMonitor), [
       '{cachegroup="cg-london",up_from="amer"} 1',
     ]);
   });
@@ -132,7 +132,7 @@ describe('metrics of cachegroups', () => {
     ]);
     states.setPolledElsewhere(new Set([cacheName('edge-2')]));
     for (const endMs of [NOW_MS - 2000, NOW_MS]) recordGood(states, 'edge-1', endMs);
-    assert.deepEqual(await told('tm_cachegroup_measured_ratio', figures), [
+    assert.deepEqual(await samplesOf('tm_cachegroup_measured_ratio', figures), [
       '{cachegroup="cg-london"} 0.5',
       '{cachegroup="cg-paris"} 0',
     ]);
@@ -141,7 +141,7 @@ describe('metrics of cachegroups', () => {
   it('count no traffic of a cache that no longer answers', async () => {
     const { states, figures } = twoCachegroups();
     recordError(states, 'edge-1', NOW_MS, 'gone');
-    const london = async (name: string): Promise<string | undefined> => (await told(name, figures))[0];
+    const london = async (name: string): Promise<string | undefined> => (await samplesOf(name, figures))[0];
     assert.equal(await london('tm_cachegroup_bandwidth_kbps'), '{cachegroup="cg-london"} 0');
     assert.equal(await london('tm_cachegroup_bandwidth_capacity_kbps'), '{cachegroup="cg-london"} 10000000');
   });
@@ -159,7 +159,7 @@ describe('metrics of cachegroups', () => {
 
 describe('metrics of requests', () => {
   it('count the answers of each route', async () => {
-    assert.deepEqual(await told('tm_requests_total', monitorOf().figures), [
+    assert.deepEqual(await samplesOf('tm_requests_total', monitorOf().figures), [
       '{route="/publish/CrStates",code="200"} 7',
     ]);
   });
@@ -171,7 +171,7 @@ describe('metrics of polls', () => {
     health.ended(london, 2000, 'timeout');
     health.ended(london, 1, 'refused');
     health.ended(london, 1, 'refused');
-    const lines = await told('tm_poll_failures_total', figures);
+    const lines = await samplesOf('tm_poll_failures_total', figures);
     assert.ok(lines.includes('{cachegroup="cg-london",poller="health",reason="timeout"} 1'));
     assert.ok(lines.includes('{cachegroup="cg-london",poller="health",reason="refused"} 2'));
     assert.ok(lines.includes('{cachegroup="cg-paris",poller="health",reason="parse"} 0'));
@@ -182,14 +182,14 @@ describe('metrics of polls', () => {
     health.ended(london, 4, 'reset');
     const cachegroups = async (): Promise<Set<string | undefined>> => {
       const names = ['tm_poll_failures_total', 'tm_poll_duration_seconds'];
-      const lines = (await Promise.all(names.map((name) => told(name, figures)))).flat();
+      const lines = (await Promise.all(names.map((name) => samplesOf(name, figures)))).flat();
       return new Set(lines.map((line) => /cachegroup="([^"]+)"/.exec(line)?.[1]));
     };
     states.setPolledElsewhere(new Set(['edge-1', 'edge-2'].map(cacheName)));
     assert.deepEqual(await cachegroups(), new Set([paris]));
     states.setPolledElsewhere(new Set());
     assert.deepEqual(await cachegroups(), new Set([london, paris]));
-    const failures = await told('tm_poll_failures_total', figures);
+    const failures = await samplesOf('tm_poll_failures_total', figures);
     assert.ok(failures.includes('{cachegroup="cg-london",poller="health",reason="reset"} 1'));
   });
 
@@ -197,7 +197,7 @@ describe('metrics of polls', () => {
     const { health, figures } = twoCachegroups();
     health.ended(london, 4, null);
     health.ended(london, 40, null);
-    const lines = await told('tm_poll_duration_seconds', figures);
+    const lines = await samplesOf('tm_poll_duration_seconds', figures);
     for (const line of [
       '_bucket{le="0.0025",cachegroup="cg-london",poller="health"} 0',
       '_bucket{le="0.005",cachegroup="cg-london",poller="health"} 1',
@@ -212,7 +212,7 @@ describe('metrics of polls', () => {
 
   it('count those that other groups asked for', async () => {
     const { figures } = monitorOf(undefined, { pollsForOthers: 5 });
-    assert.deepEqual(await told('tm_polls_for_other_groups_total', figures), [' 5']);
+    assert.deepEqual(await samplesOf('tm_polls_for_other_groups_total', figures), [' 5']);
   });
 
   it('count missed turns and late ones', async () => {
@@ -220,13 +220,13 @@ describe('metrics of polls', () => {
     health.taken(3);
     health.taken(300);
     health.missed(2, 'slow');
-    assert.deepEqual(await told('tm_polls_due_total', figures), ['{poller="health"} 4']);
-    assert.deepEqual(await told('tm_polls_missed_total', figures), [
+    assert.deepEqual(await samplesOf('tm_polls_due_total', figures), ['{poller="health"} 4']);
+    assert.deepEqual(await samplesOf('tm_polls_missed_total', figures), [
       '{poller="health",reason="stalled"} 0',
       '{poller="health",reason="slow"} 2',
       '{poller="health",reason="failing"} 0',
     ]);
-    const lateness = await told('tm_poll_lateness_seconds', figures);
+    const lateness = await samplesOf('tm_poll_lateness_seconds', figures);
     assert.ok(lateness.includes('_bucket{le="0.25",poller="health"} 1'), lateness.join('\n'));
   });
 });
@@ -234,23 +234,23 @@ describe('metrics of polls', () => {
 describe('metrics of the snapshot', () => {
   it('have its age, and whether Traffic Ops answers', async () => {
     const { figures } = monitorOf();
-    assert.deepEqual(await told('tm_snapshot_age_seconds', figures), [' 3']);
-    assert.deepEqual(await told('tm_snapshot_created_timestamp_seconds', figures), [' 1']);
-    assert.deepEqual(await told('tm_traffic_ops_reachable', figures), [' 1']);
+    assert.deepEqual(await samplesOf('tm_snapshot_age_seconds', figures), [' 3']);
+    assert.deepEqual(await samplesOf('tm_snapshot_created_timestamp_seconds', figures), [' 1']);
+    assert.deepEqual(await samplesOf('tm_traffic_ops_reachable', figures), [' 1']);
   });
 
   it('have no age while there is none', async () => {
     const { figures } = monitorOf();
     const trafficOps = { ...figures().trafficOps, acceptedAt: null, trafficOpsReachable: false };
-    const none = (): MonitorFigures => ({ ...figures(), snapshot: null, trafficOps });
-    assert.deepEqual(await told('tm_snapshot_age_seconds', none), []);
-    assert.deepEqual(await told('tm_snapshot_created_timestamp_seconds', none), []);
-    assert.deepEqual(await told('tm_traffic_ops_reachable', none), [' 0']);
+    const none = (): MonitorState => ({ ...figures(), snapshot: null, trafficOps });
+    assert.deepEqual(await samplesOf('tm_snapshot_age_seconds', none), []);
+    assert.deepEqual(await samplesOf('tm_snapshot_created_timestamp_seconds', none), []);
+    assert.deepEqual(await samplesOf('tm_traffic_ops_reachable', none), [' 0']);
   });
 });
 
 describe('metrics of peers', () => {
-  const peers: MonitorFigures['peers'] = [
+  const peers: MonitorState['peers'] = [
     { name: 'tm-2', isAvailable: true, lastMs: NOW_MS - 1500, heardMs: null, answer: NO_ANSWER, error: null },
     {
       name: 'tm-3',
@@ -272,7 +272,7 @@ describe('metrics of peers', () => {
     ['tm_quorum_minimum', [' 2']],
   ];
   for (const [name, lines] of rows) {
-    it(name, async () => assert.deepEqual(await told(name, figures), lines));
+    it(name, async () => assert.deepEqual(await samplesOf(name, figures), lines));
   }
 });
 
@@ -297,29 +297,29 @@ describe('metrics of groups', () => {
     ['tm_group_stood_in', ['{group="amer"} 1', '{group="apac"} 0']],
   ];
   for (const [name, lines] of rows) {
-    it(name, async () => assert.deepEqual(await told(name, figures), lines));
+    it(name, async () => assert.deepEqual(await samplesOf(name, figures), lines));
   }
 
   it('name the own group and the mode', async () => {
-    assert.deepEqual(await told('tm_monitor_info', figures), [
+    assert.deepEqual(await samplesOf('tm_monitor_info', figures), [
       '{cdn="test-cdn",group="emea",mode="distributed"} 1',
     ]);
-    assert.deepEqual(await told('tm_monitor_info', monitorOf().figures), [
+    assert.deepEqual(await samplesOf('tm_monitor_info', monitorOf().figures), [
       '{cdn="test-cdn",group="",mode="legacy"} 1',
     ]);
   });
 
   it('are absent in legacy mode', async () => {
     const legacy = monitorOf().figures;
-    for (const [name] of rows) assert.deepEqual(await told(name, legacy), []);
+    for (const [name] of rows) assert.deepEqual(await samplesOf(name, legacy), []);
   });
 });
 
 describe('metrics of single caches', () => {
   it('are there on request only', async () => {
     const { figures } = twoCachegroups();
-    assert.deepEqual(await told('tm_cache_available', figures), []);
-    assert.deepEqual(await told('tm_cache_available', figures, true), [
+    assert.deepEqual(await samplesOf('tm_cache_available', figures), []);
+    assert.deepEqual(await samplesOf('tm_cache_available', figures, true), [
       '{cache="edge-1",cachegroup="cg-london",type="EDGE"} 1',
       '{cache="edge-2",cachegroup="cg-london",type="EDGE"} 0',
       '{cache="edge-3",cachegroup="cg-paris",type="EDGE"} 0',
@@ -329,7 +329,7 @@ describe('metrics of single caches', () => {
 
   it('have no value that is not known', async () => {
     const { figures } = twoCachegroups();
-    assert.deepEqual(await told('tm_cache_load_average', figures, true), [
+    assert.deepEqual(await samplesOf('tm_cache_load_average', figures, true), [
       '{cache="edge-1",cachegroup="cg-london",type="EDGE"} 0.3',
       '{cache="edge-3",cachegroup="cg-paris",type="EDGE"} 0.3',
     ]);
@@ -339,7 +339,7 @@ describe('metrics of single caches', () => {
     const { states, figures } = twoCachegroups();
     recordError(states, 'edge-1', NOW_MS, 'gone');
     for (const name of ['tm_cache_load_average', 'tm_cache_bandwidth_kbps'])
-      assert.deepEqual((await told(name, figures, true)).length, 1, name);
+      assert.deepEqual((await samplesOf(name, figures, true)).length, 1, name);
   });
 });
 

@@ -9,9 +9,9 @@ import { cacheServer, recordGood } from '../../testing/configs.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { MetricsRegistry, processMetrics } from './registry.ts';
-import type { MonitorFigures } from './values.ts';
+import type { MonitorState } from './values.ts';
 
-const registryOf = (figures: () => MonitorFigures): MetricsRegistry =>
+const registryOf = (figures: () => MonitorState): MetricsRegistry =>
   new MetricsRegistry({ figures, perCache: () => true });
 
 const countOf = (text: string, name: string): number => text.split(`\n${name}{`).length - 1;

@@ -10,11 +10,11 @@ import type { Served } from '../served.ts';
 import { bandwidthKbps, capacityKbps } from '../totals.ts';
 import { CACHE_METRICS, METRICS } from './definitions.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, shownMetrics } from './text.ts';
-import { cacheValues, type GroupFigures, type MonitorFigures, metricValuesInSteps } from './values.ts';
+import { cacheValues, type GroupState, type MonitorState, metricValuesInSteps } from './values.ts';
 
-/** What the metrics need from the monitor. */
+/** The monitor's input to the metrics. */
 export interface MetricsSource {
-  readonly figures: () => MonitorFigures;
+  readonly figures: () => MonitorState;
   /** `metrics_per_cache`. */
   readonly perCache: () => boolean;
 }
@@ -29,30 +29,30 @@ export class MetricsRegistry {
     this.#source = source;
   }
 
-  /** The answer of `/metrics`: all metrics in Prometheus' text format. */
+  /** Returns the response to `/metrics`, in the Prometheus text format. */
   async reply(): Promise<Reply> {
     const pieces = metricsText(await this.collect());
     return { status: 200, contentType: METRICS_TYPE, body: { pieces } };
   }
 
-  /** All metrics. Their values can be read only once. */
+  /** Returns all metrics. Their values can be iterated only once. */
   async collect(): Promise<readonly CollectedMetric[]> {
-    const ofProcess: CollectedMetric[] = [];
+    const processValues: CollectedMetric[] = [];
     for (const { name } of this.#registry.getMetricsAsArray()) {
       const metric = await this.#slicer.run(oneStep(() => this.#registry.getSingleMetric(name)?.get()));
-      if (metric !== undefined) ofProcess.push(collectedMetric(metric));
+      if (metric !== undefined) processValues.push(collectedMetric(metric));
     }
-    return this.#slicer.run(this.#withOwn(ofProcess));
+    return this.#slicer.run(this.#withOwn(processValues));
   }
 
-  *#withOwn(ofProcess: readonly CollectedMetric[]): Work<readonly CollectedMetric[]> {
-    const figures = this.#source.figures();
+  *#withOwn(processValues: readonly CollectedMetric[]): Work<readonly CollectedMetric[]> {
+    const state = this.#source.figures();
     yield;
-    const values = yield* metricValuesInSteps(figures);
-    const { caches, isAvailable } = figures;
+    const values = yield* metricValuesInSteps(state);
+    const { caches, isAvailable } = state;
     return [
       ...shownMetrics(METRICS, (name) => values[name]),
-      ...ofProcess,
+      ...processValues,
       ...(this.#source.perCache()
         ? shownMetrics(CACHE_METRICS, (name) => cacheValues(name, caches, isAvailable))
         : []),
@@ -63,22 +63,22 @@ export class MetricsRegistry {
 type LibraryMetric = Awaited<ReturnType<Registry['getMetricsAsJSON']>>[number];
 
 function collectedMetric({ name, type, help, values }: LibraryMetric): CollectedMetric {
-  // Values of histograms have their own names, which the library's type lacks.
-  const told = values.map((each: LibraryMetric['values'][number] & { metricName?: string }) => ({
+  // Histogram values have a `metricName`, which the library's type lacks.
+  const samples = values.map((each: LibraryMetric['values'][number] & { metricName?: string }) => ({
     labels: each.labels as MetricValue['labels'],
     value: each.value,
     suffix: (each.metricName ?? name).slice(name.length),
   }));
-  return { name, type: String(type), help, values: told };
+  return { name, type: String(type), help, values: samples };
 }
 
-/** Collects the values of the monitor for one scrape. */
+/** Collects the state of the monitor for one scrape. */
 export function monitorFigures(
   served: Served,
-  tallies: Readonly<Record<PollerName, PollCounters>>,
-  answers: RequestTally,
+  pollCounters: Readonly<Record<PollerName, PollCounters>>,
+  requestCounters: RequestTally,
   ready: boolean,
-): MonitorFigures {
+): MonitorState {
   const { identity, states, combined, peering, statistics } = served;
   const { monitor, ops } = served.settings();
   const trafficOps = served.trafficOps();
@@ -99,14 +99,14 @@ export function monitorFigures(
     isOverridden: ({ subject }) => combined.get(subject.name)?.isOverridden ?? false,
     recentChanges: ({ subject }) => combined.get(subject.name)?.recentChanges(nowMs) ?? 0,
     peers: peering.states.sorted,
-    groups: groupFigures(served, nowMs),
+    groups: groupState(served, nowMs),
     quorum: peering.quorumProblem() === null,
     quorumMinimum: Math.max(0, monitor.peerOptimisticQuorumMin),
     deliveryServices: combined.deliveryServices,
     bandwidthKbps: monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(states.sorted)),
     capacityKbps: monitor.statPolling ? traffic.totalCapacityKbps : Number(capacityKbps(states.sorted)),
-    answers: answers.routes,
-    polls: new Map(pollers.map((poller) => [poller, tallies[poller]])),
+    answers: requestCounters.routes,
+    polls: new Map(pollers.map((poller) => [poller, pollCounters[poller]])),
     pollsForOthers: served.guests.total,
     throttled: served.throttled,
     pollIntervalMs: served.healthIntervalMs(),
@@ -115,7 +115,7 @@ export function monitorFigures(
   };
 }
 
-function groupFigures({ groups, groupsView }: Served, nowMs: number): GroupFigures | null {
+function groupState({ groups, groupsView }: Served, nowMs: number): GroupState | null {
   if (groups === null) return null;
   const { view } = groupsView(nowMs);
   if (view.mode === 'legacy') return null;
@@ -137,8 +137,8 @@ function groupFigures({ groups, groupsView }: Served, nowMs: number): GroupFigur
 const internals = process as { _getActiveHandles?: () => readonly object[] };
 
 /**
- * The default metrics of prom-client. A monitor has a socket for each cache, so the library's way to count
- * files, handles and resources would block the event loop. These gauges get other collectors.
+ * Registers the default metrics of prom-client. A monitor has a socket per cache, so the library's counts of
+ * files, handles and resources would block the event loop. These gauges get our own collectors.
  */
 export function processMetrics(slicer: Slicer): Registry {
   const registry = new Registry();
@@ -198,6 +198,6 @@ async function countOpenFiles(gauge: Gauge): Promise<void> {
     // Since Linux 6.2 the size of the folder is the number of its entries. Listing it opens one more file.
     gauge.set((await stat(folder)).size || (await readdir(folder)).length - 1);
   } catch {
-    // With too many open files the folder cannot be listed; the last value stays.
+    // Listing fails when the process is out of file descriptors. Keep the last value.
   }
 }

@@ -10,7 +10,7 @@ import { MetricsRegistry } from './registry.ts';
 import { StatsdSender } from './statsd.ts';
 import type { CollectedMetric } from './text.ts';
 
-/** A statsd that keeps the lines it gets. */
+/** A fake statsd that stores the lines it receives. */
 async function statsd(t: TestContext, host = '127.0.0.1') {
   const lines: string[] = [];
   let packets = 0;
@@ -39,7 +39,7 @@ const metric = (name: string, type: string, value: number, labels = {}): Collect
   values: [{ labels, value }],
 });
 
-/** In this process `agent.test` stands for this machine, by IPv6 unless somebody asks for IPv4. */
+/** Resolves `agent.test` to this machine, by IPv6 unless the caller asks for IPv4. */
 function nameAgent(t: TestContext): string {
   const name = 'agent.test';
   const { lookup } = dns;
@@ -157,7 +157,7 @@ describe('statsd', { concurrency: true }, () => {
   });
 });
 
-// Not among the tests above: they run at the same time and replace the same function.
+// This test stands apart because those above run concurrently and mock the same function.
 it('the name of statsd is not looked up again for each packet', async (t) => {
   const { packets, address } = await statsd(t);
   const host = nameAgent(t);

@@ -17,17 +17,16 @@ export interface StatsdOptions {
 
 /** Characters that would end a tag. */
 const RESERVED = /[|@,#\n\r]/g;
-/** How many lines to send before polls get their turn. */
-const LINES_A_TURN = 500;
+/** The number of lines to send before polls may run. */
+const LINES_PER_TURN = 500;
 
 /**
- * Sends all metrics by UDP at regular intervals, with DogStatsD tags. Gauges are sent as they are, counters
- * as the increase since they were last sent. Of histograms, only `_sum` and `_count` are sent, no buckets. An
- * error is logged once and never stops the monitor.
+ * Sends all metrics periodically by UDP, with DogStatsD tags. Counters are sent as their increase, and
+ * histogram buckets are left out. An error is logged once and never stops the monitor.
  */
 export class StatsdSender {
   readonly #options: StatsdOptions;
-  /** Counters, as they were last sent. */
+  /** The counter values that were last sent. */
   #sent = new Map<string, number>();
   #settings: StatsdSettings = { statsdAddress: null, statsdIntervalMs: 0 };
   #socket: StatsdSocket | null = null;
@@ -38,7 +37,7 @@ export class StatsdSender {
     this.#options = options;
   }
 
-  /** Sends to this address from now on. Does nothing if nothing changed. */
+  /** Applies the settings. Does nothing if they have not changed. */
   async apply({ statsdAddress: address, statsdIntervalMs: intervalMs }: StatsdSettings): Promise<void> {
     const { statsdAddress: before, statsdIntervalMs: intervalBefore } = this.#settings;
     if (address?.host === before?.host && address?.port === before?.port && intervalMs === intervalBefore)
@@ -71,14 +70,14 @@ export class StatsdSender {
       const present = new Map<string, number>();
       for (const metric of await this.#options.collect()) {
         for (const value of metric.values) {
-          if (++lines % LINES_A_TURN === 0) await nextTurn();
+          if (++lines % LINES_PER_TURN === 0) await nextTurn();
           if (this.#socket !== socket) return;
           const line = this.#lineOf(metric, value, present);
           if (line !== null) socket.add(line);
         }
       }
       socket.flush();
-      // Counters of cachegroups that are gone are dropped.
+      // Forget the counters of removed cachegroups.
       this.#sent = present;
     } catch (error) {
       this.#options.log.error(`metrics cannot be collected for statsd: ${String(error)}`);
@@ -87,7 +86,7 @@ export class StatsdSender {
     }
   }
 
-  /** null: there is nothing to send. */
+  /** Returns null if there is nothing to send. */
   #lineOf(
     { name: metric, type }: CollectedMetric,
     { suffix = '', labels, value }: MetricValue,
@@ -108,23 +107,23 @@ export class StatsdSender {
 }
 
 function logOnce(log: Log, { host, port }: StatsdAddress): (error: Error) => void {
-  let isTold = false;
+  let isLogged = false;
   return (error) => {
-    if (isTold) return;
-    isTold = true;
+    if (isLogged) return;
+    isLogged = true;
     log.error(
       `cannot send metrics to statsd at ${host}:${port}: ${error.message}; the monitor keeps trying, but logs this only once; correct statsd_address or start statsd`,
     );
   };
 }
 
-/** What one UDP packet over Ethernet holds. */
+/** The payload that fits into one UDP packet over Ethernet. */
 const PACKET_BYTES = 1432;
 /** Names are resolved again after this long. */
 const DNS_TTL_MS = 120_000;
 
-/** Sends lines to a statsd, many in one packet. Errors go to `onError`; nothing is thrown or sent again. */
-export class StatsdSocket {
+/** Sends lines to statsd, many per packet. Errors go to `onError`; nothing is thrown or retried. */
+class StatsdSocket {
   readonly #address: StatsdAddress;
   readonly #onError: (error: Error) => void;
   readonly #socket: Socket;
@@ -150,7 +149,7 @@ export class StatsdSocket {
     this.#bytes += bytes;
   }
 
-  /** Sends what has not filled a packet yet. */
+  /** Sends the buffered lines. */
   flush(): void {
     if (this.#lines.length === 0) return;
     const { host, port } = this.#address;
@@ -172,7 +171,7 @@ async function socketTypeFor(host: string): Promise<SocketType> {
   return addresses.length > 0 && addresses.every(({ family }) => family === 6) ? 'udp6' : 'udp4';
 }
 
-/** A socket resolves the name for each packet. This one remembers the answer for a while. */
+/** Caches DNS results. Otherwise the socket would resolve the name for each packet. */
 function cachedLookup(): typeof dns.lookup {
   const known = new Map<string, { address: string; family: number; untilMs: number }>();
   const cached = (

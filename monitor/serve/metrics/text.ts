@@ -4,18 +4,18 @@ import type { DeclaredMetric } from './definitions.ts';
 /** The media type of `metricsText`. */
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** After this many lines, an empty piece lets other work have its turn. */
+/** An empty piece after this many lines lets other work run. */
 const STEP_LINES = 32;
 
 /** One value of a metric. */
 export interface MetricValue {
   readonly labels: Readonly<Record<string, string | number>>;
   readonly value: number;
-  /** Of histograms: `_bucket`, `_sum` or `_count`. */
+  /** Set for histograms: `_bucket`, `_sum` or `_count`. */
   readonly suffix?: string;
 }
 
-/** A metric with all its values. Each value is made when it is read. */
+/** A metric with its values, which are computed lazily. */
 export interface CollectedMetric {
   readonly name: string;
   readonly type: string;
@@ -24,8 +24,8 @@ export interface CollectedMetric {
 }
 
 /**
- * Metrics in Prometheus' text format, in pieces. The library would make the whole text at once, and thousands
- * of caches need tens of thousands of lines.
+ * Writes the Prometheus text format in pieces. The library would build the whole text in one go, which is
+ * tens of thousands of lines for thousands of caches.
  */
 export function* metricsText(metrics: Iterable<CollectedMetric>): Generator<string> {
   const text = new TextPieces();
@@ -34,11 +34,11 @@ export function* metricsText(metrics: Iterable<CollectedMetric>): Generator<stri
     text.add(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`);
     for (const { suffix = '', labels, value } of values) {
       text.add(`${name}${suffix}${labelsText(labels)} ${value}\n`);
-      if (text.isFull) yield text.take();
+      if (text.isFull) yield text.flush();
       else if (++lines % STEP_LINES === 0) yield '';
     }
   }
-  yield text.take();
+  yield text.flush();
 }
 
 function labelsText(labels: MetricValue['labels']): string {
@@ -52,7 +52,7 @@ const SPECIAL = /["\\\n]/;
 const escaped = (value: string): string =>
   SPECIAL.test(value) ? value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"') : value;
 
-/** Declared metrics with the values that they have now. */
+/** Pairs the declared metrics with their current values. */
 export const shownMetrics = <Name extends string>(
   declared: Readonly<Record<Name, DeclaredMetric>>,
   valuesOf: (name: Name) => Iterable<MetricValue>,
@@ -66,4 +66,4 @@ export const shownMetrics = <Name extends string>(
 
 export const one = (value: number, labels: MetricValue['labels'] = {}): MetricValue[] => [{ labels, value }];
 
-export const flag = (isSo: boolean): MetricValue[] => one(isSo ? 1 : 0);
+export const flag = (isTrue: boolean): MetricValue[] => one(isTrue ? 1 : 0);

@@ -8,7 +8,7 @@ import type { DeliveryServiceAvailability } from '../../health/delivery-service-
 import type { PeerState } from '../../peers/peer-states.ts';
 import type { HistogramTally } from '../../poll/histogram-tally.ts';
 import { type CachegroupTally, POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
-import { newestVitals } from '../cache-statuses.ts';
+import { currentVitals } from '../cache-statuses.ts';
 import type { RequestTally } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
 import { lostPathsOf } from '../lost-paths.ts';
@@ -22,15 +22,15 @@ import {
 import {
   type CacheMetricName,
   FLAPPING_CHANGES,
+  MAX_NAMED_CACHES,
   type MetricName,
-  MOST_NAMED_CACHES,
   MOST_NAMED_SERVICES,
 } from './definitions.ts';
 import { flag, type MetricValue, one } from './text.ts';
 
-/** The values for the metrics of distributed mode. */
-export interface GroupFigures {
-  /** The own group. */
+/** The state behind the metrics of distributed mode. */
+export interface GroupState {
+  /** This monitor's group. */
   readonly group: string;
   /** Cachegroups that are being handed over. */
   readonly handovers: number;
@@ -38,22 +38,22 @@ export interface GroupFigures {
   readonly groups: readonly GroupView[];
   /** Groups whose caches are polled here because none of their monitors answers. */
   readonly silentGroups: ReadonlySet<GroupName>;
-  /** Documents refused so far. */
+  /** The number of assignment documents refused so far. */
   readonly refusals: number;
   readonly isRefused: boolean;
   /** Caches that have a new owner, but are still polled here. */
   readonly leaving: number;
-  /** Whether this monitor publishes nothing because it is cut off from the caches. */
+  /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
 }
 
-/** The state of the monitor at one moment, from which the metrics are made. */
-export interface MonitorFigures {
+/** The state of the monitor at the time of a scrape. */
+export interface MonitorState {
   /** ms since the epoch. */
   readonly nowMs: number;
   readonly identity: Identity;
   readonly nodeVersion: string;
-  /** Empty: not known yet. */
+  /** Empty until it is known. */
   readonly cdn: string;
   readonly gateOpen: boolean;
   readonly ready: boolean;
@@ -61,28 +61,28 @@ export interface MonitorFigures {
   readonly events: number;
   /** All caches with a state. */
   readonly caches: readonly CacheState[];
-  /** As in CrStates. */
+  /** Returns the verdict in CrStates. */
   readonly isAvailable: (cache: CacheState) => boolean;
   readonly isOverridden: (cache: CacheState) => boolean;
-  /** How often its availability in CrStates has changed in the last 15 minutes; absent: never. */
+  /** Returns the number of its availability changes in CrStates in the last 15 minutes. Default: 0. */
   readonly recentChanges?: (cache: CacheState) => number;
   readonly peers: readonly PeerState<string>[];
-  /** null: legacy mode, or no assignment yet. */
-  readonly groups: GroupFigures | null;
-  /** Whether enough peers answer, or none are needed. */
+  /** Null in legacy mode, and before the first assignment. */
+  readonly groups: GroupState | null;
+  /** True if enough peers respond, or no quorum is required. */
   readonly quorum: boolean;
-  /** 0: no quorum is required. */
+  /** 0 if no quorum is required. */
   readonly quorumMinimum: number;
   readonly deliveryServices: Pick<DeliveryServiceAvailability, 'sorted' | 'isAvailable'>;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
-  /** Path of a data route → status → answers. */
+  /** Route path → status → count. */
   readonly answers: RequestTally['routes'];
   /** The pollers that are in use. */
   readonly polls: ReadonlyMap<PollerName, PollCounters>;
-  /** Polls that other groups have asked for. */
+  /** The number of second opinions given to other groups. */
   readonly pollsForOthers: number;
-  /** How many caches are polled less often; absent: none. */
+  /** Returns the number of throttled caches. Default: 0. */
   readonly throttled?: (poller: PollerName) => number;
   readonly pollIntervalMs: number;
   readonly snapshot: Snapshot | null;
@@ -91,73 +91,73 @@ export interface MonitorFigures {
 
 export type MetricValues = Readonly<Record<MetricName, Iterable<MetricValue>>>;
 
-/** The values of all metrics except those of single caches. */
-export function metricValues(figures: MonitorFigures): Readonly<Record<MetricName, readonly MetricValue[]>> {
-  const metrics = Object.entries(finish(metricValuesInSteps(figures)));
+/** Returns the values of all metrics except the per-cache ones. */
+export function metricValues(monitor: MonitorState): Readonly<Record<MetricName, readonly MetricValue[]>> {
+  const metrics = Object.entries(finish(metricValuesInSteps(monitor)));
   return Object.fromEntries(metrics.map(([name, values]) => [name, [...values]])) as Record<
     MetricName,
     MetricValue[]
   >;
 }
 
-/** Like `metricValues`, but the values can be read only once. */
-export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues> {
-  const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = figures;
+/** Like `metricValues`, in steps. The values can be iterated only once. */
+export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> {
+  const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = monitor;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
-  const assigned = yield* assignedServices(figures.caches);
-  const sumsOf = yield* cachegroupSums(figures.caches, figures.isAvailable, figures.isOverridden);
-  const lostPaths = lostPathsOf(figures.caches);
+  const assigned = yield* assignedServices(monitor.caches);
+  const sumsOf = yield* cachegroupSums(monitor.caches, monitor.isAvailable, monitor.isOverridden);
+  const lostPaths = lostPathsOf(monitor.caches);
   yield;
   const cachegroups = [...sumsOf];
-  // With many monitors for one CDN, most of the output would be about cachegroups that others poll.
+  // Leave out poll metrics of other groups' cachegroups. With many groups, they would be most of the output.
   const isPolledHere = (cachegroup: string): boolean => (sumsOf.get(cachegroup)?.direct ?? 0) > 0;
-  const ofCachegroups = (value: (sums: CachegroupSums) => number): Work<MetricValue[]> =>
+  const perCachegroup = (value: (sums: CachegroupSums) => number): Work<MetricValue[]> =>
     mapped(cachegroups, ([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
   const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
     one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
-  const ofPollers = (values: (tally: PollCounters, poller: PollerName) => MetricValue[]): MetricValue[] =>
-    [...polls].flatMap(([poller, tally]) => values(tally, poller));
+  const perPoller = (values: (counters: PollCounters, poller: PollerName) => MetricValue[]): MetricValue[] =>
+    [...polls].flatMap(([poller, counters]) => values(counters, poller));
   const { acceptedAt } = trafficOps;
   const created = snapshot?.crConfig.stats.date;
-  const services = figures.deliveryServices;
+  const services = monitor.deliveryServices;
   // Steering delivery services have no caches: they are never available, but do not count as down.
   const servicesDown = yield* failuresOf(
     services.sorted,
     (id) => assigned.has(id) && !services.isAvailable(id),
     MOST_NAMED_SERVICES,
   );
-  const changesOf = (cache: CacheState): number => figures.recentChanges?.(cache) ?? 0;
+  const changesOf = (cache: CacheState): number => monitor.recentChanges?.(cache) ?? 0;
   const flapping = yield* failuresOf(
-    figures.caches,
+    monitor.caches,
     (cache) => cache.subject.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
-    MOST_NAMED_CACHES,
+    MAX_NAMED_CACHES,
   );
-  const loads = yield* cachegroupLoads(figures.caches, figures.isAvailable);
+  const loads = yield* cachegroupLoads(monitor.caches, monitor.isAvailable);
   return {
     tm_build_info: one(1, {
       version: identity.version,
       revision: identity.gitRevision,
-      node: figures.nodeVersion,
+      node: monitor.nodeVersion,
     }),
     tm_monitor_info: one(1, {
-      cdn: figures.cdn,
+      cdn: monitor.cdn,
       group: groups?.group ?? '',
       mode: groups === null ? 'legacy' : 'distributed',
     }),
-    tm_gate_open: flag(figures.gateOpen),
-    tm_ready: flag(figures.ready),
-    tm_errors_total: one(figures.errors),
-    tm_events_total: one(figures.events),
+    tm_gate_open: flag(monitor.gateOpen),
+    tm_ready: flag(monitor.ready),
+    tm_errors_total: one(monitor.errors),
+    tm_events_total: one(monitor.events),
 
-    tm_cachegroup_caches: yield* ofCachegroups(({ caches }) => caches),
-    tm_cachegroup_caches_available: yield* ofCachegroups(({ available }) => available),
-    tm_cachegroup_caches_down: yield* ofCachegroups(({ down }) => down),
+    tm_cachegroup_caches: yield* perCachegroup(({ caches }) => caches),
+    tm_cachegroup_caches_available: yield* perCachegroup(({ available }) => available),
+    tm_cachegroup_caches_down: yield* perCachegroup(({ down }) => down),
     tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>
       one(caches, { cachegroup, up_from: upFrom }),
     ),
-    tm_cachegroup_bandwidth_kbps: yield* ofCachegroups(({ kbps }) => kbps),
-    tm_cachegroup_bandwidth_capacity_kbps: yield* ofCachegroups(({ capacityKbps }) => capacityKbps),
-    tm_cachegroup_measured_ratio: yield* ofCachegroups(
+    tm_cachegroup_bandwidth_kbps: yield* perCachegroup(({ kbps }) => kbps),
+    tm_cachegroup_bandwidth_capacity_kbps: yield* perCachegroup(({ capacityKbps }) => capacityKbps),
+    tm_cachegroup_measured_ratio: yield* perCachegroup(
       ({ measured, polled }) => measured / Math.max(1, polled),
     ),
     tm_cachegroup_demand_kbps: yield* mapped(loads, ([cachegroup, { demandKbps }]) => ({
@@ -183,8 +183,8 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
     tm_peer_age_seconds: peers.flatMap(({ name, lastMs }) =>
       lastMs === null ? [] : one(ageSeconds(nowMs, lastMs), { peer: name }),
     ),
-    tm_quorum: flag(figures.quorum),
-    tm_quorum_minimum: one(figures.quorumMinimum),
+    tm_quorum: flag(monitor.quorum),
+    tm_quorum_minimum: one(monitor.quorumMinimum),
 
     tm_assignment_revision: groups === null ? [] : one(groups.revision),
     tm_assignment_refusals_total: groups === null ? [] : one(groups.refusals),
@@ -214,28 +214,28 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
     tm_delivery_services_available: one(services.sorted.filter((id) => services.isAvailable(id)).length),
     tm_delivery_services_down: one(servicesDown.count),
     tm_delivery_service_down: servicesDown.named.flatMap((id) => one(1, { delivery_service: id })),
-    tm_bandwidth_kbps: one(figures.bandwidthKbps),
-    tm_bandwidth_capacity_kbps: one(figures.capacityKbps),
+    tm_bandwidth_kbps: one(monitor.bandwidthKbps),
+    tm_bandwidth_capacity_kbps: one(monitor.capacityKbps),
 
-    tm_requests_total: [...figures.answers].flatMap(([route, codes]) =>
+    tm_requests_total: [...monitor.answers].flatMap(([route, codes]) =>
       [...codes].flatMap(([code, count]) => one(count, { route, code: String(code) })),
     ),
 
-    tm_poll_duration_seconds: tallyValues(polls, isPolledHere, ({ durations }, labels) =>
+    tm_poll_duration_seconds: pollValues(polls, isPolledHere, ({ durations }, labels) =>
       histogramValues(durations, labels),
     ),
-    tm_poll_failures_total: tallyValues(polls, isPolledHere, ({ failures }, labels) =>
-      // Zeros too, so that the first failure shows as an increase.
+    tm_poll_failures_total: pollValues(polls, isPolledHere, ({ failures }, labels) =>
+      // Include zeros, so that the first failure shows as an increase.
       POLL_FAILURES.map((reason) => ({ labels: { ...labels, reason }, value: failures.get(reason) ?? 0 })),
     ),
-    tm_polls_due_total: ofPollers(({ due }, poller) => one(due, { poller })),
-    tm_polls_missed_total: ofPollers(({ missedTurns }, poller) =>
+    tm_polls_due_total: perPoller(({ due }, poller) => one(due, { poller })),
+    tm_polls_missed_total: perPoller(({ missedTurns }, poller) =>
       Object.entries(missedTurns).flatMap(([reason, turns]) => one(turns, { poller, reason })),
     ),
-    tm_poll_lateness_seconds: ofPollers(({ lateness }, poller) => histogramValues(lateness, { poller })),
-    tm_polls_for_other_groups_total: one(figures.pollsForOthers),
-    tm_caches_throttled: ofPollers((_, poller) => one(figures.throttled?.(poller) ?? 0, { poller })),
-    tm_poll_interval_seconds: one(figures.pollIntervalMs / 1000),
+    tm_poll_lateness_seconds: perPoller(({ lateness }, poller) => histogramValues(lateness, { poller })),
+    tm_polls_for_other_groups_total: one(monitor.pollsForOthers),
+    tm_caches_throttled: perPoller((_, poller) => one(monitor.throttled?.(poller) ?? 0, { poller })),
+    tm_poll_interval_seconds: one(monitor.pollIntervalMs / 1000),
 
     tm_snapshot_age_seconds: acceptedAt === null ? [] : one(ageSeconds(nowMs, acceptedAt)),
     tm_snapshot_created_timestamp_seconds: created === undefined ? [] : one(created),
@@ -245,33 +245,33 @@ export function* metricValuesInSteps(figures: MonitorFigures): Work<MetricValues
   };
 }
 
-/** Never negative, even if a clock is changed. */
+/** Never negative, even if the clock is set back. */
 const ageSeconds = (nowMs: number, thenMs: number): number => Math.max(0, nowMs - thenMs) / 1000;
 
-/** How many of these cachegroups belong to no group. */
-function unassigned({ groups }: GroupFigures, cachegroups: readonly (readonly [string, unknown])[]): number {
+/** Counts the cachegroups that belong to no group. */
+function unassigned({ groups }: GroupState, cachegroups: readonly (readonly [string, unknown])[]): number {
   const left = new Set(cachegroups.map(([name]) => name));
   for (const group of groups) for (const name of group.cachegroups) left.delete(name);
   return left.size;
 }
 
-/** The values of a metric for each poller and cachegroup. There are many, so each is made when it is read. */
-export function* tallyValues(
+/** Yields the values of a metric for each poller and cachegroup, lazily because there are many. */
+function* pollValues(
   polls: ReadonlyMap<PollerName, PollCounters>,
-  isTold: (cachegroup: string) => boolean,
-  valuesOf: (tally: CachegroupTally, labels: MetricValue['labels']) => readonly MetricValue[],
+  isIncluded: (cachegroup: string) => boolean,
+  valuesOf: (counters: CachegroupTally, labels: MetricValue['labels']) => readonly MetricValue[],
 ): Generator<MetricValue> {
   for (const [poller, { cachegroups }] of polls) {
-    for (const [cachegroup, tally] of cachegroups) {
-      if (isTold(cachegroup)) yield* valuesOf(tally, { cachegroup, poller });
+    for (const [cachegroup, counters] of cachegroups) {
+      if (isIncluded(cachegroup)) yield* valuesOf(counters, { cachegroup, poller });
     }
   }
 }
 
-export function histogramValues(tally: HistogramTally, labels: MetricValue['labels']): MetricValue[] {
-  const counts = tally.cumulative();
-  const buckets = counts.map((value, place): MetricValue => {
-    const bound = tally.bounds[place];
+function histogramValues(counters: HistogramTally, labels: MetricValue['labels']): MetricValue[] {
+  const counts = counters.cumulative();
+  const buckets = counts.map((value, index): MetricValue => {
+    const bound = counters.bounds[index];
     return {
       labels: { le: bound === undefined ? '+Inf' : String(bound), ...labels },
       value,
@@ -280,25 +280,25 @@ export function histogramValues(tally: HistogramTally, labels: MetricValue['labe
   });
   return [
     ...buckets,
-    { labels, value: tally.sum, suffix: '_sum' },
+    { labels, value: counters.sum, suffix: '_sum' },
     { labels, value: counts.at(-1) ?? 0, suffix: '_count' },
   ];
 }
 
 type Availability = (cache: CacheState) => boolean;
 
-/** null: not known. */
+/** Returns null if the value is unknown. */
 type Reading = (cache: CacheState, isAvailable: Availability) => number | null;
 
 const readings: Readonly<Record<CacheMetricName, Reading>> = {
   tm_cache_available: (cache, isAvailable) => (isAvailable(cache) ? 1 : 0),
-  tm_cache_load_average: (cache) => newestVitals(cache)?.loadAverage ?? null,
-  tm_cache_bandwidth_kbps: (cache) => newestVitals(cache)?.kbpsOut ?? null,
+  tm_cache_load_average: (cache) => currentVitals(cache)?.loadAverage ?? null,
+  tm_cache_bandwidth_kbps: (cache) => currentVitals(cache)?.kbpsOut ?? null,
   tm_cache_poll_duration_seconds: ({ health }) =>
     health.last === null ? null : health.last.durationMs / 1000,
 };
 
-/** The values of one metric, one for each cache that has it. */
+/** Yields the value of the metric for each cache that has one. */
 export function* cacheValues(
   name: CacheMetricName,
   caches: readonly CacheState[],

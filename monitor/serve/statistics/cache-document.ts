@@ -11,24 +11,24 @@ import { commonDate } from '../http/json-text.ts';
 import { TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
 import { type Query, queryText } from '../http/url.ts';
-import { type AskedMonitor, type Frame, mergedPieces } from './merged-pieces.ts';
+import { type Frame, mergedPieces, type RemoteMonitor } from './merged-pieces.ts';
 import { type CacheFilter, cacheFilter, type NameFilter, passes } from './stat-filters.ts';
 
 /** A cache of the combined states, as the statistics routes show it. */
 export interface ServedCache {
   readonly name: CacheName;
   readonly type: CacheType;
-  /** The interface with its service address; null: it has none. */
+  /** The interface that has its service address, or null if there is none. */
   readonly serviceInterface: string | null;
   readonly context: ComputedContext;
 }
 
-/** @param isAvailable by the combined states */
+/** @param isAvailable the combined verdict */
 export const servedCache = ({ subject }: CacheState, isAvailable: boolean): ServedCache =>
-  new SubjectServed(subject, isAvailable);
+  new LazyServedCache(subject, isAvailable);
 
-/** Computes values when they are read: each request goes through all caches, but often needs only one. */
-class SubjectServed implements ServedCache {
+/** Computes values lazily: each request goes through all caches, but often needs only one. */
+class LazyServedCache implements ServedCache {
   readonly #subject: MonitoredCache;
   readonly #isAvailable: boolean;
 
@@ -65,71 +65,70 @@ class SubjectServed implements ServedCache {
 /** A route with data about each cache: CacheStats, CacheStatsNew, StatSummary. */
 export interface CacheDocument {
   readonly path: string;
-  /** Where the document has `pp` and `date`. */
+  /** The position of `pp` and `date` in the document. */
   readonly commonPlace: 'first' | 'last';
-  tellsOf(cache: ServedCache, history: StatHistory): boolean;
+  includes(cache: ServedCache, history: StatHistory): boolean;
   /** Adds the JSON of a cache to `text`, and yields each full piece. */
   write(text: TextPieces, cache: ServedCache, history: StatHistory, filter: CacheFilter): Generator<string>;
 }
 
-/** What an answer is made from. */
-export interface CacheQuestion {
+/** A request, with the data to answer it. */
+export interface CacheRequest {
   readonly query: Query;
-  /** The part of the path after the route. */
+  /** The path segment after the route. */
   readonly argument: string;
   /** Sorted by name. */
   readonly caches: readonly ServedCache[];
   readonly history: StatHistory;
   readonly nowMs: number;
-  /** Which other monitors to ask, and for which of these caches; none in legacy mode. */
+  /** Returns the other monitors that have statistics of these caches; none in legacy mode. */
   readonly others: (
     document: CacheDocument,
     caches: readonly ServedCache[],
     filter: CacheFilter,
-  ) => readonly AskedMonitor[];
+  ) => readonly RemoteMonitor[];
 }
 
-/** Answers the request; 400 if the filter cannot be parsed. */
-export function cacheDocument(document: CacheDocument, question: CacheQuestion): Reply {
-  const filter = cacheFilter(question.query, question.argument);
+/** Serves the document, or responds 400 if the filter is invalid. */
+export function cacheDocument(document: CacheDocument, request: CacheRequest): Reply {
+  const filter = cacheFilter(request.query, request.argument);
   if ('problem' in filter) return badRequest(filter.problem);
-  const caches = question.caches.filter((cache) => isAskedFor(cache, filter));
-  const others = question.others(document, caches, filter);
-  const frame = frameOf(document, question);
+  const caches = request.caches.filter((cache) => isRequested(cache, filter));
+  const others = request.others(document, caches, filter);
+  const frame = frameOf(document, request);
   const pieces =
     others.length === 0
-      ? framed(frame, cacheMembers(document, { ...question, caches }, filter))
+      ? framed(frame, cacheMembers(document, { ...request, caches }, filter))
       : mergedPieces(frame, others, (names) => {
           const own = caches.filter(({ name }) => !names.has(name));
-          return cacheMembers(document, { ...question, caches: own }, filter);
+          return cacheMembers(document, { ...request, caches: own }, filter);
         });
   return json({ pieces });
 }
 
 /**
- * The same for another monitor, which merges it into its own answer: a line for each requested cache that
- * this monitor polls. A cache that the document leaves out is null, so that the other monitor does not take
- * it for missing.
+ * Serves another monitor, which merges the result into its own response: one line per requested cache that is
+ * polled here. A cache that the document leaves out is null, so that it does not count as missing.
  */
-export function cacheLines(document: CacheDocument, question: CacheQuestion): Reply {
-  const filter = cacheFilter(question.query, question.argument);
+export function cacheLines(document: CacheDocument, request: CacheRequest): Reply {
+  const filter = cacheFilter(request.query, request.argument);
   if ('problem' in filter) return badRequest(filter.problem);
-  const { history } = question;
-  const caches = question.caches.filter((cache) => isAskedFor(cache, filter) && history.knows(cache.name));
+  const { history } = request;
+  const caches = request.caches.filter((cache) => isRequested(cache, filter) && history.knows(cache.name));
   const members = cacheMembers(document, { caches, history }, filter, { separator: '}\n{', leftOut: 'null' });
   return { status: 200, contentType: 'application/x-ndjson', body: { pieces: linesOf(members) } };
 }
 
 function* linesOf(members: Iterable<string>): Generator<string> {
-  let isBegun = false;
+  let hasStarted = false;
   for (const piece of members) {
-    yield isBegun || piece === '' ? piece : `{${piece}`;
-    if (piece !== '') isBegun = true;
+    yield hasStarted || piece === '' ? piece : `{${piece}`;
+    if (piece !== '') hasStarted = true;
   }
-  if (isBegun) yield '}\n';
+  if (hasStarted) yield '}\n';
 }
 
-function frameOf({ commonPlace }: CacheDocument, { query, nowMs }: CacheQuestion): Frame {
+function frameOf({ commonPlace }: CacheDocument, { query, nowMs }: CacheRequest): Frame {
   const common = `"pp":${JSON.stringify(queryText(query))},"date":"${commonDate(nowMs)}"`;
   return commonPlace === 'first'
     ? { head: `{${common},"caches":{`, tail: '}' }
@@ -143,47 +142,46 @@ function* framed({ head, tail }: Frame, members: Iterable<string>): Generator<st
 }
 
 interface MemberStyle {
-  /** Between two members. */
+  /** The text between two members. */
   readonly separator: string;
-  /** The value of caches that the document leaves out; null: they have no member. */
+  /** The value for caches that the document leaves out, or null to omit them. */
   readonly leftOut: 'null' | null;
 }
 
 /**
- * The members of the caches, `"name":{…}`, in pieces. There is a piece after each cache, even if it is empty:
- * searching many statistics takes time too, and other requests need their turn.
+ * Writes a member `"name":{…}` for each cache. Yields after each cache, even without text, because searching
+ * many statistics takes time too.
  */
-export function* cacheMembers(
+function* cacheMembers(
   document: CacheDocument,
-  { caches, history }: Pick<CacheQuestion, 'caches' | 'history'>,
+  { caches, history }: Pick<CacheRequest, 'caches' | 'history'>,
   filter: CacheFilter,
   { separator, leftOut }: MemberStyle = { separator: ',', leftOut: null },
 ): Generator<string> {
   const text = new TextPieces();
   let before = '';
   for (const cache of caches) {
-    const isTold = document.tellsOf(cache, history);
-    if (!isTold && leftOut === null) continue;
+    const isIncluded = document.includes(cache, history);
+    if (!isIncluded && leftOut === null) continue;
     text.add(`${before}${JSON.stringify(cache.name)}:`);
     before = separator;
-    if (isTold) yield* document.write(text, cache, history, filter);
+    if (isIncluded) yield* document.write(text, cache, history, filter);
     else text.add('null');
-    yield text.isFull ? text.take() : '';
+    yield text.isFull ? text.flush() : '';
   }
-  yield text.take();
+  yield text.flush();
 }
 
-export const isAskedFor = ({ name, type }: ServedCache, { hosts, type: wanted }: CacheFilter): boolean =>
+const isRequested = ({ name, type }: ServedCache, { hosts, type: wanted }: CacheFilter): boolean =>
   (hosts === null || hosts.has(name)) && (wanted === null || wanted === type);
 
 /**
- * Slots of the requested statistics, sorted by name. A new payload may arrive between two of them, so each
- * slot is one of the present layout.
+ * Yields the slots of the requested statistics in name order, and `PAUSE` while it searches. A new payload
+ * may arrive between two slots, so each slot refers to the layout that is current when it is yielded.
  *
- * @param prefix of published names
- * @returns also `PAUSE`, while it searches
+ * @param prefix the prefix of published names
  */
-export function* slotsAskedFor(
+export function* requestedSlots(
   stats: CacheHistory,
   { names, wildcard }: NameFilter,
   prefix: string,
@@ -215,8 +213,8 @@ export function* slotsAskedFor(
   }
 }
 
-/** Instead of a slot: other work may have its turn now. */
+/** Yielded in place of a slot to let other work run. */
 export const PAUSE = -1;
 
-/** To look up this many names is faster than to check all. */
+/** Looking up this many names is faster than scanning all. */
 const FEW_NAMES = 16;

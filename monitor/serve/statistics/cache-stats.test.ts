@@ -10,7 +10,7 @@ import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import {
   type CacheDocument,
-  type CacheQuestion,
+  type CacheRequest,
   cacheDocument,
   cacheLines,
   type ServedCache,
@@ -37,7 +37,7 @@ const caches: readonly ServedCache[] = [
 const FULL = 2n ** 64n - 1n;
 const vitals = { loadAverage: 0.5, kbpsOut: 1_500_000, maxKbps: 2_000_999 };
 
-/** edge-1 has all, edge-2 another interface than its own, mid-1 failed, the others no data. */
+/** edge-1 has everything, edge-2 reports an unknown interface, mid-1 failed, and the others have no data. */
 function pastOf(): StatHistory {
   const history = new StatHistory();
   history.apply(new Map(caches.map(({ name }) => [name, 3])));
@@ -78,9 +78,9 @@ function bodyOf<T>(reply: Reply): { pp: string; date: string; caches: Readonly<R
   return JSON.parse(textOf(reply));
 }
 
-function ask(document: CacheDocument, query: string, parts: Partial<CacheQuestion> = {}): Reply {
-  const question = { argument: '', caches, history: past, nowMs: NOW_MS, others: () => [], ...parts };
-  return cacheDocument(document, { query: parseQuery(query), ...question });
+function ask(document: CacheDocument, query: string, parts: Partial<CacheRequest> = {}): Reply {
+  const request = { argument: '', caches, history: past, nowMs: NOW_MS, others: () => [], ...parts };
+  return cacheDocument(document, { query: parseQuery(query), ...request });
 }
 
 const stats = (query: string, argument = '') => bodyOf<Lists>(ask(cacheStats, query, { argument }));
@@ -310,7 +310,7 @@ describe('an answer with few statistics of many caches', () => {
       yield* cacheStats.write(...parts);
     },
   };
-  const question = {
+  const request = {
     query: parseQuery('wildcard=1&stats=none'),
     argument: '',
     caches: many,
@@ -319,9 +319,9 @@ describe('an answer with few statistics of many caches', () => {
     others: () => [],
   };
   const replies: readonly [who: string, ask: () => Reply][] = [
-    ['this monitor', () => cacheDocument(counted, question)],
-    ['this monitor and others', () => cacheDocument(counted, { ...question, others: () => [other] })],
-    ['this monitor for others', () => cacheLines(counted, question)],
+    ['this monitor', () => cacheDocument(counted, request)],
+    ['this monitor and others', () => cacheDocument(counted, { ...request, others: () => [other] })],
+    ['this monitor for others', () => cacheLines(counted, request)],
   ];
   for (const [who, ask] of replies) {
     it(`is made one cache at a time by ${who}`, async () => {
@@ -341,8 +341,8 @@ describe('an answer with few statistics of many caches', () => {
 it('another monitor gets a line for each cache that is polled here; null: the document leaves it out', () => {
   const history = pastOf();
   history.addInfo(cacheName('edge-2'), statInfoOf(1000, 1, vitals, null));
-  const question = { query: parseQuery('stats=none'), argument: '', caches, history, nowMs: NOW_MS };
-  const text = textOf(cacheLines(cacheStats, { ...question, others: () => [] }));
+  const request = { query: parseQuery('stats=none'), argument: '', caches, history, nowMs: NOW_MS };
+  const text = textOf(cacheLines(cacheStats, { ...request, others: () => [] }));
   const lines = text.trimEnd().split('\n');
   const told = lines.map((line) => Object.entries(JSON.parse(line)).map(([name, of]) => [name, of !== null]));
   assert.deepEqual(told, [[['edge-1', true]], [['edge-2', false]], [['mid-1', true]]]);

@@ -6,14 +6,14 @@ import { interfaceStats } from '../../stats/interface-history.ts';
 import type { StatInfo } from '../../stats/stat-info.ts';
 import { lossyNumber, valueText } from '../../stats/value-text.ts';
 import { Members, type TextPieces } from '../http/pieces.ts';
-import { type CacheDocument, PAUSE, slotsAskedFor } from './cache-document.ts';
+import { type CacheDocument, PAUSE, requestedSlots } from './cache-document.ts';
 import { type CacheFilter, passes } from './stat-filters.ts';
 
-/** `/publish/CacheStatsNew`: reference 9.7. Caches without data are there too, empty. */
+/** `/publish/CacheStatsNew`. Caches without data get empty entries. */
 export const cacheStatsNew: CacheDocument = {
   path: '/publish/CacheStatsNew',
   commonPlace: 'first',
-  tellsOf: () => true,
+  includes: () => true,
   *write(text, { name: cache, context }, history, filter) {
     const stats = history.of(cache);
     text.add(`{"interfaces":{${stats === null ? '' : interfacesText(stats, filter)}},"stats":{`);
@@ -26,23 +26,23 @@ export const cacheStatsNew: CacheDocument = {
   },
 };
 
-/** The payload's statistics, as `ats.<name>`, in the order of their names. */
-export function* writePayloadStats(
+/** Writes the statistics of the payload as `ats.<name>`, sorted by name. */
+function* writePayloadStats(
   text: TextPieces,
   members: Members,
   stats: CacheHistory | null,
   filter: CacheFilter,
 ): Generator<string> {
   if (stats === null) return;
-  for (const slot of slotsAskedFor(stats, filter.stats, 'ats.')) {
+  for (const slot of requestedSlots(stats, filter.stats, 'ats.')) {
     if (slot === PAUSE) yield '';
     else members.add(`ats.${stats.layout.names[slot] ?? ''}`, entriesText(stats, slot, filter.historyCount));
-    if (text.isFull) yield text.take();
+    if (text.isFull) yield text.flush();
   }
 }
 
-/** One element for each of the newest polls; all of them have a span of 1. */
-export function addComputed(
+/** Adds a computed statistic, with one element of span 1 for each recent poll. */
+function addComputed(
   members: Members,
   name: string,
   infos: readonly StatInfo[],
@@ -58,8 +58,8 @@ export function addComputed(
   members.add(name, `[${elements.join(',')}]`);
 }
 
-/** The list of an interface statistic. */
-export function interfaceText(entries: readonly HistoryEntry[], historyCount: number): string {
+/** Returns the history of an interface statistic as JSON. */
+function interfaceText(entries: readonly HistoryEntry[], historyCount: number): string {
   const elements: string[] = [];
   let shown = 0;
   for (const { value, timeMs, span } of entries) {
@@ -84,7 +84,7 @@ function interfacesText(
     .join(',');
 }
 
-/** Adds values until the spans of those before them reach `historyCount`: reference 9.6. */
+/** Returns the newest values as JSON, until their spans add up to `historyCount`. */
 function entriesText(stats: CacheHistory, slot: number, historyCount: number): string {
   let text = '';
   let shown = 0;
@@ -104,17 +104,17 @@ const element = (value: string, timeMs: number, span: number): string =>
 
 const interfaceNames: ReadonlySet<string> = new Set(interfaceStats);
 
-/** The names after the payload's statistics, which come first because they begin with `ats.`. */
+/** These names follow the statistics of the payload, which sort first because they begin with `ats.`. */
 const names: readonly string[] = [...interfaceStats, ...computedNames].sort();
 
 /**
- * `/publish/CacheStats`: reference 9.8. The statistics of the service interface are among the others. A cache
- * is left out if it has no service interface, or if its payloads name only other interfaces.
+ * `/publish/CacheStats`. The statistics of the service interface are mixed in with the others. A cache is
+ * left out if it has no service interface, or if its payloads name only other interfaces.
  */
 export const cacheStats: CacheDocument = {
   path: '/publish/CacheStats',
   commonPlace: 'first',
-  tellsOf({ name, serviceInterface }, history) {
+  includes({ name, serviceInterface }, history) {
     if (serviceInterface === null) return false;
     const interfaces = history.of(name)?.interfaces;
     return interfaces === undefined || interfaces.names.length === 0 || interfaces.has(serviceInterface);
@@ -142,24 +142,23 @@ export const cacheStats: CacheDocument = {
 };
 
 /**
- * `/publish/StatSummary`: reference 9.10. Caches without data are there too, empty; so without stat polling,
- * all are. Caches that are no longer configured are not (D39). `stats` takes names without `ats.`, and
- * restricts only the payload's statistics.
+ * `/publish/StatSummary`. Configured caches without data get empty entries, as all do without stat polling.
+ * `stats` takes names without `ats.`, and filters only the statistics of the payload.
  */
 export const statSummary: CacheDocument = {
   path: '/publish/StatSummary',
   commonPlace: 'last',
-  tellsOf: () => true,
+  includes: () => true,
   *write(text, { name: cache }, history, filter) {
     const stats = history.of(cache);
     text.add(`{"interfaceStats":{${stats === null ? '' : interfaceSummaries(stats, filter)}},"stats":{`);
     if (stats !== null) {
       const members = new Members(text);
-      for (const slot of slotsAskedFor(stats, filter.stats, '')) {
+      for (const slot of requestedSlots(stats, filter.stats, '')) {
         const summed = slot === PAUSE ? null : summary(entriesOf(stats, slot));
         if (summed !== null) members.add(`ats.${stats.layout.names[slot] ?? ''}`, summed);
-        // Texts add nothing to the answer, but take time too.
-        if (text.isFull) yield text.take();
+        // Strings add nothing to the response, but take time too.
+        if (text.isFull) yield text.flush();
         else if (summed === null) yield '';
       }
     }
@@ -187,7 +186,7 @@ function entriesOf(stats: CacheHistory, slot: number): HistoryEntry[] {
   return entries;
 }
 
-/** null: the newest or the oldest value is not a number. Other values that are not numbers are ignored. */
+/** Returns null if the newest or the oldest value is not a number. Other non-numeric values are ignored. */
 function summary(newestFirst: readonly HistoryEntry[]): string | null {
   const [newest] = newestFirst;
   const oldest = newestFirst.at(-1);
@@ -209,8 +208,8 @@ function summary(newestFirst: readonly HistoryEntry[]): string | null {
     high = Math.max(high, number);
     low = Math.min(low, number);
   }
-  // Huge values of both signs have no total. With equal values, a rounding error must not make the average
-  // differ from them.
+  // Huge values of both signs add up to NaN. Clamping keeps rounding errors out of the average of equal
+  // values.
   const average = Number.isNaN(total) ? end : Math.min(Math.max(total / count, low), high);
   return `{"average":${lossyNumber(average)},"dpCount":${count},"end":${lossyNumber(end)},"endTime":${newest.timeMs},"high":${lossyNumber(high)},"low":${lossyNumber(low)},"start":${lossyNumber(start)},"startTime":${oldest.timeMs}}`;
 }

@@ -62,7 +62,7 @@ describe('/publish/DsStats', () => {
     const lists = get('').deliveryService['web'];
     assert.deepEqual(Object.keys(lists ?? {}), Object.keys(lists ?? {}).toSorted());
     assert.ok(Object.values(lists ?? {}).every((list) => list.length === 1 && list[0]?.time === 3005));
-    const figures = {
+    const values = {
       in_bytes: '0',
       kbps: '4',
       out_bytes: '9007199254741992',
@@ -77,7 +77,7 @@ describe('/publish/DsStats', () => {
       tps_total: '2.000000',
     };
     const parts = ['total.', 'location.cg-a.', 'type.EDGE.'].flatMap((prefix) => [
-      ...Object.entries(figures).map(([name, value]) => [prefix + name, value]),
+      ...Object.entries(values).map(([name, value]) => [prefix + name, value]),
       ...['error-string', 'isAvailable'].map((name) => [
         `location.${prefix}${name}`,
         name === 'isAvailable' ? 'true' : '',

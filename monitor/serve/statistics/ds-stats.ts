@@ -9,7 +9,7 @@ import { badRequest, json, type Reply } from '../http/reply.ts';
 import { type Query, queryText } from '../http/url.ts';
 import { type NameFilter, passes, type ServiceFilter, serviceFilter } from './stat-filters.ts';
 
-/** `/publish/DsStats`: reference 9.9, with the delivery services that have caches or traffic (8.1). */
+/** Serves `/publish/DsStats`, with the delivery services that have caches or traffic. */
 export function dsStats(query: Query, argument: string, statistics: DsStatistics, nowMs: number): Reply {
   const filter = serviceFilter(query, argument);
   if ('problem' in filter) return badRequest(filter.problem);
@@ -27,7 +27,7 @@ function* piecesOf(
   let separator = '';
   for (const id of statistics.sorted) {
     const service = statistics.get(id);
-    if (service === undefined || !isAskedFor(service, filter)) continue;
+    if (service === undefined || !isRequested(service, filter)) continue;
     text.add(`${separator}${JSON.stringify(id)}:{`);
     separator = ',';
     const members = new Members(text);
@@ -36,23 +36,26 @@ function* piecesOf(
     for (; step.done !== true; step = values.next()) yield '';
     for (const [name, value] of step.value) {
       members.add(name, `[{"time":${statistics.computedMs},"value":${value}}]`);
-      if (text.isFull) yield text.take();
+      if (text.isFull) yield text.flush();
     }
     text.add('}');
-    // Also yields empty pieces: searching many values takes time, and other requests need their turn.
-    yield text.isFull ? text.take() : '';
+    // Yield even without text: searching many values takes time, and other requests must not wait.
+    yield text.isFull ? text.flush() : '';
   }
   text.add(`},"pp":${JSON.stringify(queryText(query))},"date":"${commonDate(nowMs)}"}`);
-  yield text.take();
+  yield text.flush();
 }
 
-function isAskedFor(service: ServiceStatistics, { names, type }: ServiceFilter): boolean {
+function isRequested(service: ServiceStatistics, { names, type }: ServiceFilter): boolean {
   if (service.configuredCaches === 0 && service.total.isEmpty) return false;
   const { xmlId, type: ofService } = service.config;
   return (names === null || names.has(xmlId)) && (type === null || type === ofService);
 }
 
-/** Published names, in order, with their values in JSON. Filters compare names without prefixes (D59). */
+/**
+ * Returns the published names, sorted, with their values as JSON. Filters match names without prefixes, as in
+ * Go.
+ */
 function* published(service: ServiceStatistics, filter: NameFilter): Work<[name: string, value: string][]> {
   const found: [string, string][] = [];
   const add = (prefix: string, name: string, value: () => string): void => {
@@ -62,7 +65,7 @@ function* published(service: ServiceStatistics, filter: NameFilter): Work<[name:
   add('', 'caches-available', text(service.total.availableCaches));
   add('', 'caches-configured', text(service.configuredCaches));
   add('', 'caches-reporting', text(service.reportingCaches));
-  // Always an array (D46). The Go monitor writes null for a delivery service that is not in its states.
+  // Always an array. The Go monitor writes null for a delivery service that is not in its states.
   add('', 'disabledLocations', () => '[]');
   add('', 'error-string', text(service.error));
   add('', 'isAvailable', text(service.isAvailable));
@@ -71,9 +74,9 @@ function* published(service: ServiceStatistics, filter: NameFilter): Work<[name:
   const parts: (readonly [prefix: string, part: ServicePart])[] = [['total.', service.total]];
   for (const [group, part] of service.groups.sorted) parts.push([`location.${group}.`, part]);
   for (const [type, part] of service.types.sorted) parts.push([`type.${type}.`, part]);
-  for (const [place, [prefix, { sums, isAvailable }]] of parts.entries()) {
+  for (const [position, [prefix, { sums, isAvailable }]] of parts.entries()) {
     // A delivery service may have thousands of cachegroups.
-    if (place % 64 === 63) yield;
+    if (position % 64 === 63) yield;
     counters.forEach((name, index) => {
       add(prefix, name, () => `"${sums.count(index)}"`);
     });

@@ -3,7 +3,7 @@ import type { CacheReport } from '../../stats/cache-report.ts';
 import { GROUP_STATISTICS, type OtherMonitors } from '../../stats/other-monitors.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { CacheDocument, ServedCache } from './cache-document.ts';
-import type { AskedMonitor } from './merged-pieces.ts';
+import type { RemoteMonitor } from './merged-pieces.ts';
 import { type CacheFilter, filterQuery } from './stat-filters.ts';
 
 /** The state needed to exchange statistics with other monitors. */
@@ -14,20 +14,20 @@ export interface GroupStatisticsSource {
   readonly others: OtherMonitors | null;
 }
 
-/** The monitors to ask for caches that this monitor knows only from reports, or not at all. */
-export function askedMonitors(
+/** Returns the monitors to query for caches that this monitor has no history of. */
+export function remoteMonitors(
   { statistics, self, others }: GroupStatisticsSource,
   document: CacheDocument,
   caches: readonly ServedCache[],
   filter: CacheFilter,
-): readonly AskedMonitor[] {
+): readonly RemoteMonitor[] {
   if (others === null) return [];
   const path = document.path.replace('/publish', GROUP_STATISTICS);
-  const asked = (
+  const remote = (
     monitor: string,
     names: readonly CacheName[],
-    lines: AskedMonitor['lines'],
-  ): AskedMonitor => ({
+    lines: RemoteMonitor['lines'],
+  ): RemoteMonitor => ({
     monitor,
     caches: new Set(names),
     lines,
@@ -37,33 +37,34 @@ export function askedMonitors(
       ),
   });
   const unknown = caches.map(({ name }) => name).filter((name) => !statistics.history.knows(name));
-  const byTeller = Map.groupBy(unknown, (name) => statistics.report(name)?.from ?? self());
-  return [...byTeller].flatMap(([teller, names]) => {
-    const base = teller === self() ? null : others.urlOf(teller);
+  const bySource = Map.groupBy(unknown, (name) => statistics.report(name)?.from ?? self());
+  return [...bySource].flatMap(([source, names]) => {
+    const base = source === self() ? null : others.urlOf(source);
     if (base !== null) {
       const url = `${base}${path}?${filterQuery(filter, names)}`;
-      return asked(teller, names, (signal) => others.lines(url, signal));
+      return remote(source, names, (signal) => others.lines(url, signal));
     }
-    const untold = names.filter((name) => statistics.isPolledElsewhere(name));
-    const byGroup = Map.groupBy(untold, (name) => `group ${others.groupOf(name)}`);
+    const unreported = names.filter((name) => statistics.isPolledElsewhere(name));
+    const byGroup = Map.groupBy(unreported, (name) => `group ${others.groupOf(name)}`);
     return [...byGroup].map(([group, ofGroup]) =>
-      asked(group, ofGroup, () => failing('none of its monitors has reported them yet')),
+      remote(group, ofGroup, () => failing('none of its monitors has reported them yet')),
     );
   });
 }
 
-/** Lines that fail with this reason. */
+/** Returns a line source that fails with this reason. */
 const failing = (reason: string): AsyncIterable<string> => ({
   [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error(reason)) }),
 });
 
-/** Reports on the caches that this monitor has polled; `isLocal`: on the caches of its group. */
-export function* toldReports(
+/** Yields the reports on caches polled by this monitor or, with `isLocal`, by its group. */
+export function* outgoingReports(
   { statistics, others, self }: GroupStatisticsSource,
   isLocal: boolean,
 ): Generator<CacheReport> {
   for (const report of statistics.reports()) {
-    const isTold = isLocal && others !== null ? others.isGroupsWord(report.cache) : report.from === self();
-    if (isTold) yield report;
+    const isIncluded =
+      isLocal && others !== null ? others.isGroupsWord(report.cache) : report.from === self();
+    if (isIncluded) yield report;
   }
 }

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CacheName, cacheName, monitorName } from '../../../common/ids.ts';
-import { type AskedMonitor, mergedPieces } from './merged-pieces.ts';
+import { mergedPieces, type RemoteMonitor } from './merged-pieces.ts';
 
 const FRAME = { head: '{"pp":"","caches":{', tail: '}' };
 
-interface Teller {
+interface Remote {
   readonly monitor: string;
   /** Caches that are requested from it. */
   readonly caches: readonly string[];
   readonly lines: readonly string[];
-  /** What happens after the last line. */
+  /** The error after the last line. */
   readonly failure?: string;
 }
 
@@ -18,11 +18,11 @@ const member = (name: string, value: string): string =>
   `{${JSON.stringify(name)}:{"kbps":[{"value":"${value}"}]}}`;
 
 /** The document of these monitors; `own` are the caches of this one. */
-async function merged(own: readonly string[], tellers: readonly Teller[]) {
+async function merged(own: readonly string[], remotes: readonly Remote[]) {
   const failures: string[] = [];
   const signals: AbortSignal[] = [];
-  const others = tellers.map(
-    ({ monitor, caches, lines, failure }): AskedMonitor => ({
+  const others = remotes.map(
+    ({ monitor, caches, lines, failure }): RemoteMonitor => ({
       monitor: monitorName(monitor),
       caches: new Set(caches.map(cacheName)),
       async *lines(signal) {
@@ -116,7 +116,7 @@ describe('a document of several monitors', () => {
 
   it('aborts its requests when nobody reads it any more', async () => {
     const signals: AbortSignal[] = [];
-    const other: AskedMonitor = {
+    const other: RemoteMonitor = {
       monitor: monitorName('tm-1'),
       caches: new Set([cacheName('edge-1')]),
       async *lines(signal) {

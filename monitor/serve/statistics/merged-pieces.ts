@@ -8,9 +8,9 @@ export interface Frame {
   readonly tail: string;
 }
 
-/** Another monitor that is asked for some caches. */
-export interface AskedMonitor {
-  /** Its name, for people. For caches that no monitor has reported yet, the name of their group. */
+/** Another monitor that has the statistics of some caches. */
+export interface RemoteMonitor {
+  /** The name to show: that of the monitor, or of the group if no monitor has reported the caches yet. */
   readonly monitor: string;
   readonly caches: ReadonlySet<CacheName>;
   /**
@@ -18,7 +18,7 @@ export interface AskedMonitor {
    * `{"name":null}` if the document leaves it out.
    */
   lines(signal: AbortSignal): AsyncIterable<string>;
-  /** Gets the reason why the answer is missing or incomplete; for people. */
+  /** Called with a readable reason if the response is missing or incomplete. */
   onFailure(reason: string): void;
 }
 
@@ -26,20 +26,19 @@ const MEMBER = /^\{(?<name>"[^"\\]*(?:\\.[^"\\]*)*"):(?:\{.*\}|null)\}$/s;
 const LEFT_OUT = '":null}';
 
 /**
- * A document about caches of several monitors, each cache once. Answers of other monitors are passed on line
- * by line, so that their length does not matter. The document is always valid JSON. If a monitor fails, the
- * document has the caches that it sent until then, and a last member `incomplete` with its name and the
- * reason.
+ * Merges the caches of several monitors into one document. Responses are passed on line by line, so their
+ * size does not matter. If a monitor fails, the document stays valid JSON: it has the caches received so far,
+ * and a last member `incomplete` with the monitor's name and the reason.
  *
- * @param own makes the members of all caches except the named ones
+ * @param own writes the members of all caches except the named ones
  */
 export async function* mergedPieces(
   { head, tail }: Frame,
-  others: readonly AskedMonitor[],
+  others: readonly RemoteMonitor[],
   own: (names: ReadonlySet<CacheName>) => Iterable<string>,
 ): AsyncGenerator<string> {
   const gone = new AbortController();
-  // All requests run at the same time, so that only the slowest one counts.
+  // Start all requests now, so that only the slowest one adds to the response time.
   const answers = others.map((other) => ({ other, lines: other.lines(gone.signal) }));
   const text = new TextPieces();
   text.add(head);
@@ -49,7 +48,7 @@ export async function* mergedPieces(
     for (const piece of own(new Set(others.flatMap(({ caches }) => [...caches])))) {
       text.add(piece);
       if (piece !== '') separator = ',';
-      yield text.isFull ? text.take() : '';
+      yield text.isFull ? text.flush() : '';
     }
     for (const { other, lines } of answers) {
       const wanted = new Set(other.caches);
@@ -58,9 +57,9 @@ export async function* mergedPieces(
           if (!wanted.delete(cacheOf(line)) || line.endsWith(LEFT_OUT)) continue;
           text.add(separator + line.slice(1, -1));
           separator = ',';
-          if (text.isFull) yield text.take();
+          if (text.isFull) yield text.flush();
         }
-        // The monitor that polls them now has not reported them yet.
+        // Their new owner has not reported them yet.
         if (wanted.size > 0) throw new Error(`it does not poll ${wanted.size} of them now`);
       } catch (error) {
         const reason = requestProblem(error);
@@ -71,7 +70,7 @@ export async function* mergedPieces(
     text.add(tail);
     if (Object.keys(failures).length > 0) text.add(`,"incomplete":${JSON.stringify(failures)}`);
     text.add('}');
-    yield text.take();
+    yield text.flush();
   } finally {
     gone.abort();
   }

@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KeptAnswers } from './response-cache.ts';
+import { StatisticsCache } from './response-cache.ts';
 
 const LAG_MS = 100;
 
-/** An answer whose pieces take `pieceMs` each to make. */
-function keeping(lagMs = LAG_MS, pieceMs = 0) {
+/** Creates a cache of responses whose pieces take `pieceMs` each to build. */
+function setUp(lagMs = LAG_MS, pieceMs = 0) {
   let nowMs = 0;
-  const answers = new KeptAnswers(
+  const answers = new StatisticsCache(
     () => lagMs,
     'boot',
     () => nowMs,
   );
   let made = 0;
-  const answer = (question: string, askedMs: number, length = 1) => {
-    nowMs = askedMs;
-    return answers.answer(question, function* () {
+  const answer = (key: string, requestedMs: number, length = 1) => {
+    nowMs = requestedMs;
+    return answers.answer(key, function* () {
       nowMs += pieceMs;
       yield `${++made}`;
       nowMs += pieceMs;
       yield ' '.repeat(length);
     });
   };
-  const ask = (question: string, askedMs: number, length = 1): string => {
-    const found = answer(question, askedMs, length);
+  const ask = (key: string, requestedMs: number, length = 1): string => {
+    const found = answer(key, requestedMs, length);
     return 'plain' in found ? String(found.plain()).trim() : 'pieces';
   };
   return { ask, answer, answers };
@@ -31,12 +31,12 @@ function keeping(lagMs = LAG_MS, pieceMs = 0) {
 
 describe('an answer about statistics', () => {
   it('is made once for all equal requests within the lag', () => {
-    const { ask } = keeping();
+    const { ask } = setUp();
     assert.deepEqual([ask('a', 0), ask('a', 99), ask('a', 100), ask('a', 150)], ['1', '1', '2', '2']);
   });
 
   it('is another one for another request', () => {
-    const { ask } = keeping();
+    const { ask } = setUp();
     assert.deepEqual(
       [ask('a', 0), ask('b', 50), ask('a', 60), ask('a', 120), ask('b', 120)],
       ['1', '2', '1', '3', '2'],
@@ -44,12 +44,12 @@ describe('an answer about statistics', () => {
   });
 
   it('is always new without a lag', () => {
-    const { ask } = keeping(0);
+    const { ask } = setUp(0);
     assert.deepEqual([ask('a', 0), ask('a', 0)], ['1', '2']);
   });
 
   it('is not kept if it is long: each request gets its own pieces', () => {
-    const { answers, ask } = keeping(1000);
+    const { answers, ask } = setUp(1000);
     const LENGTH = 1 << 20;
     assert.deepEqual([ask('a', 0, LENGTH), ask('a', 100)], ['pieces', '2']);
     const long = answers.answer('long', function* () {
@@ -60,7 +60,7 @@ describe('an answer about statistics', () => {
   });
 
   it('is sent while it is made if that takes long, and kept once it is complete', () => {
-    const { ask, answer } = keeping(LAG_MS, 10);
+    const { ask, answer } = setUp(LAG_MS, 10);
     const slow = answer('a', 0);
     assert.ok('pieces' in slow && Symbol.iterator in slow.pieces);
     assert.equal(ask('a', 15), 'pieces');
@@ -69,7 +69,7 @@ describe('an answer about statistics', () => {
   });
 
   it('is not begun in advance for 100 ms after a long one, so that a refusal costs nothing', () => {
-    const { ask, answer } = keeping(1000);
+    const { ask, answer } = setUp(1000);
     assert.deepEqual([ask('long', 0, 1 << 20), ask('refused', 50)], ['pieces', 'pieces']);
     const short = answer('short', 99);
     assert.ok('pieces' in short && Symbol.iterator in short.pieces);
@@ -78,8 +78,8 @@ describe('an answer about statistics', () => {
   });
 
   it('is dropped for newer ones when there are many', () => {
-    const { ask } = keeping();
-    for (let question = 0; question <= 64; question++) ask(String(question), 0);
+    const { ask } = setUp();
+    for (let key = 0; key <= 64; key++) ask(String(key), 0);
     assert.equal(ask('1', 0), '2');
     assert.equal(ask('0', 0), '66');
   });

@@ -1,38 +1,37 @@
-import { type Prepared, prepared } from '../http/cached-response.ts';
-import { type Pieces, TURN_MS } from '../http/pieces.ts';
+import { type ResponseBody, responseBody } from '../http/cached-response.ts';
+import { MAX_INLINE_MS, type Pieces } from '../http/pieces.ts';
 
-/** Longer answers are sent while they are made, and not kept. */
-const LONGEST_KEPT_CHARACTERS = 1 << 18;
-/** Most answers that are kept at the same time. */
-const MOST_KEPT = 64;
+/** Longer responses are streamed, and not cached. */
+const MAX_CACHED_CHARACTERS = 1 << 18;
+const MAX_ENTRIES = 64;
 /**
- * After a long answer, no answer is begun in advance for this long, in ms. In a flood of requests for long
- * answers most are refused, and their beginnings would be made for nothing.
+ * After a long response, none is built up front for this long. In a flood of long requests most are refused,
+ * and that work would be wasted.
  */
 const PAUSE_MS = 100;
 
-interface Kept {
-  readonly body: Prepared;
-  /** When work on the answer began. */
-  readonly askedMs: number;
+interface CacheEntry {
+  readonly body: ResponseBody;
+  /** The time when building began. */
+  readonly requestedMs: number;
 }
 
 /**
- * Keeps answers about statistics for a while, so that the same requests share one answer. Long answers are
- * made for each request, in pieces. So are answers that take long to make, until one is complete.
+ * Caches statistics responses briefly, so that identical requests share one. Long responses are streamed for
+ * each request. Slow ones are too, until one is complete.
  */
-export class KeptAnswers {
+export class StatisticsCache {
   readonly #lagMs: () => number;
   readonly #boot: string;
   readonly #clock: () => number;
-  readonly #kept = new Map<string, Kept>();
+  readonly #entries = new Map<string, CacheEntry>();
   #version = 0;
   #pauseEndMs = Number.NEGATIVE_INFINITY;
 
   /**
-   * @param lagMs how long an answer may be kept; it lacks any newer data
-   * @param boot identifies this run of the process in entity tags
-   * @param clock any steady clock
+   * @param lagMs the time to keep a response
+   * @param boot identifies this run of the process in ETags
+   * @param clock a monotonic clock
    */
   constructor(lagMs: () => number, boot: string, clock: () => number = () => performance.now()) {
     this.#lagMs = lagMs;
@@ -40,54 +39,50 @@ export class KeptAnswers {
     this.#clock = clock;
   }
 
-  /**
-   * The answer to `question`: a prepared body, or pieces if it is too long or takes too long to make.
-   *
-   * @param make makes a new answer
-   */
-  answer(question: string, make: () => Iterable<string>): Prepared | { readonly pieces: Pieces } {
-    const askedMs = this.#clock();
-    this.#dropOld(askedMs);
-    const known = this.#kept.get(question);
+  /** Returns the cached body, or a new one from `make`: in pieces if it is too long or too slow to build. */
+  answer(key: string, make: () => Iterable<string>): ResponseBody | { readonly pieces: Pieces } {
+    const requestedMs = this.#clock();
+    this.#dropOld(requestedMs);
+    const known = this.#entries.get(key);
     if (known !== undefined) return known.body;
     const rest = make()[Symbol.iterator]();
-    if (askedMs < this.#pauseEndMs) return { pieces: this.#followedBy('', rest, question, askedMs) };
+    if (requestedMs < this.#pauseEndMs) return { pieces: this.#continued('', rest, key, requestedMs) };
     let text = '';
-    while (text.length <= LONGEST_KEPT_CHARACTERS && this.#clock() - askedMs < TURN_MS) {
+    while (text.length <= MAX_CACHED_CHARACTERS && this.#clock() - requestedMs < MAX_INLINE_MS) {
       const next = rest.next();
-      if (next.done === true) return this.#keep(question, text, askedMs);
+      if (next.done === true) return this.#store(key, text, requestedMs);
       text += next.value;
     }
-    this.#pauseEndMs = askedMs + PAUSE_MS;
-    return { pieces: this.#followedBy(text, rest, question, askedMs) };
+    this.#pauseEndMs = requestedMs + PAUSE_MS;
+    return { pieces: this.#continued(text, rest, key, requestedMs) };
   }
 
-  *#followedBy(begun: string, rest: Iterator<string>, question: string, askedMs: number): Generator<string> {
-    let text = begun;
+  *#continued(start: string, rest: Iterator<string>, key: string, requestedMs: number): Generator<string> {
+    let text = start;
     try {
       yield text;
       for (let next = rest.next(); next.done !== true; next = rest.next()) {
         yield next.value;
-        if (text.length <= LONGEST_KEPT_CHARACTERS) text += next.value;
+        if (text.length <= MAX_CACHED_CHARACTERS) text += next.value;
       }
-      if (text.length <= LONGEST_KEPT_CHARACTERS) this.#keep(question, text, askedMs);
+      if (text.length <= MAX_CACHED_CHARACTERS) this.#store(key, text, requestedMs);
     } finally {
-      // If the client stops reading, the rest is not made.
+      // Stop building if the client stops reading.
       rest.return?.();
     }
   }
 
-  #keep(question: string, text: string, askedMs: number): Prepared {
-    const body = prepared(Buffer.from(text), `W/"${this.#boot}-s${++this.#version}"`);
-    const [oldest] = this.#kept.keys();
-    if (this.#kept.size >= MOST_KEPT && oldest !== undefined) this.#kept.delete(oldest);
-    this.#kept.set(question, { body, askedMs });
+  #store(key: string, text: string, requestedMs: number): ResponseBody {
+    const body = responseBody(Buffer.from(text), `W/"${this.#boot}-s${++this.#version}"`);
+    const [oldest] = this.#entries.keys();
+    if (this.#entries.size >= MAX_ENTRIES && oldest !== undefined) this.#entries.delete(oldest);
+    this.#entries.set(key, { body, requestedMs });
     return body;
   }
 
   #dropOld(nowMs: number): void {
-    for (const [question, { askedMs }] of this.#kept) {
-      if (nowMs - askedMs >= this.#lagMs()) this.#kept.delete(question);
+    for (const [key, { requestedMs }] of this.#entries) {
+      if (nowMs - requestedMs >= this.#lagMs()) this.#entries.delete(key);
     }
   }
 }

@@ -24,7 +24,7 @@ const poll: StatPoll = {
   durationMs: 5,
 };
 
-/** Routes of tm-1, which polls edge-1. tm-2 of its group has reported edge-2, and nobody edge-3. */
+/** Routes of tm-1, which polls edge-1. tm-2 of its group has reported edge-2; edge-3 is unreported. */
 function routes(url: string | null = 'http://tm-2') {
   const statistics = new Statistics(monitorName('tm-1'), () => {});
   const config = {
@@ -62,35 +62,35 @@ function routes(url: string | null = 'http://tm-2') {
 }
 
 describe('the statistics that monitors exchange', () => {
-  const cases: readonly [query: string, told: readonly string[]][] = [
+  const cases: readonly [query: string, expected: readonly string[]][] = [
     ['', ['edge-1']],
     ['local', ['edge-1', 'edge-2']],
   ];
-  for (const [query, told] of cases) {
-    it(`is about ${told.join(' and ')} if asked for ?${query}`, async () => {
+  for (const [query, expected] of cases) {
+    it(`is about ${expected.join(' and ')} if asked for ?${query}`, async () => {
       const { head, lines } = readReportDocument(textOf(await routes()('/api/group-statistics', query)));
       assert.deepEqual([head.cdn, head.monitor], ['cdn', 'tm-1']);
       assert.deepEqual(
         lines.map((line) => readReportLine(line, 0, 0).cache),
-        told,
+        expected,
       );
     });
   }
 });
 
 describe('statistics of caches that others poll', () => {
-  const cases: readonly [what: string, url: string | null, told: readonly string[]][] = [
+  const cases: readonly [what: string, url: string | null, expected: readonly string[]][] = [
     ['nobody has reported', 'http://tm-2', ['edge-1', 'edge-2']],
     ['were reported by a monitor that has left the CDN', null, ['edge-1']],
   ];
-  for (const [what, url, told] of cases) {
+  for (const [what, url, expected] of cases) {
     it(`are reported as missing if they are caches that ${what}`, async () => {
       const { body } = await routes(url)('/publish/CacheStatsNew');
       assert.ok(typeof body === 'object' && 'pieces' in body);
       let text = '';
       for await (const piece of body.pieces) text += piece;
       const { caches, incomplete } = JSON.parse(text);
-      assert.deepEqual(Object.keys(caches), told);
+      assert.deepEqual(Object.keys(caches), expected);
       assert.deepEqual(incomplete, { 'group apac': 'none of its monitors has reported them yet' });
     });
   }

@@ -2,47 +2,41 @@ import { type CacheType, cacheTypeOf } from '../../../common/traffic-ops/monitor
 import { type DeliveryServiceType, typeOf } from '../../stats/snapshot-regexes.ts';
 import { type Query, queryProblem } from '../http/url.ts';
 
-/** Which statistics an answer holds. */
+/** Selects the statistics in a response. */
 export interface NameFilter {
-  /** Names asked for; null: not restricted. */
+  /** The requested names, or null for all. */
   readonly names: ReadonlySet<string> | null;
-  /** A name matches if it contains one of those asked for. */
+  /** If true, a name matches if it contains one of the requested names. */
   readonly wildcard: boolean;
 }
 
-/** The filters of CacheStats, CacheStatsNew and StatSummary: reference 9.6. */
+/** The filters of CacheStats, CacheStatsNew and StatSummary. Null means all. */
 export interface CacheFilter {
-  /** Values of each statistic; Infinity: all. */
+  /** The number of values per statistic, or Infinity for all. */
   readonly historyCount: number;
   readonly stats: NameFilter;
-  /** Interface statistics, by name (D54); never with wildcards. */
+  /** Selects interface statistics. Wildcards do not apply. */
   readonly interfaceStats: NameFilter;
-  /** null: all. */
   readonly type: CacheType | null;
-  /** null: all. */
   readonly hosts: ReadonlySet<string> | null;
 }
 
-/** The filters of DsStats: reference 9.9. */
+/** The filters of DsStats. Null means all. */
 export interface ServiceFilter {
   readonly stats: NameFilter;
-  /** null: all. */
   readonly type: DeliveryServiceType | null;
-  /** null: all. */
   readonly names: ReadonlySet<string> | null;
 }
 
-/** The filters of PeerStates and DistributedPeerStates: reference 9.11. */
+/** The filters of PeerStates and DistributedPeerStates. Null means all. */
 export interface PeerFilter {
   /** Names of caches. */
   readonly caches: NameFilter;
-  /** null: all. */
   readonly type: CacheType | null;
-  /** null: all. */
   readonly peers: ReadonlySet<string> | null;
 }
 
-/** Why a query cannot be answered. */
+/** The error message for an invalid query. */
 export interface FilterProblem {
   readonly problem: string;
 }
@@ -51,7 +45,7 @@ const cacheKeys = ['hc', 'stats', 'interfaceStats', 'wildcard', 'type', 'hosts',
 const peerKeys = ['hc', 'stats', 'wildcard', 'type', 'peers'];
 const serviceKeys = ['hc', 'stats', 'wildcard', 'type', 'deliveryservices'];
 
-/** @param argument the part of the path after the route: one more host */
+/** @param argument the path segment after the route, which names one more host */
 export function cacheFilter(query: Query, argument: string): CacheFilter | FilterProblem {
   const problem = queryProblem(query, cacheKeys, cacheKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
@@ -66,7 +60,7 @@ export function cacheFilter(query: Query, argument: string): CacheFilter | Filte
   };
 }
 
-/** @param argument the part of the path after the route: one more peer. `hc` has no effect. */
+/** @param argument the path segment after the route, which names one more peer. `hc` has no effect. */
 export function peerFilter(query: Query, argument: string): PeerFilter | FilterProblem {
   const problem = queryProblem(query, peerKeys, peerKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
@@ -75,7 +69,7 @@ export function peerFilter(query: Query, argument: string): PeerFilter | FilterP
   return { caches: nameFilter(query), type, peers: subjectNames(query, ['peers'], argument) };
 }
 
-/** @param argument the part of the path after the route: one more delivery service */
+/** @param argument the path segment after the route, which names one more delivery service */
 export function serviceFilter(query: Query, argument: string): ServiceFilter | FilterProblem {
   const problem = queryProblem(query, serviceKeys, serviceKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
@@ -86,9 +80,9 @@ export function serviceFilter(query: Query, argument: string): ServiceFilter | F
 }
 
 /**
- * The query that requests the same from another monitor, for its share of the caches.
+ * Returns the query that requests the same statistics from another monitor.
  *
- * @param caches to request; they are named only if the filter names caches
+ * @param caches its share of the caches; named only if the filter names caches
  */
 export function filterQuery(filter: CacheFilter, caches: Iterable<string>): string {
   const { historyCount, stats, interfaceStats, type, hosts } = filter;
@@ -102,14 +96,14 @@ export function filterQuery(filter: CacheFilter, caches: Iterable<string>): stri
   return query.toString();
 }
 
-/** Whether a statistic of this name is requested. */
+/** Returns true if the filter selects this name. */
 export function passes({ names, wildcard }: NameFilter, name: string): boolean {
   if (names === null || names.has(name)) return true;
   if (wildcard) for (const part of names) if (name.includes(part)) return true;
   return false;
 }
 
-/** A list of names. A comma stands for one empty name, because an empty value has another meaning (D55). */
+/** Joins the names. A single empty name becomes a comma, because an empty value means something else. */
 const joined = (names: ReadonlySet<string>): string => [...names].join() || ',';
 
 const first = (query: Query, key: string): string | undefined => query.get(key)?.[0];
@@ -117,11 +111,11 @@ const first = (query: Query, key: string): string | undefined => query.get(key)?
 const list = (query: Query, key: string): readonly string[] => first(query, key)?.split(',') ?? [];
 
 /** Each wildcard is compared with every name of every cache. */
-const MOST_WILDCARDS = 200;
+const MAX_WILDCARDS = 200;
 
 function wildcardProblem(query: Query): string | null {
-  const isTooMany = goBoolean(first(query, 'wildcard') ?? '') && list(query, 'stats').length > MOST_WILDCARDS;
-  return isTooMany ? `invalid query parameter stats - at most ${MOST_WILDCARDS} names with wildcard` : null;
+  const isTooMany = goBoolean(first(query, 'wildcard') ?? '') && list(query, 'stats').length > MAX_WILDCARDS;
+  return isTooMany ? `invalid query parameter stats - at most ${MAX_WILDCARDS} names with wildcard` : null;
 }
 
 const nameFilter = (query: Query): NameFilter => ({
@@ -130,9 +124,9 @@ const nameFilter = (query: Query): NameFilter => ({
 });
 
 /**
- * The hosts, peers or delivery services of the query; null: all. As in Go, a parameter with an empty value
- * also adds its own name (D55). So `stats=`, which Traffic Stats sends if it has no names, selects nothing:
- * it could not parse an answer with everything.
+ * Returns the requested hosts, peers or delivery services, or null for all. As in Go, a parameter with an
+ * empty value adds its own name. So `stats=` selects nothing. Traffic Stats relies on that: it sends it when
+ * it has no names, and could not parse a full response.
  */
 function subjectNames(query: Query, keys: readonly string[], argument: string): ReadonlySet<string> | null {
   const names = keys.flatMap((key) => list(query, key));
@@ -141,7 +135,7 @@ function subjectNames(query: Query, keys: readonly string[], argument: string): 
   return setOrNull(names);
 }
 
-/** null: all types. */
+/** Returns null for all types. */
 function cacheTypeFilter(query: Query): CacheType | null | FilterProblem {
   const text = first(query, 'type');
   if (text === undefined) return null;
@@ -155,12 +149,12 @@ const typeProblem = (type: string, valid: string): string =>
 const setOrNull = (names: readonly string[]): ReadonlySet<string> | null =>
   names.length === 0 ? null : new Set(names);
 
-/** 0 means all; text that is not a uint64 means 1. */
+/** Parses `hc`: 0 means all, and anything that is not a uint64 means 1. */
 function historyCount(text: string): number {
   const count = /^\d+$/.test(text) ? Number(text) : 1;
   if (count >= 2 ** 64) return 1;
   return count === 0 ? Number.POSITIVE_INFINITY : count;
 }
 
-/** The values that Go's `strconv.ParseBool` takes as true. */
+/** Returns true for the same values as Go's `strconv.ParseBool`. */
 const goBoolean = (text: string): boolean => ['1', 't', 'T', 'TRUE', 'true', 'True'].includes(text);

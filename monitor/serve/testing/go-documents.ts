@@ -20,7 +20,7 @@ import {
 
 const common = { pp: string, date: string };
 
-/** Values of a statistic: always strings, but Traffic Ops reads some of them as integers (reference 11.3). */
+/** The values of a statistic are always strings, but Traffic Ops parses some of them as integers. */
 const values = (value: GoType): GoType => list(struct({ value, time: int64, span: uint64 }));
 const interfaceStats = {
   inBytes: values(uint64Text),
@@ -56,7 +56,7 @@ const peerStates = struct({
   peers: map(map(list(struct({ value: bool, ipv4Available: bool, ipv6Available: bool })))),
 });
 
-/** The documents of reference 9 with the types of their fields in Go. */
+/** The Go monitor's documents, with the Go types of their fields. */
 export const goDocuments: Readonly<Record<string, GoType>> = {
   '/publish/CrStates': struct({
     caches: map(

@@ -1,7 +1,7 @@
-/** Returns what a reader in Go cannot decode; empty: nothing. */
+/** Returns the problems that a Go client would have decoding the value. */
 export type GoType = (value: unknown, place: string) => readonly string[];
 
-/** A number as the document writes it: `1e3` is no integer for Go, although it is for JavaScript. */
+/** A number as written: `1e3` is an integer in JavaScript, but not in Go. */
 class Literal {
   readonly text: string;
 
@@ -10,7 +10,7 @@ class Literal {
   }
 }
 
-/** A document whose numbers are still as they are written. */
+/** Parses a document and keeps its numbers as written. */
 export function literalJson(text: string): unknown {
   const marked = text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (token) =>
     token.startsWith('"') ? token : `{"literal":"${token}"}`,
@@ -27,8 +27,8 @@ const scalar =
   (value, place) =>
     isValid(value) ? [] : [`${place} must be ${name}, is ${shown(value)}`];
 
-const isWhole = (text: string, least: bigint, most: bigint): boolean =>
-  /^-?\d+$/.test(text) && BigInt(text) >= least && BigInt(text) <= most;
+const isWhole = (text: string, min: bigint, max: bigint): boolean =>
+  /^-?\d+$/.test(text) && BigInt(text) >= min && BigInt(text) <= max;
 const isInt64 = (text: string): boolean => isWhole(text, -(2n ** 63n), 2n ** 63n - 1n);
 const isUint64 = (text: string): boolean => isWhole(text, 0n, 2n ** 64n - 1n);
 const isFloat = (text: string): boolean => text.trim() !== '' && Number.isFinite(Number(text));
@@ -74,7 +74,7 @@ const membersOf = (value: unknown): readonly (readonly [string, unknown])[] | nu
     ? Object.entries(value)
     : null;
 
-/** An object whose keys are data. `known` has the types of keys that have one of their own. */
+/** An object whose keys are data. `known` overrides the type for specific keys. */
 export const map =
   (type: GoType, known: Readonly<Record<string, GoType>> = {}): GoType =>
   (value, place) =>

@@ -1,19 +1,19 @@
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
 import { PollCounters } from '../../poll/poll-counters.ts';
 import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
-import type { MonitorFigures } from '../metrics/values.ts';
+import type { MonitorState } from '../metrics/values.ts';
 
 export const NOW_MS = Date.UTC(2026, 4, 7, 4, 5, 6);
 
 /** A working monitor of these caches that has polled nothing yet. The caller may change its states. */
 export function monitorOf(
   caches: readonly CacheServer[] = [cacheServer('edge-1')],
-  changes: Partial<MonitorFigures> = {},
+  changes: Partial<MonitorState> = {},
 ) {
   const states = statesOf({ caches, deliveryServices: ['ds-1', 'ds-2'] });
   const health = new PollCounters();
   health.retain(new Set(caches.map(({ cachegroup }) => cachegroup)));
-  const figures = (): MonitorFigures => ({
+  const figures = (): MonitorState => ({
     nowMs: NOW_MS,
     identity: {
       version: '1.2.3',

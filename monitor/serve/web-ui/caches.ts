@@ -6,9 +6,9 @@ import type { RecentPolls } from '../../health/recent-polls.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
-import { interfaceStatus, newestVitals, statusText } from '../cache-statuses.ts';
+import { currentVitals, interfaceStatus, statusText } from '../cache-statuses.ts';
 import { arrayParts, batchedArrayParts } from '../http/pieces.ts';
-import { json, type Reply, refusal } from '../http/reply.ts';
+import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { upFromOf } from '../lost-paths.ts';
 
@@ -39,60 +39,59 @@ export type TableState = 'available' | 'down' | 'unknown';
 
 export interface CacheTableSource {
   readonly caches: readonly CacheState[];
-  /** As routers get it. */
+  /** Returns the verdict that routers get. */
   readonly isAvailable: (state: CacheState) => boolean;
-  /** Since when routers get this verdict; null: there is none yet. */
+  /** Returns the time since which routers get this verdict, or null if there is none yet. */
   readonly sinceOf: (state: CacheState) => Since | null;
-  /** Whether this monitor and its peers disagree about the cache; absent: never. */
+  /** Returns true if this monitor and its peers disagree about the cache. Default: false. */
   readonly isDisputed?: (state: CacheState) => boolean;
   readonly capacityKbps: (state: CacheState) => number;
-  /** Outgoing traffic that other monitors report for the cache; null: they report none. */
-  readonly kbpsElsewhere: (state: CacheState) => number | null;
+  /** Returns the outgoing traffic that other monitors report for the cache, or null if they report none. */
+  readonly reportedKbps: (state: CacheState) => number | null;
 }
 
 /**
- * `/api/caches`: a row for every cache of the config, sorted by name. Not in Go, never gated. Rows are
- * arrays, with the cachegroup as an index into a list. So 5,000 caches take half a megabyte, and a browser
- * reads them in milliseconds.
+ * Writes `/api/caches`: a row per configured cache, sorted by name. Rows are arrays, and the cachegroup is an
+ * index into a list, so 5,000 caches take half a megabyte and a browser parses them in milliseconds.
  */
 export function* cacheTableParts(source: CacheTableSource): Generator<string> {
-  const { caches, isAvailable, sinceOf, isDisputed, capacityKbps, kbpsElsewhere } = source;
+  const { caches, isAvailable, sinceOf, isDisputed, capacityKbps, reportedKbps } = source;
   const disputed: string[] = [];
   const cachegroups = new Map<string, number>();
-  // A new snapshot may move a cache while the rows are made.
-  const places: (number | undefined)[] = [];
+  // A new snapshot may move a cache while the rows are being written.
+  const cachegroupIndexes: (number | undefined)[] = [];
   for (const { subject } of caches) {
     const { cachegroup } = subject.server;
     if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
-    if (places.push(cachegroups.get(cachegroup)) % STEP_ITEMS === 0) yield '';
+    if (cachegroupIndexes.push(cachegroups.get(cachegroup)) % STEP_ITEMS === 0) yield '';
   }
   yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
   yield* batchedArrayParts(caches, (state, index) => {
     const { subject, health, verdict } = state;
-    const vitals = newestVitals(state);
+    const vitals = currentVitals(state);
     const since = sinceOf(state);
     if (isDisputed?.(state)) disputed.push(subject.name);
     return [
       subject.name,
-      places[index],
+      cachegroupIndexes[index],
       subject.server.type,
       subject.server.status,
       tableState(state, isAvailable(state)),
-      // The verdict of this monitor without its peers; null: there is none yet.
+      // This monitor's verdict without its peers, or null if there is none yet.
       verdict?.isAvailable ?? null,
       since?.timeMs ?? null,
       since?.isLonger ?? false,
-      // null: it has no such address.
+      // Null if the cache has no such address.
       subject.hasIpv4 ? (verdict?.ipv4Available ?? false) : null,
       subject.hasIpv6 ? (verdict?.ipv6Available ?? false) : null,
       vitals?.loadAverage ?? null,
-      state.isDirect ? (vitals?.kbpsOut ?? null) : kbpsElsewhere(state),
+      state.isDirect ? (vitals?.kbpsOut ?? null) : reportedKbps(state),
       capacityKbps(state),
       vitals === null ? null : state.connections,
       Math.round(health.goodDurationMs),
       state.lastPollMs,
       statusText(state),
-      // The group that reaches the cache while its own group cannot; null: that is not so.
+      // The group that reaches the cache while its own group cannot, or null.
       upFromOf(state),
     ];
   });
@@ -107,9 +106,8 @@ function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
 }
 
 /**
- * `/api/cache-index`: full host name, addresses and delivery services of each cache, for the search. It changes
- * only with the snapshot. Many caches have the same delivery services, so `services` is an index into
- * `serviceLists`.
+ * Writes `/api/cache-index` for the search: FQDN, addresses and delivery services of each cache. It changes
+ * only with the snapshot. `services` is an index into `serviceLists`, because many caches share one list.
  */
 export function* cacheIndexParts(caches: readonly CacheState[]): Generator<string> {
   const lists = new Map<readonly DeliveryServiceId[], number>();
@@ -124,15 +122,15 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
   yield '}';
 }
 
-/** `/api/cache?name=NAME`: all that is known about one cache. Not in Go, never gated. */
+/** Serves `/api/cache?name=NAME`: everything known about one cache. */
 export function cacheDetail(query: Query, source: CacheTableSource): Reply {
   const name = query.get('name')?.[0];
-  if (name === undefined) return refusal(400, 'name the cache: /api/cache?name=NAME');
+  if (name === undefined) return textError(400, 'name the cache: /api/cache?name=NAME');
   const state = source.caches.find(({ subject }) => subject.name === name);
-  if (state === undefined) return refusal(404, `no cache is called "${name}"`);
+  if (state === undefined) return textError(404, `no cache is called "${name}"`);
   const { subject, health, stat, verdict } = state;
   const { server } = subject;
-  const vitals = newestVitals(state);
+  const vitals = currentVitals(state);
   return json(
     JSON.stringify({
       name: subject.name,
@@ -143,7 +141,7 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
       type: server.type,
       status: server.status,
       deliveryServices: subject.deliveryServices,
-      // The combined verdict, as routers get it. `own` is that of this monitor.
+      // The combined verdict, as routers get it. `own` is this monitor's verdict.
       isAvailable: source.isAvailable(state) || (verdict === null ? null : false),
       since: source.sinceOf(state),
       own:
@@ -156,8 +154,7 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
               reason: statusText(state),
               poller: state.judgedBy,
               timeMs: state.lastPollMs,
-              // The monitor that reported the verdict; null: it comes from this monitor's polls, or from the
-              // config.
+              // The monitor that reported the verdict, or null if it comes from a local poll or the config.
               from: state.source?.kind === 'received' ? state.source.from : null,
               receivedMs: state.source?.kind === 'received' ? state.source.receivedMs : null,
             },
@@ -165,7 +162,7 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
       hasIpv4: subject.hasIpv4,
       hasIpv6: subject.hasIpv6,
       loadAverage: vitals?.loadAverage ?? null,
-      kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : source.kbpsElsewhere(state),
+      kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
       capacityKbps: source.capacityKbps(state),
       connections: vitals === null ? null : state.connections,
       health: pollerDetail(health),
@@ -176,13 +173,10 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
   );
 }
 
-/**
- * `/api/cache-history?cache=NAME`: the latest health polls of a cache, and its trend of the last hours. Both
- * have the oldest first. Not in Go, never gated.
- */
+/** Serves `/api/cache-history?cache=NAME`: the latest health polls and the trend of a cache, oldest first. */
 export function cacheHistory(query: Query, recent: RecentPolls, trends?: Trends): Reply {
   const name = query.get('cache')?.[0];
-  if (name === undefined) return refusal(400, 'name the cache: /api/cache-history?cache=NAME');
+  if (name === undefined) return textError(400, 'name the cache: /api/cache-history?cache=NAME');
   const trend =
     trends === undefined ? undefined : { stepMs: trends.cacheStepMs, points: trends.ofCache(name) };
   return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), trend }));
@@ -205,7 +199,7 @@ function interfaceDetail(networkInterface: NetworkInterface, state: CacheState) 
     isMonitored: monitor,
     status,
     isAvailable: available,
-    kbps: newestVitals(state) === null ? null : bandwidth_kbps,
+    kbps: currentVitals(state) === null ? null : bandwidth_kbps,
     speedKbps: vitals === null ? null : (interfaceVitals(vitals, name)?.maxKbps ?? null),
     maxBandwidthKbps: maxBandwidth,
     addresses: addresses.map(({ address, serviceAddress }) => ({ address, isService: serviceAddress })),

@@ -10,9 +10,9 @@ export interface ServiceTableSource {
   readonly caches: readonly CacheState[];
   readonly isCacheAvailable: (state: CacheState) => boolean;
   readonly isAvailable: (id: DeliveryServiceId) => boolean;
-  /** Since when routers get this state; null: not known yet. */
+  /** Returns the time since which routers get this state, or null if it is not known yet. */
   readonly sinceOf?: (id: DeliveryServiceId) => Since | null;
-  /** undefined: there are no statistics of it. */
+  /** Returns undefined if the delivery service has no statistics. */
   readonly statistics: (id: DeliveryServiceId) => ServiceStatistics | undefined;
 }
 
@@ -21,8 +21,8 @@ interface Count {
   available: number;
 }
 
-/** Most names to list of the caches that are down: in a mass failure there may be thousands. */
-const MOST_NAMES = 5;
+/** Limits the list of down caches. In a mass failure there may be thousands. */
+const MAX_NAMES = 5;
 
 /** REPORTED caches of a delivery service that are not available. */
 class Down {
@@ -30,13 +30,13 @@ class Down {
   readonly first: string[] = [];
 
   add(name: string): void {
-    if (this.count++ < MOST_NAMES) this.first.push(name);
+    if (this.count++ < MAX_NAMES) this.first.push(name);
   }
 }
 
 /**
- * `/api/delivery-services`: each delivery service with its caches, and with its traffic if statistics are
- * polled. Without statistics, `/publish/DsStats` has no delivery services. Not in Go, never gated.
+ * Writes `/api/delivery-services`: each delivery service with its caches, and its traffic if statistics are
+ * polled. `/publish/DsStats` cannot replace it, because that is empty without statistics.
  */
 export function* serviceTableParts(source: ServiceTableSource): Generator<string> {
   const { ids, caches, isCacheAvailable, isAvailable, statistics } = source;

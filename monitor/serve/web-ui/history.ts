@@ -6,16 +6,16 @@ import type { ChangeLog } from '../../history/change-log.ts';
 import { type ChangeFilter, findChanges, incidentsOf } from '../../history/incidents.ts';
 import { type CacheValues, CDN_STEP_MS, cacheStepMs, type Trends } from '../../history/trends.ts';
 import type { CombinedCache } from '../../peers/combined-states.ts';
-import { newestVitals } from '../cache-statuses.ts';
-import { arrayParts, gathered } from '../http/pieces.ts';
-import { json, type Reply, refusal } from '../http/reply.ts';
+import { currentVitals } from '../cache-statuses.ts';
+import { arrayParts, coalesced } from '../http/pieces.ts';
+import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { Served } from '../served.ts';
-import { kbpsElsewhere, sharedFigures, totalsOf } from '../totals.ts';
+import { reportedKbps, sharedValues, totalsOf } from '../totals.ts';
 
-const USUAL_INCIDENTS = 100;
-const MOST_INCIDENTS = 2000;
-const MOST_WORDS = 20;
+const DEFAULT_INCIDENTS = 100;
+const MAX_INCIDENTS = 2000;
+const MAX_WORDS = 20;
 
 const onlyValues: readonly ChangeFilter['only'][] = ['', 'down', 'disputes', 'all'];
 
@@ -25,18 +25,18 @@ export const incidentsReply = (query: Query, log: ChangeLog): Reply =>
     const changes = yield* findChanges(log, filter);
     const { count, incidents } = yield* incidentsOf(
       changes,
-      Math.min(limit ?? USUAL_INCIDENTS, MOST_INCIDENTS),
+      Math.min(limit ?? DEFAULT_INCIDENTS, MAX_INCIDENTS),
     );
     return { count, items: incidents };
   });
 
-/** The body of `/api/incidents` without parameters. Every open page requests it. */
+/** Builds the body of `/api/incidents` without parameters, which every open web UI requests. */
 export function* latestIncidents(log: ChangeLog): Work<Buffer> {
-  const { count, incidents } = yield* incidentsOf(log.changes.toReversed(), USUAL_INCIDENTS);
+  const { count, incidents } = yield* incidentsOf(log.changes.toReversed(), DEFAULT_INCIDENTS);
   return Buffer.from(JSON.stringify({ count, incidents }));
 }
 
-/** `/api/changes`: the single changes that pass the filter of the query, newest first. */
+/** `/api/changes`: the individual changes that pass the filter of the query, newest first. */
 export const changesReply = (query: Query, log: ChangeLog): Reply =>
   listReply(query, 'changes', function* ({ filter, limit }) {
     const changes = yield* findChanges(log, filter);
@@ -51,33 +51,33 @@ interface ListQuery {
   readonly limit: number | null;
 }
 
-/** The list is found and written while it is sent, under the limits for large answers. */
+/** Searches and writes the list while streaming it, so the limits for large responses apply. */
 function listReply(
   query: Query,
   name: string,
-  find: (asked: ListQuery) => Work<{ count: number; items: readonly unknown[] }>,
+  find: (parsed: ListQuery) => Work<{ count: number; items: readonly unknown[] }>,
 ): Reply {
-  const asked = readQuery(query);
-  if (typeof asked === 'string') return refusal(400, asked);
-  const work = find(asked);
+  const parsed = readQuery(query);
+  if (typeof parsed === 'string') return textError(400, parsed);
+  const work = find(parsed);
   function* pieces(): Generator<string> {
     let step = work.next();
     for (; step.done !== true; step = work.next()) yield '';
     yield `{"count":${step.value.count},"${name}":`;
-    yield* gathered(arrayParts(step.value.items, (item) => item));
+    yield* coalesced(arrayParts(step.value.items, (item) => item));
     yield '}';
   }
   return json({ pieces: pieces() });
 }
 
-/** @returns a string if the query is wrong: what is wrong */
+/** Returns the parsed query, or an error message. */
 function readQuery(query: Query): ListQuery | string {
   const text = (key: string): string => query.get(key)?.[0] ?? '';
   const only = onlyValues.find((value) => value === text('only'));
   if (only === undefined) return '"only" must be "down", "disputes" or "all"';
   if (!/^\d*$/.test(text('limit'))) return '"limit" must be a whole number';
   const words = text('q').toLowerCase().split(/\s+/).filter(Boolean);
-  if (words.length > MOST_WORDS) return `"q" must have ${MOST_WORDS} words at most`;
+  if (words.length > MAX_WORDS) return `"q" must have ${MAX_WORDS} words at most`;
   return {
     filter: { only, cache: text('cache'), cachegroup: text('cachegroup'), incident: text('incident'), words },
     limit: text('limit') === '' ? null : Number(text('limit')),
@@ -91,7 +91,7 @@ export class HistoryRecorder {
   readonly #served: Served;
   readonly #slicer = new Slicer();
   readonly #timer: NodeJS.Timeout;
-  /** By the steady clock. */
+  /** Due times on the monotonic clock. */
   readonly #dueMs = { cdn: Number.NEGATIVE_INFINITY, caches: Number.NEGATIVE_INFINITY };
 
   constructor(served: Served, onFault: (error: unknown) => void) {
@@ -102,16 +102,16 @@ export class HistoryRecorder {
   }
 
   /** Records what is due. */
-  *record(nowMs: number, steadyNowMs: number): Work {
+  *record(nowMs: number, monotonicNowMs: number): Work {
     const { cdnHistory, combined, closedBecause } = this.#served;
     // A monitor that is starting or cut off does not know the state of the CDN. The trends get a gap.
     if (closedBecause() !== null) return;
     yield* cdnHistory.followServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
-    if (steadyNowMs < this.#dueMs.cdn) return;
-    this.#dueMs.cdn = steadyNowMs + CDN_STEP_MS - TICK_MS / 2;
-    yield* cdnHistory.trends.sampleCdn(combined.sorted, yield* totalsOf(sharedFigures(this.#served)), nowMs);
-    if (steadyNowMs < this.#dueMs.caches) return;
-    this.#dueMs.caches = steadyNowMs + cacheStepMs(combined.sorted.length) - TICK_MS / 2;
+    if (monotonicNowMs < this.#dueMs.cdn) return;
+    this.#dueMs.cdn = monotonicNowMs + CDN_STEP_MS - TICK_MS / 2;
+    yield* cdnHistory.trends.sampleCdn(combined.sorted, yield* totalsOf(sharedValues(this.#served)), nowMs);
+    if (monotonicNowMs < this.#dueMs.caches) return;
+    this.#dueMs.caches = monotonicNowMs + cacheStepMs(combined.sorted.length) - TICK_MS / 2;
     yield* cdnHistory.trends.sampleCaches(combined.sorted, (cache) => this.#valuesOf(cache), nowMs);
     cdnHistory.keepOnly({ has: (name) => combined.get(cacheName(name)) !== undefined });
   }
@@ -125,9 +125,9 @@ export class HistoryRecorder {
   }
 
   #valuesOf({ state }: CombinedCache): CacheValues {
-    const vitals = newestVitals(state);
+    const vitals = currentVitals(state);
     return {
-      kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : kbpsElsewhere(this.#served, state),
+      kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : reportedKbps(this.#served, state),
       loadAverage: vitals?.loadAverage ?? null,
     };
   }

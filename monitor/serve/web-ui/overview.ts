@@ -6,31 +6,31 @@ import type { Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
 
-/** What `/api/overview` is made of. */
+/** The input of `/api/overview`. */
 export interface Overview {
   readonly identity: Identity;
   readonly monitor: string;
   readonly settings: Settings;
   readonly snapshot: Snapshot | null;
   readonly trafficOps: TrafficOpsStatus;
-  readonly closedBecause: string | null;
-  /** Why routers get no combined states; null: they do. */
+  readonly gateClosedReason: string | null;
+  /** The reason why routers get no combined states, or null if they do. */
   readonly quorumProblem: string | null;
   readonly healthIntervalMs: number;
   readonly caches: readonly CacheState[];
   readonly isAvailable: (state: CacheState) => boolean;
-  /** Whether this monitor and its peers disagree about a cache; absent: never. */
+  /** Returns true if this monitor and its peers disagree about a cache. Default: false. */
   readonly isDisputed?: (state: CacheState) => boolean;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
   readonly nowMs: number;
 }
 
-/** `/api/overview`: all values for the top of the page in one answer. Not in Go, never gated. */
-export const overview = (told: Overview): string => finish(overviewInSteps(told));
+/** Writes `/api/overview`: all values for the header of the web UI. */
+export const overview = (source: Overview): string => finish(overviewInSteps(source));
 
-export function* overviewInSteps(told: Overview): Work<string> {
-  return overviewText(told, yield* countCaches(told));
+export function* overviewInSteps(source: Overview): Work<string> {
+  return overviewText(source, yield* countCaches(source));
 }
 
 /** The part of the overview that needs all caches. */
@@ -42,18 +42,18 @@ export type CountedCaches = Pick<
 export interface CacheCounts extends Pick<Overview, 'bandwidthKbps' | 'capacityKbps'> {
   readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
   readonly disputed: number;
-  /** How long before the count the last poll ended or verdict arrived; null: there was none. */
+  /** The age of the last poll or received verdict when the caches were counted, or null if there was none. */
   readonly lastResultAgeMs: number | null;
 }
 
 /** @param counts may be some seconds older than the rest */
 export function overviewText(
-  told: Omit<Overview, Exclude<keyof CountedCaches, 'nowMs'>>,
+  source: Omit<Overview, Exclude<keyof CountedCaches, 'nowMs'>>,
   counts: CacheCounts,
 ): string {
-  const { identity, settings, snapshot, trafficOps } = told;
+  const { identity, settings, snapshot, trafficOps } = source;
   return JSON.stringify({
-    monitor: told.monitor,
+    monitor: source.monitor,
     version: versionText(identity),
     cdn: snapshot?.cdn ?? trafficOps.cdn ?? settings.ops.cdnName,
     trafficOps: withoutCredentials(settings.ops.url),
@@ -61,11 +61,11 @@ export function overviewText(
     trafficOpsError: trafficOps.lastError,
     usingDummyTO: trafficOps.usingDummyTo,
     startedMs: identity.startedMs,
-    nowMs: told.nowMs,
-    closedBecause: told.closedBecause,
-    quorumProblem: told.quorumProblem,
+    nowMs: source.nowMs,
+    closedBecause: source.gateClosedReason,
+    quorumProblem: source.quorumProblem,
     statPolling: settings.monitor.statPolling,
-    healthIntervalMs: told.healthIntervalMs,
+    healthIntervalMs: source.healthIntervalMs,
     snapshot:
       snapshot === null
         ? null
@@ -85,7 +85,7 @@ function dateMs(date: unknown): number | null {
   return typeof date === 'number' ? date * 1000 : null;
 }
 
-/** `down`: REPORTED but not available, as in `/api/cache-down-count`. */
+/** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
 export function* countCaches(source: CountedCaches): Work<CacheCounts> {
   const { isAvailable, isDisputed, bandwidthKbps, capacityKbps, nowMs } = source;
   const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
@@ -104,6 +104,6 @@ export function* countCaches(source: CountedCaches): Work<CacheCounts> {
   return { caches, disputed, lastResultAgeMs, bandwidthKbps, capacityKbps };
 }
 
-/** When a poll ended or a verdict of another monitor arrived, by this monitor's clock; 0: never. */
+/** Returns the local time of the last poll or received verdict, or 0 if there was none. */
 const lastResultOf = ({ source, health }: CacheState): number =>
   Math.max(source?.kind === 'received' ? source.receivedMs : 0, health.last?.endMs ?? 0);

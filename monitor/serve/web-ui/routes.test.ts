@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { TablePace } from './routes.ts';
+import { TableThrottle } from './routes.ts';
 
 /** The seconds of one minute in which there is a new version. */
 function versions(caches: number, verdictsAt: (second: number) => number): number[] {
-  const pace = new TablePace();
+  const pace = new TableThrottle();
   let last = 0;
   return Array.from({ length: 60 }, (_, second) => second).filter((second) => {
     const before = last;

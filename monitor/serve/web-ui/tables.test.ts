@@ -48,13 +48,13 @@ function sixCaches() {
 }
 
 const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?? false;
-/** What the page's tables need, except the caches. */
+/** The input of the tables, except the caches. */
 const seen = {
   isAvailable,
   sinceOf: () => ({ timeMs: T, isLonger: true }),
   capacityKbps: (state: CacheState): number => state.capacityKbps,
-  /** 16 Mbps, of caches that others poll. */
-  kbpsElsewhere: (): number | null => 16_000,
+  /** 16 Mbps for caches that other monitors poll. */
+  reportedKbps: (): number | null => 16_000,
 };
 const read = ({ body }: Reply) => JSON.parse(String(body));
 
@@ -188,7 +188,7 @@ describe('the detail of a cache', () => {
       [detail.isPolledHere, detail.own.from, detail.own.receivedMs, detail.own.timeMs, detail.kbps],
       [false, 'tm-2', T + 9000, T, 16_000],
     );
-    // Older results of this monitor no longer count.
+    // This monitor's older results are ignored.
     assert.deepEqual([detail.health.lastMs, detail.health.error], [null, null]);
     const [{ status, isAvailable: isUp, kbps }] = detail.interfaces;
     assert.deepEqual([status, isUp, kbps], ['polled by tm-2', true, null]);
@@ -349,7 +349,7 @@ describe('the overview', () => {
           remoteAddress: '',
           heldBackCaches: 0,
         },
-        closedBecause: null,
+        gateClosedReason: null,
         quorumProblem: null,
         healthIntervalMs: 6000,
         caches: sixCaches().sorted,
@@ -375,7 +375,7 @@ describe('the overview', () => {
     const { snapshot, closedBecause, caches } = told({
       snapshot: null,
       caches: [],
-      closedBecause: 'service still starting, no config from Traffic Ops yet',
+      gateClosedReason: 'service still starting, no config from Traffic Ops yet',
     });
     assert.deepEqual([snapshot, caches.all], [null, 0]);
     assert.match(closedBecause, /no config/);
