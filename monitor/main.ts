@@ -1,8 +1,8 @@
 import { answersArguments } from '../common/command-line.ts';
 import { MONITOR } from './config/arguments.ts';
 
-// Loading takes some tenths of a second, in which SIGHUP would end the process, and SIGUSR1 would open Node's debugger.
-// Config files and logs are opened only after it.
+// Loading takes a few hundred ms, during which SIGHUP would end the process and SIGUSR1 would open Node's
+// debugger. Ignoring them is safe, because the config files and logs are opened later.
 process.on('SIGHUP', () => {});
 process.on('SIGUSR1', () => {});
 

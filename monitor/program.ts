@@ -6,14 +6,14 @@ import { parseArguments } from './config/arguments.ts';
 import { readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
 import type { Settings } from './config/settings.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
+import { ConfigReloader } from './config-reloader.ts';
 import { collectByHeapSize } from './garbage-collection.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
-import { Reloading } from './reloading.ts';
 import { type Identity, NO_REVISION } from './serve/identity.ts';
-import { useSnapshotSeed } from './snapshot-seed.ts';
+import { useSnapshotSeed } from './snapshots.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
 
-const READY_LOOK_MS = 200;
+const READY_CHECK_INTERVAL_MS = 200;
 
 function readIdentity(): Identity {
   const { version, revision, builtAt } = readBuildInfo();
@@ -27,7 +27,7 @@ function readIdentity(): Identity {
   };
 }
 
-/** A log that works again reports its lost lines itself. The total is written to stderr at the end. */
+/** Opens the logs. The total number of dropped lines goes to stderr at exit. */
 function openLogs(settings: SettingsRead): MonitorLogs {
   let dropped = 0;
   process.once('exit', () => {
@@ -40,7 +40,7 @@ function openLogs(settings: SettingsRead): MonitorLogs {
   });
 }
 
-/** Returns when the monitor runs. Throws if it cannot start. */
+/** Starts the monitor and resolves when it runs. Throws if it cannot start. */
 export async function runMonitor(args: readonly string[]): Promise<void> {
   allowFarAddresses();
   const files = parseArguments(args);
@@ -61,10 +61,10 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   process.on('uncaughtException', (error) => monitor.reportUnexpected(error));
   process.on('unhandledRejection', (reason) => monitor.reportUnexpected(reason));
   const started = useSnapshotSeed(settings.monitor, logs.for('config')).then(() => monitor.start());
-  const reloading = new Reloading({ monitor, logs, files, environment: process.env, settings }, started);
-  process.on('SIGHUP', () => reloading.reload());
+  const reloader = new ConfigReloader({ monitor, logs, files, environment: process.env, settings }, started);
+  process.on('SIGHUP', () => reloader.reload());
   process.on('SIGUSR1', () => monitor.reopenLogs());
-  handleEnd(monitor, logs, reloading, started);
+  handleShutdown(monitor, logs, reloader, started);
   try {
     await started;
   } catch (error) {
@@ -75,10 +75,10 @@ export async function runMonitor(args: readonly string[]): Promise<void> {
   announceReady(monitor, logs);
 }
 
-/** For the log: what runs, for which CDN, and where. */
+/** Returns the first log line: version, CDN, Traffic Ops and listeners. */
 export function startLine({ version, gitRevision }: Identity, { ops }: Settings): string {
   const revision = gitRevision === NO_REVISION ? '' : ` (revision ${gitRevision})`;
-  // Traffic Ops decides, and the monitor has not asked it yet.
+  // This is only the configured name. Traffic Ops decides the CDN, and the monitor has not asked it yet.
   const cdn = ops.cdnName === '' ? 'no CDN' : `CDN ${ops.cdnName}`;
   const listeners =
     ops.httpsListener === '' ? ops.httpListener : `${ops.httpsListener} and ${ops.httpListener}`;
@@ -88,23 +88,23 @@ export function startLine({ version, gitRevision }: Identity, { ops }: Settings)
 
 /** Logs once that routers may use this monitor. */
 function announceReady(monitor: TrafficMonitor, logs: MonitorLogs): void {
-  const look = setInterval(() => {
-    if (monitor.notReadyBecause() !== null) return;
-    clearInterval(look);
+  const timer = setInterval(() => {
+    if (monitor.notReadyReason() !== null) return;
+    clearInterval(timer);
     const { cdn, available, all } = monitor.cacheCounts;
     const seconds = process.uptime().toFixed(1);
     logs.notice(
       'main',
       `ready after ${seconds} s: ${available} of ${all} caches of CDN ${cdn} are available`,
     );
-  }, READY_LOOK_MS);
-  look.unref();
+  }, READY_CHECK_INTERVAL_MS);
+  timer.unref();
 }
 
-function handleEnd(
+function handleShutdown(
   monitor: TrafficMonitor,
   logs: MonitorLogs,
-  reloading: Reloading,
+  reloader: ConfigReloader,
   started: Promise<void>,
 ): void {
   let isRunning = false;
@@ -116,11 +116,11 @@ function handleEnd(
   );
   let stopping = false;
   const stop = async (drainMs: number): Promise<void> => {
-    // A second signal means: do not wait.
+    // A second signal ends the process without waiting.
     if (stopping) process.exit(1);
     stopping = true;
     if (!isRunning) process.exit(0);
-    reloading.stop();
+    reloader.stop();
     await monitor.stop(drainMs);
     await logs.close();
     process.exit(0);

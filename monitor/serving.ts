@@ -19,22 +19,22 @@ import { routesOf } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
 import type { VerdictNews } from './serve/verdict-news.ts';
 
-/** How long answers that are under way may take when the process ends. */
+/** The time that responses in flight get to finish at shutdown. */
 const CLOSE_GRACE_MS = 1000;
 
 export interface ServingOptions {
   readonly served: Served;
   readonly events: EventStream;
   readonly news: VerdictNews;
-  readonly tallies: Parameters<typeof monitorFigures>[1];
+  readonly counters: Parameters<typeof monitorFigures>[1];
   readonly logs: MonitorLogs;
-  readonly closedBecause: (scope: GateScope) => string | null;
-  /** Why routers should be sent to other monitors; null: they may be sent here. */
-  readonly notReadyBecause: () => string | null;
+  readonly unavailableReason: (scope: GateScope) => string | null;
+  /** Returns the reason why this monitor is not ready, or null if it is. */
+  readonly notReadyReason: () => string | null;
   readonly onError: (message: string) => void;
 }
 
-/** serve: answers routers, other monitors and people, and sends metrics. */
+/** Runs the HTTP listeners and sends metrics. */
 export class Serving {
   readonly #options: ServingOptions;
   readonly #statsd: StatsdSender;
@@ -46,10 +46,10 @@ export class Serving {
 
   constructor(options: ServingOptions) {
     this.#options = options;
-    const { served, tallies, notReadyBecause, logs } = options;
+    const { served, counters, notReadyReason, logs } = options;
     const answers = new RequestTally();
     const metrics = new MetricsRegistry({
-      figures: () => monitorFigures(served, tallies, answers, notReadyBecause() === null),
+      figures: () => monitorFigures(served, counters, answers, notReadyReason() === null),
       perCache: () => served.settings().monitor.metricsPerCache,
     });
     const statsd: StatsdOptions = {
@@ -68,19 +68,18 @@ export class Serving {
     );
   }
 
-  /** Listens as the settings say. Throws if that fails; then everything is as before. */
+  /** Opens the configured listeners. If that fails, it throws and keeps the old ones. */
   async listen(settings: Settings, pages: StaticPages): Promise<void> {
     await this.#listeners.apply(settings);
     this.#pages = pages;
   }
 
-  /** Sends metrics as the settings say. */
+  /** Starts sending metrics to the configured receivers. */
   sendMetrics({ monitor }: Settings): Promise<void> {
     this.#mdm.apply(monitor);
     return this.#statsd.apply(monitor);
   }
 
-  /** Answers that are under way have a second to end. */
   async stop(): Promise<void> {
     this.#options.events.close();
     this.#options.news.close();
@@ -92,7 +91,7 @@ export class Serving {
   }
 
   #createApp(metrics: MetricsRegistry, answers: RequestTally) {
-    const { served, events, news, logs, closedBecause, notReadyBecause, onError } = this.#options;
+    const { served, events, news, logs, unavailableReason, notReadyReason, onError } = this.#options;
     return createApp({
       routes: routesOf(served),
       metrics: () => metrics.reply(),
@@ -102,8 +101,8 @@ export class Serving {
         ['/api/verdict-news', (request, response) => news.answer(request, response)],
       ]),
       pages: () => this.#pages,
-      closedBecause,
-      notReadyBecause,
+      closedBecause: unavailableReason,
+      notReadyBecause: notReadyReason,
       onError,
       accessLog: () => (logs.accessEnabled ? (record) => logs.access(accessLine(record)) : null),
       writeTimeoutMs: () => served.settings().monitor.serveWriteTimeoutMs,

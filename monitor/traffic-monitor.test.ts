@@ -55,7 +55,7 @@ describe('a running monitor', () => {
     });
   }
 
-  it('takes over another name in legacy mode, where the name only serves to read the config of Traffic Ops', async (t) => {
+  it('accepts another name in legacy mode, where the name only serves to read the config of Traffic Ops', async (t) => {
     const legacy = { distributedPolling: false };
     await monitorWith(t, legacy).reload(withKeys({ ...legacy, shortHostnameOverride: 'tm-2' }));
   });

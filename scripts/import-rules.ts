@@ -37,13 +37,16 @@ const pureFolders: readonly string[] = [
   'monitor/parse',
   'monitor/health',
   'monitor/peers',
-  'monitor/groups',
+  'monitor/distributed/ownership',
   'monitor/stats',
   'monitor/history',
   'common/assignment',
   'operator/planning',
   'operator/resources',
 ];
+
+/** Single files with the same rule. */
+const pureFiles: readonly string[] = ['monitor/plan.ts', 'monitor/distributed/assignment/offers.ts'];
 
 /** Node's own modules that do neither I/O nor read a clock. */
 const pureBuiltins: ReadonlySet<string> = new Set([
@@ -97,7 +100,7 @@ export function findBreaches(modules: Modules): string[] {
       const rule = brokenRule(file, target, one.typeOnly);
       if (rule !== null) breaches.push(`${file} imports ${target}: ${rule}`);
     }
-    if (pureFolders.some((folder) => file.startsWith(`${folder}/`)))
+    if (pureFiles.includes(file) || pureFolders.some((folder) => file.startsWith(`${folder}/`)))
       breaches.push(...findImpurities(file, scanned));
   }
   return [...breaches, ...findCircles(scanned)];

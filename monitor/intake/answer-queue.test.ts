@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { oneStep, type Work } from '../../common/work.ts';
-import type { ParsedPoll } from '../health/cache-state.ts';
+import type { ParseOutcome } from '../parse/sample.ts';
 import { ShapeMemory } from '../parse/shape-memory.ts';
 import { LOADAVG, NET_DEV } from '../parse/testing/payloads.ts';
 import { BodyBudget } from '../poll/body-budget.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { AnswerQueue } from './answer-queue.ts';
+import { parseResult } from './cache-polling.ts';
 
 const MIB = 2 ** 20;
 const system = { 'inf.name': 'eth0', 'inf.speed': 1000, 'proc.net.dev': NET_DEV, 'proc.loadavg': LOADAVG };
@@ -25,14 +26,17 @@ function resultOf(name: string, bytes: number): PollResult {
 
 describe('the queue of large answers', () => {
   it('lets usual answers pass huge ones, and drops the largest if too many wait', async () => {
-    const queue = new AnswerQueue('stat', new ShapeMemory(), new BodyBudget(6 * MIB));
+    const queue = new AnswerQueue(
+      (result) => parseResult(result, new ShapeMemory()),
+      new BodyBudget(6 * MIB),
+    );
     const read = new Map<string, string>();
-    const use = ({ cache, outcome }: ParsedPoll): Work =>
+    const use = (outcome: ParseOutcome, { target: { cache } }: PollResult): Work =>
       oneStep(() => void read.set(cache, outcome.kind === 'error' ? outcome.reason : 'sample'));
     await Promise.all([
-      queue.add(resultOf('slow', 2 * MIB), function* (polled) {
+      queue.add(resultOf('slow', 2 * MIB), function* (outcome, result) {
         while (!read.has('usual')) yield;
-        yield* use(polled);
+        yield* use(outcome, result);
       }),
       queue.add(resultOf('largest', 5 * MIB), use),
       queue.add(resultOf('huge', 2 * MIB), use),

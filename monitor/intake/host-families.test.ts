@@ -3,7 +3,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { describe, it } from 'node:test';
 import { networkInterface, serverOf, subject } from '../health/testing/builders.ts';
-import { familiesOfHost, lackedFamilies } from './host-families.ts';
+import { missingFamilyWarnings } from './cache-plan.ts';
+import { familiesOfHost } from './host-families.ts';
 
 const address = (text: string, internal = false) => ({
   address: text,
@@ -43,15 +44,21 @@ describe('a family that the host lacks', () => {
   const dual = cacheAt('192.0.2.1/24', '2001:db8::1/64');
 
   it('causes a warning that says what to do', () => {
-    const [warning] = lackedFamilies([dual], 'both', new Set(['ipv4']));
+    const [warning] = missingFamilyWarnings([dual], 'both', new Set(['ipv4']));
     assert.match(warning ?? '', /no IPv6 address.*set cache_polling_protocol .*to ipv4forboth/);
-    assert.match(lackedFamilies([dual], 'both', new Set(['ipv6']))[0] ?? '', /no IPv4 address.*ipv6forboth/);
+    assert.match(
+      missingFamilyWarnings([dual], 'both', new Set(['ipv6']))[0] ?? '',
+      /no IPv4 address.*ipv6forboth/,
+    );
   });
 
   it('causes no warning if no cache has it, or only one family is polled', () => {
-    assert.deepEqual(lackedFamilies([cacheAt('192.0.2.1'), cacheAt('::1')], 'both', new Set(['ipv4'])), []);
-    assert.deepEqual(lackedFamilies([dual], 'both', new Set(['ipv4', 'ipv6'])), []);
+    assert.deepEqual(
+      missingFamilyWarnings([cacheAt('192.0.2.1'), cacheAt('::1')], 'both', new Set(['ipv4'])),
+      [],
+    );
+    assert.deepEqual(missingFamilyWarnings([dual], 'both', new Set(['ipv4', 'ipv6'])), []);
     for (const protocol of ['ipv4only', 'ipv4forboth'] as const)
-      assert.deepEqual(lackedFamilies([dual], protocol, new Set(['ipv4'])), []);
+      assert.deepEqual(missingFamilyWarnings([dual], protocol, new Set(['ipv4'])), []);
   });
 });

@@ -30,7 +30,13 @@ const configOf = (ports: Readonly<Record<string, number>>, quorumMin = 0): Peeri
     peer: monitorName(name),
     url: `http://127.0.0.1:${port}/publish/CrStates?raw`,
   })),
-  manner: { intervalMs: 25, timeoutMs: 120_000, keepAlive: true, accept: 'text/json', maxBodyBytes: 100_000 },
+  options: {
+    intervalMs: 25,
+    timeoutMs: 120_000,
+    keepAlive: true,
+    accept: 'text/json',
+    maxBodyBytes: 100_000,
+  },
   pollIntervalMs: 25,
   quorumMin,
 });
@@ -42,10 +48,10 @@ describe('the peers of a monitor', () => {
     const good = await httpServer(t, (_request, response) => response.end(edgeUp));
     const bad = await httpServer(t, (_request, response) => response.end('no JSON'));
     const { peering, faults } = peeringOf(t);
-    assert.equal(peering.unasked(), null, 'nobody to wait for');
+    assert.equal(peering.waitingReason(), null, 'nobody to wait for');
     peering.apply(configOf({ 'tm-b': good.port, 'tm-c': bad.port }));
-    assert.equal(peering.unasked(), 'some peers not asked yet: tm-b, tm-c');
-    await until('all are asked', () => peering.unasked() === null);
+    assert.equal(peering.waitingReason(), 'some peers not asked yet: tm-b, tm-c');
+    await until('all are asked', () => peering.waitingReason() === null);
     assert.deepEqual(
       peering.states.available.map(({ name }) => name),
       ['tm-b'],
@@ -83,7 +89,7 @@ describe('the peers of a monitor', () => {
     assert.deepEqual(peering.states.opinions(cacheName('edge-1')), []);
   });
 
-  it('count as failed for all who are told, if they answer but have stopped polling', async (t) => {
+  it('are reported as failed if they answer but have stopped polling', async (t) => {
     const polledOnce = edgeUp.replace('"isAvailable"', '"lastPoll":"2026-12-24T00:00:00Z","isAvailable"');
     const server = await httpServer(t, (_request, response) => response.end(polledOnce));
     const { peering, results } = peeringOf(t);
@@ -101,8 +107,8 @@ describe('the peers of a monitor', () => {
     const server = await httpServer(t, (_request, response) => response.end(edgeUp));
     const { peering } = peeringOf(t);
     assert.equal(peering.quorumProblem(), null);
-    const { manner, ...config } = configOf({ 'tm-b': server.port, 'tm-c': server.port }, 2);
-    peering.apply({ ...config, manner: { ...manner, intervalMs: 500 } });
+    const { options, ...config } = configOf({ 'tm-b': server.port, 'tm-c': server.port }, 2);
+    peering.apply({ ...config, options: { ...options, intervalMs: 500 } });
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     await until('both answer', () => peering.states.available.length === 2);
     assert.equal(peering.quorumProblem(), null);
@@ -116,10 +122,10 @@ describe('the peers of a monitor', () => {
     await until('both answer', () => peering.quorumProblem() === null);
     peering.apply(configOf({ 'tm-b': server.port, 'tm-d': server.port }, 2));
     assert.equal(peering.quorumProblem(), null);
-    await until('the new one answers', () => peering.unasked() === null);
+    await until('the new one answers', () => peering.waitingReason() === null);
     assert.equal(peering.quorumProblem(), null);
     peering.apply(configOf({ 'tm-b': server.port, 'tm-e': bad.port }, 2));
-    await until('the next one is asked', () => peering.unasked() === null);
+    await until('the next one is asked', () => peering.waitingReason() === null);
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(1\/2\)/);
   });
 

@@ -8,42 +8,41 @@ import { newsLines } from '../poll/news-line.ts';
 import type { PeerPollOptions } from '../poll/peer-loop.ts';
 import { PeerPoller, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
-import { PeerAnswers } from './peer-answers.ts';
-import { polledPeerInSteps } from './polled-peer.ts';
+import { PeerAnswers, polledPeerInSteps } from './peer-answers.ts';
 
-/** A peer is idle after this many poll intervals without a new poll of a cache, and a minute at least. */
+/** A peer is idle if it has polled no cache for this many intervals, and for at least a minute. */
 const IDLE_INTERVALS = 4;
-const LEAST_IDLE_MS = 60_000;
+const MIN_IDLE_MS = 60_000;
 
 /** At most this many peers are named in a log line. */
-const NAMED = 10;
+const MAX_NAMES = 10;
 
 export interface PeeringOptions {
   readonly userAgent: string;
-  /** Different for each monitor, so that they do not poll at the same moments. */
+  /** A different value on each monitor, so that they do not all poll at the same moments. */
   readonly seed: string;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  /** What peers report has changed: combine the caches again. */
+  /** Called when the peers' verdicts change, so that those caches can be combined again. */
   readonly onChange: (change: PeerChange, timeMs: number) => void;
-  /** Every result, after `onChange`. */
+  /** Called with every result, after `onChange`. */
   readonly onResult: (polled: PolledPeer<MonitorName>) => void;
-  /** The caches of each answer that counts, some at a time, after `onResult`. */
+  /** Called with batches of the caches in each valid answer, after `onResult`. */
   readonly onCaches?: (peer: MonitorName, caches: readonly CacheName[], timeMs: number) => void;
-  /** A fault of this program in taking in a result. */
+  /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
 
-/** Which peers to ask, and how. */
+/** The part of a plan that is about peers. */
 export interface PeeringConfig {
   readonly targets: readonly PeerTarget[];
-  readonly manner: PeerPollOptions;
-  /** ms between two health polls of a cache. */
+  readonly options: PeerPollOptions;
+  /** The interval of health polls. */
   readonly pollIntervalMs: number;
-  /** Fewest peers that must be available for CrStates to be served; 0 or negative: no such rule. */
+  /** The number of peers that must be available to serve CrStates. 0 or less disables the quorum. */
   readonly quorumMin: number;
 }
 
-/** poll → peers: polls the peers of this monitor, and checks whether enough of them answer. */
+/** Polls the peers of this monitor, and checks whether enough of them answer. */
 export class Peering {
   readonly states: PeerStates<MonitorName>;
   readonly #quorum = new Quorum();
@@ -67,35 +66,35 @@ export class Peering {
     });
   }
 
-  /** Afterwards all caches have to be combined again. */
-  apply({ targets, manner, pollIntervalMs, quorumMin }: PeeringConfig): void {
+  /** Polls these peers from now on. It does not call `onChange` for the peers that it drops. */
+  apply({ targets, options, pollIntervalMs, quorumMin }: PeeringConfig): void {
     this.states.apply(
       targets.map(({ peer }) => peer),
-      2 * (manner.intervalMs + manner.timeoutMs),
-      Math.max(LEAST_IDLE_MS, IDLE_INTERVALS * pollIntervalMs),
+      2 * (options.intervalMs + options.timeoutMs),
+      Math.max(MIN_IDLE_MS, IDLE_INTERVALS * pollIntervalMs),
     );
-    this.#quorum.apply({ minimum: quorumMin, settleMs: 2 * manner.intervalMs });
+    this.#quorum.apply({ minimum: quorumMin, settleMs: 2 * options.intervalMs });
     this.#observe(monotonicNow());
-    this.#poller.apply(targets, manner);
+    this.#poller.apply(targets, options);
   }
 
-  /** Why the combined states must not be served; null: they may. Reference 7.4. */
+  /** Returns the reason why the combined states must not be served, or null if there is a quorum. */
   quorumProblem(): string | null {
     return this.#quorum.problem(this.#expire());
   }
 
-  /** Why routers should be sent to other monitors, as far as peers matter; null: they need not be. */
-  unreadyBecause(): string | null {
+  /** Returns the reason why the quorum makes this monitor not ready, or null if it does not. */
+  notReadyReason(): string | null {
     return this.#quorum.unreadyBecause(this.#expire());
   }
 
   /**
-   * Which peers were not asked yet, for the gate: a cache that only they can see would be reported as down.
-   * null: all were asked.
+   * Names the peers that have not been polled yet, or returns null. The readiness gate waits for them,
+   * because a cache that only they can reach would be reported as down.
    */
-  unasked(): string | null {
+  waitingReason(): string | null {
     const names = this.states.sorted.filter(({ lastMs }) => lastMs === null).map(({ name }) => name);
-    return names.length === 0 ? null : `some peers not asked yet: ${names.slice(0, NAMED).join(', ')}`;
+    return names.length === 0 ? null : `some peers not asked yet: ${names.slice(0, MAX_NAMES).join(', ')}`;
   }
 
   stop(): void {
@@ -119,11 +118,11 @@ export class Peering {
     );
   }
 
-  /** Drops answers of peers that have become too old. @returns the steady time */
+  /** Drops the answers of peers that are too old. Returns the monotonic time. */
   #expire(): number {
     const nowMs = Date.now();
     const monotonicNowMs = monotonicNow();
-    // The web page asks before there is a config. That must not count as a lost quorum later.
+    // The web UI may ask before there is a config. That must not count as a lost quorum later.
     if (this.states.sorted.length === 0) return monotonicNowMs;
     this.#onChange(this.states.expire(monotonicNowMs, nowMs), nowMs);
     this.#observe(monotonicNowMs);

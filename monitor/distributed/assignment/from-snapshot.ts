@@ -1,0 +1,182 @@
+import { assignClosestInSteps } from '../../../common/assignment/closest.ts';
+import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
+import { byByteOrder } from '../../../common/byte-order.ts';
+import {
+  type CachegroupName,
+  type CdnName,
+  cachegroupName,
+  type GroupName,
+  groupName,
+  type MonitorName,
+} from '../../../common/ids.ts';
+import { cachegroupPlaces } from '../../../common/traffic-ops/cachegroup-places.ts';
+import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import { CACHEGROUPS_PREFIX } from '../../../common/traffic-ops/parameters.ts';
+import { finish, type Work } from '../../../common/work.ts';
+import { nameFinder, typedNames } from '../../config/typed-names.ts';
+
+/** The snapshot does not list this monitor, so its group is unknown. */
+export class NotInSnapshotError extends Error {
+  override readonly name = 'NotInSnapshotError';
+}
+
+/** Revision of a computed assignment: it needs none, because snapshots have an order of their own. */
+export const COMPUTED_REVISION = 0;
+
+export interface ComputedAssignment {
+  readonly document: AssignmentDocument;
+  /** Parameters in Traffic Ops that cannot be used as they are written. */
+  readonly warnings: readonly string[];
+}
+
+/** Returns the document of `computeAssignment`, without its warnings. */
+export function assignmentOfSnapshot(
+  cdn: CdnName,
+  config: MonitoringConfig,
+  self: MonitorName,
+): AssignmentDocument {
+  return computeAssignment(cdn, config, self).document;
+}
+
+/**
+ * Computes the assignment from the Traffic Monitors in the monitoring config, as the Go monitor does.
+ * Monitors that share a cachegroup and have this monitor's status form a group, named after that cachegroup.
+ * A group polls the cachegroups that its parameter lists. The groups then take turns picking the closest of
+ * the rest.
+ *
+ * @throws NotInSnapshotError with the Go monitor's text, if the config does not have this monitor
+ */
+export function computeAssignment(
+  cdn: CdnName,
+  config: MonitoringConfig,
+  self: MonitorName,
+): ComputedAssignment {
+  return finish(computeAssignmentInSteps(cdn, config, self));
+}
+
+export function* computeAssignmentInSteps(
+  cdn: CdnName,
+  config: MonitoringConfig,
+  self: MonitorName,
+): Work<ComputedAssignment> {
+  const own = config.monitors.get(self);
+  if (own === undefined || own.status === '' || own.cachegroup === '') {
+    throw new NotInSnapshotError(
+      `getting cachegroups to poll: unable to find status for this Traffic Monitor (${self}) in monitoring config snapshot`,
+    );
+  }
+  const members = new Map<GroupName, GroupMember[]>();
+  for (const { name, fqdn, port, cachegroup, status } of config.monitors.values()) {
+    if (status !== own.status || cachegroup === '') continue;
+    const group = groupName(cachegroup);
+    const member = { name, host: fqdn, port };
+    const others = members.get(group);
+    if (others === undefined) members.set(group, [member]);
+    else others.push(member);
+  }
+  const names = [...members.keys()].sort(byByteOrder);
+  const { polled, warnings } = yield* cachegroupsOf(names, config);
+  const groups = names.map(
+    (name): AssignedGroup => ({
+      name,
+      cachegroups: polled.get(name) ?? [],
+      members: members.get(name) ?? [],
+    }),
+  );
+  const document: AssignmentDocument = {
+    version: 1,
+    revision: COMPUTED_REVISION,
+    cdn,
+    group: groupName(own.cachegroup),
+    redundancy: 'All',
+    groups,
+    handovers: [],
+    failovers: [],
+  };
+  return { document, warnings };
+}
+
+/** Returns the cachegroups of each group: those that its parameter lists, and its share of the rest. */
+function* cachegroupsOf(
+  groups: readonly GroupName[],
+  config: MonitoringConfig,
+): Work<{
+  readonly polled: ReadonlyMap<GroupName, readonly CachegroupName[]>;
+  readonly warnings: readonly string[];
+}> {
+  const { byGroup, warnings } = listedCachegroups(config, groups);
+  yield;
+  const places = cachegroupPlaces(config);
+  const placed = new Set(places.map(({ name }) => name));
+  const takers = groups.map((group) => ({
+    name: group,
+    coordinates: config.cachegroups.get(cachegroupName(group)) ?? null,
+    load: [...(byGroup.get(group) ?? [])].filter((name) => placed.has(name)).length,
+  }));
+  const listed = new Set([...byGroup.values()].flatMap((names) => [...names]));
+  const free = places.filter(({ name }) => !listed.has(name));
+  yield;
+  const polled = new Map(
+    [...(yield* assignClosestInSteps(takers, free))].map(([group, taken]) => [
+      group,
+      [...(byGroup.get(group) ?? []), ...taken].sort(byByteOrder),
+    ]),
+  );
+  return { polled, warnings };
+}
+
+/** The prefix of all parameters about distributed mode. */
+const PREFIX = 'distributed_polling.';
+
+/** The cachegroups that the parameters of the monitors' profile assign explicitly. */
+export interface ListedCachegroups {
+  /** Groups without a list have no entry. */
+  readonly byGroup: ReadonlyMap<GroupName, ReadonlySet<CachegroupName>>;
+  /** Warnings about names that do not exist. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Reads the parameters `distributed_polling.cachegroups.GROUP`.
+ *
+ * @param groups the groups that have monitors
+ */
+export function listedCachegroups(
+  { parameters, cachegroups, caches }: Pick<MonitoringConfig, 'parameters' | 'cachegroups' | 'caches'>,
+  groups: Iterable<GroupName>,
+): ListedCachegroups {
+  const findGroup = nameFinder(groups);
+  const findCachegroup = nameFinder([
+    ...cachegroups.keys(),
+    ...[...caches.values()].map(({ cachegroup }) => cachegroup),
+  ]);
+  const byGroup = new Map<GroupName, Set<CachegroupName>>();
+  const warnings: string[] = [];
+  for (const [parameter, value] of parameters) {
+    const lowerCase = parameter.toLowerCase();
+    if (!lowerCase.startsWith(PREFIX)) continue;
+    const isList = lowerCase.startsWith(CACHEGROUPS_PREFIX);
+    const group = isList ? findGroup(parameter.slice(CACHEGROUPS_PREFIX.length).trim()) : null;
+    if (group === null) {
+      warnings.push(noGroup(parameter));
+      continue;
+    }
+    const listed = byGroup.get(group) ?? new Set();
+    const unknown: string[] = [];
+    // Traffic Ops sends a value that has only digits as a number.
+    for (const typed of typedNames(String(value))) {
+      const cachegroup = findCachegroup(typed);
+      if (cachegroup === null) unknown.push(typed);
+      else listed.add(cachegroup);
+    }
+    if (listed.size > 0) byGroup.set(group, listed);
+    if (unknown.length > 0) warnings.push(noCachegroups(parameter, unknown));
+  }
+  return { byGroup, warnings };
+}
+
+const noGroup = (parameter: string): string =>
+  `parameter "${parameter}" is ignored: its name has to be ${CACHEGROUPS_PREFIX}GROUP, and GROUP must be a cachegroup that has monitors with the same status as this monitor; the cachegroups that it lists are assigned as if it did not exist; correct its name in Traffic Ops, or the status of the monitors, and take a snapshot`;
+
+const noCachegroups = (parameter: string, names: readonly string[]): string =>
+  `parameter "${parameter}" lists cachegroups that this CDN does not have: ${names.map((name) => `"${name}"`).join(', ')}; they are ignored, the others in the list are used; correct it in Traffic Ops and take a snapshot`;

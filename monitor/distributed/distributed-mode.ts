@@ -1,0 +1,283 @@
+import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
+import type { Log } from '../../common/log.ts';
+import { monotonicNow } from '../../common/time.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Settings } from '../config/settings.ts';
+import type { CacheState } from '../health/cache-state.ts';
+import type { CacheStates } from '../health/cache-states.ts';
+import type { AvailabilityEvent } from '../health/events.ts';
+import { IsolationDetector } from '../health/isolation-detector.ts';
+import { someNames } from '../intake/cache-plan.ts';
+import type { MemberReport } from '../kube/member-report.ts';
+import type { MonitorLogs } from '../log/logs.ts';
+import { type GroupsView, groupsView } from '../peers/groups-view.ts';
+import type { PeerStates, PolledPeer } from '../peers/peer-states.ts';
+import type { PeerContact } from '../peers/since.ts';
+import type { ConnectionOptions } from '../poll/cache-connection.ts';
+import type { Statistics } from '../stats/statistics.ts';
+import type { Assignment } from './assignment/offers.ts';
+import { AssignmentSources } from './assignment/sources.ts';
+import { GroupPeering } from './group-peering.ts';
+import type { GroupPlan } from './group-plan.ts';
+import { CacheOwnership } from './ownership/cache-ownership.ts';
+import { PollProgress } from './ownership/handover.ts';
+import type { MemberPollOutcome } from './ownership/member-liveness.ts';
+import { membersOf } from './ownership/responsibility.ts';
+import { OpinionClient } from './reachability/opinion-client.ts';
+import { FailedPollReview } from './reachability/poll-review.ts';
+import { StatisticsExchange } from './statistics-exchange.ts';
+
+export interface DistributedOptions {
+  readonly self: MonitorName;
+  readonly settings: () => Settings;
+  readonly userAgent: string;
+  readonly secureContext: ConnectionOptions['secureContext'];
+  /** The start of the process, in ms since the epoch. */
+  readonly startedMs: number;
+  readonly logs: MonitorLogs;
+  readonly states: CacheStates;
+  readonly statistics: Statistics;
+  /** The other members of this monitor's group, with their last answers. */
+  readonly members: PeerStates<MonitorName>;
+  readonly latestSnapshot: () => Snapshot | null;
+  readonly notReadyReason: () => string | null;
+  readonly trafficOpsProblem: () => string | null;
+  readonly onEvent: (event: AvailabilityEvent) => void;
+  readonly onError: (component: string, message: string) => void;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+  /** Called when a new assignment document is accepted. */
+  readonly onAssignment: () => void;
+  /** Called when `ownership.polledElsewhere` changes under the same assignment. */
+  readonly onOwnershipChange: () => void;
+}
+
+/** The interval of the check for unreachable groups and overdue handovers. */
+const TICK_INTERVAL_MS = 1000;
+
+/** Creates and connects the parts that distributed mode adds. See docs/distributed.md. */
+export class DistributedMode {
+  readonly sources: AssignmentSources;
+  readonly ownership: CacheOwnership;
+  readonly isolation = new IsolationDetector();
+  readonly review: FailedPollReview;
+  /** The exchange of statistics, or null without stat polling and on a developer's monitor. */
+  readonly exchange: StatisticsExchange | null;
+  readonly #options: DistributedOptions;
+  readonly #log: Log;
+  readonly #groups: GroupPeering;
+  readonly #opinions: OpinionClient;
+  readonly #progress = new PollProgress();
+  #timer: NodeJS.Timeout | null = null;
+  #assignment: Assignment | null = null;
+
+  constructor(options: DistributedOptions) {
+    this.#options = options;
+    const { self, settings, states, members, userAgent, logs, onEvent, onFault } = options;
+    const { isolation } = this;
+    const log = logs.for('groups');
+    const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
+    this.#log = log;
+    this.#groups = new GroupPeering({
+      userAgent,
+      self,
+      isolation,
+      isDeveloperMonitor,
+      log,
+      onEvent,
+      onAnswer: (name, caches, timeMs) => {
+        if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) options.onOwnershipChange();
+      },
+      onFault,
+    });
+    this.#opinions = new OpinionClient({ userAgent, isAnswering: (name) => this.#groups.isAnswering(name) });
+    this.review = new FailedPollReview({ ...options, isolation, opinions: this.#opinions.opinions });
+    this.ownership = new CacheOwnership({ self, states, sources: { members, groups: this.#groups.states } });
+    this.sources = new AssignmentSources({
+      self,
+      userAgent,
+      startedMs: options.startedMs,
+      log,
+      onError: (message) => options.onError('groups', message),
+      settings: () => settings().monitor,
+      cdn: () => options.latestSnapshot()?.cdn ?? null,
+      onAccepted: () => {
+        options.onAssignment();
+        this.sources.reportNow();
+      },
+      report: () => this.#report(),
+    });
+    this.exchange =
+      settings().monitor.statPolling && !isDeveloperMonitor
+        ? new StatisticsExchange({
+            ...options,
+            log: logs.for('statistics'),
+            isGroupsWord: (cache) => this.isGroupsWord(cache),
+            groupOf: (cache) => this.#groupOf(cache) ?? 'unknown',
+          })
+        : null;
+  }
+
+  async start(): Promise<void> {
+    this.#timer = setInterval(() => {
+      try {
+        this.#tick();
+      } catch (error) {
+        this.#options.onFault(error);
+      }
+    }, TICK_INTERVAL_MS);
+    await this.sources.watch();
+  }
+
+  /** Exchanges verdicts, second opinions and statistics with the groups of this plan from now on. */
+  apply({ assignment, otherGroups, parameters, settings, peerOptions }: GroupPlan): void {
+    const { document } = assignment;
+    const { healthIntervalMs: pollIntervalMs, peerIntervalMs } = parameters;
+    this.#assignment = assignment;
+    // The few caches of a developer's monitor may all be down, so its failed polls always count, as in legacy
+    // mode. It also must not cause extra polls on the running monitors.
+    if (settings.developerCaches.length === 0) {
+      const staffed = otherGroups.filter(({ members }) => members.length > 0).length;
+      this.#opinions.apply(document, settings, pollIntervalMs);
+      this.isolation.configure({ otherGroups: staffed, pollIntervalMs, peerIntervalMs }, monotonicNow());
+    }
+    this.#groups.apply(otherGroups, peerOptions);
+    this.exchange?.apply(document, peerOptions, parameters);
+  }
+
+  async stop(): Promise<void> {
+    if (this.#timer !== null) clearInterval(this.#timer);
+    this.review.stop();
+    this.#groups.stop();
+    await this.#opinions.stop();
+    await this.sources.stop();
+    await this.exchange?.stop();
+  }
+
+  /** Updates the liveness of a member of this monitor's group. */
+  memberPolled({ peer, endMs, outcome }: PolledPeer<MonitorName>): void {
+    if (this.isCutOff || !this.ownership.memberPolled(peer, outcomeOf(outcome), endMs)) return;
+    const change = this.ownership.liveness.isLive(peer)
+      ? 'is back: it polls its share of the caches again'
+      : 'is gone: the other members poll its share of the caches';
+    this.#log.info(`member ${peer} of this group ${change}`);
+    this.#options.onOwnershipChange();
+  }
+
+  /** Records the caches that a member of this monitor's group reports. */
+  memberReported(name: MonitorName, caches: readonly CacheName[], timeMs: number): void {
+    if (this.ownership.recordReport({ kind: 'member', name }, caches, timeMs))
+      this.#options.onOwnershipChange();
+  }
+
+  /** The other groups, with their last answers. */
+  get states(): PeerStates<GroupName> {
+    return this.#groups.states;
+  }
+
+  /** Returns the result of the last request to a member of another group, if there was one. */
+  memberContact(member: MonitorName): PeerContact | undefined {
+    return this.#groups.memberContact(member);
+  }
+
+  get refusals(): number {
+    return this.sources.refusals;
+  }
+
+  get leaving(): number {
+    return this.ownership.leaving;
+  }
+
+  get silentGroups(): ReadonlySet<GroupName> {
+    return this.ownership.silentGroups;
+  }
+
+  /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
+  get cutOffReason(): string | null {
+    return this.isolation.lostBecause(monotonicNow());
+  }
+
+  /** A monitor that is cut off cannot take over the caches of others. */
+  get isCutOff(): boolean {
+    return this.cutOffReason !== null;
+  }
+
+  /** Returns true if this monitor has polled the cache often enough to report it in `?raw`. */
+  isOwnWord(cache: CacheName): boolean {
+    const state = this.#options.states.get(cache);
+    return state?.isDirect === true && state.polled;
+  }
+
+  /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
+  isGroupsWord(cache: CacheName): boolean {
+    return this.ownership.hasGroupVerdict(cache);
+  }
+
+  /** Returns which group polls what, or null if no assignment is applied yet. */
+  view(nowMs: number): { view: GroupsView; groupOf: (cache: CacheState) => GroupName | null } | null {
+    if (this.#assignment === null) return null;
+    const { liveness } = this.ownership;
+    const groups = this.#groups;
+    const own = new Set(membersOf(this.#assignment.document).map(({ name }) => name));
+    const view = groupsView(
+      this.#assignment,
+      this.#options.self,
+      {
+        isLive: (name) => (own.has(name) ? liveness.isLive(name) : groups.isAnswering(name)),
+        lastSeenMs: (name) => (own.has(name) ? liveness.lastSeenMs(name) : groups.memberLastAnswerMs(name)),
+        isReachable: (name) => groups.states.get(name)?.isAvailable ?? false,
+        lastHeardMs: (name) => groups.lastAnswerMs(name),
+      },
+      this.sources.lastRefusal,
+      nowMs,
+    );
+    return { view, groupOf: ({ subject }) => this.#groupOf(subject.name) };
+  }
+
+  /** Returns the group that has to poll a cache, or null if the cache is unknown. */
+  #groupOf(cache: CacheName): GroupName | null {
+    const cachegroup = this.#options.states.get(cache)?.subject.server.cachegroup;
+    if (cachegroup === undefined) return null;
+    return this.ownership.responsibility?.groupsOf(cachegroup)[0] ?? null;
+  }
+
+  /** Returns the report for the operator, or null if there is no assignment document yet. */
+  #report(): MemberReport | null {
+    const document = this.sources.current?.document;
+    if (document === undefined) return null;
+    const appliedRevision = this.#assignment?.document.revision;
+    const { states, notReadyReason, trafficOpsProblem } = this.#options;
+    return {
+      cdn: document.cdn,
+      group: document.group,
+      appliedRevision: appliedRevision ?? 0,
+      ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
+      notReadyBecause: notReadyReason(),
+      trafficOpsProblem: trafficOpsProblem(),
+    };
+  }
+
+  #tick(): void {
+    const nowMs = Date.now();
+    this.#groups.states.expire(monotonicNow(), nowMs);
+    if (this.isCutOff) return;
+    const before = this.ownership.silentGroups;
+    const { hasChanged, overdue } = this.ownership.tick(nowMs);
+    if (overdue.length > 0) {
+      this.#log.warning(
+        `this monitor still polls caches of another group, because that group does not report them: ${someNames(overdue)}; look at that group's monitors`,
+      );
+    }
+    if (!hasChanged) return;
+    for (const name of this.ownership.silentGroups) {
+      if (!before.has(name))
+        this.#log.warning(
+          `no monitor of group ${name} answers: this monitor polls its caches until one does`,
+        );
+    }
+    this.#options.onOwnershipChange();
+  }
+}
+
+const outcomeOf = (outcome: PolledPeer<MonitorName>['outcome']): MemberPollOutcome =>
+  outcome.kind === 'answer' ? 'answered' : outcome.isStarting === true ? 'starting' : 'failed';

@@ -1,0 +1,156 @@
+import type { AssignedGroup } from '../../common/assignment/document.ts';
+import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
+import type { Log } from '../../common/log.ts';
+import { LogThrottle } from '../../common/log-throttle.ts';
+import { keepOnly } from '../../common/maps.ts';
+import { monotonicNow } from '../../common/monotonic-clock.ts';
+import { inBatches, type Work } from '../../common/work.ts';
+import type { AvailabilityEvent } from '../health/events.ts';
+import type { IsolationDetector } from '../health/isolation-detector.ts';
+import { PeerAnswers, polledPeerInSteps } from '../intake/peer-answers.ts';
+import { DISTRIBUTED_PEERS, PeerStates } from '../peers/peer-states.ts';
+import { type PeerContact, sinceAfter } from '../peers/since.ts';
+import { type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
+import { newsLines } from '../poll/news-line.ts';
+import type { PeerPollOptions } from '../poll/peer-loop.ts';
+import { crStatesUrl } from '../poll/peer-targets.ts';
+
+export interface GroupPeeringOptions {
+  readonly userAgent: string;
+  readonly self: MonitorName;
+  readonly isolation: IsolationDetector;
+  /**
+   * A developer's monitor requests the whole CDN, because the others may run in legacy mode. It does not
+   * listen for news, to keep their load low.
+   */
+  readonly isDeveloperMonitor?: boolean;
+  /** The log for warnings while no running monitor answers a developer's monitor. */
+  readonly log?: Log;
+  readonly onEvent: (event: AvailabilityEvent) => void;
+  /** Called with batches of the caches in a group's answer, after `states` has recorded it. */
+  readonly onAnswer: (group: GroupName, caches: readonly CacheName[], timeMs: number) => void;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** Polls members of the other groups, and keeps what each group reports. */
+export class GroupPeering {
+  readonly states: PeerStates<GroupName>;
+  readonly #options: GroupPeeringOptions;
+  readonly #poller: GroupPoller;
+  readonly #answers: PeerAnswers;
+  /** Allows one warning per reason until a monitor answers. */
+  readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
+  /** The last answers of groups and their members, in ms since the epoch. */
+  readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
+  readonly #contacts = new Map<MonitorName, PeerContact>();
+  /** The monotonic arrival time of the last recorded result of each group. */
+  readonly #recordedMs = new Map<GroupName, number>();
+
+  constructor(options: GroupPeeringOptions) {
+    this.#options = options;
+    this.#answers = new PeerAnswers(options.onFault);
+    this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
+    this.#poller = new GroupPoller({
+      userAgent: options.userAgent,
+      seed: `${options.self} groups`,
+      ...(options.isDeveloperMonitor === true ? {} : { listen: newsLines(options.userAgent) }),
+      onAnswer: (answer) => this.#answers.add(answer.member, this.#record(answer, monotonicNow())),
+    });
+  }
+
+  /** Polls these groups from now on. */
+  apply(groups: readonly AssignedGroup[], options: PeerPollOptions): void {
+    this.states.apply(
+      groups.map(({ name }) => name),
+      2 * (options.intervalMs + options.timeoutMs),
+    );
+    const names = new Set<string>(
+      groups.flatMap(({ name, members }) => [name, ...members.map((one) => one.name)]),
+    );
+    for (const times of [this.#recordedMs, this.#lastAnswerMs.groups, this.#lastAnswerMs.members] as Map<
+      string,
+      number
+    >[])
+      keepOnly(times, names);
+    keepOnly(this.#contacts, names);
+    const view = this.#options.isDeveloperMonitor === true ? 'all' : 'local';
+    const asked = groups.map(({ name, members }) => ({
+      name,
+      members: members.flatMap((member) => {
+        const url = crStatesUrl(member.host, member.port, view);
+        return url === null ? [] : [{ name: member.name, url }];
+      }),
+    }));
+    this.#poller.apply(asked, options);
+  }
+
+  /** Returns true if a member answered its last request, or has had none yet. */
+  isAnswering(member: MonitorName): boolean {
+    return this.#poller.isAnswering(member);
+  }
+
+  /** Returns the time of a member's last answer in ms since the epoch, or null if there was none. */
+  memberLastAnswerMs(member: MonitorName): number | null {
+    return this.#lastAnswerMs.members.get(member) ?? null;
+  }
+
+  /** Returns the result of the last request to a member, if there was one. */
+  memberContact(member: MonitorName): PeerContact | undefined {
+    return this.#contacts.get(member);
+  }
+
+  /** Returns the time of a group's last answer in ms since the epoch, or null if there was none. */
+  lastAnswerMs(group: GroupName): number | null {
+    return this.#lastAnswerMs.groups.get(group) ?? null;
+  }
+
+  stop(): void {
+    this.#poller.stop();
+    this.#answers.stop();
+  }
+
+  *#record(
+    { group, member, url, endMs, durationMs, outcome, isGroupSilent }: GroupAnswer,
+    arrivedMs: number,
+  ): Work {
+    const polled = yield* polledPeerInSteps(group, url, { endMs, monotonicMs: arrivedMs, outcome });
+    const compared = yield* this.states.compare(polled);
+    const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
+    const { isolation, onAnswer } = this.#options;
+    isolation.groupAsked({ group, durationMs, isAnswered: caches !== null });
+    this.#noteContact(member, polled.outcome.kind === 'error' ? polled.outcome.reason : null, endMs);
+    // One failed member does not make its group unreachable while there is another member to try.
+    if (outcome.kind === 'failure' && !isGroupSilent) return;
+    // An unreadable answer does not either. The last answer of another member counts until it expires.
+    if (outcome.kind === 'answer' && caches === null && this.states.get(group)?.isAvailable === true) return;
+    // A later answer of another member was parsed first.
+    if (arrivedMs < (this.#recordedMs.get(group) ?? 0)) return;
+    this.#recordedMs.set(group, arrivedMs);
+    this.states.record(polled, compared);
+    if (polled.outcome.kind === 'error') {
+      const reason = outcome.kind === 'failure' ? outcome.failure.text : polled.outcome.reason;
+      this.#logSilence(group, member, reason, endMs);
+    }
+    if (caches === null) return;
+    if (this.#throttle.reset(group))
+      this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
+    this.#lastAnswerMs.members.set(member, endMs);
+    this.#lastAnswerMs.groups.set(group, endMs);
+    yield* inBatches(caches.keys(), (names) => onAnswer(group, names, endMs));
+  }
+
+  #noteContact(member: MonitorName, error: string | null, timeMs: number): void {
+    const before = this.#contacts.get(member);
+    const hasChanged = (before?.error === null) !== (error === null);
+    this.#contacts.set(member, { error, since: sinceAfter(before?.since ?? null, hasChanged, timeMs) });
+  }
+
+  #logSilence(group: GroupName, member: MonitorName, reason: string, nowMs: number): void {
+    const { isDeveloperMonitor: isDevelopers = false, log } = this.#options;
+    if (!isDevelopers || !this.#throttle.shouldLog(group, `${member} ${reason}`, nowMs)) return;
+    log?.warning(
+      `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
+    );
+  }
+}

@@ -1,0 +1,147 @@
+import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
+import type { CacheName, MonitorName } from '../../common/ids.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Work } from '../../common/work.ts';
+import type { MonitorSettings } from '../config/settings.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
+import type { CachePlan } from '../intake/cache-plan.ts';
+import type { PeerPollOptions } from '../poll/peer-loop.ts';
+import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
+import { developerAssignment } from './assignment/developer.ts';
+import { computeAssignmentInSteps, NotInSnapshotError } from './assignment/from-snapshot.ts';
+import type { Assignment } from './assignment/offers.ts';
+import type { OwnershipConfig } from './ownership/cache-ownership.ts';
+import { groupsByCachegroup, membersOf, Responsibility } from './ownership/responsibility.ts';
+
+/** The monitor cannot determine which caches it has to poll. */
+export class MissingAssignmentError extends Error {
+  override readonly name = 'MissingAssignmentError';
+}
+
+/** The state of the assignment file and the assignment ConfigMap. */
+export interface AssignmentState {
+  /** False if neither is configured. The assignment is then computed from the snapshot. */
+  readonly isConfigured: boolean;
+  readonly current: Assignment | null;
+  /** The reason why `current` is null. */
+  readonly waitingReason: string | null;
+}
+
+export interface GroupPlanInput {
+  readonly snapshot: Snapshot;
+  readonly assignment: AssignmentState;
+  readonly self: MonitorName;
+  readonly caches: CachePlan;
+  readonly peerOptions: PeerPollOptions;
+}
+
+/** The part of a plan that distributed mode adds. Its peers are the other members of this monitor's group. */
+export interface GroupPlan extends PeerPlan, Pick<CachePlan, 'parameters' | 'settings'> {
+  readonly assignment: Assignment;
+  readonly ownership: OwnershipConfig;
+  readonly otherGroups: readonly AssignedGroup[];
+  readonly peerOptions: PeerPollOptions;
+}
+
+/** @throws MissingAssignmentError */
+export function* planGroups(input: GroupPlanInput): Work<GroupPlan> {
+  const { snapshot, self, caches, peerOptions } = input;
+  const { health, parameters, settings } = caches;
+  const { assignment, onlyCaches, warnings } = yield* chooseAssignment(
+    snapshot,
+    input.assignment,
+    self,
+    settings,
+  );
+  const { document } = assignment;
+  // The result is cached, so `Responsibility` does not have to compute it in one long step.
+  yield* groupsByCachegroup(document);
+  const { healthIntervalMs, statIntervalMs, peerIntervalMs } = parameters;
+  return {
+    assignment,
+    parameters,
+    settings,
+    peerOptions,
+    ownership: {
+      assignment: document,
+      onlyCaches,
+      subjects: health.subjects,
+      protocol: settings.healthProtocol,
+      // A developer's monitor never takes over other caches.
+      groupFailoverMs: onlyCaches === null ? settings.groupFailoverMs : 0,
+      peerIntervalMs,
+      // A cache is known after two polls, and the first may be one interval away.
+      startTimeoutMs: 4 * Math.max(healthIntervalMs, settings.statPolling ? statIntervalMs : 0),
+      handoverTimeoutMs: settings.handoverTimeoutMs,
+    },
+    otherGroups: document.groups.filter(({ name }) => name !== document.group),
+    peers: membersOf(document).flatMap(({ name, host, port }) => {
+      const url = crStatesUrl(host, port, 'raw');
+      return name === self || url === null ? [] : [{ peer: name, url }];
+    }),
+    warnings: [...warnings, ...assignmentWarnings(document, self, health.subjects)],
+  };
+}
+
+interface AssignmentChoice {
+  readonly assignment: Assignment;
+  /** The only caches that a developer's monitor polls, or null for other monitors. */
+  readonly onlyCaches: ReadonlySet<CacheName> | null;
+  readonly warnings: readonly string[];
+}
+
+function* chooseAssignment(
+  snapshot: Snapshot,
+  { isConfigured, current, waitingReason }: AssignmentState,
+  self: MonitorName,
+  settings: MonitorSettings,
+): Work<AssignmentChoice> {
+  const { cdn, monitoring } = snapshot;
+  if (settings.developerCaches.length > 0) {
+    const { document, onlyCaches, warnings } = developerAssignment(snapshot, self, settings);
+    return { assignment: { document, source: 'snapshot' }, onlyCaches, warnings };
+  }
+  if (!isConfigured) {
+    try {
+      const { document, warnings } = yield* computeAssignmentInSteps(cdn, monitoring, self);
+      return { assignment: { document, source: 'snapshot' }, onlyCaches: null, warnings };
+    } catch (error) {
+      if (error instanceof NotInSnapshotError) throw new MissingAssignmentError(error.message);
+      throw error;
+    }
+  }
+  if (current === null)
+    throw new MissingAssignmentError(waitingReason ?? 'no assignment document is in force');
+  if (current.document.cdn !== cdn) {
+    throw new MissingAssignmentError(
+      `the assignment is for CDN "${current.document.cdn}", the snapshot is of CDN "${cdn}"; correct one of them`,
+    );
+  }
+  return { assignment: current, onlyCaches: null, warnings: [] };
+}
+
+/** Returns the problems of an assignment that is still usable. */
+function assignmentWarnings(
+  document: AssignmentDocument,
+  self: MonitorName,
+  caches: readonly MonitoredCache[],
+): readonly string[] {
+  const warnings: string[] = [];
+  if (!membersOf(document).some(({ name }) => name === self)) {
+    warnings.push(
+      `this monitor, "${self}", is not among the members of its group "${document.group}": it polls for the group, but no other monitor asks it for results; add it to the members, or set short_hostname_override to its name there`,
+    );
+  }
+  const responsibility = new Responsibility(document, self, {
+    liveMembers: new Set(),
+    silentGroups: new Set(),
+  });
+  for (const cachegroup of new Set(caches.map(({ server }) => server.cachegroup))) {
+    if (responsibility.isClaimed(cachegroup)) continue;
+    const [group = 'nobody'] = responsibility.groupsOf(cachegroup);
+    warnings.push(
+      `the assignment gives cachegroup "${cachegroup}" to no group; group "${group}" polls it until a new revision assigns it`,
+    );
+  }
+  return warnings;
+}

@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import * as fc from 'fast-check';
+import type { Redundancy } from '../../../common/assignment/document.ts';
+import { groupName } from '../../../common/ids.ts';
+import { PEER_MS, POLL_MS } from './testing/simulated-monitor.ts';
+import {
+  CACHEGROUPS,
+  documentOf,
+  GROUPS,
+  Simulation,
+  START,
+  STEP_MS,
+  started,
+} from './testing/simulation.ts';
+
+type Happening =
+  | { readonly kind: 'assign'; readonly owners: readonly number[] }
+  | { readonly kind: 'turn'; readonly cache: number }
+  | { readonly kind: 'kill'; readonly monitor: number }
+  | { readonly kind: 'wait'; readonly steps: number };
+
+const assign = fc.record({
+  kind: fc.constant('assign' as const),
+  owners: fc.array(fc.nat(2), { minLength: 6, maxLength: 6 }),
+});
+const turn = fc.record({ kind: fc.constant('turn' as const), cache: fc.nat(11) });
+const wait = fc.record({ kind: fc.constant('wait' as const), steps: fc.integer({ min: 1, max: 60 }) });
+const kill = fc.record({ kind: fc.constant('kill' as const), monitor: fc.nat(5) });
+
+function happen(simulation: Simulation, happening: Happening, redundancy: Redundancy): void {
+  switch (happening.kind) {
+    case 'assign':
+      simulation.assign(documentOf(happening.owners, redundancy));
+      break;
+    case 'wait':
+      simulation.run(happening.steps * STEP_MS);
+      break;
+    case 'turn': {
+      const cache = simulation.caches[happening.cache];
+      if (cache !== undefined) simulation.turn(cache);
+      break;
+    }
+    case 'kill':
+      // One at a time, and not before the last one knows its caches.
+      simulation.restart();
+      simulation.run(4000);
+      simulation.kill(happening.monitor);
+  }
+}
+
+describe('monitors whose assignment changes at any moment, while caches fail and recover', () => {
+  const cases: readonly (readonly [
+    redundancy: Redundancy,
+    happenings: readonly fc.Arbitrary<Happening>[],
+  ])[] = [
+    ['All', [assign, turn, wait]],
+    ['All', [turn, wait, kill]],
+    [1, [assign, turn, wait]],
+  ];
+  for (const [redundancy, kinds] of cases) {
+    const what = kinds.includes(kill) ? 'one monitor dies' : 'assignments change';
+    it(`report no healthy cache as down and no failed one as up for long: redundancy ${redundancy}, ${what}`, () => {
+      let samples = 0;
+      fc.assert(
+        fc.property(fc.array(fc.oneof(...kinds), { maxLength: 25 }), (happenings) => {
+          const simulation = started(redundancy);
+          for (const happening of happenings) happen(simulation, happening, redundancy);
+          simulation.run(4000);
+          samples += simulation.samples;
+        }),
+        { numRuns: 20 },
+      );
+      assert.ok(samples > 100_000);
+    });
+  }
+
+  it('end a handover: each cache is polled by its new group only', () => {
+    fc.assert(
+      fc.property(assign, ({ owners }) => {
+        const simulation = started('All');
+        simulation.assign(documentOf(owners, 'All'));
+        simulation.run(5000);
+        for (const cache of simulation.caches) {
+          const group = GROUPS[owners[CACHEGROUPS.indexOf(cache.cachegroup)] ?? 0];
+          assert.deepEqual(simulation.pollersOf(cache), [`${group}-0`, `${group}-1`]);
+        }
+      }),
+      { numRuns: 10 },
+    );
+  });
+});
+
+describe('a handover to a group that does not know of it', () => {
+  it('does not end: the old group still polls the caches, and names each once', () => {
+    const simulation = started('All');
+    const [first, second] = simulation.caches;
+    assert.ok(first !== undefined && second !== undefined);
+    for (const monitor of simulation.monitors) {
+      if (monitor.group !== 'emea') monitor.apply(documentOf([2, 0, 1, 1, 2, 2], 'All'), simulation.nowMs);
+    }
+    simulation.run(100_000);
+    assert.deepEqual(simulation.pollersOf(first), ['amer-0', 'amer-1']);
+    assert.deepEqual(
+      simulation.monitors.map(({ overdue }) => overdue),
+      [[first.name, second.name], [first.name, second.name], [], [], [], []],
+    );
+    simulation.turn(first);
+    simulation.run(10_000);
+  });
+});
+
+describe('monitors whose snapshots and assignments are of different ages', () => {
+  const age = fc.record({
+    unknown: fc.subarray([...Array(12).keys()], { maxLength: 6 }),
+    owners: fc.array(fc.nat(2), { minLength: 6, maxLength: 6 }),
+  });
+  const ages = fc.array(age, { minLength: 6, maxLength: 6 });
+
+  it('all open in the end, and know the state of each cache of their snapshot', () => {
+    fc.assert(
+      fc.property(ages, fc.constantFrom<Redundancy>('All', 1), (monitors, redundancy) => {
+        const simulation = new Simulation(documentOf(START, redundancy));
+        // A monitor reports a cache that it does not know as down.
+        simulation.extraDelayMs = Number.POSITIVE_INFINITY;
+        const snapshots = monitors.map(({ unknown }) =>
+          simulation.caches.filter((_, index) => !unknown.includes(index)),
+        );
+        for (const [number, { owners }] of monitors.entries()) {
+          simulation.kill(number);
+          simulation.restart(snapshots[number]);
+          simulation.monitors[number]?.apply(documentOf(owners, redundancy), simulation.nowMs);
+        }
+        const check = (): void => {
+          for (const [number, monitor] of simulation.monitors.entries()) {
+            assert.ok(monitor.answers, `${monitor.name} is open`);
+            for (const { name, isHealthy } of snapshots[number] ?? [])
+              assert.equal(monitor.isAvailable(name), isHealthy, `${monitor.name} about ${name}`);
+          }
+        };
+        simulation.run(60_000);
+        check();
+        const [failing] = simulation.caches;
+        if (failing !== undefined) simulation.turn(failing);
+        simulation.run(5000);
+        check();
+      }),
+      { numRuns: 10 },
+    );
+  });
+
+  it('poll a cache that its group does not know, until it does', () => {
+    const simulation = new Simulation(documentOf(START, 'All'));
+    const added = simulation.caches.at(-1);
+    assert.ok(added !== undefined);
+    simulation.extraDelayMs = Number.POSITIVE_INFINITY;
+    const restartItsGroup = (caches = simulation.caches): void => {
+      simulation.kill(4);
+      simulation.kill(5);
+      simulation.restart(caches);
+    };
+    restartItsGroup(simulation.caches.slice(0, -1));
+    simulation.run(30_000);
+    assert.deepEqual(simulation.pollersOf(added), ['amer-0', 'amer-1', 'apac-0', 'apac-1']);
+    restartItsGroup();
+    simulation.run(5000);
+    assert.deepEqual(simulation.pollersOf(added), ['emea-0', 'emea-1']);
+  });
+});
+
+describe('when a member of a group that shares its caches dies', () => {
+  it('the others take its caches over, and give them back when it has returned', () => {
+    const simulation = started(1);
+    const [dead, member] = simulation.monitors;
+    assert.ok(dead !== undefined && member !== undefined);
+    const its = simulation.caches.filter((cache) => simulation.pollersOf(cache).includes(dead.name));
+    assert.ok(its.length > 0);
+    simulation.isCovered = false;
+    simulation.kill(0);
+    simulation.run(3 * PEER_MS + PEER_MS);
+    for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), [member.name]);
+    simulation.run(2 * POLL_MS + 2 * PEER_MS);
+    simulation.isCovered = true;
+    simulation.restart();
+    simulation.run(10_000);
+    for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), [dead.name]);
+  });
+});
+
+describe('when a whole group is out of reach', () => {
+  it('its caches keep their last states, are polled by the others after a while, and given back', () => {
+    const simulation = started('All');
+    const its = simulation.caches.filter(({ cachegroup }) => ['lima', 'lyon'].includes(cachegroup));
+    simulation.isCovered = false;
+    simulation.kill(0);
+    simulation.kill(1);
+    simulation.run(14_000);
+    for (const cache of its)
+      assert.deepEqual(simulation.pollersOf(cache), ['apac-0', 'apac-1', 'emea-0', 'emea-1']);
+    const [failing] = its;
+    assert.ok(failing !== undefined);
+    simulation.turn(failing);
+    simulation.run(5000);
+    simulation.restart();
+    simulation.run(5000);
+    for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), ['amer-0', 'amer-1']);
+  });
+
+  it('a clock that is set back does not make a group silent that answers just after it', () => {
+    const simulation = started('All');
+    const [monitor] = simulation.monitors;
+    assert.ok(monitor !== undefined);
+    const setMs = simulation.nowMs - 3_600_000;
+    monitor.ownership.recordReport({ kind: 'group', name: groupName('emea') }, [], setMs + 700);
+    monitor.ownership.tick(setMs + 1000);
+    assert.deepEqual([...monitor.ownership.silentGroups], []);
+  });
+
+  it("a monitor that starts meanwhile opens when it has polled that group's caches itself", () => {
+    const simulation = new Simulation(documentOf(START, 'All'));
+    simulation.kill(0);
+    simulation.kill(1);
+    simulation.run(9000);
+    assert.ok(simulation.monitors.every(({ answers }) => !answers));
+    simulation.run(5000);
+    assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));
+  });
+});

@@ -1,0 +1,217 @@
+import type { CacheName } from '../../../common/ids.ts';
+import { monotonicNow } from '../../../common/monotonic-clock.ts';
+import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../../common/traffic-ops/service-addresses.ts';
+import { oneStep } from '../../../common/work.ts';
+import type { MonitorSettings } from '../../config/settings.ts';
+import { type CacheState, newCacheState, type ParsedPoll } from '../../health/cache-state.ts';
+import type { IsolationDetector } from '../../health/isolation-detector.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { findingOf, summarize } from '../../health/poll-finding.ts';
+import { isFaultless, judge } from '../../health/verdict.ts';
+import { AnswerQueue } from '../../intake/answer-queue.ts';
+import { parseResult, pollOf } from '../../intake/cache-polling.ts';
+import { ShapeMemory } from '../../parse/shape-memory.ts';
+import type { Sighting } from '../../parse/sighting.ts';
+import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
+import type { PollResult } from '../../poll/cache-poller.ts';
+import type { FetchOutcome } from '../../poll/exchange.ts';
+import { isUnreached } from '../../poll/fetch-failure.ts';
+import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
+import { hostNamesOf } from '../../poll/redirect.ts';
+
+export interface GuestPollsOptions {
+  readonly userAgent: string;
+  readonly secureContext?: ConnectionOptions['secureContext'];
+  /** The detector of distributed mode, or null in legacy mode. */
+  readonly isolation: IsolationDetector | null;
+  /** Returns a cache of the snapshot, or undefined if there is none with this name. */
+  readonly cacheNamed: (cache: CacheName) => MonitoredCache | undefined;
+}
+
+export interface GuestPollsConfig {
+  readonly monitoring: MonitoringConfig;
+  readonly settings: Pick<MonitorSettings, 'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'>;
+}
+
+/** More concurrent polls would delay the polls of this monitor's own caches. */
+const MAX_CONCURRENT_POLLS = 500;
+
+/** Caches beyond this number get no kept connection, to save memory and open files. */
+const MAX_KEPT_CONNECTIONS = 1000;
+
+/** Requests that arrive within this time after the start of a poll share its result. */
+const SHARED_MS = 100;
+
+/** The minimum timeout of a poll, because later requests may share it. */
+const MIN_TIMEOUT_MS = 500;
+
+/** A cache is forgotten after this time without a request. Until then its bandwidth can be computed. */
+const KEPT_MS = 60_000;
+
+/** A cache of another group, polled over one IP family. */
+interface Guest {
+  /** The config from which `target` was planned. */
+  readonly config: GuestPollsConfig;
+  readonly target: PollTarget;
+  readonly probe: Probe;
+  readonly state: CacheState;
+  /** The connection is kept, because other groups ask again after each of their failed polls. */
+  readonly connection: CacheConnection;
+  /** The start of the last poll. */
+  polledMs: number;
+  isRunning: boolean;
+  /** The result of the last poll, or null if it was inconclusive. */
+  result: Promise<Sighting | null>;
+  /** Ends a running poll. */
+  abandon: () => void;
+}
+
+/** Polls caches on request, to give other groups a second opinion. See docs/distributed.md. */
+export class GuestPolls {
+  /** The number of polls so far, for metrics. */
+  total = 0;
+  readonly #options: GuestPollsOptions;
+  readonly #guests = new Map<string, Guest>();
+  readonly #shapes = new ShapeMemory(0);
+  readonly #answers = new AnswerQueue((result) => parseResult(result, this.#shapes));
+  readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
+  #running = 0;
+  #config: GuestPollsConfig | null = null;
+
+  constructor(options: GuestPollsOptions) {
+    this.#options = options;
+  }
+
+  apply(config: GuestPollsConfig): void {
+    this.#config = config;
+  }
+
+  /**
+   * Polls a cache once, with a timeout of `withinMs`.
+   *
+   * @returns the result, which is null if the poll was inconclusive, or the reason why the cache cannot be
+   * polled
+   */
+  poll(cache: CacheName, family: Family, withinMs: number): Promise<Sighting | null> | string {
+    const { isolation, cacheNamed } = this.#options;
+    const subject = cacheNamed(cache);
+    if (this.#config === null || subject === undefined) return `no cache is called "${cache}"`;
+    const lost = isolation?.lostBecause(monotonicNow()) ?? null;
+    if (lost !== null) return lost;
+    const guest = this.#guestFor(subject, family, this.#config);
+    if (typeof guest === 'string') return guest;
+    if (!guest.isRunning && monotonicNow() - guest.polledMs > SHARED_MS) {
+      if (this.#running >= MAX_CONCURRENT_POLLS) return 'this monitor already polls many caches for others';
+      this.#poll(guest, Math.max(withinMs, MIN_TIMEOUT_MS));
+    }
+    return guest.result;
+  }
+
+  stop(): void {
+    clearInterval(this.#cleaning);
+    for (const key of this.#guests.keys()) this.#forget(key);
+  }
+
+  /** Returns the state for polling a cache, or the reason why it cannot be polled. */
+  #guestFor(subject: MonitoredCache, family: Family, config: GuestPollsConfig): Guest | string {
+    const { name } = subject;
+    const key = `${family} ${name}`;
+    const known = this.#guests.get(key);
+    if (known?.config === config) return known;
+    this.#forget(key);
+    const { monitoring, settings } = config;
+    const target = planTarget(subject.server, monitoring, settings.cachePollingProtocol);
+    if (typeof target === 'string') return `cache "${name}" ${target}`;
+    const probe = target.probes.find((one) => one.family === family);
+    if (probe?.kind !== 'http') return `this monitor does not poll cache "${name}" over ${family}`;
+    const guest: Guest = {
+      config,
+      target,
+      probe,
+      state: newCacheState(subject),
+      connection: this.#connect(target, probe.url, settings),
+      polledMs: Number.NEGATIVE_INFINITY,
+      isRunning: false,
+      result: Promise.resolve(null),
+      abandon: () => {},
+    };
+    this.#guests.set(key, guest);
+    return guest;
+  }
+
+  #connect(target: PollTarget, url: string, settings: GuestPollsConfig['settings']): CacheConnection {
+    const { userAgent, secureContext } = this.#options;
+    return new CacheConnection({
+      url,
+      fqdn: target.fqdn,
+      accept: settings.httpPollingFormat,
+      userAgent,
+      secureContext,
+      timeoutMs: target.timeoutMs,
+      maxBodyBytes: settings.maxBodyBytes,
+      keepAlive: this.#guests.size < MAX_KEPT_CONNECTIONS,
+      idleMs: KEPT_MS,
+      hostNames: () => hostNamesOf(target),
+    });
+  }
+
+  #poll(guest: Guest, withinMs: number): void {
+    const { target, probe, connection } = guest;
+    const startMs = monotonicNow();
+    this.total++;
+    this.#running++;
+    guest.isRunning = true;
+    guest.polledMs = startMs;
+    const { promise, resolve } = Promise.withResolvers<Sighting | null>();
+    guest.result = promise;
+    guest.abandon = () => resolve(null);
+    const done = (outcome: FetchOutcome): void => {
+      const nowMs = monotonicNow();
+      const end = { endMs: Date.now(), monotonicMs: nowMs, durationMs: nowMs - startMs, stalledMs: 0 };
+      void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
+        oneStep(() => {
+          // The cache was forgotten while its answer was queued.
+          if (!guest.isRunning) return;
+          this.#running--;
+          guest.isRunning = false;
+          resolve(this.#judge(guest, pollOf(result, 'health', parsed), result));
+        }),
+      );
+    };
+    connection.fetch(done, Math.min(target.timeoutMs, withinMs));
+  }
+
+  /** Evaluates the poll like one of this monitor's own. The bandwidth is known from the second poll on. */
+  #judge({ state, config }: Guest, polled: ParsedPoll, result: PollResult): Sighting | null {
+    const finding = findingOf(state, polled);
+    summarize(state, polled, finding);
+    const { outcome } = result;
+    if (outcome.kind === 'failure') {
+      const { failure } = outcome;
+      const isReached = !isUnreached(failure);
+      const isOwnFault = failure.class === 'out_of_files' || failure.isCrowdedOut === true;
+      if (isOwnFault || (!isReached && this.#options.isolation?.isInDoubt === true)) return null;
+      return { isReached, isHealthy: false, reason: failure.text };
+    }
+    const { cachePollingProtocol } = config.settings;
+    const { status } = judge(state.subject, polled.family, finding, null, cachePollingProtocol);
+    const reason = status.replace(/^REPORTED - /, '');
+    return { isReached: true, isHealthy: isFaultless(state.subject, finding), reason };
+  }
+
+  #forget(key: string): void {
+    const guest = this.#guests.get(key);
+    if (guest === undefined) return;
+    this.#guests.delete(key);
+    guest.connection.close();
+    if (guest.isRunning) this.#running--;
+    guest.isRunning = false;
+    guest.abandon();
+  }
+
+  #forgetOld(): void {
+    const nowMs = monotonicNow();
+    for (const [key, { polledMs }] of this.#guests) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
+  }
+}

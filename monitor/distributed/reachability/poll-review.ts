@@ -1,0 +1,137 @@
+import type { Family } from '../../../common/traffic-ops/service-addresses.ts';
+import { filtered, setOf, type Work } from '../../../common/work.ts';
+import type { CacheState, ParsedPoll } from '../../health/cache-state.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
+import type { IsolationDetector } from '../../health/isolation-detector.ts';
+import { isSameMachine } from '../../health/monitored-cache.ts';
+import { isLeftToHealth } from '../../health/poll-finding.ts';
+import { isUpOverBoth } from '../../health/verdict.ts';
+import { type CachePlan, missingFamily, type PollShares } from '../../intake/cache-plan.ts';
+import type { CachePolling, PollReview } from '../../intake/cache-polling.ts';
+import { familiesOfHost } from '../../intake/host-families.ts';
+import type { ConnectionOptions } from '../../poll/cache-connection.ts';
+import type { PollResult } from '../../poll/cache-poller.ts';
+import { isSilence, isUnreached } from '../../poll/fetch-failure.ts';
+import { type PollTarget, planTargetsInSteps } from '../../poll/poll-targets.ts';
+import { ReferencePolls, sampleOf } from './reference-polls.ts';
+import type { SecondOpinions } from './second-opinions.ts';
+
+export interface FailedPollReviewOptions {
+  readonly userAgent: string;
+  readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly states: CacheStates;
+  readonly isolation: IsolationDetector;
+  readonly opinions: SecondOpinions;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/**
+ * Keeps a network problem of this monitor from taking caches down. In distributed mode the peers are in the
+ * same place and would agree, so a failed poll passes two checks before it counts: other caches must have
+ * answered in the meantime, and other groups get the chance to poll the cache.
+ */
+export class FailedPollReview implements PollReview {
+  readonly #options: FailedPollReviewOptions;
+  readonly #references: ReferencePolls;
+  #missingFamily: Family | null = null;
+
+  constructor(options: FailedPollReviewOptions) {
+    this.#options = options;
+    this.#references = new ReferencePolls({
+      ...options,
+      isAvailable: (cache) => options.states.get(cache)?.verdict?.isAvailable ?? false,
+    });
+  }
+
+  get retriesRefusals(): boolean {
+    return this.#options.isolation.applies;
+  }
+
+  *apply({ monitoring, settings }: CachePlan, { own, others }: PollShares, polling: CachePolling): Work {
+    this.#missingFamily = missingFamily(familiesOfHost());
+    const online = yield* planTargetsInSteps(monitoring, settings.cachePollingProtocol, ['ONLINE']);
+    const timeoutMs = yield* shortestTimeoutMs(own.concat(others));
+    const requested = yield* filtered(own, sendsRequests);
+    this.#options.isolation.follow(yield* setOf(requested, ({ cache }) => cache), timeoutMs);
+    this.#references.apply({
+      pools: [requested, sampleOf(others.concat(online.targets))],
+      accept: settings.httpPollingFormat,
+      maxBodyBytes: settings.maxBodyBytes,
+      isPolling: () => polling.isPolling,
+    });
+    yield;
+  }
+
+  accepts(poll: ParsedPoll, result: PollResult, polling: CachePolling): boolean {
+    const { states, isolation, opinions } = this.#options;
+    const { cache, family } = poll;
+    const { outcome, stalledMs } = result;
+    const failure = outcome.kind === 'failure' ? outcome.failure : null;
+    const state = states.get(cache);
+    const isReached = failure === null || !isUnreached(failure);
+    // A host without an address of this family reaches no cache over it. That is not a lost path.
+    const isExpected = isReached || family === this.#missingFamily;
+    const isUndecided = !isExpected && state !== undefined && needsOpinion(state, poll);
+    if (result.probe.kind === 'http') {
+      const durationMs = result.durationMs + stalledMs;
+      const isSilent = failure !== null && isSilence(failure);
+      const endMs = result.monotonicMs;
+      if (!isolation.polled({ cache, endMs, durationMs, stalledMs, isSilent, isUndecided })) return false;
+    }
+    if (isReached && failure?.class !== 'out_of_files' && poll.poller === 'health')
+      opinions.cancel(cache, family);
+    if (isUndecided) this.#requestOpinion(state, poll, result, polling);
+    return !isUndecided;
+  }
+
+  stop(): void {
+    this.#references.stop();
+  }
+
+  /** Records the failed poll after other groups have tried to reach the cache. */
+  #requestOpinion(state: CacheState, poll: ParsedPoll, result: PollResult, polling: CachePolling): void {
+    const { states, isolation, opinions, onFault } = this.#options;
+    const { cache, family, poller } = poll;
+    const { verdict, upFrom, subject } = state;
+    // The poll over the other IP family must not wait for this opinion.
+    const pollsOtherFamily =
+      poller === 'health' &&
+      result.target.probes.length > 1 &&
+      upFrom[family] === null &&
+      isUpOverBoth(verdict);
+    if (pollsOtherFamily) polling.pollNow(cache);
+    const { cachegroup } = subject.server;
+    const isFresh = verdict?.[`${family}Available`] !== false;
+    const { last } = state[poller];
+    opinions.unreached({ cache, cachegroup, family, isFresh }, (second) => {
+      // The cache may have moved to another monitor, or been replaced by another machine.
+      if (states.get(cache) !== state || !state.isDirect || !isSameMachine(subject, state.subject)) return;
+      let reviewed = second === null ? poll : { ...poll, second };
+      if (state[poller].last !== last) reviewed = { ...reviewed, isOvertaken: true };
+      try {
+        polling.record(state, reviewed, result, pollsOtherFamily);
+        isolation.decided({ cache, stalledMs: result.stalledMs });
+      } catch (error) {
+        onFault(error);
+      }
+    });
+  }
+}
+
+/** Returns true if this failed poll would decide the verdict. */
+const needsOpinion = (state: CacheState, { poller, outcome }: ParsedPoll): boolean =>
+  state.subject.status === 'REPORTED' && outcome.kind === 'error' && !isLeftToHealth(state, poller, outcome);
+
+/** Returns false for caches with the polling type `noop`. */
+const sendsRequests = ({ probes }: PollTarget): boolean => probes[0]?.kind === 'http';
+
+/** Returns null if no target sends requests. */
+function* shortestTimeoutMs(targets: readonly PollTarget[]): Work<number | null> {
+  let shortest: number | null = null;
+  for (const target of targets) {
+    if (sendsRequests(target)) shortest = Math.min(shortest ?? target.timeoutMs, target.timeoutMs);
+    yield;
+  }
+  return shortest;
+}

@@ -1,0 +1,188 @@
+import type { CacheName } from '../../common/ids.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { type Family, serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
+import { finish, mapped, type Work } from '../../common/work.ts';
+import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
+import type { MonitorSettings } from '../config/settings.ts';
+import {
+  deliveryServicesInSteps,
+  needsSnapshot,
+  snapshotAssignmentsInSteps,
+} from '../health/assigned-caches.ts';
+import type { HealthConfig } from '../health/cache-states.ts';
+import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/computed-stats.ts';
+import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
+import { type PollTarget, planTargetsInSteps } from '../poll/poll-targets.ts';
+import type { PollingParameters } from '../poll/polling-parameters.ts';
+
+type PollingSettings = Pick<MonitorSettings, 'cachePollingProtocol' | 'statPolling'> &
+  Partial<Pick<MonitorSettings, 'bandwidthHistoryPolls'>>;
+
+/** The part of a plan that is about caches. */
+export interface CachePlan {
+  readonly health: HealthConfig;
+  readonly monitoring: Snapshot['monitoring'];
+  /** The parsed CDN snapshot if `needsSnapshot` is true, otherwise null. */
+  readonly document: unknown;
+  readonly parameters: PollingParameters;
+  readonly settings: MonitorSettings;
+}
+
+/** The poll targets of a plan, divided between this monitor and others. In legacy mode all are its own. */
+export interface PollShares {
+  readonly own: readonly PollTarget[];
+  readonly others: readonly PollTarget[];
+}
+
+export interface AppliedConfig {
+  readonly document: unknown;
+  readonly health: HealthConfig;
+  readonly targets: readonly PollTarget[];
+  /** Settings in Traffic Ops that cannot work as they are written. */
+  readonly warnings: readonly string[];
+}
+
+/** Returns the caches of a snapshot, with their thresholds and polls. */
+export function healthConfigOf({ monitoring, crConfig }: Snapshot, settings: PollingSettings): AppliedConfig {
+  const document: unknown = needsSnapshot(monitoring)
+    ? JSON.parse(crConfig.document.unpack().toString())
+    : null;
+  return finish(healthConfigInSteps(monitoring, document, settings));
+}
+
+/** @param document the parsed CDN snapshot if `needsSnapshot` is true, otherwise null */
+export function* healthConfigInSteps(
+  monitoring: Snapshot['monitoring'],
+  document: unknown,
+  { cachePollingProtocol: protocol, statPolling, bandwidthHistoryPolls }: PollingSettings,
+): Work<AppliedConfig> {
+  const plan = yield* planTargetsInSteps(monitoring, protocol);
+  const deliveryServices = yield* deliveryServicesInSteps(
+    monitoring,
+    yield* snapshotAssignmentsInSteps(document),
+  );
+  const subjects = yield* mapped(monitoring.caches.values(), (server) =>
+    monitoredCacheOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
+  );
+  return {
+    document,
+    targets: plan.targets,
+    health: {
+      subjects,
+      deliveryServices: [...monitoring.deliveryServices.keys()],
+      protocol,
+      gatedBy: statPolling ? 'stat' : 'health',
+      unpollable: plan.unpollable,
+      polledElsewhere: new Set(),
+    },
+    warnings: [
+      ...unpollableWarnings(plan.unpollable),
+      ...plan.warnings,
+      ...uncheckedThresholds(monitoring, statPolling),
+      ...unmeasuredWarnings(unmeasuredCaches(monitoring, subjects)),
+    ],
+  };
+}
+
+function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: boolean): string[] {
+  const warnings: string[] = [];
+  for (const { name, thresholds } of profiles.values()) {
+    for (const { stat } of thresholds) {
+      if (isComputedStat(stat) || (statPolling && !isTextualStat(stat))) continue;
+      const why = isTextualStat(stat)
+        ? 'this statistic is not a number'
+        : 'it is a statistic of the payload, and stat_polling is false';
+      warnings.push(`profile "${name}": health.threshold.${stat} is not checked: ${why}`);
+    }
+  }
+  return warnings;
+}
+
+/** Returns the caches that have a bandwidth threshold but no monitored interface. */
+function unmeasuredCaches(
+  { profiles }: Snapshot['monitoring'],
+  subjects: readonly MonitoredCache[],
+): readonly CacheName[] {
+  const limited = new Set(
+    [...profiles.values()]
+      .filter(({ thresholds }) => thresholds.some(({ stat }) => isBandwidthStat(stat)))
+      .map(({ name }) => name),
+  );
+  return subjects
+    .filter(({ status, monitoredInterfaces }) => status === 'REPORTED' && monitoredInterfaces.length === 0)
+    .filter(({ server }) => limited.has(server.profile))
+    .map(({ name }) => name);
+}
+
+/** A warning about thousands of caches must stay readable. */
+const MAX_NAMES = 5;
+/** The maximum number of warnings about caches that cannot be polled. */
+const MAX_REASONS = 20;
+
+/** Returns a text such as `a, b, c, d, e and 995 more`. */
+export function someNames(names: readonly CacheName[]): string {
+  const more = names.length - MAX_NAMES;
+  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+const counted = (names: readonly CacheName[]): string =>
+  `${names.length} ${names.length === 1 ? 'cache' : 'caches'} (${someNames(names)})`;
+
+/** Returns one warning per reason, because a faulty profile may affect thousands of caches. */
+function unpollableWarnings(unpollable: ReadonlyMap<CacheName, string>): readonly string[] {
+  const byReason = new Map<string, CacheName[]>();
+  for (const [cache, reason] of unpollable) {
+    const caches = byReason.get(reason);
+    if (caches === undefined) byReason.set(reason, [cache]);
+    else caches.push(cache);
+  }
+  const groups = [...byReason];
+  const warnings = groups.slice(0, MAX_REASONS).map(([reason, [first, ...others]]) => {
+    const same = others.length === 0 ? '' : `; the same applies to ${counted(others)}`;
+    return `cache ${first} ${reason}; it is unavailable until Traffic Ops is corrected${same}`;
+  });
+  const rest = groups.slice(MAX_REASONS).flatMap(([, caches]) => caches);
+  if (rest.length > 0)
+    warnings.push(`${counted(rest)} cannot be polled either; the reason is the status of each`);
+  return warnings;
+}
+
+const unmeasuredWarnings = (names: readonly CacheName[]): readonly string[] =>
+  names.length === 0
+    ? []
+    : [
+        `thresholds on bandwidth are not checked for ${counted(names)} without a monitored interface; tick "Monitor this interface" in Traffic Portal`,
+      ];
+
+/** Returns the IP family that this host lacks, or null if it has both or its addresses are unknown. */
+export function missingFamily(host: ReadonlySet<Family>): Family | null {
+  if (host.size !== 1) return null;
+  return host.has('ipv4') ? 'ipv6' : 'ipv4';
+}
+
+/**
+ * Warns if this host lacks an IP family. Every cache then fails over that family, and routers stop giving
+ * clients such addresses. Many Kubernetes clusters have only IPv4, while the clients of a CDN have both.
+ */
+export function missingFamilyWarnings(
+  subjects: readonly MonitoredCache[],
+  protocol: PollingProtocol,
+  host: ReadonlySet<Family>,
+): readonly string[] {
+  const lacks = missingFamily(host);
+  if (POLLING_PROTOCOLS[protocol].only !== null || lacks === null) return [];
+  const has = lacks === 'ipv4' ? 'ipv6' : 'ipv4';
+  const isConcerned = subjects.some(({ status, server, hasIpv4, hasIpv6 }) => {
+    if (status !== 'REPORTED' || !(lacks === 'ipv4' ? hasIpv4 : hasIpv6)) return false;
+    const address = serviceAddressesOf(server)[lacks];
+    return address !== null && !LOOPBACK.has(address);
+  });
+  if (!isConcerned) return [];
+  const name = lacks === 'ipv4' ? 'IPv4' : 'IPv6';
+  return [
+    `this host has no ${name} address, so no cache is available over ${name}, and routers give clients no ${name} addresses; set cache_polling_protocol (of a group: pollingProtocol) to ${has}forboth if caches serve both alike`,
+  ];
+}
+
+/** Addresses of a simulated CDN. */
+const LOOPBACK: ReadonlySet<string> = new Set(['::1', '127.0.0.1']);

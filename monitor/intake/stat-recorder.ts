@@ -1,0 +1,77 @@
+import type { CacheName } from '../../common/ids.ts';
+import { mapOf, setOf, type Work } from '../../common/work.ts';
+import type { ParsedPoll } from '../health/cache-state.ts';
+import type { CacheStates } from '../health/cache-states.ts';
+import { MissingStatistics } from '../health/missing-statistics.ts';
+import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
+import type { Statistics } from '../stats/statistics.ts';
+import type { CachePlan, PollShares } from './cache-plan.ts';
+import type { CostlyCaches } from './costly-caches.ts';
+
+export interface StatRecorderOptions {
+  readonly states: CacheStates;
+  readonly statistics: Statistics;
+  readonly costly: CostlyCaches;
+  readonly onWarning: (message: string) => void;
+}
+
+/** Passes the results of stat polls to the statistics. */
+export class StatRecorder {
+  readonly #options: StatRecorderOptions;
+  readonly #missing: MissingStatistics;
+  #caches: readonly MonitoredCache[] = [];
+
+  constructor(options: StatRecorderOptions) {
+    this.#options = options;
+    this.#missing = new MissingStatistics(options.onWarning);
+  }
+
+  /** Configures the statistics. Returns warnings about delivery services that they cannot match. */
+  *apply({ health, monitoring, document }: CachePlan, { own, others }: PollShares): Work<readonly string[]> {
+    const { statistics } = this.#options;
+    const { subjects } = health;
+    const replaced = subjects === this.#caches ? [] : yield* replacedCaches(this.#caches, subjects);
+    this.#caches = subjects;
+    const polled = yield* setOf(own, ({ cache }) => cache);
+    const polledElsewhere = yield* setOf(others, ({ cache }) => cache);
+    const input = { config: monitoring, subjects, polled, polledElsewhere, document };
+    const warnings = yield* statistics.configureInSteps(input, Date.now());
+    // A rate between the counters of two different machines would be meaningless.
+    for (const cache of replaced) {
+      statistics.traffic.forgetOwn(cache);
+      statistics.services.forgetOwn(cache, Date.now());
+    }
+    return warnings;
+  }
+
+  /** Records a stat poll that `CacheStates` has already evaluated. */
+  *record(parsed: ParsedPoll, format: string): Work {
+    const { states, statistics, costly } = this.#options;
+    const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
+    const state = states.get(cache);
+    if (state === undefined || !state.isDirect) return;
+    if (outcome.kind === 'sample') this.#missing.take(state.subject, outcome.sample);
+    const vitals = state.stat.isAnswering ? state.stat.vitals : null;
+    const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
+    const isEnough = yield* statistics.recordInSteps(poll);
+    if (outcome.kind === 'error') return;
+    if (isEnough) states.markPolled(cache);
+    const omission = statistics.history.of(cache)?.omission ?? null;
+    if (omission !== null) costly.warn(cache, 'history', omission, polledMs);
+  }
+}
+
+/** Returns the caches that kept their name but are now a different machine. */
+function* replacedCaches(
+  before: readonly MonitoredCache[],
+  after: readonly MonitoredCache[],
+): Work<readonly CacheName[]> {
+  const byName = yield* mapOf(before, (cache) => [cache.name, cache]);
+  const replaced: CacheName[] = [];
+  for (const cache of after) {
+    const previous = byName.get(cache.name);
+    if (previous !== undefined && !isSameMachine(previous, cache)) replaced.push(cache.name);
+    yield;
+  }
+  return replaced;
+}

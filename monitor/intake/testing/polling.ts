@@ -1,0 +1,79 @@
+import net from 'node:net';
+import type { TestContext } from 'node:test';
+import { cacheName, deliveryServiceId, monitorName } from '../../../common/ids.ts';
+import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../../common/work.ts';
+import type { ParsedPoll } from '../../health/cache-state.ts';
+import { CacheStates } from '../../health/cache-states.ts';
+import type { AvailabilityEvent } from '../../health/events.ts';
+import { pollingParameters } from '../../poll/polling-parameters.ts';
+import { Statistics } from '../../stats/statistics.ts';
+import { cacheServer, networkInterface, sample, settings, snapshotOf } from '../../testing/configs.ts';
+import { healthConfigOf } from '../cache-plan.ts';
+import type { PollReview } from '../cache-polling.ts';
+import { CachePolling } from '../cache-polling.ts';
+export const edge1 = cacheName('edge-1');
+
+const demo = deliveryServiceId('demo');
+
+export const at = (...addresses: string[]) => ({ interfaces: [networkInterface(addresses)] });
+
+/** A replacement for `net.connect` that fails with this code. */
+function failing(code: string): net.Socket {
+  const socket = new net.Socket();
+  const error = Object.assign(new Error(`connect ${code}`), { code });
+  process.nextTick(() => socket.destroy(error));
+  return socket;
+}
+export const refused = (): net.Socket => failing('ECONNREFUSED');
+export const noSocket = (): net.Socket => failing('EMFILE');
+
+/** A good answer of the cache. */
+export const goodPoll = (changes: Partial<ParsedPoll>): ParsedPoll => ({
+  ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 },
+  outcome: { kind: 'sample', sample: sample() },
+  ...changes,
+});
+
+/** Polls one cache and collects events and errors. It stops with the test. */
+export function pollingOf(
+  t: TestContext,
+  newReview: (states: CacheStates) => PollReview | null = () => null,
+) {
+  const ignore = (): void => {};
+  const statistics = new Statistics(monitorName('tm-1'), ignore);
+  const events: AvailabilityEvent[] = [];
+  const states = new CacheStates((event) => events.push(event), ignore);
+  const errors: string[] = [];
+  const polling = new CachePolling({
+    userAgent: 'traffic_monitor/1.2.3',
+    seed: 'tm-1',
+    states,
+    review: newReview(states),
+    statistics,
+    onNews: ignore,
+    onWarning: ignore,
+    onError: (message) => errors.push(message),
+    onFault: (error) => errors.push(String(error)),
+  });
+  t.after(() => polling.stop());
+  const { monitor } = settings({}, { statPolling: true });
+  /** Applies a snapshot with this cache. The first poll is sent after the test yields to the event loop. */
+  const apply = (changes: Partial<CacheServer>, { isOwn = true, intervalMs = 10 } = {}): void => {
+    const deliveryServices = [demo];
+    const cache = cacheServer(edge1, { deliveryServices, ...changes });
+    const snapshot = snapshotOf({ caches: [cache], deliveryServices });
+    const { monitoring } = snapshot;
+    const { health, targets } = healthConfigOf(snapshot, monitor);
+    const parameters = {
+      ...pollingParameters(monitoring),
+      healthIntervalMs: intervalMs,
+      statIntervalMs: intervalMs,
+    };
+    const plan = { health, monitoring, document: null, parameters, settings: monitor };
+    states.apply(health, 0);
+    finish(polling.apply(plan, isOwn ? { own: targets, others: [] } : { own: [], others: targets }));
+    statistics.services.apply(deliveryServices, health.subjects, 0);
+  };
+  return { polling, states, statistics, errors, events, apply };
+}

@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { AssignmentDocument } from '../common/assignment/document.ts';
+import { cacheName, cdnName, groupName, monitorName } from '../common/ids.ts';
+import { finish } from '../common/work.ts';
+import { type AssignmentState, MissingAssignmentError } from './distributed/group-plan.ts';
+import { planMonitoring } from './plan.ts';
+import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
+
+const snapshot = snapshotOf({
+  caches: [cacheServer(cacheName('edge-1')), cacheServer(cacheName('edge-2'), { status: 'OFFLINE' })],
+});
+
+const planWith = (assignment: AssignmentState | null) =>
+  finish(
+    planMonitoring({
+      snapshot,
+      document: null,
+      settings: settings().monitor,
+      self: monitorName('tm-1'),
+      hostFamilies: new Set(['ipv4', 'ipv6']),
+      assignment,
+    }),
+  );
+
+const member = (name: string) => ({ name: monitorName(name), host: `${name}.test`, port: 80 });
+
+function assigned(changes: Partial<AssignmentDocument> = {}): AssignmentState {
+  const cachegroups = [...snapshot.monitoring.caches.values()]
+    .slice(0, 1)
+    .map(({ cachegroup }) => cachegroup);
+  const document: AssignmentDocument = {
+    version: 1,
+    revision: 7,
+    cdn: snapshot.cdn,
+    group: groupName('emea'),
+    redundancy: 'All',
+    groups: [
+      { name: groupName('emea'), cachegroups: [], members: [member('tm-1'), member('tm-2')] },
+      { name: groupName('amer'), cachegroups, members: [member('tm-3')] },
+    ],
+    handovers: [],
+    failovers: [],
+    ...changes,
+  };
+  return { isConfigured: true, current: { document, source: 'file' }, waitingReason: null };
+}
+
+describe('the plan of a snapshot', () => {
+  it('has every cache, but targets only for those that are polled', () => {
+    const { caches, targets, groups } = planWith(null);
+    assert.deepEqual(
+      [caches.health.subjects.map(({ name }) => name), targets.map(({ cache }) => cache), groups],
+      [['edge-1', 'edge-2'], ['edge-1'], null],
+    );
+  });
+
+  it('has the other members of the group as peers in distributed mode', () => {
+    const { peers, groups } = planWith(assigned());
+    assert.deepEqual(peers.targets, [{ peer: 'tm-2', url: 'http://tm-2.test:80/publish/CrStates?raw' }]);
+    assert.deepEqual(
+      groups?.otherGroups.map(({ name }) => name),
+      ['amer'],
+    );
+  });
+
+  it('is the same each time', () => assert.deepEqual(planWith(assigned()), planWith(assigned())));
+
+  it('warns if the assignment lacks this monitor or a cachegroup', () => {
+    const groups = [{ name: groupName('emea'), cachegroups: [], members: [member('tm-2')] }];
+    const warnings = planWith(assigned({ groups })).warnings.join('\n');
+    assert.match(warnings, /"tm-1", is not among the members of its group "emea"/);
+    assert.match(warnings, /to no group; group "emea" polls it/);
+  });
+
+  for (const [what, assignment, message] of [
+    ['is missing', { isConfigured: true, current: null, waitingReason: 'not read yet' }, /^not read yet$/],
+    ['is for another CDN', assigned({ cdn: cdnName('other') }), /^the assignment is for CDN "other"/],
+  ] as const) {
+    it(`cannot be made if the assignment ${what}`, () => {
+      assert.throws(() => planWith(assignment), { name: MissingAssignmentError.name, message });
+    });
+  }
+});

@@ -1,0 +1,78 @@
+import type { MonitorName } from '../common/ids.ts';
+import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
+import type { Family } from '../common/traffic-ops/service-addresses.ts';
+import type { Work } from '../common/work.ts';
+import type { MonitorSettings } from './config/settings.ts';
+import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';
+import { type CachePlan, healthConfigInSteps, missingFamilyWarnings } from './intake/cache-plan.ts';
+import type { PeeringConfig } from './intake/peering.ts';
+import { planPeers } from './poll/peer-targets.ts';
+import type { PollTarget } from './poll/poll-targets.ts';
+import { pollingParameters } from './poll/polling-parameters.ts';
+
+export interface PlanInput {
+  readonly snapshot: Snapshot;
+  /** The parsed CDN snapshot if `needsSnapshot` is true, otherwise null. */
+  readonly document: unknown;
+  readonly settings: MonitorSettings;
+  readonly self: MonitorName;
+  /** The IP families in which this host has an address. */
+  readonly hostFamilies: ReadonlySet<Family>;
+  /** The assignment document, or null in legacy mode. */
+  readonly assignment: AssignmentState | null;
+}
+
+/** Everything that the monitor derives from one snapshot. */
+export interface Plan {
+  readonly snapshot: Snapshot;
+  readonly caches: CachePlan;
+  /** The polls of the whole CDN. Do not keep this list: it is large, and a group needs only its own share. */
+  readonly targets: readonly PollTarget[];
+  readonly peers: PeeringConfig;
+  /** The groups, or null in legacy mode. */
+  readonly groups: GroupPlan | null;
+  /** Problems in Traffic Ops, the settings or the assignment that an administrator should correct. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Turns a snapshot into a plan, which `Monitoring.apply` carries out. It is pure, so a failure changes nothing.
+ *
+ * @throws MissingAssignmentError in distributed mode, if there is no usable assignment
+ */
+export function* planMonitoring(input: PlanInput): Work<Plan> {
+  const { snapshot, document, settings, self, hostFamilies, assignment } = input;
+  const { monitoring } = snapshot;
+  const { health, targets, warnings } = yield* healthConfigInSteps(monitoring, document, settings);
+  const parameters = pollingParameters(monitoring);
+  const caches = { health, monitoring, document, parameters, settings };
+  const peerOptions = {
+    accept: settings.httpPollingFormat,
+    maxBodyBytes: settings.maxBodyBytes,
+    intervalMs: parameters.peerIntervalMs,
+    timeoutMs: settings.httpTimeoutMs,
+    keepAlive: parameters.peerKeepAlive,
+  };
+  const groups =
+    assignment === null ? null : yield* planGroups({ snapshot, assignment, self, caches, peerOptions });
+  const { peers, warnings: peerWarnings } = groups ?? planPeers(monitoring, self);
+  yield;
+  return {
+    snapshot,
+    caches,
+    targets,
+    peers: {
+      targets: peers,
+      options: peerOptions,
+      pollIntervalMs: parameters.healthIntervalMs,
+      quorumMin: settings.peerOptimisticQuorumMin,
+    },
+    groups,
+    warnings: [
+      ...warnings,
+      ...parameters.warnings,
+      ...missingFamilyWarnings(health.subjects, settings.cachePollingProtocol, hostFamilies),
+      ...peerWarnings,
+    ],
+  };
+}
