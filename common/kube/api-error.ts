@@ -1,17 +1,17 @@
 import type { Status } from './objects.ts';
 
 /**
- * The API server refused a request. The message names the request, the HTTP status and the server's message.
+ * The API server rejected a request. The message has the request, the HTTP status and the server's message.
  */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
-  /** HTTP status; of an error within a watch the code that it gives. */
+  /** The HTTP status, or the code of an error event in a watch. */
   readonly code: number;
-  /** E.g. `NotFound`, `AlreadyExists`, `Conflict`, `Expired`; empty: the answer was no Status. */
+  /** The Status reason, such as `NotFound` or `Expired`. Empty if the response was not a Status. */
   readonly reason: string;
   /** Method and path. */
   readonly request: string;
-  /** How long the server asks to wait; null: it does not say. */
+  /** The delay that the server requests, or null if it gives none. */
   readonly retryAfterMs: number | null;
 
   constructor(
@@ -20,10 +20,10 @@ export class ApiError extends Error {
     retryAfterMs: number | null,
   ) {
     const { code, reason = '', message = '' } = status;
-    // A failed webhook call names its local port. With a new port each time, the same problem would be logged
+    // A failed webhook call names its local port, which changes each time. The same problem would be logged
     // again and again.
-    const words = message.replaceAll(/:\d+->/g, '->');
-    super([`${request}: ${code}`, reason, words].filter((part) => part !== '').join(' '));
+    const stableMessage = message.replaceAll(/:\d+->/g, '->');
+    super([`${request}: ${code}`, reason, stableMessage].filter((part) => part !== '').join(' '));
     this.code = code;
     this.reason = reason;
     this.request = request;
@@ -32,8 +32,8 @@ export class ApiError extends Error {
 }
 
 /**
- * No complete answer: refused, reset, not resolved, not trusted, too slow, too large. The server may have
- * carried out the request or not.
+ * There was no complete response: refused, reset, DNS or TLS failure, timeout, or too large. The server may
+ * or may not have carried out the request.
  */
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError';
@@ -45,12 +45,12 @@ export class UnreachableError extends Error {
   }
 }
 
-/** The status is success, but the content makes no sense: the server is broken, or no API server. */
+/** The status is a success, but the body is invalid: the server is broken, or is not an API server. */
 export class UnreadableError extends Error {
   override readonly name = 'UnreadableError';
 }
 
-/** Given up because the caller no longer wants the answer. */
+/** The caller aborted the request. */
 export class AbandonedError extends Error {
   override readonly name = 'AbandonedError';
 
@@ -59,22 +59,20 @@ export class AbandonedError extends Error {
   }
 }
 
-const has = (error: unknown, code: number, reason?: string): boolean =>
+const hasStatus = (error: unknown, code: number, reason?: string): boolean =>
   error instanceof ApiError && error.code === code && (reason === undefined || error.reason === reason);
 
-export const isNotFound = (error: unknown): boolean => has(error, 404);
-export const isForbidden = (error: unknown): boolean => has(error, 403);
+export const isNotFound = (error: unknown): boolean => hasStatus(error, 404);
+export const isForbidden = (error: unknown): boolean => hasStatus(error, 403);
 /** The object has changed since it was read. */
-export const isConflict = (error: unknown): boolean => has(error, 409) && !has(error, 409, 'AlreadyExists');
-export const isAlreadyExists = (error: unknown): boolean => has(error, 409, 'AlreadyExists');
-export const isBadRequest = (error: unknown): boolean => has(error, 400);
-/**
- * A dry run is not possible, because a webhook does not support it: only the real request shows whether it is
- * allowed.
- */
+export const isConflict = (error: unknown): boolean =>
+  hasStatus(error, 409) && !hasStatus(error, 409, 'AlreadyExists');
+export const isAlreadyExists = (error: unknown): boolean => hasStatus(error, 409, 'AlreadyExists');
+export const isBadRequest = (error: unknown): boolean => hasStatus(error, 400);
+/** A webhook does not support dry runs, so only the real request can show whether it is allowed. */
 export const isUntriable = (error: unknown): boolean =>
   isBadRequest(error) && /does not support dry run/.test((error as ApiError).message);
-/** The spec breaks a rule, or changes a field that may not change. */
-export const isInvalid = (error: unknown): boolean => has(error, 422);
+/** The spec fails validation, or changes an immutable field. */
+export const isInvalid = (error: unknown): boolean => hasStatus(error, 422);
 /** The resource version or continue token is too old: list again. */
-export const isExpired = (error: unknown): boolean => has(error, 410);
+export const isExpired = (error: unknown): boolean => hasStatus(error, 410);

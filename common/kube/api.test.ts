@@ -12,7 +12,7 @@ import {
   UnreadableError,
 } from './api-error.ts';
 import type { Credentials } from './credentials.ts';
-import { CONFIG_MAPS } from './resource.ts';
+import { CONFIG_MAPS } from './objects.ts';
 import type { Fault } from './testing/fake-api-server.ts';
 import { configMap, fakeApi, MAPS_PATH, NAMESPACE, plainCredentials } from './testing/harness.ts';
 import { KubeTransport } from './transport.ts';
@@ -167,14 +167,14 @@ describe('an API server that fails', () => {
   const refusals: [fault: Fault, message: RegExp][] = [
     [{ kind: 'status', code: 403, reason: 'Forbidden' }, /^GET \/api\/v1\/\S+\/a: 403 Forbidden told to$/],
     [{ kind: 'status', code: 500, reason: 'InternalError' }, /: 500 InternalError told to$/],
-    // A longer pause than the deadline allows.
+    // The requested delay exceeds the deadline.
     [
       { kind: 'status', code: 429, reason: 'TooManyRequests', retryAfter: '100' },
       /: 429 TooManyRequests told to$/,
     ],
   ];
   for (const [fault, message] of refusals) {
-    test(`that answers ${JSON.stringify(fault)} is not asked again`, async (t) => {
+    test(`that answers ${JSON.stringify(fault)} gets no retry`, async (t) => {
       const { api, server } = await fakeApi(t);
       server.fault = () => fault;
       await assert.rejects(api.get(CONFIG_MAPS, AT), (error) => {
@@ -211,7 +211,7 @@ describe('an API server that fails', () => {
     });
   });
 
-  test('that closes a kept connection gets the request again, unless it creates an object', async (t) => {
+  test('that closes a kept-alive connection gets the request again, unless it creates an object', async (t) => {
     const { api, server } = await fakeApi(t);
     await api.create(CONFIG_MAPS, configMap('a', '1'));
     server.fault = first(1, { kind: 'reset' });
@@ -242,7 +242,7 @@ describe('an API server that fails', () => {
   });
 
   for (const text of ['<html>', '[]', '{"kind":"ConfigMap"}']) {
-    test(`that answers ${text} is no API server`, async (t) => {
+    test(`that answers ${text} is not an API server`, async (t) => {
       const { api, server } = await fakeApi(t);
       server.fault = () => ({ kind: 'text', text });
       await assert.rejects(api.get(CONFIG_MAPS, AT), UnreadableError);
@@ -261,7 +261,7 @@ describe('an API server that fails', () => {
 });
 
 describe('credentials', () => {
-  /** A token that is replaced when it is forgotten. */
+  /** Returns credentials whose token changes with each reload. */
   function renewable(server: string): Credentials {
     let number = 1;
     const tls = {};

@@ -1,37 +1,38 @@
 import { type Clock, monotonicClock } from '../clock.ts';
+import { Deadline, type Method, retryIfStale } from '../http/client.ts';
 import { AbandonedError, ApiError, UnreachableError } from './api-error.ts';
-import { wholeBody } from './bodies.ts';
 import { applyQuery, decodeList, decodeStored, listQuery, toApiError, withQuery } from './encoding.ts';
-import type { KubeList, KubeObject, ObjectMeta, Stored } from './objects.ts';
-import type { RateLimit } from './rate-limit.ts';
-import { collectionPath, type ObjectName, objectPath, type ResourceKind } from './resource.ts';
 import {
-  type Answer,
-  diedWhileIdle,
-  type Exchange,
-  type KubeTransport,
-  requestName,
-  toFailure,
-} from './transport.ts';
+  collectionPath,
+  type KubeList,
+  type KubeObject,
+  type ObjectMeta,
+  type ObjectName,
+  objectPath,
+  type ResourceKind,
+  type Stored,
+} from './objects.ts';
+import type { RateLimit } from './rate-limit.ts';
+import { type Exchange, type KubeTransport, requestName, toFailure, wholeBody } from './transport.ts';
 import { openWatch, type WatchOptions, type WatchStream } from './watch.ts';
 
 export interface ApiOptions {
   readonly transport: KubeTransport;
-  /** null: no limit, for requests that must never wait, like the renewal of a Lease. */
+  /** Null for requests that must never wait, such as the renewal of a Lease. */
   readonly limit: RateLimit | null;
-  /** For a whole call with all tries and the pauses that the server asks for, in ms. 30 s by default. */
+  /** Covers a whole call, including retries and the delays that the server requests. Defaults to 30 s. */
   readonly deadlineMs?: number;
   readonly clock?: Clock;
 }
 
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** Replaces the deadline of the KubeApi. */
+  /** Overrides the deadline of the KubeApi. */
   readonly deadlineMs?: number;
 }
 
 export interface ListOptions extends CallOptions {
-  /** Left out: the whole cluster. */
+  /** If absent, lists the whole cluster. */
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
@@ -42,33 +43,32 @@ export interface ListOptions extends CallOptions {
 
 export interface WriteOptions extends CallOptions {
   readonly subresource?: 'status' | 'scale';
-  /** Only check whether the server would accept it. */
+  /** Only checks whether the server would accept the write. */
   readonly isDryRun?: boolean;
 }
 
 export interface ApplyOptions extends WriteOptions {
   readonly fieldManager: string;
-  /** Take over fields that another manager owns, instead of a conflict. */
+  /** Takes over fields that another manager owns, instead of failing with a conflict. */
   readonly force: boolean;
 }
 
 export interface DeleteOptions extends CallOptions {
   /** The object must still have these values; otherwise the call fails with a conflict. */
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string };
-  /** What happens to the objects that it owns. */
+  /** Decides what happens to the objects that it owns. */
   readonly propagationPolicy?: 'Background' | 'Foreground' | 'Orphan';
 }
 
 /** An object to write, with its name. */
 export type Named<T extends KubeObject> = T & { readonly metadata: ObjectMeta & { readonly name: string } };
 
-const DEADLINE_MS = 30_000;
+const DEFAULT_DEADLINE_MS = 30_000;
 
 /**
- * The API server's REST interface. Every call throws ApiError if the server refuses, UnreachableError if
- * there is no complete answer in time, UnreadableError if the answer makes no sense, AbandonedError if its
- * signal is aborted. If the server sends Retry-After, the call waits and tries again for as long as the
- * deadline allows.
+ * A client for the Kubernetes REST API. A call throws ApiError if the server rejects it, UnreachableError if
+ * there is no complete response in time, UnreadableError if the response is invalid, and AbandonedError if
+ * its signal is aborted. After a Retry-After, it waits and retries until its deadline.
  */
 export class KubeApi {
   readonly #options: ApiOptions;
@@ -153,7 +153,7 @@ export class KubeApi {
     await this.#write('DELETE', objectPath(resource, at), { type: 'application/json', text }, options);
   }
 
-  /** Ends a pod if its disruption budget allows that. */
+  /** Evicts a pod, if its disruption budget allows it. */
   async evict(
     pods: ResourceKind<KubeObject>,
     at: ObjectName,
@@ -178,7 +178,7 @@ export class KubeApi {
   }
 
   #write(
-    method: Exchange['method'],
+    method: Method,
     path: string,
     body: { readonly type: string; readonly text: string },
     options: CallOptions,
@@ -187,41 +187,38 @@ export class KubeApi {
   }
 
   async #call(
-    method: Exchange['method'],
+    method: Method,
     path: string,
     options: CallOptions,
     body?: { readonly type: string; readonly text: string },
   ): Promise<string> {
     const request = requestName(method, path);
-    const given = new AbortController();
-    const abort = () => given.abort();
-    options.signal?.addEventListener('abort', abort);
-    if (options.signal?.aborted) abort();
-    let timer: NodeJS.Timeout | undefined;
+    const deadline = new Deadline(
+      (ms) => new UnreachableError(request, `no complete answer within ${ms} ms`),
+      options.signal,
+    );
     try {
-      await this.#options.limit?.turn(given.signal);
-      const deadlineMs = options.deadlineMs ?? this.#options.deadlineMs ?? DEADLINE_MS;
-      const late = new UnreachableError(request, `no complete answer within ${deadlineMs} ms`);
-      timer = setTimeout(() => given.abort(late), deadlineMs);
+      await this.#options.limit?.turn(deadline.signal);
+      const deadlineMs = options.deadlineMs ?? this.#options.deadlineMs ?? DEFAULT_DEADLINE_MS;
+      deadline.start(deadlineMs);
       const endMs = this.#clock.now() + deadlineMs;
       const exchange: Exchange = {
         method,
         path,
-        signal: given.signal,
+        signal: deadline.signal,
         ...(body === undefined ? {} : { contentType: body.type, body: body.text }),
       };
-      return await this.#untilTaken(request, exchange, endMs);
+      return await this.#sendWithRetries(request, exchange, endMs);
     } finally {
-      clearTimeout(timer);
-      options.signal?.removeEventListener('abort', abort);
+      deadline.release();
     }
   }
 
-  /** Tries again while the server sends Retry-After and the deadline allows it. */
-  async #untilTaken(request: string, exchange: Exchange, endMs: number): Promise<string> {
+  /** Retries while the server sends Retry-After and the deadline allows it. */
+  async #sendWithRetries(request: string, exchange: Exchange, endMs: number): Promise<string> {
     for (;;) {
       try {
-        return await this.#once(request, exchange);
+        return await this.#send(request, exchange);
       } catch (error) {
         const pauseMs = error instanceof ApiError ? error.retryAfterMs : null;
         if (pauseMs === null || this.#clock.now() + pauseMs >= endMs) throw error;
@@ -231,30 +228,16 @@ export class KubeApi {
     }
   }
 
-  async #once(request: string, exchange: Exchange): Promise<string> {
-    const answer = await this.#sendOnLiveConnection(exchange);
+  async #send(request: string, exchange: Exchange): Promise<string> {
+    const response = await retryIfStale(exchange.method, () => this.#options.transport.send(exchange));
     let text: string;
     try {
-      text = await wholeBody(request, answer);
+      text = await wholeBody(request, response);
     } catch (error) {
       throw error instanceof UnreachableError ? error : toFailure(request, error, exchange.signal);
     }
-    if (answer.status >= 200 && answer.status < 300) return text;
-    throw toApiError(request, answer.status, answer.header('retry-after'), text, answer.withoutSecrets);
-  }
-
-  /**
-   * Sends again if a kept connection was closed. Not for POST: the server may have created the object
-   * already.
-   */
-  async #sendOnLiveConnection(exchange: Exchange): Promise<Answer> {
-    const { transport } = this.#options;
-    try {
-      return await transport.send(exchange);
-    } catch (error) {
-      if (exchange.method === 'POST' || !diedWhileIdle(error)) throw error;
-      return transport.send(exchange);
-    }
+    if (response.status >= 200 && response.status < 300) return text;
+    throw toApiError(request, response.status, response.header('retry-after'), text, response.withoutSecrets);
   }
 }
 

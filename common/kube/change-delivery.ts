@@ -1,7 +1,6 @@
 import type { Clock } from '../clock.ts';
 import type { Log } from '../log.ts';
 import { messageOf } from '../message-of.ts';
-import type { Backoff } from './backoff.ts';
 import { type KubeObject, keyOf } from './objects.ts';
 import type { Change } from './store.ts';
 
@@ -9,7 +8,7 @@ import type { Change } from './store.ts';
 export type ChangeHandler<T extends KubeObject> = (change: Change<T>) => void | Promise<void>;
 
 export interface DeliveryOptions<T extends KubeObject> {
-  /** E.g. `ConfigMap`. */
+  /** The kind for log lines, such as `ConfigMap`. */
   readonly kind: string;
   readonly handler: ChangeHandler<T>;
   readonly log: Log;
@@ -18,13 +17,13 @@ export interface DeliveryOptions<T extends KubeObject> {
 }
 
 /**
- * Hands changes to a handler. If the handler fails, this logs it and goes on with the next change. It offers
- * the failed change again until the handler succeeds, or until a newer change of the same object replaces it.
+ * Passes changes to a handler. A failure is logged and does not block other changes. The failed change is
+ * retried until the handler succeeds, or a newer change of the same object replaces it.
  */
 export class ChangeDelivery<T extends KubeObject> {
   readonly #options: DeliveryOptions<T>;
-  /** Key → the change that the handler failed to take. */
-  readonly #owed = new Map<string, Change<T>>();
+  /** Changes to retry, keyed by `namespace/name`. */
+  readonly #pending = new Map<string, Change<T>>();
   readonly #stop = new AbortController();
   #isRetrying = false;
 
@@ -33,12 +32,12 @@ export class ChangeDelivery<T extends KubeObject> {
   }
 
   deliver(change: Change<T>): void {
-    this.#owed.delete(keyOf(change.object));
+    this.#pending.delete(keyOf(change.object));
     try {
-      const taken = this.#options.handler(change);
-      if (taken instanceof Promise) taken.catch((error: unknown) => this.#failed(change, error));
+      const result = this.#options.handler(change);
+      if (result instanceof Promise) result.catch((error: unknown) => this.#onFailure(change, error));
     } catch (error) {
-      this.#failed(change, error);
+      this.#onFailure(change, error);
     }
   }
 
@@ -46,9 +45,9 @@ export class ChangeDelivery<T extends KubeObject> {
     this.#stop.abort();
   }
 
-  #failed(change: Change<T>, error: unknown): void {
+  #onFailure(change: Change<T>, error: unknown): void {
     const key = keyOf(change.object);
-    this.#owed.set(key, change);
+    this.#pending.set(key, change);
     const { kind, log } = this.#options;
     log.error(
       `${kind} ${key} ${change.type}, but its handler failed: ${messageOf(error)}; it is retried, and other changes are not delayed`,
@@ -60,12 +59,44 @@ export class ChangeDelivery<T extends KubeObject> {
     if (this.#isRetrying) return;
     this.#isRetrying = true;
     const { clock, backoff } = this.#options;
-    while (this.#owed.size > 0) {
+    while (this.#pending.size > 0) {
       await clock.sleep(backoff.next(), this.#stop.signal);
       if (this.#stop.signal.aborted) break;
-      for (const change of [...this.#owed.values()]) this.deliver(change);
+      for (const change of [...this.#pending.values()]) this.deliver(change);
     }
     backoff.reset();
     this.#isRetrying = false;
+  }
+}
+
+export interface BackoffOptions {
+  readonly firstMs: number;
+  readonly maxMs: number;
+  /** Uniform in [0, 1). */
+  readonly random?: () => number;
+}
+
+/**
+ * Exponential backoff from `firstMs` to `maxMs`. Each delay is a random 50 to 100 % of that, so that clients
+ * do not retry in lockstep.
+ */
+export class Backoff {
+  readonly #options: BackoffOptions;
+  #failures = 0;
+
+  constructor(options: BackoffOptions) {
+    this.#options = options;
+  }
+
+  /** Counts a failure, and returns the delay in ms. */
+  next(): number {
+    const { firstMs, maxMs, random = Math.random } = this.#options;
+    const full = Math.min(maxMs, firstMs * 2 ** Math.min(this.#failures, 30));
+    this.#failures += 1;
+    return full * (0.5 + random() / 2);
+  }
+
+  reset(): void {
+    this.#failures = 0;
   }
 }

@@ -1,16 +1,14 @@
 import { ApiError, UnreadableError } from './api-error.ts';
-import type { KubeList, KubeObject, Stored } from './objects.ts';
-import type { ResourceKind } from './resource.ts';
-
-/** Encodes requests and decodes answers: queries and JSON. */
+import type { KubeList, KubeObject, ResourceKind, Stored } from './objects.ts';
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** A path with the parameters that are not undefined. */
+/** Appends the defined parameters to a path. */
 export function withQuery(path: string, query: Query): string {
-  const given = new URLSearchParams();
-  for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, String(value));
-  return given.size === 0 ? path : `${path}?${given}`;
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query))
+    if (value !== undefined) parameters.set(name, String(value));
+  return parameters.size === 0 ? path : `${path}?${parameters}`;
 }
 
 export interface Selection {
@@ -28,7 +26,7 @@ export function applyQuery(options: { fieldManager?: string; force?: boolean; is
   return { fieldManager, force, dryRun: isDryRun === true ? 'All' : undefined };
 }
 
-/** @throws UnreadableError if it is not one object, so this is no API server */
+/** @throws UnreadableError if the text is not a Kubernetes object */
 export function decodeStored<T extends KubeObject>(resource: ResourceKind<T>, text: string): Stored<T> {
   return storedOf(resource, jsonObject(resource.kind, text));
 }
@@ -39,9 +37,9 @@ export function decodeList<T extends KubeObject>(resource: ResourceKind<T>, text
   const meta = isObject(list['metadata']) ? list['metadata'] : {};
   const { resourceVersion, continue: token } = meta;
   if (!Array.isArray(list['items']) && list['items'] !== null)
-    throw strange(`${resource.kind}List`, 'it has no items');
+    throw invalidResponse(`${resource.kind}List`, 'it has no items');
   if (typeof resourceVersion !== 'string')
-    throw strange(`${resource.kind}List`, 'it has no resource version');
+    throw invalidResponse(`${resource.kind}List`, 'it has no resource version');
   return {
     resourceVersion,
     continueToken: typeof token === 'string' && token !== '' ? token : null,
@@ -50,20 +48,20 @@ export function decodeList<T extends KubeObject>(resource: ResourceKind<T>, text
 }
 
 /**
- * The object without `managedFields`: they are half of its size and nobody here reads them. Items of a list
- * have no kind and version, so they get those that were asked for.
+ * Returns the object without `managedFields`, which are half of its size and unused. List items lack kind and
+ * apiVersion, so they get those of the request.
  */
 export function storedOf<T extends KubeObject>(resource: ResourceKind<T>, value: unknown): Stored<T> {
-  if (!isObject(value) || !isObject(value['metadata'])) throw strange(resource.kind, 'it has no metadata');
+  if (!isObject(value) || !isObject(value['metadata']))
+    throw invalidResponse(resource.kind, 'it has no metadata');
   const { managedFields: _, ...metadata } = value['metadata'];
   return { apiVersion: resource.apiVersion, kind: resource.kind, ...value, metadata } as unknown as Stored<T>;
 }
 
 /**
- * The error for an answer that is no success.
- *
- * @param retryAfter the header; undefined: there is none
- * @param clean removes secrets from a text of the server
+ * Creates the error for an unsuccessful response.
+ * @param retryAfter the Retry-After header, if any
+ * @param clean removes secrets from the server's text
  */
 export function toApiError(
   request: string,
@@ -73,7 +71,7 @@ export function toApiError(
   clean: (text: string) => string = (shown) => shown,
 ): ApiError {
   const seconds = retryAfter === undefined ? Number.NaN : Number(retryAfter);
-  // 0 would repeat the request without any pause.
+  // Retry-After: 0 would cause a busy loop.
   const retryAfterMs = seconds >= 0 ? Math.max(1, seconds) * 1000 : null;
   return new ApiError(
     request,
@@ -93,7 +91,7 @@ function statusOf(text: string, clean: (text: string) => string): { reason: stri
       };
     }
   } catch {
-    // Proxies and a server that is starting answer in plain text.
+    // Proxies, and a server that is still starting, respond in plain text.
   }
   return { reason: '', message: clean(text).slice(0, 200).trim() };
 }
@@ -103,14 +101,14 @@ function jsonObject(what: string, text: string): Record<string, unknown> {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw strange(what, 'it is not JSON', error);
+    throw invalidResponse(what, 'it is not JSON', error);
   }
-  if (!isObject(value)) throw strange(what, 'it is no JSON object');
+  if (!isObject(value)) throw invalidResponse(what, 'it is not a JSON object');
   return value;
 }
 
-const strange = (what: string, why: string, cause?: unknown): UnreadableError =>
-  new UnreadableError(`answer with a ${what}: ${why}: is this an API server?`, { cause });
+const invalidResponse = (what: string, reason: string, cause?: unknown): UnreadableError =>
+  new UnreadableError(`invalid ${what} response: ${reason}; is this an API server?`, { cause });
 
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

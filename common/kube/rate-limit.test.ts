@@ -4,7 +4,7 @@ import { RateLimit } from './rate-limit.ts';
 
 const go = new AbortController().signal;
 
-/** A clock that does not move, and the sleeps that it was asked for. */
+/** Returns a frozen clock that records its sleeps. */
 function stillClock() {
   const sleeps: number[] = [];
   const clock = {
@@ -15,15 +15,15 @@ function stillClock() {
   return { clock, sleeps };
 }
 
-describe('a limit of 10 a second with 2 at once', () => {
-  test('lets two go at once, then one each 100 ms', async () => {
+describe('a limit of 10 a second with a burst of 2', () => {
+  test('admits two immediately, then one every 100 ms', async () => {
     const { clock, sleeps } = stillClock();
     const limit = new RateLimit(10, 2, clock);
     for (let turn = 0; turn < 5; turn++) await limit.turn(go);
     assert.deepEqual(sleeps.map(Math.round), [100, 200, 300]);
   });
 
-  test('saves up two turns and no more', async () => {
+  test('saves up at most two tokens', async () => {
     const { clock, sleeps } = stillClock();
     const limit = new RateLimit(10, 2, clock);
     clock.nowMs = 60_000;

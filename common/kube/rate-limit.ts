@@ -1,14 +1,14 @@
 import { type Clock, monotonicClock } from '../clock.ts';
 
 /**
- * A token bucket: `perSecond` requests a second, of which `burst` may come at once. Requests go in the order
- * in which they came.
+ * A token bucket for `perSecond` requests a second, with bursts of `burst`. Requests proceed in order of
+ * arrival.
  */
 export class RateLimit {
   readonly #perMs: number;
   readonly #burst: number;
   readonly #clock: Clock;
-  /** Below zero: this many requests wait. */
+  /** A negative value is the number of waiting requests. */
   #tokens: number;
   #filledMs: number;
 
@@ -20,7 +20,9 @@ export class RateLimit {
     this.#filledMs = clock.now();
   }
 
-  /** Ends when a request may be sent. If the signal is aborted, it ends early and gives its turn back. */
+  /**
+   * Resolves when a request may be sent. If the signal is aborted, it resolves early and returns its token.
+   */
   async turn(signal: AbortSignal): Promise<void> {
     const now = this.#clock.now();
     this.#tokens = Math.min(this.#burst, this.#tokens + (now - this.#filledMs) * this.#perMs);

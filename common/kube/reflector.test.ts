@@ -167,14 +167,14 @@ describe('a reflector', () => {
 });
 
 describe('a reflector loses nothing when', () => {
-  const troubles: [what: string, make: (server: FakeApiServer) => void][] = [
+  const faults: [what: string, make: (server: FakeApiServer) => void][] = [
     ['connections are dropped', (server) => server.dropConnections()],
     ['the watch ends', (server) => server.endWatches()],
     ['the watch reports an error', (server) => server.sendError(500, 'InternalError')],
     ['the watch sends a line that is not JSON', (server) => server.sendLine('{"type":')],
     ['an unknown event comes', (server) => server.sendLine('{"type":"HELLO","object":{}}')],
   ];
-  for (const [what, make] of troubles) {
+  for (const [what, make] of faults) {
     test(what, async (t) => {
       const seen = await reflecting(t);
       const { server, changes } = seen;
@@ -206,7 +206,7 @@ describe('a reflector loses nothing when', () => {
       await until('the changes', () => changes.length === 5);
       assert.deepEqual(changes.slice(2), ['deleted a 1', 'modified b 2', 'added c 1']);
       assert.equal(listsOf(server), 2);
-      assert.deepEqual(seen.log.lines, [], 'a version grows old in the normal course of things');
+      assert.deepEqual(seen.log.lines, [], 'an expired version is normal');
     });
   }
 
@@ -254,7 +254,7 @@ describe('a reflector loses nothing when', () => {
   });
 });
 
-/** A clock whose pauses end after pending I/O, and are recorded as they were requested. */
+/** Returns a clock that records each sleep, and ends it after pending I/O. */
 function recordingClock() {
   const pauses: number[] = [];
   const clock = {
@@ -267,7 +267,7 @@ function recordingClock() {
   return { clock, pauses };
 }
 
-describe('a reflector waits longer and longer', () => {
+describe('a reflector backs off', () => {
   test('for a server that fails, and logs it once', async (t) => {
     const { clock, pauses } = recordingClock();
     const { server, reflector, log } = await reflecting(t, {
@@ -328,10 +328,10 @@ describe('a reflector waits longer and longer', () => {
     assert.equal(pauses[0], 75);
   });
 
-  test('for a server that ends each watch at once', async (t) => {
+  test('for a server that ends each watch immediately', async (t) => {
     const { clock, pauses } = recordingClock();
     const { server, reflector } = await reflecting(t, {
-      // Every watch counts as quick.
+      // Every watch seems to end immediately.
       clock: { ...clock, now: () => 0 },
       random: () => 0.5,
       timing: { ...QUICK, backoffFirstMs: 100, backoffMaxMs: 1000 },

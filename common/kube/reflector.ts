@@ -4,18 +4,17 @@ import { LogThrottle } from '../log-throttle.ts';
 import { messageOf } from '../message-of.ts';
 import type { KubeApi } from './api.ts';
 import { AbandonedError, ApiError, isExpired, UnreadableError } from './api-error.ts';
-import { Backoff } from './backoff.ts';
-import { ChangeDelivery, type ChangeHandler } from './change-delivery.ts';
+import { Backoff, ChangeDelivery, type ChangeHandler } from './change-delivery.ts';
 import type { Selection } from './encoding.ts';
-import type { KubeList, KubeObject, Stored, WatchEvent } from './objects.ts';
-import type { ResourceKind } from './resource.ts';
+import type { KubeList, KubeObject, ResourceKind, Stored, WatchEvent } from './objects.ts';
 import { type Change, type Indexers, Store } from './store.ts';
 
 export interface ReflectorOptions<T extends KubeObject> {
   readonly api: KubeApi;
   readonly resource: ResourceKind<T>;
   /**
-   * Which objects; for a single one use `fieldSelector: 'metadata.name=…'`. No namespace: the whole cluster.
+   * Selects the objects; `fieldSelector: 'metadata.name=…'` selects one. Without a namespace, it covers the
+   * cluster.
    */
   readonly selection: Selection & { readonly namespace?: string };
   readonly onChange: ChangeHandler<T>;
@@ -28,7 +27,7 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly random?: () => number;
 }
 
-/** For metrics. */
+/** Receives events for the metrics. */
 export interface ReflectorObserver {
   listed?(kind: string, objects: number): void;
   watched?(kind: string): void;
@@ -38,18 +37,16 @@ export interface ReflectorObserver {
 export interface ReflectorTiming {
   readonly pageSize: number;
   /**
-   * The server ends a watch after one to two times this long, at random, so that not all end at the same
-   * time.
+   * The server ends a watch after a random one to two times this long, so that watches do not all end
+   * together.
    */
   readonly watchSeconds: number;
   /**
-   * A watch that is silent for longer is dead. More than twice `watchSeconds`: then the end of a watch shows that its
-   * connection works. Bookmarks do not, because not every API server sends them when nothing changes.
+   * A watch that is silent for longer is dead. It must exceed twice `watchSeconds`, so that the regular end
+   * of a watch proves that the connection works. Not every API server sends bookmarks when nothing changes.
    */
   readonly idleMs: number;
-  /**
-   * If the last list is older than this when a watch ends, list again, in case the watch missed something.
-   */
+  /** If the last list is older than this when a watch ends, we relist in case the watch missed something. */
   readonly relistMs: number;
   readonly backoffFirstMs: number;
   readonly backoffMaxMs: number;
@@ -64,22 +61,19 @@ const TIMING: ReflectorTiming = {
   backoffMaxMs: 30_000,
 };
 
-/**
- * If a watch ends sooner than this without an event, the server counts as failing, so that we do not ask it
- * without a pause.
- */
-const SHORTEST_QUIET_WATCH_MS = 1000;
+/** A watch that ends sooner without an event counts as a failure, so that we back off instead of looping. */
+const MIN_QUIET_WATCH_MS = 1000;
 
 /**
- * Keeps a Store equal to the objects on the API server: it lists them, then watches for changes, until it is
- * stopped. It logs failures and tries again. Handlers get each difference once, in the order of the object's
- * versions; several versions may come as one change.
+ * Keeps a Store in sync with the API server: lists the objects, then watches them until it is stopped.
+ * Failures are logged and retried. The handler gets each change once and in order; several versions may
+ * arrive as one change.
  */
 export class Reflector<T extends KubeObject> {
   readonly store: Store<T>;
   /**
-   * Ends when the first list is in the store and the handlers got it; never if the reflector is stopped
-   * before.
+   * Resolves when the first list is stored and passed to the handler. Stays pending if the reflector stops
+   * first.
    */
   readonly synced: Promise<void>;
   readonly #options: ReflectorOptions<T>;
@@ -88,19 +82,19 @@ export class Reflector<T extends KubeObject> {
   readonly #random: () => number;
   readonly #backoff: Backoff;
   readonly #delivery: ChangeDelivery<T>;
-  readonly #notices = new LogThrottle();
+  readonly #logThrottle = new LogThrottle();
   readonly #stop = new AbortController();
-  /** Of the watch that is open. */
+  /** Aborts the open watch. */
   #watching = new AbortController();
   readonly #topic: string;
   readonly #markSynced: () => void;
   #isSynced = false;
-  /** null: list before the next watch. */
+  /** The version to watch from, or null to list first. */
   #resourceVersion: string | null = null;
   /** Calls of `reopen` since the last event of a watch. */
   #reopened = 0;
   #listedMs: number | null = null;
-  #heardMs: number | null = null;
+  #lastContactMs: number | null = null;
   #running: Promise<void> | null = null;
 
   constructor(options: ReflectorOptions<T>) {
@@ -130,12 +124,15 @@ export class Reflector<T extends KubeObject> {
     return this.#isSynced;
   }
 
-  /** Milliseconds since the last sign of life of the server, including the start of a watch; null: never. */
+  /**
+   * Time since the last sign of life from the server, such as the start of a watch, or null if there was
+   * none.
+   */
   get silentMs(): number | null {
-    return this.#heardMs === null ? null : this.#clock.now() - this.#heardMs;
+    return this.#lastContactMs === null ? null : this.#clock.now() - this.#lastContactMs;
   }
 
-  /** Milliseconds since the last whole list; null: never. */
+  /** Time since the last complete list, or null if there was none. */
   get listAgeMs(): number | null {
     return this.#listedMs === null ? null : this.#clock.now() - this.#listedMs;
   }
@@ -154,9 +151,9 @@ export class Reflector<T extends KubeObject> {
   }
 
   /**
-   * Opens the watch again, because the caller knows of a change that the watch has not reported. If the new
-   * watch reports nothing either, it may be waiting for a version in the future, e.g. after etcd was restored
-   * from a backup. So the second call lists everything again, once.
+   * Reopens the watch, because the caller knows of a change that it has not reported. If the new watch is
+   * silent too, it may be waiting for a future version, as after an etcd restore. So the second call relists,
+   * once.
    */
   reopen(): void {
     this.#reopened += 1;
@@ -178,29 +175,29 @@ export class Reflector<T extends KubeObject> {
     }
   }
 
-  /** One list, or one watch to its end; returns how long to wait after it. */
+  /** Runs one list or one whole watch. Returns the delay in ms before the next step. */
   async #step(): Promise<number> {
     if (this.#resourceVersion === null) {
       await this.#list();
       return 0;
     }
     try {
-      const isQuick = await this.#watch(this.#resourceVersion);
-      return isQuick ? this.#backoff.next() : 0;
+      const endedEarly = await this.#watch(this.#resourceVersion);
+      return endedEarly ? this.#backoff.next() : 0;
     } finally {
-      // Also after a failed watch: without the right to watch, lists are the only source of changes.
+      // This includes failed watches: without permission to watch, lists are the only source of changes.
       if (this.listAgeMs !== null && this.listAgeMs > this.#timing.relistMs) this.#resourceVersion = null;
     }
   }
 
   async #recover(error: unknown, during: 'list' | 'watch'): Promise<void> {
     const { log, observer, resource } = this.#options;
-    const isOld = isExpired(error);
+    const isVersionExpired = isExpired(error);
     // With the same version, the watch would send the unreadable event again.
-    if (isOld || error instanceof UnreadableError) this.#resourceVersion = null;
+    if (isVersionExpired || error instanceof UnreadableError) this.#resourceVersion = null;
     observer?.failed?.(resource.kind, during);
     const pauseMs = this.#pauseAfter(error);
-    if (!isOld && this.#notices.shouldLog(this.#topic, messageOf(error), this.#clock.now())) {
+    if (!isVersionExpired && this.#logThrottle.shouldLog(this.#topic, messageOf(error), this.#clock.now())) {
       log.warning(
         `${this.#topic}: ${messageOf(error)}; the last known state stays in force, next try in ${Math.round(pauseMs)} ms`,
       );
@@ -228,16 +225,16 @@ export class Reflector<T extends KubeObject> {
       objects.push(...page.items);
       ({ continueToken, resourceVersion } = page);
     } while (continueToken !== null);
-    this.#heard();
+    this.#recordContact();
     this.#listedMs = this.#clock.now();
     this.#resourceVersion = resourceVersion;
     observer?.listed?.(resource.kind, objects.length);
-    this.#handOut(this.store.replaceAll(objects));
+    this.#deliver(this.store.replaceAll(objects));
     this.#isSynced = true;
     this.#markSynced();
   }
 
-  /** Returns whether it ended suspiciously soon. */
+  /** Returns true if the watch ended suspiciously soon. */
   async #watch(resourceVersion: string): Promise<boolean> {
     const { api, resource, selection, observer } = this.#options;
     this.#watching = new AbortController();
@@ -251,7 +248,7 @@ export class Reflector<T extends KubeObject> {
     });
     observer?.watched?.(resource.kind);
     const startMs = this.#clock.now();
-    this.#heardMs = startMs;
+    this.#lastContactMs = startMs;
     let events = 0;
     try {
       for await (const event of stream) {
@@ -259,37 +256,37 @@ export class Reflector<T extends KubeObject> {
         events += 1;
         this.#reopened = 0;
         this.#backoff.reset();
-        this.#heard();
-        this.#take(event);
+        this.#recordContact();
+        this.#applyEvent(event);
       }
     } catch (error) {
       // The last failure before this watch was long ago.
       if (this.#clock.now() - startMs > this.#timing.backoffMaxMs) this.#backoff.reset();
       throw error;
     }
-    const isQuick = events === 0 && this.#clock.now() - startMs < SHORTEST_QUIET_WATCH_MS;
-    if (isQuick) return true;
+    const endedEarly = events === 0 && this.#clock.now() - startMs < MIN_QUIET_WATCH_MS;
+    if (endedEarly) return true;
     this.#backoff.reset();
-    this.#heard();
+    this.#recordContact();
     return false;
   }
 
-  #take(event: WatchEvent<T>): void {
+  #applyEvent(event: WatchEvent<T>): void {
     if (event.type === 'BOOKMARK') {
       this.#resourceVersion = event.resourceVersion;
       return;
     }
     this.#resourceVersion = event.object.metadata.resourceVersion;
-    this.#handOut(event.type === 'DELETED' ? this.store.remove(event.object) : this.store.set(event.object));
+    this.#deliver(event.type === 'DELETED' ? this.store.remove(event.object) : this.store.set(event.object));
   }
 
-  /** The server answered, so the last failure is over. */
-  #heard(): void {
-    this.#heardMs = this.#clock.now();
-    if (this.#notices.reset(this.#topic)) this.#options.log.info(`${this.#topic}: works again`);
+  /** Records that the server responded, which ends the last failure. */
+  #recordContact(): void {
+    this.#lastContactMs = this.#clock.now();
+    if (this.#logThrottle.reset(this.#topic)) this.#options.log.info(`${this.#topic}: works again`);
   }
 
-  #handOut(changes: readonly Change<T>[]): void {
+  #deliver(changes: readonly Change<T>[]): void {
     for (const change of changes) this.#delivery.deliver(change);
   }
 }

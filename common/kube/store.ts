@@ -4,22 +4,22 @@ import { type KubeObject, keyOf, type Stored } from './objects.ts';
 export type Change<T extends KubeObject> =
   | { readonly type: 'added'; readonly object: Stored<T> }
   | { readonly type: 'modified'; readonly object: Stored<T>; readonly previous: Stored<T> }
-  /** As it was last seen. */
+  /** Carries the last known state of the object. */
   | { readonly type: 'deleted'; readonly object: Stored<T> };
 
-/** Index → the values by which an object can be found, e.g. its owner's uid. */
+/** Maps each index name to a function that returns an object's index values, such as its owner's uid. */
 export type Indexers<T extends KubeObject> = Readonly<
   Record<string, (object: Stored<T>) => readonly string[]>
 >;
 
-/** The objects of one kind as they were last seen, by `namespace/name`. */
+/** The last known state of the objects of one kind, keyed by `namespace/name`. */
 export class Store<T extends KubeObject> {
   readonly #objects = new Map<string, Stored<T>>();
   readonly #indexers: readonly (readonly [
     name: string,
     valuesOf: (object: Stored<T>) => readonly string[],
   ])[];
-  /** Index → value → keys. */
+  /** Keyed by index name, then by index value. */
   readonly #indexes = new Map<string, Map<string, Set<string>>>();
 
   constructor(indexers: Indexers<T> = {}) {
@@ -31,7 +31,7 @@ export class Store<T extends KubeObject> {
     return this.#objects.size;
   }
 
-  /** @param key `namespace/name`. undefined: there is none */
+  /** @param key `namespace/name` */
   get(key: string): Stored<T> | undefined {
     return this.#objects.get(key);
   }
@@ -40,21 +40,21 @@ export class Store<T extends KubeObject> {
     return this.#objects.values();
   }
 
-  /** The objects that an indexer puts under a value. @throws Error for an index that does not exist */
+  /** Returns the objects with this index value. @throws Error if the index does not exist */
   find(index: string, value: string): Stored<T>[] {
     const found = this.#indexes.get(index);
     if (found === undefined) throw new Error(`no index ${index}`);
     return [...(found.get(value) ?? [])].flatMap((key) => this.#objects.get(key) ?? []);
   }
 
-  /** Stores the present state of an object. Returns the changes in order. */
+  /** Stores the current state of an object. Returns the changes in order. */
   set(object: Stored<T>): Change<T>[] {
     const key = keyOf(object);
     const previous = this.#objects.get(key);
     if (previous?.metadata.resourceVersion === object.metadata.resourceVersion) return [];
     this.#put(key, object);
     if (previous === undefined) return [{ type: 'added', object }];
-    // Deleted and created again between two lists.
+    // The object was deleted and recreated between two lists.
     if (previous.metadata.uid !== object.metadata.uid) {
       return [
         { type: 'deleted', object: previous },
@@ -64,7 +64,7 @@ export class Store<T extends KubeObject> {
     return [{ type: 'modified', object, previous }];
   }
 
-  /** @param object as it was when it was deleted */
+  /** @param object its final state */
   remove(object: Stored<T>): Change<T>[] {
     const key = keyOf(object);
     if (!this.#objects.has(key)) return [];
@@ -72,7 +72,7 @@ export class Store<T extends KubeObject> {
     return [{ type: 'deleted', object }];
   }
 
-  /** Stores a whole list. Objects that are missing in it are deleted. */
+  /** Stores a whole list, and deletes the objects that are not in it. */
   replaceAll(objects: readonly Stored<T>[]): Change<T>[] {
     const listed = new Set(objects.map(keyOf));
     const gone = [...this.#objects].filter(([key]) => !listed.has(key)).map(([, object]) => object);
@@ -85,7 +85,7 @@ export class Store<T extends KubeObject> {
   #put(key: string, object: Stored<T>): void {
     this.#drop(key);
     this.#objects.set(key, object);
-    for (const [index, value] of this.#placesOf(object)) {
+    for (const [index, value] of this.#indexEntriesOf(object)) {
       const keys = index.get(value) ?? new Set();
       index.set(value, keys.add(key));
     }
@@ -95,14 +95,14 @@ export class Store<T extends KubeObject> {
     const object = this.#objects.get(key);
     if (object === undefined) return;
     this.#objects.delete(key);
-    for (const [index, value] of this.#placesOf(object)) {
+    for (const [index, value] of this.#indexEntriesOf(object)) {
       const keys = index.get(value);
       keys?.delete(key);
       if (keys?.size === 0) index.delete(value);
     }
   }
 
-  #placesOf(object: Stored<T>): (readonly [index: Map<string, Set<string>>, value: string])[] {
+  #indexEntriesOf(object: Stored<T>): (readonly [index: Map<string, Set<string>>, value: string])[] {
     return this.#indexers.flatMap(([name, valuesOf]) => {
       const index = this.#indexes.get(name);
       return index === undefined ? [] : valuesOf(object).map((value) => [index, value] as const);

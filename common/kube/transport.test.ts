@@ -6,7 +6,7 @@ import { beforeConnected, slowServer } from '../testing/slow-server.ts';
 import { until } from '../testing/waiting.ts';
 import { KubeApi } from './api.ts';
 import type { Credentials } from './credentials.ts';
-import { CONFIG_MAPS } from './resource.ts';
+import { CONFIG_MAPS } from './objects.ts';
 import { configMap, fakeApi, MAPS_PATH, NAMESPACE, plainCredentials } from './testing/harness.ts';
 import { KubeTransport } from './transport.ts';
 
@@ -18,7 +18,7 @@ function apiAt(t: TestContext, credentials: Credentials): KubeApi {
   return new KubeApi({ transport, limit: null });
 }
 
-/** Forwards what is below a path to another server, as Rancher does for its clusters. */
+/** Forwards all requests below a path to another server, as Rancher does for its clusters. */
 async function pathProxy(t: TestContext, path: string, target: string): Promise<string> {
   const proxy = http.createServer((incoming, outgoing) => {
     const { method, headers, url = '' } = incoming;
@@ -65,7 +65,7 @@ for (const end of ['', '/']) {
 describe('the deadline of a call holds', () => {
   const late = { name: 'UnreachableError', message: `GET ${MAPS_PATH}/a: no complete answer within 100 ms` };
 
-  test('while the connection is being made, and the next call makes a new one', async (t) => {
+  test('while connecting, and the next call connects again', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
     const api = apiAt(t, plainCredentials(`http://127.0.0.2:${server.port}`));
@@ -73,7 +73,7 @@ describe('the deadline of a call holds', () => {
       await beforeConnected(assert.rejects(api.get(CONFIG_MAPS, AT, { deadlineMs: 100 }), late));
   });
 
-  test('while the other end does not take part in the TLS handshake', async (t) => {
+  test('while the server ignores the TLS handshake', async (t) => {
     const sockets: Socket[] = [];
     const server = createServer((socket) => void sockets.push(socket.on('error', () => {})));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -86,7 +86,7 @@ describe('the deadline of a call holds', () => {
     await beforeConnected(assert.rejects(api.get(CONFIG_MAPS, AT, { deadlineMs: 100 }), late));
   });
 
-  test('while a command of the kubeconfig hangs that prints the credentials', async (t) => {
+  test('while the credential command of a kubeconfig hangs', async (t) => {
     const credentials = {
       ...plainCredentials('http://127.0.0.1:1'),
       access: () => new Promise<never>(() => {}),

@@ -1,5 +1,5 @@
-import { Agent, type Dispatcher } from 'undici';
-import { requestProblem } from '../connection-attempts.ts';
+import { HttpClient, type HttpResponse, type Method } from '../http/client.ts';
+import { requestProblem } from '../http/connections.ts';
 import { withoutSecrets } from '../secrets.ts';
 import { AbandonedError, UnreachableError } from './api-error.ts';
 import type { Access, Credentials, TlsAccess } from './credentials.ts';
@@ -7,7 +7,7 @@ import type { Access, Credentials, TlsAccess } from './credentials.ts';
 export interface TransportOptions {
   readonly credentials: Credentials;
   readonly userAgent: string;
-  /** Called after each exchange, for metrics; `code` is the HTTP status, or `<error>` as in client-go. */
+  /** Called after each request, for metrics. `code` is the HTTP status, or `<error>` as in client-go. */
   readonly onExchange?: (exchange: {
     method: Method;
     host: string;
@@ -16,34 +16,31 @@ export interface TransportOptions {
   }) => void;
 }
 
-export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-
 export interface Exchange {
   readonly method: Method;
-  /** With the query. */
+  /** Includes the query. */
   readonly path: string;
   readonly contentType?: string;
   readonly body?: string;
-  /** Aborted when the caller no longer wants the answer. */
   readonly signal: AbortSignal;
 }
 
 export interface Answer {
   readonly status: number;
-  /** undefined: no such header. */
+  /** Returns undefined if there is no such header. */
   header(name: string): string | undefined;
-  readonly body: Dispatcher.ResponseData['body'];
-  /** A text of the answer for messages: a proxy may repeat the request with its token. */
+  readonly body: HttpResponse['body'];
+  /** Removes our token from a response text, because a proxy may echo the request. */
   withoutSecrets(text: string): string;
 }
 
-/** Longest time to connect. The deadline of a request may end it sooner. */
+/** The deadline of a request may end the attempt sooner. */
 const CONNECT_TIMEOUT_MS = 10_000;
 /**
- * The API server closes idle connections after 90 s. We close them sooner, so that no request meets a closed
+ * The API server closes idle connections after 90 s. We close them first, so that no request hits a closed
  * one.
  */
-const IDLE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 const UNAUTHORIZED = 401;
 
 /** Keeps the connections to one API server. */
@@ -51,9 +48,9 @@ export class KubeTransport {
   readonly host: string;
   readonly #options: TransportOptions;
   readonly #origin: string;
-  /** Path of the API server behind a proxy such as Rancher's, without a slash at the end; usually empty. */
+  /** The API server's path behind a proxy such as Rancher's, without a trailing slash. Usually empty. */
   readonly #basePath: string;
-  #agent: Agent | null = null;
+  #client: HttpClient | null = null;
   #tls: TlsAccess | null = null;
 
   constructor(options: TransportOptions) {
@@ -65,26 +62,25 @@ export class KubeTransport {
   }
 
   /**
-   * Sends a request and returns the head of the answer; the signal also covers the body. If the server
-   * answers 401, it reads the credentials again and sends the request once more.
-   *
-   * @throws UnreachableError without an answer, AbandonedError if the signal was aborted
+   * Sends a request and resolves when the headers arrive; the signal also covers the body. After a 401, it
+   * reloads the credentials and retries once.
+   * @throws UnreachableError if there is no response, AbandonedError if the signal was aborted
    */
   async send(exchange: Exchange): Promise<Answer> {
-    const answer = await this.#once(exchange);
-    if (answer.status !== UNAUTHORIZED) return answer;
-    await answer.body.dump();
+    const response = await this.#sendOnce(exchange);
+    if (response.status !== UNAUTHORIZED) return response;
+    await response.body.dump();
     this.#options.credentials.forget();
-    return this.#once(exchange);
+    return this.#sendOnce(exchange);
   }
 
-  /** Ends all connections and the exchanges on them. */
+  /** Closes all connections and aborts their requests. */
   async close(): Promise<void> {
-    await this.#agent?.destroy();
-    this.#agent = null;
+    await this.#client?.close();
+    this.#client = null;
   }
 
-  async #once(exchange: Exchange): Promise<Answer> {
+  async #sendOnce(exchange: Exchange): Promise<Answer> {
     const { method, path, signal } = exchange;
     const request = requestName(method, path);
     if (signal.aborted) throw new AbandonedError(request);
@@ -92,27 +88,27 @@ export class KubeTransport {
     let code = '<error>';
     try {
       const access = await untilAborted(this.#options.credentials.access(), signal);
-      const agent = this.#agentFor(access);
-      const leaveIfSilent = () => {
-        if (signal.reason instanceof UnreachableError) this.#leave(agent);
+      const client = this.#clientFor(access);
+      const retireOnTimeout = () => {
+        if (signal.reason instanceof UnreachableError) this.#retire(client);
       };
-      signal.addEventListener('abort', leaveIfSilent, { once: true });
-      const answer = await agent.request({
+      signal.addEventListener('abort', retireOnTimeout, { once: true });
+      const response = await client.send({
         origin: this.#origin,
         path: this.#basePath + path,
         method,
         headers: this.#headers(exchange, access),
-        body: exchange.body ?? null,
+        ...(exchange.body === undefined ? {} : { body: exchange.body }),
         signal,
       });
-      code = String(answer.statusCode);
+      code = String(response.statusCode);
       return {
-        status: answer.statusCode,
+        status: response.statusCode,
         header: (name) => {
-          const value = answer.headers[name];
+          const value = response.headers[name];
           return typeof value === 'string' ? value : value?.[0];
         },
-        body: answer.body,
+        body: response.body,
         withoutSecrets: (text) => withoutSecrets(text, secretsIn(access)),
       };
     } catch (error) {
@@ -131,36 +127,33 @@ export class KubeTransport {
     };
   }
 
-  #agentFor({ tls }: Access): Agent {
-    if (this.#agent !== null && this.#tls === tls) return this.#agent;
-    if (this.#agent !== null) this.#leave(this.#agent);
+  #clientFor({ tls }: Access): HttpClient {
+    if (this.#client !== null && this.#tls === tls) return this.#client;
+    if (this.#client !== null) this.#retire(this.#client);
     this.#tls = tls;
-    this.#agent = new Agent({
-      connect: { ...tls, timeout: CONNECT_TIMEOUT_MS },
-      // Each watch has its own connection, so that none can hold up another.
-      allowH2: false,
-      pipelining: 1,
-      keepAliveTimeout: IDLE_MS,
-      keepAliveMaxTimeout: IDLE_MS,
+    this.#client = new HttpClient({
+      tls,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      idleTimeoutMs: IDLE_TIMEOUT_MS,
       // Callers have their own deadlines, and a quiet watch is normal.
-      headersTimeout: 0,
-      bodyTimeout: 0,
+      headersTimeoutMs: 0,
+      bodyTimeoutMs: 0,
     });
-    return this.#agent;
+    return this.#client;
   }
 
   /**
-   * New requests get new connections: if one is dead without an end, the idle ones are dead too. Exchanges on
-   * the old connections still finish.
+   * Makes new requests use new connections: if one connection died silently, the idle ones probably did too.
+   * Running requests still finish.
    */
-  #leave(agent: Agent): void {
-    if (this.#agent !== agent) return;
-    this.#agent = null;
-    void agent.close();
+  #retire(client: HttpClient): void {
+    if (this.#client !== client) return;
+    this.#client = null;
+    void client.drain();
   }
 }
 
-/** Waits for the promise, but no longer than the signal allows. */
+/** Waits for the promise, but rejects as soon as the signal is aborted. */
 async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();
   const abort = (): void => reject(signal.reason);
@@ -172,25 +165,66 @@ async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promis
   }
 }
 
-/** Tokens, without the word `Bearer`. */
+/** Returns the tokens without their `Bearer` prefix. */
 const secretsIn = ({ headers }: Access): string[] =>
   Object.values(headers).map((value) => value.replace(/^\w+ /, ''));
 
-/** For messages. Without the query, because a number in it may differ each time. */
+/** Names a request in messages. The query is left out, because its numbers change with every request. */
 export function requestName(method: string, path: string): string {
   return `${method} ${path.split('?', 1)[0]}`;
 }
 
-/** @param signal of the exchange; its reason, if it is an error, says why it was given up */
+/**
+ * Converts a request's error into an UnreachableError or, if the caller aborted the signal, an
+ * AbandonedError.
+ */
 export function toFailure(request: string, error: unknown, signal: AbortSignal): Error {
   if (!signal.aborted) return new UnreachableError(request, requestProblem(error), error);
   if (signal.reason instanceof UnreachableError) return signal.reason;
   return new AbandonedError(request);
 }
 
-/** The server closed a kept connection at the moment when we wrote to it. */
-export function diedWhileIdle(error: unknown): boolean {
-  const cause: unknown = error instanceof UnreachableError ? error.cause : undefined;
-  const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
-  return code === 'UND_ERR_SOCKET' || code === 'ECONNRESET' || code === 'EPIPE';
+/** Enough for a page of 500 objects: each may have 1.5 MiB, but most have a few KiB. */
+const MAX_BODY_BYTES = 256 * 1024 * 1024;
+const LINE_FEED = 0x0a;
+
+/** Reads the whole body. @throws Error if it ends early or is too large */
+export async function wholeBody(request: string, response: Answer): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response.body as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > MAX_BODY_BYTES) throw new UnreachableError(request, `more than ${MAX_BODY_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8');
+}
+
+/**
+ * Yields the lines of a body as they arrive, without line feeds. An incomplete last line is dropped.
+ * @param onChunk called whenever data arrives
+ * @throws Error if the body ends early or a line is too large
+ */
+export async function* linesOf(
+  request: string,
+  response: Answer,
+  onChunk: () => void,
+): AsyncGenerator<string> {
+  let pending: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response.body as AsyncIterable<Buffer>) {
+    onChunk();
+    let start = 0;
+    for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, start)) {
+      pending.push(chunk.subarray(start, end));
+      yield Buffer.concat(pending).toString('utf8');
+      pending = [];
+      bytes = 0;
+      start = end + 1;
+    }
+    if (start < chunk.length) pending.push(chunk.subarray(start));
+    bytes += chunk.length - start;
+    if (bytes > MAX_BODY_BYTES)
+      throw new UnreachableError(request, `a line of more than ${MAX_BODY_BYTES} bytes`);
+  }
 }

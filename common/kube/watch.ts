@@ -1,29 +1,28 @@
+import { Deadline } from '../http/client.ts';
 import { ApiError, UnreachableError, UnreadableError } from './api-error.ts';
-import { linesOf, wholeBody } from './bodies.ts';
 import { isObject, listQuery, type Selection, storedOf, toApiError, withQuery } from './encoding.ts';
-import type { KubeObject, WatchEvent } from './objects.ts';
-import { collectionPath, type ResourceKind } from './resource.ts';
-import { type Answer, type KubeTransport, requestName, toFailure } from './transport.ts';
+import { collectionPath, type KubeObject, type ResourceKind, type WatchEvent } from './objects.ts';
+import { type Answer, type KubeTransport, linesOf, requestName, toFailure, wholeBody } from './transport.ts';
 
 export interface WatchOptions extends Selection {
-  /** Left out: the whole cluster. */
+  /** If absent, watches the whole cluster. */
   readonly namespace?: string;
   /** The watch reports changes after this version. */
   readonly resourceVersion: string;
-  /** After this long the server ends the watch. */
+  /** The server ends the watch after this long. */
   readonly timeoutSeconds: number;
-  /** Longest silence, in ms. Longer than `timeoutSeconds`, otherwise quiet watches count as dead. */
+  /** Maximum time without data. It must exceed `timeoutSeconds`, or a quiet watch would count as dead. */
   readonly idleMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Ends when the server ends it; throws as a call does. */
+/** Ends when the server ends the watch. Throws the same errors as a call. */
 export type WatchStream<T extends KubeObject> = AsyncGenerator<WatchEvent<T>>;
 
-/** How long to wait for the head of the answer: a watch answers at once. */
-const HEAD_MS = 15_000;
+/** The server sends the headers of a watch immediately. */
+const HEADERS_TIMEOUT_MS = 15_000;
 
-/** @throws ApiError, UnreachableError or AbandonedError if there is no watch */
+/** @throws ApiError, UnreachableError or AbandonedError if the watch cannot be opened */
 export async function openWatch<T extends KubeObject>(
   transport: KubeTransport,
   resource: ResourceKind<T>,
@@ -38,24 +37,28 @@ export async function openWatch<T extends KubeObject>(
     ...listQuery(options),
   });
   const request = requestName('watch', path);
-  const silence = new Silence(request, options.signal);
-  silence.allow(Math.min(HEAD_MS, idleMs));
+  // A connection whose other end is gone would stay silent forever.
+  const deadline = new Deadline(
+    (ms) => new UnreachableError(request, `no data for ${ms} ms: the connection is treated as dead`),
+    options.signal,
+  );
+  deadline.start(Math.min(HEADERS_TIMEOUT_MS, idleMs));
   try {
-    const answer = await transport.send({ method: 'GET', path, signal: silence.signal });
-    if (answer.status !== 200) {
+    const response = await transport.send({ method: 'GET', path, signal: deadline.signal });
+    if (response.status !== 200) {
       throw toApiError(
         request,
-        answer.status,
-        answer.header('retry-after'),
-        await wholeBody(request, answer),
-        answer.withoutSecrets,
+        response.status,
+        response.header('retry-after'),
+        await wholeBody(request, response),
+        response.withoutSecrets,
       );
     }
-    return eventsOf(resource, request, answer, silence, idleMs);
+    return eventsOf(resource, request, response, deadline, idleMs);
   } catch (error) {
-    // Before `silence.end()` aborts the signal: after that every failure would look like an intended abort.
-    const failure = isTold(error) ? error : toFailure(request, error, silence.signal);
-    silence.end();
+    // Classify the error first: after `abort`, every failure would look intended.
+    const failure = isKubeError(error) ? error : toFailure(request, error, deadline.signal);
+    deadline.abort();
     throw failure;
   }
 }
@@ -63,30 +66,27 @@ export async function openWatch<T extends KubeObject>(
 async function* eventsOf<T extends KubeObject>(
   resource: ResourceKind<T>,
   request: string,
-  answer: Answer,
-  silence: Silence,
+  response: Answer,
+  deadline: Deadline,
   idleMs: number,
 ): WatchStream<T> {
-  silence.allow(idleMs);
+  deadline.start(idleMs);
   try {
-    for await (const line of linesOf(request, answer, () => silence.allow(idleMs))) {
-      yield decodeEvent(resource, request, line, answer.withoutSecrets);
+    for await (const line of linesOf(request, response, () => deadline.start(idleMs))) {
+      yield decodeEvent(resource, request, line, response.withoutSecrets);
     }
   } catch (error) {
-    throw isTold(error) ? error : toFailure(request, error, silence.signal);
+    throw isKubeError(error) ? error : toFailure(request, error, deadline.signal);
   } finally {
-    silence.end();
+    deadline.abort();
   }
 }
 
-/** The error already names the request. */
-const isTold = (error: unknown): boolean =>
+/** Returns true for our own errors, which already name the request. */
+const isKubeError = (error: unknown): boolean =>
   error instanceof ApiError || error instanceof UnreachableError || error instanceof UnreadableError;
 
-/**
- * @throws ApiError for an error that the server reports in the stream, UnreadableError for a line that makes
- * no sense
- */
+/** @throws ApiError for an error event, UnreadableError for an invalid line */
 function decodeEvent<T extends KubeObject>(
   resource: ResourceKind<T>,
   request: string,
@@ -114,46 +114,5 @@ function decodeEvent<T extends KubeObject>(
       throw toApiError(request, Number(object['code'] ?? 500), undefined, JSON.stringify(object), clean);
     default:
       throw new UnreadableError(`${request}: unknown event ${clean(JSON.stringify(type))} in the watch`);
-  }
-}
-
-/**
- * Aborts an exchange when nothing arrives for too long: a connection whose other end is gone would stay
- * silent forever.
- */
-class Silence {
-  readonly #abort = new AbortController();
-  readonly #request: string;
-  readonly #outer: AbortSignal;
-  readonly #onOuter = (): void => this.end();
-  #timer: NodeJS.Timeout | undefined;
-
-  constructor(request: string, outer: AbortSignal) {
-    this.#request = request;
-    this.#outer = outer;
-    outer.addEventListener('abort', this.#onOuter);
-    if (outer.aborted) this.#onOuter();
-  }
-
-  get signal(): AbortSignal {
-    return this.#abort.signal;
-  }
-
-  /** Restarts the timer: silence is allowed for this long from now on. */
-  allow(ms: number): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#giveUp(ms), ms);
-  }
-
-  /** Stops the timer, and drops the connection if it is still open. */
-  end(): void {
-    clearTimeout(this.#timer);
-    this.#outer.removeEventListener('abort', this.#onOuter);
-    this.#abort.abort();
-  }
-
-  #giveUp(ms: number): void {
-    const reason = `no data for ${ms} ms: the connection is treated as dead`;
-    this.#abort.abort(new UnreachableError(this.#request, reason));
   }
 }

@@ -1,8 +1,11 @@
+import type { Clock } from '../../common/clock.ts';
 import { KubeApi } from '../../common/kube/api.ts';
-import { InClusterCredentials, ownNamespace } from '../../common/kube/in-cluster.ts';
+import { InClusterCredentials, ownNamespace } from '../../common/kube/credentials.ts';
+import { CONFIG_MAPS, type ConfigMap } from '../../common/kube/objects.ts';
+import { Reflector, type ReflectorTiming } from '../../common/kube/reflector.ts';
+import type { Change } from '../../common/kube/store.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
 import type { Log } from '../../common/log.ts';
-import { AssignmentFeed, type AssignmentFeedOptions } from './assignment-feed.ts';
 import { MemberLease, type MemberLeaseOptions } from './member-lease.ts';
 
 export interface ClusterLinkOptions
@@ -10,20 +13,20 @@ export interface ClusterLinkOptions
     Pick<MemberLeaseOptions, 'report' | 'leaseMs'> {
   /** Name of the ConfigMap with the assignment document. */
   readonly configMap: string;
-  /** Name of this pod, and so of its Lease. */
+  /** Name of this pod, which is also the name of its Lease. */
   readonly podName: string;
-  /** Milliseconds since 1970. */
+  /** Start of the process, in ms since the epoch. */
   readonly startedMs: number;
   readonly userAgent: string;
   readonly log: Log;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Where the service account's files are. */
+  /** The directory with the service account's files. */
   readonly directory: string;
 }
 
 /**
- * The connection of a monitor to the API server: it reads one ConfigMap and writes one Lease. Without the API
- * server the monitor goes on with the last document.
+ * A monitor's connection to the API server: it reads one ConfigMap and writes one Lease. While the API server
+ * is unreachable, the monitor keeps the last document.
  */
 export class ClusterLink {
   readonly #transport: KubeTransport;
@@ -52,12 +55,12 @@ export class ClusterLink {
     this.#lease.start();
   }
 
-  /** Writes the monitor's report now, because others wait for this change. */
+  /** Writes the monitor's report immediately, for changes that others wait for. */
   reportNow(): void {
     this.#lease.renewNow();
   }
 
-  /** Milliseconds since the API server last said anything about the ConfigMap; null: never. */
+  /** Time since the ConfigMap's watch last had a sign of life, or null if there was none. */
   get silentMs(): number | null {
     return this.#feed.silentMs;
   }
@@ -65,5 +68,81 @@ export class ClusterLink {
   async stop(): Promise<void> {
     await Promise.all([this.#feed.stop(), this.#lease.stop()]);
     await this.#transport.close();
+  }
+}
+
+export interface AssignmentFeedOptions {
+  readonly api: KubeApi;
+  readonly namespace: string;
+  /** Name of the ConfigMap. */
+  readonly name: string;
+  /** Called whenever the document changes. `where` names the ConfigMap for messages. */
+  readonly onDocument: (text: string, where: string) => void;
+  /** Called when the ConfigMap is deleted or has no document. */
+  readonly onProblem: (reason: string) => void;
+  readonly log: Log;
+  readonly timing?: Partial<ReflectorTiming>;
+  readonly clock?: Clock;
+}
+
+/**
+ * The ConfigMap rarely changes, so its watch is mostly silent. Short watches detect a dead connection within
+ * a minute, and a short backoff picks up changes soon after an outage.
+ */
+const TIMING: Partial<ReflectorTiming> = { watchSeconds: 25, idleMs: 60_000, backoffMaxMs: 5000 };
+
+/** Key of the document within the ConfigMap. */
+const KEY = 'assignment.json';
+
+/**
+ * Watches the assignment document in a ConfigMap through the API, so a change arrives within milliseconds.
+ */
+export class AssignmentFeed {
+  readonly #options: AssignmentFeedOptions;
+  readonly #where: string;
+  readonly #reflector: Reflector<ConfigMap>;
+  #text: string | null = null;
+
+  constructor(options: AssignmentFeedOptions) {
+    const { api, namespace, name, log, timing, clock } = options;
+    this.#options = options;
+    this.#where = `ConfigMap ${namespace}/${name}`;
+    this.#reflector = new Reflector<ConfigMap>({
+      api,
+      resource: CONFIG_MAPS,
+      // Selects by name, because the monitor may read only this one ConfigMap.
+      selection: { namespace, fieldSelector: `metadata.name=${name}` },
+      onChange: (change) => this.#onChange(change),
+      log,
+      timing: { ...TIMING, ...timing },
+      ...(clock === undefined ? {} : { clock }),
+    });
+  }
+
+  start(): void {
+    this.#reflector.start();
+  }
+
+  stop(): Promise<void> {
+    return this.#reflector.stop();
+  }
+
+  /** Time since the last sign of life from the API server, or null if there was none. */
+  get silentMs(): number | null {
+    return this.#reflector.silentMs;
+  }
+
+  #onChange({ type, object }: Change<ConfigMap>): void {
+    const { onDocument, onProblem } = this.#options;
+    const text = type === 'deleted' ? undefined : object.data?.[KEY];
+    if (text === undefined) {
+      this.#text = null;
+      onProblem(type === 'deleted' ? `${this.#where} was deleted` : `${this.#where} has no key ${KEY}`);
+      return;
+    }
+    // Another key of the ConfigMap may have changed.
+    if (text === this.#text) return;
+    onDocument(text, this.#where);
+    this.#text = text;
   }
 }

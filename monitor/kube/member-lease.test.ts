@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { cdnName, groupName } from '../../common/ids.ts';
+import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
 import { KubeApi } from '../../common/kube/api.ts';
-import type { Lease } from '../../common/kube/objects.ts';
-import { collectionPath, LEASES } from '../../common/kube/resource.ts';
+import { collectionPath, LEASES, type Lease } from '../../common/kube/objects.ts';
 import { fakeApi, keptLog, NAMESPACE, plainCredentials } from '../../common/kube/testing/harness.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
 import { ManualClock } from '../../common/testing/manual-clock.ts';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { MemberLease } from './member-lease.ts';
-import type { MemberReport } from './member-report.ts';
+import { MemberLease, type MemberReport, reportMeta } from './member-lease.ts';
 
 const PATH = collectionPath(LEASES, NAMESPACE);
 const START_MS = Date.UTC(2026, 0, 1);
@@ -83,20 +81,20 @@ describe("a monitor's Lease", () => {
     assert.equal(server.requests.length, 2);
   });
 
-  test('reports important changes at once', async (t) => {
+  test('reports important changes immediately', async (t) => {
     const { clock, state, lease, idle, stored } = await leasing(t);
     lease.start();
     await idle();
     if (state.report !== null) state.report = { ...state.report, appliedRevision: 7 };
     lease.renewNow();
     await until(
-      'it is told',
+      'it is reported',
       () => stored()?.metadata?.annotations?.['trafficcontrol.cdn/applied-revision'] === '7',
     );
     assert.equal(clock.now(), 0);
   });
 
-  test('is created again after somebody has deleted it', async (t) => {
+  test('is recreated after it was deleted', async (t) => {
     const { server, lease, pass, idle, stored, log } = await leasing(t);
     lease.start();
     await idle();
@@ -107,7 +105,7 @@ describe("a monitor's Lease", () => {
   });
 
   for (const code of [403, 404, 409, 500]) {
-    test(`that meets ${code} again and again is logged once, and renewed when that ends`, async (t) => {
+    test(`logs a repeated ${code} once, and is renewed when the server recovers`, async (t) => {
       const { server, lease, pass, idle, stored, log } = await leasing(t);
       server.fault = () => ({ kind: 'status', code, reason: 'Reason' });
       lease.start();
@@ -136,7 +134,7 @@ describe("a monitor's Lease", () => {
     assert.equal(stored()?.metadata?.annotations?.['trafficcontrol.cdn/ready'], 'false');
   });
 
-  test('is tried again on time while connections to the API server hang', async (t) => {
+  test('is retried on time while connections to the API server hang', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
     const credentials = plainCredentials(`http://127.0.0.2:${server.port}`);
@@ -161,4 +159,49 @@ describe("a monitor's Lease", () => {
     lease.start();
     await beforeConnected(until('the third try', () => tries === 3));
   });
+});
+
+const STARTING_REPORT: MemberReport = {
+  cdn: cdnName('cdn1'),
+  group: groupName('emea'),
+  appliedRevision: 12,
+  polledRevision: 11,
+  unpolled: ['cg-b', 'cg-a'].map(cachegroupName),
+  notReadyBecause: 'service still starting, some caches unpolled: edge-1, edge-2',
+  trafficOpsProblem: 'status 401: Invalid username or password.',
+};
+
+test('the Lease of a monitor has its group, its revisions and its unpolled cachegroups', () => {
+  assert.deepEqual(reportMeta(STARTING_REPORT), {
+    labels: {
+      'app.kubernetes.io/component': 'monitor',
+      'trafficcontrol.cdn/group': 'emea',
+      'trafficcontrol.cdn/cdn': 'cdn1',
+    },
+    annotations: {
+      'trafficcontrol.cdn/applied-revision': '12',
+      'trafficcontrol.cdn/polled-revision': '11',
+      'trafficcontrol.cdn/unpolled': '{"count":2,"cachegroups":["cg-a","cg-b"]}',
+      'trafficcontrol.cdn/ready': 'false',
+      'trafficcontrol.cdn/not-ready-because': 'service still starting, some caches unpolled',
+      'trafficcontrol.cdn/traffic-ops-problem': 'status 401: Invalid username or password.',
+    },
+  });
+});
+
+test('the Lease names fifty cachegroups that are not polled, and counts all', () => {
+  const unpolled = Array.from({ length: 300 }, (_, number) => cachegroupName(`cg-${number}`));
+  const annotation = JSON.parse(
+    reportMeta({ ...STARTING_REPORT, unpolled }).annotations['trafficcontrol.cdn/unpolled'] ?? '',
+  );
+  assert.deepEqual([annotation.count, annotation.cachegroups.length], [300, 50]);
+});
+
+test('a problem with Traffic Ops is removed when it is over, and truncated if it is long', () => {
+  const annotation = (trafficOpsProblem: string | null): string | undefined =>
+    reportMeta({ ...STARTING_REPORT, trafficOpsProblem }).annotations[
+      'trafficcontrol.cdn/traffic-ops-problem'
+    ];
+  assert.equal(annotation(null), '');
+  assert.equal(annotation('x'.repeat(5000)), `${'x'.repeat(400)}…`);
 });

@@ -1,67 +1,66 @@
 import { type Clock, monotonicClock, systemClock } from '../../common/clock.ts';
+import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
 import type { CallOptions, KubeApi } from '../../common/kube/api.ts';
 import { AbandonedError, isNotFound } from '../../common/kube/api-error.ts';
-import { LEASES } from '../../common/kube/resource.ts';
+import { LEASES, type Lease, labelValue, microTime, type ObjectMeta } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
 import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { leaseSpec, type MemberReport, reportMeta } from './member-report.ts';
 
 export interface MemberLeaseOptions {
   readonly api: KubeApi;
   readonly namespace: string;
-  /** Name of the Lease, which is that of the pod. */
+  /** Name of the Lease, which is the pod's name. */
   readonly name: string;
   /** Identifies this process: name and start time. */
   readonly holder: string;
-  /** The report to write; null: there is none yet, so no Lease is written. */
+  /** Returns the report to write, or null if there is none yet. No Lease is written then. */
   readonly report: () => MemberReport | null;
   /** The operator treats the monitor as dead after this long without a renewal. */
   readonly leaseMs: number;
   readonly log: Log;
   readonly clock?: Clock;
-  /** Milliseconds since 1970. */
+  /** Returns ms since the epoch. */
   readonly wallNow?: () => number;
 }
 
-/** Longest time between two renewals. */
-const RENEW_EVERY_MS = 2000;
+const MAX_RENEW_INTERVAL_MS = 2000;
 
-/** For the last renewal: the pod has to end within its grace period. */
-const LAST_DEADLINE_MS = 1000;
+/** The final renewal must be quick, because the pod has to stop within its grace period. */
+const FINAL_DEADLINE_MS = 1000;
 
 /** Renews the monitor's own Lease. A failure never stops the polls, and is logged when its reason changes. */
 export class MemberLease {
   readonly #options: MemberLeaseOptions;
   readonly #clock: Clock;
-  readonly #renewEveryMs: number;
+  readonly #renewIntervalMs: number;
   readonly #stop = new AbortController();
   /** The same problem is logged once, until renewals work again. */
-  readonly #notices = new LogThrottle(Number.POSITIVE_INFINITY);
+  readonly #logThrottle = new LogThrottle(Number.POSITIVE_INFINITY);
   #wake = new AbortController();
   #running: Promise<void> | null = null;
 
   constructor(options: MemberLeaseOptions) {
     this.#options = options;
     this.#clock = options.clock ?? monotonicClock;
-    this.#renewEveryMs = Math.min(RENEW_EVERY_MS, Math.round(options.leaseMs / 5));
+    this.#renewIntervalMs = Math.min(MAX_RENEW_INTERVAL_MS, Math.round(options.leaseMs / 5));
   }
 
   start(): void {
     this.#running ??= this.#run();
   }
 
-  /** Renews now, not when the next renewal is due, because something important has changed. */
+  /** Renews immediately, for an important change. */
   renewNow(): void {
     this.#wake.abort();
   }
 
-  /** Stops after a last renewal with the present state, which takes a second at most. */
+  /** Stops after a final renewal with the current state, which takes at most a second. */
   async stop(): Promise<void> {
     this.#stop.abort();
     this.#wake.abort();
     await this.#running;
-    if (this.#running !== null) await this.#renew({ deadlineMs: LAST_DEADLINE_MS });
+    if (this.#running !== null) await this.#renew({ deadlineMs: FINAL_DEADLINE_MS });
   }
 
   async #run(): Promise<void> {
@@ -69,9 +68,9 @@ export class MemberLease {
       const startMs = this.#clock.now();
       // Created before the renewal, so that a `renewNow` during the renewal causes another one.
       this.#wake = new AbortController();
-      await this.#renew({ deadlineMs: 2 * this.#renewEveryMs, signal: this.#stop.signal });
+      await this.#renew({ deadlineMs: 2 * this.#renewIntervalMs, signal: this.#stop.signal });
       if (this.#stop.signal.aborted) return;
-      const leftMs = this.#renewEveryMs - (this.#clock.now() - startMs);
+      const leftMs = this.#renewIntervalMs - (this.#clock.now() - startMs);
       if (leftMs > 0) await this.#clock.sleep(leftMs, this.#wake.signal);
     }
   }
@@ -81,23 +80,23 @@ export class MemberLease {
     const lease = `Lease ${namespace}/${name}`;
     try {
       await this.#write(call);
-      if (this.#notices.reset(lease)) log.info(`${lease}: renewed again`);
+      if (this.#logThrottle.reset(lease)) log.info(`${lease}: renewed again`);
     } catch (error) {
       if (error instanceof AbandonedError) return;
-      const trouble = messageOf(error);
-      if (!this.#notices.shouldLog(lease, trouble, this.#clock.now())) return;
+      const problem = messageOf(error);
+      if (!this.#logThrottle.shouldLog(lease, problem, this.#clock.now())) return;
       log.warning(
-        `${lease}: not renewed: ${trouble}; polling and serving go on, but the operator may treat this monitor as dead; next try in ${this.#renewEveryMs / 1000} s`,
+        `${lease}: not renewed: ${problem}; polling and serving go on, but the operator may treat this monitor as dead; next try in ${this.#renewIntervalMs / 1000} s`,
       );
     }
   }
 
   async #write(call: CallOptions): Promise<void> {
     const { api, namespace, name, holder, report, leaseMs, wallNow = systemClock.now } = this.#options;
-    const said = report();
-    if (said === null) return;
+    const current = report();
+    if (current === null) return;
     const spec = leaseSpec(holder, leaseMs, wallNow());
-    const metadata = reportMeta(said);
+    const metadata = reportMeta(current);
     try {
       await api.mergePatch(LEASES, { namespace, name }, { metadata, spec }, call);
     } catch (error) {
@@ -105,4 +104,67 @@ export class MemberLease {
       await api.create(LEASES, { metadata: { ...metadata, namespace, name }, spec }, call);
     }
   }
+}
+
+/** The state that a monitor reports to the operator in its Lease. */
+export interface MemberReport {
+  readonly cdn: CdnName;
+  readonly group: GroupName;
+  /** The revision of the assignment in force. */
+  readonly appliedRevision: number;
+  /** The highest revision for which this monitor has polled all its caches, or 0 if there is none yet. */
+  readonly polledRevision: number;
+  /** Its cachegroups that are not fully polled yet. */
+  readonly unpolled: readonly CachegroupName[];
+  /** The reason why `/readyz` fails, or null if the monitor is ready. */
+  readonly notReadyBecause: string | null;
+  /**
+   * The current problem with Traffic Ops, without secrets, or null if there is none or it has only just
+   * begun.
+   */
+  readonly trafficOpsProblem: string | null;
+}
+
+const PREFIX = 'trafficcontrol.cdn';
+/** Keeps the Lease small. The reported count includes all cachegroups. */
+const MAX_LISTED_CACHEGROUPS = 50;
+/** The monitor's log has the full text. */
+const MAX_PROBLEM_LENGTH = 400;
+
+/** Returns all labels and annotations of the Lease. */
+export function reportMeta(report: MemberReport): Required<Pick<ObjectMeta, 'labels' | 'annotations'>> {
+  const { cdn, group, appliedRevision, polledRevision, unpolled, notReadyBecause, trafficOpsProblem } =
+    report;
+  const listed = {
+    count: unpolled.length,
+    cachegroups: [...unpolled].sort().slice(0, MAX_LISTED_CACHEGROUPS),
+  };
+  return {
+    labels: {
+      'app.kubernetes.io/component': 'monitor',
+      [`${PREFIX}/group`]: labelValue(group),
+      [`${PREFIX}/cdn`]: labelValue(cdn),
+    },
+    annotations: {
+      [`${PREFIX}/applied-revision`]: String(appliedRevision),
+      [`${PREFIX}/polled-revision`]: String(polledRevision),
+      [`${PREFIX}/unpolled`]: JSON.stringify(listed),
+      [`${PREFIX}/ready`]: String(notReadyBecause === null),
+      // The names and times after the colon would make every renewal look like a change to the operator.
+      [`${PREFIX}/not-ready-because`]: notReadyBecause?.split(':', 1)[0] ?? '',
+      [`${PREFIX}/traffic-ops-problem`]: truncate(trafficOpsProblem ?? ''),
+    },
+  };
+}
+
+const truncate = (text: string): string =>
+  text.length > MAX_PROBLEM_LENGTH ? `${text.slice(0, MAX_PROBLEM_LENGTH)}…` : text;
+
+/**
+ * @param holder name and start time of the process
+ * @param timeMs ms since the epoch
+ */
+function leaseSpec(holder: string, leaseMs: number, timeMs: number): NonNullable<Lease['spec']> {
+  const leaseDurationSeconds = Math.ceil(leaseMs / 1000);
+  return { holderIdentity: holder, leaseDurationSeconds, renewTime: microTime(timeMs) };
 }

@@ -3,7 +3,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { KubeObject, ObjectMeta } from '../objects.ts';
 import { FakeObjects } from './fake-objects.ts';
 
-/** What the server does instead of answering; `null` lets the request through. */
+/** A misbehaviour that replaces the normal response. */
 export type Fault =
   | {
       readonly kind: 'status';
@@ -41,9 +41,9 @@ export class FakeApiServer {
   readonly requests: Request[] = [];
   /** Called for each request; the default has no faults. */
   fault: (request: Request) => Fault | null = () => null;
-  /** Sends nothing on watches any more, as if the network were gone. */
+  /** If true, watches get no events, as if the network were down. */
   isSilent = false;
-  readonly #server = http.createServer((request, response) => void this.#take(request, response));
+  readonly #server = http.createServer((request, response) => void this.#handle(request, response));
   readonly #sockets = new Set<Socket>();
   readonly #frozen = new WeakSet<Socket>();
   readonly #watches = new Set<Watch>();
@@ -56,7 +56,7 @@ export class FakeApiServer {
       socket.on('error', () => {});
       socket.once('close', () => this.#sockets.delete(socket));
     });
-    this.objects.onEvent = (path, type, object) => this.#tell(path, type, object);
+    this.objects.onEvent = (path, type, object) => this.#broadcast(path, type, object);
   }
 
   get url(): string {
@@ -86,7 +86,7 @@ export class FakeApiServer {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** As the server does when `timeoutSeconds` are over. */
+  /** Ends all watches, as the server does after `timeoutSeconds`. */
   endWatches(): void {
     for (const { response } of this.#watches) response.end();
     this.#watches.clear();
@@ -97,7 +97,7 @@ export class FakeApiServer {
     for (const watch of this.#watches) this.#send(watch, 'BOOKMARK', { metadata });
   }
 
-  /** An `ERROR` event within each watch. */
+  /** Sends an `ERROR` event on each watch. */
   sendError(code: number, reason: string): void {
     for (const watch of this.#watches) this.#send(watch, 'ERROR', { kind: 'Status', code, reason });
   }
@@ -107,7 +107,7 @@ export class FakeApiServer {
     for (const { response } of this.#watches) response.write(`${line}\n`);
   }
 
-  async #take(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     let body = '';
     for await (const piece of incoming) body += piece;
     const { pathname, searchParams } = new URL(incoming.url ?? '/', 'http://server');
@@ -121,7 +121,7 @@ export class FakeApiServer {
     this.requests.push(request);
     if (this.#frozen.has(incoming.socket)) return;
     const fault = this.fault(request);
-    if (fault !== null) return commit(fault, response);
+    if (fault !== null) return injectFault(fault, response);
     if (request.method === 'GET' && request.query.get('watch') === 'true')
       return this.#watch(request, response);
     const { code, object } = this.objects.answer(request);
@@ -146,7 +146,7 @@ export class FakeApiServer {
     for (const { type, object } of missed) this.#send(watch, type, object);
   }
 
-  #tell(path: string, type: string, object: KubeObject): void {
+  #broadcast(path: string, type: string, object: KubeObject): void {
     for (const watch of this.#watches) if (watch.path === path) this.#send(watch, type, object);
   }
 
@@ -155,7 +155,7 @@ export class FakeApiServer {
   }
 }
 
-function commit(fault: Fault, response: ServerResponse): void {
+function injectFault(fault: Fault, response: ServerResponse): void {
   switch (fault.kind) {
     case 'hang':
       return;

@@ -7,19 +7,19 @@ interface Event {
   readonly object: KubeObject;
 }
 
-interface Asked {
+interface FakeRequest {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: string;
 }
 
-interface Said {
+interface FakeResponse {
   readonly code: number;
   readonly object: object;
 }
 
-/** The objects of the fake API server by path of the collection and name, and the events for watches. */
+/** The objects of the fake API server, keyed by collection path and name, and their events for watches. */
 export class FakeObjects {
   onEvent: (path: string, type: Event['type'], object: KubeObject) => void = () => {};
   readonly #objects = new Map<string, KubeObject>();
@@ -46,7 +46,7 @@ export class FakeObjects {
       metadata: { ...object.metadata, uid, resourceVersion: this.resourceVersion },
     };
     this.#objects.set(key, stored);
-    this.#happened(path, old === undefined ? 'ADDED' : 'MODIFIED', stored);
+    this.#emit(path, old === undefined ? 'ADDED' : 'MODIFIED', stored);
     return stored;
   }
 
@@ -56,7 +56,7 @@ export class FakeObjects {
     this.#objects.delete(`${path}/${name}`);
     this.#version += 1;
     const metadata = { ...object.metadata, resourceVersion: this.resourceVersion };
-    this.#happened(path, 'DELETED', { ...object, metadata });
+    this.#emit(path, 'DELETED', { ...object, metadata });
   }
 
   get(path: string, name: string): KubeObject | undefined {
@@ -74,7 +74,7 @@ export class FakeObjects {
     return this.#events.filter((event) => event.path === path && event.version > version);
   }
 
-  answer({ method, path, query, body }: Asked): Said {
+  answer({ method, path, query, body }: FakeRequest): FakeResponse {
     if (method === 'GET' && isCollection(path)) return this.#list(path, query);
     if (method === 'POST') return this.#create(path, JSON.parse(body) as KubeObject);
     const whole = path.replace(/\/(?:status|scale)$/, '');
@@ -97,25 +97,25 @@ export class FakeObjects {
     return refusal(405, 'MethodNotAllowed');
   }
 
-  #create(path: string, object: KubeObject): Said {
+  #create(path: string, object: KubeObject): FakeResponse {
     if (this.get(path, object.metadata?.name ?? '') !== undefined) return refusal(409, 'AlreadyExists');
     return { code: 201, object: this.put(path, object) };
   }
 
   /** Server-side apply, which creates missing objects. It does not track who owns which field. */
-  #apply(path: string, object: KubeObject, isDryRun: boolean): Said {
+  #apply(path: string, object: KubeObject, isDryRun: boolean): FakeResponse {
     if (!isDryRun) return { code: 200, object: this.put(path, object) };
     const metadata = { uid: 'none', ...object.metadata, resourceVersion: this.resourceVersion };
     return { code: 200, object: { ...object, metadata } };
   }
 
-  #replace(path: string, old: KubeObject, object: KubeObject): Said {
+  #replace(path: string, old: KubeObject, object: KubeObject): FakeResponse {
     const wanted = object.metadata?.resourceVersion;
     if (wanted !== undefined && wanted !== old.metadata?.resourceVersion) return refusal(409, 'Conflict');
     return { code: 200, object: this.put(path, object) };
   }
 
-  #list(path: string, query: URLSearchParams): Said {
+  #list(path: string, query: URLSearchParams): FakeResponse {
     const name = query.get('fieldSelector')?.replace('metadata.name=', '');
     const all = [...this.#objects]
       .filter(([key]) => key.slice(0, key.lastIndexOf('/')) === path)
@@ -128,7 +128,7 @@ export class FakeObjects {
     return { code: 200, object: { metadata, items: all.slice(start, end) } };
   }
 
-  #happened(path: string, type: Event['type'], object: KubeObject): void {
+  #emit(path: string, type: Event['type'], object: KubeObject): void {
     this.#events.push({ version: this.#version, path, type, object });
     this.onEvent(path, type, object);
   }
@@ -137,7 +137,7 @@ export class FakeObjects {
 const isCollection = (path: string): boolean =>
   /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/[^/]+)?\/[^/]+$/.test(path);
 
-const refusal = (code: number, reason: string): Said => ({
+const refusal = (code: number, reason: string): FakeResponse => ({
   code,
   object: { kind: 'Status', code, reason, message: reason },
 });

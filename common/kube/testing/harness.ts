@@ -2,8 +2,7 @@ import type { TestContext } from 'node:test';
 import type { Log } from '../../log.ts';
 import { KubeApi } from '../api.ts';
 import type { Access, Credentials } from '../credentials.ts';
-import type { ConfigMap } from '../objects.ts';
-import { CONFIG_MAPS, collectionPath } from '../resource.ts';
+import { CONFIG_MAPS, type ConfigMap, collectionPath } from '../objects.ts';
 import { KubeTransport } from '../transport.ts';
 import { FakeApiServer } from './fake-api-server.ts';
 
@@ -22,7 +21,7 @@ export interface FakeApi {
   readonly api: KubeApi;
 }
 
-/** An open fake API server and a client for it; both are gone after the test. */
+/** Starts a fake API server and a client for it. Both are closed after the test. */
 export async function fakeApi(t: TestContext): Promise<FakeApi> {
   const server = new FakeApiServer();
   await server.open();
@@ -39,7 +38,7 @@ export function plainCredentials(server: string): Credentials {
   return { server, access: async () => access, forget: () => {} };
 }
 
-/** A log that keeps its lines. */
+/** Returns a log that records its lines. */
 export function keptLog(): Log & { readonly lines: string[] } {
   const lines: string[] = [];
   const write = (level: string) => (message: string) => void lines.push(`${level}: ${message}`);

@@ -1,8 +1,7 @@
 import type { TestContext } from 'node:test';
 import { until } from '../../testing/waiting.ts';
-import type { ConfigMap } from '../objects.ts';
+import { CONFIG_MAPS, type ConfigMap } from '../objects.ts';
 import { Reflector, type ReflectorOptions } from '../reflector.ts';
-import { CONFIG_MAPS } from '../resource.ts';
 import type { Change } from '../store.ts';
 import type { FakeApiServer } from './fake-api-server.ts';
 import { fakeApi, keptLog, NAMESPACE } from './harness.ts';
@@ -14,12 +13,12 @@ export const QUICK = { backoffFirstMs: 2, backoffMaxMs: 20, idleMs: 10_000 };
 export interface Seen {
   readonly server: FakeApiServer;
   readonly reflector: Reflector<ConfigMap>;
-  /** `added a 1`: what, which, and its value. */
+  /** Each change as type, name and value: `added a 1`. */
   readonly changes: string[];
   readonly log: ReturnType<typeof keptLog>;
 }
 
-/** A reflector that has not been started yet. */
+/** Creates a reflector without starting it. */
 export async function reflecting(
   t: TestContext,
   changed: Partial<ReflectorOptions<ConfigMap>> = {},
@@ -31,7 +30,7 @@ export async function reflecting(
     api,
     resource: CONFIG_MAPS,
     selection: { namespace: NAMESPACE },
-    onChange: (change) => void changes.push(told(change)),
+    onChange: (change) => void changes.push(formatChange(change)),
     log,
     timing: QUICK,
     ...changed,
@@ -40,11 +39,11 @@ export async function reflecting(
   return { server, reflector, changes, log };
 }
 
-/** A change in a few words: `added a 1`. */
-export const told = ({ type, object }: Change<ConfigMap>): string =>
+/** Formats a change as `added a 1`. */
+export const formatChange = ({ type, object }: Change<ConfigMap>): string =>
   `${type} ${object.metadata.name} ${object.data?.['value']}`;
 
-/** Synced, and its watch is open. */
+/** Starts the reflector, and waits until it is synced and watching. */
 export async function settled({ server, reflector }: Seen): Promise<void> {
   reflector.start();
   await reflector.synced;

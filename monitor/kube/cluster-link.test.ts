@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { fakeApi, keptLog, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { AssignmentFeed } from './assignment-feed.ts';
+import { AssignmentFeed } from './cluster-link.ts';
 
 async function feeding(t: TestContext, onDocument: (text: string) => void = () => {}) {
   const { server, api } = await fakeApi(t);
@@ -59,11 +59,11 @@ describe('the assignment document in a ConfigMap', () => {
     let offers = 0;
     const { feed, got, put } = await feeding(t, () => {
       offers += 1;
-      if (offers === 1) throw new Error('a bad day');
+      if (offers === 1) throw new Error('handler error');
     });
     put({ 'assignment.json': 'one' });
     feed.start();
-    await until('it is taken', () => got.length === 1);
+    await until('it is accepted', () => got.length === 1);
   });
 
   test('arrives as soon as the API server answers', async (t) => {

@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { InClusterCredentials, ownNamespace } from './in-cluster.ts';
+import { InClusterCredentials, ownNamespace } from './credentials.ts';
 
 const IN_POD = { KUBERNETES_SERVICE_HOST: '198.19.0.1', KUBERNETES_SERVICE_PORT: '6443' };
 
-/** The files of a service account; `write` replaces one. */
+/** Creates the files of a service account. `write` replaces one. */
 async function serviceAccount(t: TestContext) {
   const directory = await mkdtemp(path.join(tmpdir(), 'service-account-'));
   t.after(() => rm(directory, { recursive: true }));
@@ -63,7 +63,7 @@ describe('the service account of a pod', () => {
     assert.deepEqual((await credentials.access()).tls, { ca: 'CA two' });
   });
 
-  test('is read at once when the server refuses it', async (t) => {
+  test('is reloaded immediately when the server rejects it', async (t) => {
     const { credentials, write } = await serviceAccount(t);
     await credentials.access();
     await write('token', 'two');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
-import { labelValue } from './label-value.ts';
+import { labelValue } from './objects.ts';
 
 describe('a name as the value of a label', () => {
   for (const name of ['emea', 'CDN-in-a-Box', 'cdn_1.example', 'a', '', 'x'.repeat(63)]) {
