@@ -1,17 +1,17 @@
 import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answersArguments, startedAs } from '../common/command-line.ts';
-import { allowFarAddresses } from '../common/connection-attempts.ts';
+import { allowFarAddresses } from '../common/http/connections.ts';
 import { messageOf } from '../common/message-of.ts';
+import { monotonicNow } from '../common/monotonic-clock.ts';
 import { withoutCredentials } from '../common/secrets.ts';
 import { COMPARE, type CompareOptions, parseCompareArguments } from './compare/arguments.ts';
-import { comparisonMetrics } from './compare/comparison-metrics.ts';
-import { ComparisonReport, summaryOf } from './compare/comparison-report.ts';
+import { ComparisonReport, comparisonMetrics, summaryOf } from './compare/comparison-report.ts';
 import { ComparisonRun, type ExitStatus, type SampleOutcome } from './compare/comparison-run.ts';
 import { statesFetcher } from './compare/fetch-states.ts';
 import { METRICS_TYPE } from './serve/metrics/text.ts';
 
-/** Compares two Traffic Monitors until it is ended; docs/compare.md. */
+/** Compares two Traffic Monitors until `ended` is aborted. See docs/compare.md. */
 async function compare(options: CompareOptions, ended: AbortSignal): Promise<ExitStatus> {
   const { ours, theirs, intervalMs, toleranceMs } = options;
   const run = new ComparisonRun(toleranceMs);
@@ -22,26 +22,23 @@ async function compare(options: CompareOptions, ended: AbortSignal): Promise<Exi
     options.metricsPort === null ? null : await serveMetrics(options.metricsPort, run, () => newest);
   const [shownOurs, shownTheirs] = [ours, theirs].map(withoutCredentials);
   console.log(`comparing every ${intervalMs} ms\n  ours   ${shownOurs}\n  theirs ${shownTheirs}`);
-  const startMs = monotonicMs();
+  const startMs = monotonicNow();
   while (!ended.aborted) {
-    const sampleMs = monotonicMs();
+    const sampleMs = monotonicNow();
     const [our, their] = await Promise.all([fetcher.fetch(ours), fetcher.fetch(theirs)]);
-    newest = run.take({ ours: our, theirs: their }, sampleMs);
+    newest = run.record({ ours: our, theirs: their }, sampleMs);
     for (const line of report.linesOf(newest, sampleMs)) console.log(line);
-    const pauseMs = Math.max(0, sampleMs + intervalMs - monotonicMs());
-    // The signal ends the pause; the loop sees it.
+    const pauseMs = Math.max(0, sampleMs + intervalMs - monotonicNow());
+    // An abort only ends the pause; the loop condition handles it.
     await sleep(pauseMs, undefined, { signal: ended }).catch(() => {});
   }
   run.disagreements.finish();
-  for (const line of summaryOf(run, toleranceMs, monotonicMs() - startMs)) console.log(line);
+  for (const line of summaryOf(run, toleranceMs, monotonicNow() - startMs)) console.log(line);
   await fetcher.close();
   server?.close();
   server?.closeAllConnections();
   return run.exitStatus;
 }
-
-/** Wall-clock time that no correction of the clock disturbs. */
-const monotonicMs = (): number => performance.timeOrigin + performance.now();
 
 async function serveMetrics(
   port: number,

@@ -7,15 +7,15 @@ export interface CompareOptions {
   readonly theirs: string;
   readonly intervalMs: number;
   readonly toleranceMs: number;
-  /** null: until it is stopped. */
+  /** Null means until the program is stopped. */
   readonly seconds: number | null;
-  /** null: no metrics. */
+  /** Null means that no metrics are served. */
   readonly metricsPort: number | null;
-  /** Do not verify certificates. */
+  /** Skips certificate verification. */
   readonly insecure: boolean;
 }
 
-/** The comparison as a program. */
+/** The command name and help text. */
 export const COMPARE: Program = {
   command: 'traffic-monitor-compare',
   module: 'monitor/compare',
@@ -53,10 +53,10 @@ export function parseCompareArguments(args: readonly string[]): CompareOptions {
   return {
     ours: urlOf(values.ours, '--ours'),
     theirs: urlOf(values.theirs, '--theirs'),
-    intervalMs: wholeOf(values.interval, '--interval', 50, 3_600_000) ?? 1000,
-    toleranceMs: wholeOf(values.tolerance, '--tolerance', 0, 86_400_000) ?? 5000,
-    seconds: wholeOf(values.seconds, '--seconds', 1, 31_536_000),
-    metricsPort: wholeOf(values['metrics-port'], '--metrics-port', 0, 65_535),
+    intervalMs: integerOf(values.interval, '--interval', 50, 3_600_000) ?? 1000,
+    toleranceMs: integerOf(values.tolerance, '--tolerance', 0, 86_400_000) ?? 5000,
+    seconds: integerOf(values.seconds, '--seconds', 1, 31_536_000),
+    metricsPort: integerOf(values['metrics-port'], '--metrics-port', 0, 65_535),
     insecure: values.insecure ?? false,
   };
 }
@@ -68,13 +68,13 @@ function urlOf(value: string | undefined, name: string): string {
     throw new Error(`${name} is "${withoutCredentials(value)}": must be an http or https URL`);
   if (url.pathname === '/') {
     url.pathname = '/publish/CrStates';
-    // Marks a request that does not come from a router. Every monitor ignores the text.
+    // Marks the request as not coming from a router. Monitors ignore the query.
     url.search ||= 'comparison';
   }
   return url.href;
 }
 
-function wholeOf(value: string | undefined, name: string, min: number, max: number): number | null {
+function integerOf(value: string | undefined, name: string, min: number, max: number): number | null {
   if (value === undefined) return null;
   const number = Number(value);
   if (!/^\d+$/.test(value) || number < min || number > max)

@@ -1,6 +1,15 @@
-import type { ComparisonRun, SampleOutcome, Side } from './comparison-run.ts';
+import type { DeclaredMetric } from '../serve/metrics/declared.ts';
+import { one, shownMetrics } from '../serve/metrics/shown.ts';
+import { type MetricValue, metricsText } from '../serve/metrics/text.ts';
+import {
+  type ComparisonRun,
+  type Disagreement,
+  durationMs,
+  type SampleOutcome,
+  SIDES,
+  type Side,
+} from './comparison-run.ts';
 import { DIFFERENCE_KINDS, type Difference, type DifferenceKind } from './differences.ts';
-import { type Disagreement, durationMs } from './disagreements.ts';
 
 const kindNames: Readonly<Record<DifferenceKind, string>> = {
   cache: 'cache isAvailable',
@@ -11,33 +20,33 @@ const kindNames: Readonly<Record<DifferenceKind, string>> = {
   delivery_service_missing: 'delivery service missing',
 };
 
-/** Reports what happens during a comparison, with one line for each thing that a person wants to know. */
+/** Formats the events of a comparison, one line each. */
 export class ComparisonReport {
-  #lastTrouble = '';
+  #lastProblem = '';
 
-  /** The lines for a sample; none if there is nothing to report. */
+  /** Returns the lines for a sample, if there is anything to report. */
   linesOf(outcome: SampleOutcome, timeMs: number): string[] {
     const at = new Date(timeMs).toISOString();
-    const lines = this.#troubleLines(outcome).map((line) => `${at} ${line}`);
+    const lines = this.#problemLines(outcome).map((line) => `${at} ${line}`);
     if (outcome.kind !== 'compared') return lines;
-    const { outlasting, ended } = outcome.change;
+    const { exceeded, ended } = outcome.change;
     return [
       ...lines,
-      ...outlasting.map((one) => `${at} DISAGREE ${described(one)}`),
-      ...ended.map((one) => `${at} OVER     ${titled(one.difference)}, after ${seconds(durationMs(one))}`),
+      ...exceeded.map((one) => `${at} DISAGREE ${describe(one)}`),
+      ...ended.map((one) => `${at} OVER     ${titleOf(one.difference)}, after ${seconds(durationMs(one))}`),
     ];
   }
 
   /** Reports a problem once, and its end. */
-  #troubleLines(outcome: SampleOutcome): string[] {
-    const trouble = troubleOf(outcome);
-    if (trouble === this.#lastTrouble) return [];
-    this.#lastTrouble = trouble;
-    return [trouble === '' ? 'COMPARED both answer' : `NOT COMPARED ${trouble}`];
+  #problemLines(outcome: SampleOutcome): string[] {
+    const problem = problemOf(outcome);
+    if (problem === this.#lastProblem) return [];
+    this.#lastProblem = problem;
+    return [problem === '' ? 'COMPARED both answer' : `NOT COMPARED ${problem}`];
   }
 }
 
-function troubleOf(outcome: SampleOutcome): string {
+function problemOf(outcome: SampleOutcome): string {
   switch (outcome.kind) {
     case 'compared':
       return '';
@@ -50,7 +59,7 @@ function troubleOf(outcome: SampleOutcome): string {
   }
 }
 
-/** The end of a comparison. */
+/** Returns the summary that is printed at the end. */
 export function summaryOf(run: ComparisonRun, toleranceMs: number, spanMs: number): string[] {
   const { compared, notCompared, failed, disagreements } = run;
   const lines = [
@@ -59,7 +68,7 @@ export function summaryOf(run: ComparisonRun, toleranceMs: number, spanMs: numbe
   ];
   if (compared === 0) return [...lines, 'COULD NOT COMPARE: there was no sample in which both answered'];
   lines.push(
-    `no difference in ${percent(run.agreed, compared)} of the samples, and in ${percent(run.alike, run.things)} of all caches and delivery services`,
+    `no difference in ${percent(run.agreed, compared)} of the samples, and in ${percent(run.matchingItems, run.totalItems)} of all caches and delivery services`,
     '',
     `disagreements                 up to ${seconds(toleranceMs).padStart(7)}    longer   longest`,
   );
@@ -69,22 +78,22 @@ export function summaryOf(run: ComparisonRun, toleranceMs: number, spanMs: numbe
     lines.push(`${kindNames[kind].padEnd(30)}${numbers}`);
   }
   const long = disagreements.longest.filter((one) => durationMs(one) > toleranceMs);
-  if (long.length > 0) lines.push('', 'the longest:', ...long.map((one) => `  ${described(one)}`));
+  if (long.length > 0) lines.push('', 'the longest:', ...long.map((one) => `  ${describe(one)}`));
   const verdict = run.exitStatus === 0 ? 'AGREED' : 'DISAGREED';
   return [...lines, '', `${verdict}: tolerance ${seconds(toleranceMs)}`];
 }
 
-function described(disagreement: Disagreement): string {
+function describe(disagreement: Disagreement): string {
   const { difference, startMs } = disagreement;
   const since = `since ${new Date(startMs).toISOString()} for ${seconds(durationMs(disagreement))}`;
   const side = (name: Side, opinion: string, status: string): string =>
     `${name}: ${opinion}${status === '' ? '' : ` (${status})`}`;
   const ours = side('ours', difference.ours, difference.ourStatus);
   const theirs = side('theirs', difference.theirs, difference.theirStatus);
-  return `${titled(difference)} ${since}; ${ours}; ${theirs}`;
+  return `${titleOf(difference)} ${since}; ${ours}; ${theirs}`;
 }
 
-const titled = ({ kind, name }: Difference): string => {
+const titleOf = ({ kind, name }: Difference): string => {
   const [thing, ...what] = kindNames[kind].split(/ (?=\w+$)/);
   return `${thing} ${name} ${what.join(' ')}`;
 };
@@ -94,3 +103,61 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 const percent = (part: number, whole: number): string =>
   // Never rounded up to 100 %.
   whole === 0 ? '100 %' : `${(Math.floor((part / whole) * 100_000) / 1000).toFixed(3)} %`;
+
+/** The metrics of a long-running comparison. */
+export const COMPARE_METRICS = {
+  tm_compare_samples_total: {
+    type: 'counter',
+    labels: ['result'],
+    help: 'Samples, by result: agreed, disagreed (even briefly), not_compared.',
+  },
+  tm_compare_side_up: {
+    type: 'gauge',
+    labels: ['side'],
+    help: '1: this side (ours, theirs) answered in the newest sample.',
+  },
+  tm_compare_open_disagreements: {
+    type: 'gauge',
+    labels: ['kind'],
+    help: 'Disagreements in the newest compared sample, including short ones.',
+  },
+  tm_compare_disagreements_total: {
+    type: 'counter',
+    labels: ['kind', 'length'],
+    help: 'Disagreements that have ended: short, or longer than the tolerance (long).',
+  },
+  tm_compare_longest_disagreement_seconds: {
+    type: 'gauge',
+    labels: ['kind'],
+    help: 'The longest disagreement that has ended.',
+  },
+} as const satisfies Readonly<Record<string, DeclaredMetric>>;
+
+type CompareMetricName = keyof typeof COMPARE_METRICS;
+
+/** Formats the run's counters as Prometheus text. `newest` is null before the first sample. */
+export function comparisonMetrics(run: ComparisonRun, newest: SampleOutcome | null): string {
+  const { disagreements } = run;
+  const values: Readonly<Record<CompareMetricName, readonly MetricValue[]>> = {
+    tm_compare_samples_total: [
+      ...one(run.agreed, { result: 'agreed' }),
+      ...one(run.compared - run.agreed, { result: 'disagreed' }),
+      ...one(run.notCompared, { result: 'not_compared' }),
+    ],
+    tm_compare_side_up: SIDES.flatMap((side) => {
+      const isDown = newest === null || (newest.kind === 'not-compared' && side in newest.failures);
+      return one(isDown ? 0 : 1, { side });
+    }),
+    tm_compare_open_disagreements: DIFFERENCE_KINDS.flatMap((kind) =>
+      one(disagreements.open.filter(({ difference }) => difference.kind === kind).length, { kind }),
+    ),
+    tm_compare_disagreements_total: DIFFERENCE_KINDS.flatMap((kind) => [
+      ...one(disagreements.counts[kind].short, { kind, length: 'short' }),
+      ...one(disagreements.counts[kind].long, { kind, length: 'long' }),
+    ]),
+    tm_compare_longest_disagreement_seconds: DIFFERENCE_KINDS.flatMap((kind) =>
+      one(disagreements.counts[kind].longestMs / 1000, { kind }),
+    ),
+  };
+  return [...metricsText(shownMetrics(COMPARE_METRICS, (name) => values[name]))].join('');
+}

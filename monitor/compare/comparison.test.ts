@@ -5,12 +5,15 @@ import * as fc from 'fast-check';
 import { metricTable } from '../serve/metrics/table.ts';
 import { checkTable } from '../serve/testing/checked-table.ts';
 import { COMPARE } from './arguments.ts';
-import { type ComparedCache, type ComparedStates, readCrStates } from './compared-states.ts';
-import { COMPARE_METRICS } from './comparison-metrics.ts';
-import { ComparisonReport, summaryOf } from './comparison-report.ts';
-import { type Answer, ComparisonRun } from './comparison-run.ts';
-import { compareStates, type Difference } from './differences.ts';
-import { Disagreements, durationMs } from './disagreements.ts';
+import { COMPARE_METRICS, ComparisonReport, summaryOf } from './comparison-report.ts';
+import { ComparisonRun, Disagreements, durationMs, type FetchResult } from './comparison-run.ts';
+import {
+  type ComparedCache,
+  type ComparedStates,
+  compareStates,
+  type Difference,
+  readCrStates,
+} from './differences.ts';
 
 const cache = (changes: Partial<ComparedCache> = {}): ComparedCache => ({
   isAvailable: true,
@@ -28,11 +31,11 @@ const states = (
   deliveryServices: new Map(Object.entries(services)),
 });
 
-const told = ({ kind, name, ours, theirs }: Difference): string => `${kind} ${name}: ${ours}, ${theirs}`;
+const format = ({ kind, name, ours, theirs }: Difference): string => `${kind} ${name}: ${ours}, ${theirs}`;
 
-describe('what two monitors say', () => {
+describe('the output of two monitors', () => {
   const down = cache({ isAvailable: false, ipv4Available: false, status: 'REPORTED - timeout' });
-  const rows: readonly [name: string, ours: ComparedStates, theirs: ComparedStates, told: string[]][] = [
+  const rows: readonly [name: string, ours: ComparedStates, theirs: ComparedStates, lines: string[]][] = [
     ['is the same', states({ a: cache() }, { ds: true }), states({ a: cache() }, { ds: true }), []],
     [
       'is the same with different status texts',
@@ -76,7 +79,7 @@ describe('what two monitors say', () => {
     ],
   ];
   for (const [name, ours, theirs, lines] of rows) {
-    it(name, () => assert.deepEqual(compareStates(ours, theirs).differences.map(told), lines));
+    it(name, () => assert.deepEqual(compareStates(ours, theirs).differences.map(format), lines));
   }
 
   it('has both reasons with a difference', () => {
@@ -87,7 +90,7 @@ describe('what two monitors say', () => {
     );
   });
 
-  it('has the same differences if the two monitors change places', () => {
+  it('has the same differences if the two monitors are swapped', () => {
     const one = fc.record({
       isAvailable: fc.boolean(),
       ipv4Available: fc.option(fc.boolean()),
@@ -121,7 +124,7 @@ describe('what two monitors say', () => {
 });
 
 describe('CrStates', () => {
-  it('is read as a Traffic Monitor answers it', () => {
+  it('is parsed as a Traffic Monitor serves it', () => {
     const text = JSON.stringify({
       caches: {
         a: { isAvailable: true, ipv4Available: true, ipv6Available: false, status: 'x', lastPoll: '' },
@@ -140,13 +143,13 @@ describe('CrStates', () => {
 
   const wrong: readonly [text: string, reason: RegExp][] = [
     ['<html>', /is not JSON/],
-    ['[]', /the answer is no JSON object/],
-    ['{"caches":{}}', /"deliveryServices" is no JSON object/],
+    ['[]', /the answer is not a JSON object/],
+    ['{"caches":{}}', /"deliveryServices" is not a JSON object/],
     ['{"caches":{"a":{}},"deliveryServices":{}}', /"isAvailable" of cache "a" is neither true nor false/],
-    ['{"caches":{},"deliveryServices":{"ds":7}}', /delivery service "ds" is no JSON object/],
+    ['{"caches":{},"deliveryServices":{"ds":7}}', /delivery service "ds" is not a JSON object/],
   ];
   for (const [text, reason] of wrong) {
-    it(`is not ${text}`, () => assert.throws(() => readCrStates(text), reason));
+    it(`is rejected if it is ${text}`, () => assert.throws(() => readCrStates(text), reason));
   }
 });
 
@@ -168,19 +171,19 @@ describe('disagreements', () => {
       [1000, [difference('a')]],
       [2000, []],
     ] as const) {
-      assert.deepEqual(disagreements.take(now, at), { outlasting: [], ended: [] });
+      assert.deepEqual(disagreements.record(now, at), { exceeded: [], ended: [] });
     }
     assert.deepEqual(disagreements.counts.cache, { short: 1, long: 0, longestMs: 2000 });
   });
 
   it('that last longer are reported once, and again when they end', () => {
     const disagreements = new Disagreements(5000);
-    const changes = [0, 5000, 5001, 7000].map((at) => disagreements.take([difference('a')], at));
+    const changes = [0, 5000, 5001, 7000].map((at) => disagreements.record([difference('a')], at));
     assert.deepEqual(
-      changes.map(({ outlasting }) => outlasting.length),
+      changes.map(({ exceeded }) => exceeded.length),
       [0, 0, 1, 0],
     );
-    const { ended } = disagreements.take([], 9000);
+    const { ended } = disagreements.record([], 9000);
     assert.deepEqual(
       ended.map(({ startMs, endMs }) => [startMs, endMs]),
       [[0, 9000]],
@@ -191,33 +194,33 @@ describe('disagreements', () => {
 
   it('in opposite directions are two', () => {
     const disagreements = new Disagreements(5000);
-    disagreements.take([difference('a')], 0);
-    disagreements.take([difference('a', { ours: 'unavailable', theirs: 'available' })], 4000);
-    disagreements.take([], 8000);
+    disagreements.record([difference('a')], 0);
+    disagreements.record([difference('a', { ours: 'unavailable', theirs: 'available' })], 4000);
+    disagreements.record([], 8000);
     assert.deepEqual(disagreements.counts.cache, { short: 2, long: 0, longestMs: 4000 });
   });
 
   it('continue after a time in which nothing could be compared', () => {
     const disagreements = new Disagreements(5000);
-    disagreements.take([difference('a')], 0);
+    disagreements.record([difference('a')], 0);
     disagreements.interrupt();
-    const { outlasting } = disagreements.take([difference('a')], 60_000);
-    assert.deepEqual(outlasting.map(durationMs), [60_000]);
+    const { exceeded } = disagreements.record([difference('a')], 60_000);
+    assert.deepEqual(exceeded.map(durationMs), [60_000]);
   });
 
   it('that are gone after such a time end when they were last seen', () => {
     const disagreements = new Disagreements(5000);
-    disagreements.take([difference('a')], 0);
-    disagreements.take([difference('a')], 1000);
+    disagreements.record([difference('a')], 0);
+    disagreements.record([difference('a')], 1000);
     disagreements.interrupt();
-    assert.deepEqual(disagreements.take([], 60_000).ended, []);
+    assert.deepEqual(disagreements.record([], 60_000).ended, []);
     assert.deepEqual(disagreements.counts.cache, { short: 1, long: 0, longestMs: 1000 });
   });
 
   it('that last at the end are counted up to when they were last seen', () => {
     const disagreements = new Disagreements(5000);
-    disagreements.take([difference('a'), difference('b')], 0);
-    disagreements.take([difference('a')], 7000);
+    disagreements.record([difference('a'), difference('b')], 0);
+    disagreements.record([difference('a')], 7000);
     disagreements.finish();
     assert.deepEqual(disagreements.counts.cache, { short: 0, long: 2, longestMs: 7000 });
     assert.deepEqual(
@@ -228,27 +231,27 @@ describe('disagreements', () => {
 });
 
 describe('a comparison', () => {
-  const answer = (of: ComparedStates): Answer => ({ kind: 'states', states: of });
-  const failure = (reason: string): Answer => ({ kind: 'failure', reason });
+  const answer = (of: ComparedStates): FetchResult => ({ kind: 'states', states: of });
+  const failure = (reason: string): FetchResult => ({ kind: 'failure', reason });
   const up = answer(states({ a: cache(), b: cache() }, { ds: true }));
   const aDown = answer(
     states({ a: cache({ isAvailable: false, status: 'REPORTED - timeout' }), b: cache() }, { ds: true }),
   );
 
-  /** One sample a second. */
-  function comparisonOf(...samples: readonly (readonly [ours: Answer, theirs: Answer])[]) {
+  /** Runs a comparison with one sample a second. */
+  function comparisonOf(...samples: readonly (readonly [ours: FetchResult, theirs: FetchResult])[]) {
     const run = new ComparisonRun(1500);
     const report = new ComparisonReport();
     const lines: string[] = [];
     for (const [second, [ours, theirs]] of samples.entries()) {
-      const outcome = run.take({ ours, theirs }, second * 1000);
+      const outcome = run.record({ ours, theirs }, second * 1000);
       lines.push(...report.linesOf(outcome, second * 1000).map((line) => line.slice(25)));
     }
     run.disagreements.finish();
     return { run, lines, summary: summaryOf(run, 1500, samples.length * 1000).join('\n') };
   }
 
-  it('of two that agree ends with 0', () => {
+  it('exits with 0 if the monitors agree', () => {
     const { run, lines, summary } = comparisonOf([up, up], [up, up]);
     assert.deepEqual([run.exitStatus, lines], [0, []]);
     assert.match(summary, /^2 samples compared in 2\.0 s, 0 not compared/m);
@@ -263,7 +266,7 @@ describe('a comparison', () => {
     assert.match(summary, /^cache isAvailable +1 +0 +1\.0 s$/m);
   });
 
-  it('ends with 1 after a longer disagreement, which is reported with both reasons', () => {
+  it('exits with 1 after a longer disagreement, which is reported with both reasons', () => {
     const { run, lines, summary } = comparisonOf([up, aDown], [up, aDown], [up, aDown], [up, up]);
     assert.equal(run.exitStatus, 1);
     const what =
@@ -291,13 +294,13 @@ describe('a comparison', () => {
     assert.match(summary, /2 samples compared in 4\.0 s, 2 not compared \(ours failed 0 times, theirs 2\)/);
   });
 
-  it('of monitors that never both answer ends with 2', () => {
+  it('exits with 2 if the monitors never both respond', () => {
     const { run, summary } = comparisonOf([up, failure('status 503')], [failure('x'), up]);
     assert.equal(run.exitStatus, 2);
     assert.match(summary, /COULD NOT COMPARE/);
   });
 
-  it('of two CDNs ends with 2', () => {
+  it('exits with 2 for monitors of different CDNs', () => {
     const other = answer(states({ z: cache() }));
     const { run, lines } = comparisonOf([up, other]);
     assert.equal(run.exitStatus, 2);

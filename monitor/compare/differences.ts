@@ -1,6 +1,4 @@
-import type { ComparedCache, ComparedStates } from './compared-states.ts';
-
-/** What two monitors can disagree about. */
+/** The things that two monitors can disagree about. */
 export const DIFFERENCE_KINDS = [
   'cache',
   'cache_ipv4',
@@ -12,17 +10,17 @@ export const DIFFERENCE_KINDS = [
 
 export type DifferenceKind = (typeof DIFFERENCE_KINDS)[number];
 
-/** What one monitor says about a cache or delivery service. */
+/** One monitor's view of a cache or delivery service. */
 export type Opinion = 'available' | 'unavailable' | 'missing';
 
 /** One thing about which the two monitors differ at one moment. */
 export interface Difference {
   readonly kind: DifferenceKind;
-  /** Of the cache or delivery service. */
+  /** The name of the cache or delivery service. */
   readonly name: string;
   readonly ours: Opinion;
   readonly theirs: Opinion;
-  /** The published reasons; empty: none. */
+  /** The published status texts, if any. */
   readonly ourStatus: string;
   readonly theirStatus: string;
 }
@@ -32,11 +30,11 @@ export interface Comparison {
   readonly differences: readonly Difference[];
   /** Caches and delivery services that at least one of them names. */
   readonly compared: number;
-  /** Caches that both name; 0: probably not monitors of the same CDN. */
+  /** Caches that both list. If 0, the monitors probably belong to different CDNs. */
   readonly cachesInCommon: number;
 }
 
-/** Compares what two monitors say at one moment. */
+/** Compares the states of two monitors at one moment. */
 export function compareStates(ours: ComparedStates, theirs: ComparedStates): Comparison {
   const caches = new Set([...ours.caches.keys(), ...theirs.caches.keys()]);
   const services = new Set([...ours.deliveryServices.keys(), ...theirs.deliveryServices.keys()]);
@@ -73,7 +71,7 @@ function cacheDifferences(
     our: boolean | null | undefined,
     their: boolean | null | undefined,
   ): Difference[] => {
-    // If one of them does not report the value, that is no disagreement.
+    // A value that one monitor does not report is not a disagreement.
     if (our === their || our === null || their === null) return [];
     const statuses = { ourStatus: ours?.status ?? '', theirStatus: theirs?.status ?? '' };
     return [{ kind, name, ours: opinion(our), theirs: opinion(their), ...statuses }];
@@ -90,4 +88,74 @@ function cacheDifferences(
 function opinion(isAvailable: boolean | undefined): Opinion {
   if (isAvailable === undefined) return 'missing';
   return isAvailable ? 'available' : 'unavailable';
+}
+
+/** The parts of a monitor's `/publish/CrStates` that can be compared with another one. */
+export interface ComparedStates {
+  readonly caches: ReadonlyMap<string, ComparedCache>;
+  /** Availability, keyed by delivery service. */
+  readonly deliveryServices: ReadonlyMap<string, boolean>;
+}
+
+export interface ComparedCache {
+  readonly isAvailable: boolean;
+  /** Null if the monitor does not report it (Traffic Monitors before 5.0). */
+  readonly ipv4Available: boolean | null;
+  readonly ipv6Available: boolean | null;
+  readonly status: string;
+}
+
+/** The response is not a CrStates document. */
+class NotCrStatesError extends Error {
+  override readonly name = 'NotCrStatesError';
+}
+
+/**
+ * Parses `/publish/CrStates`.
+ * @throws {NotCrStatesError} with the reason
+ */
+export function readCrStates(text: string): ComparedStates {
+  const document = objectOf(parseJson(text), 'the answer');
+  const caches = Object.entries(objectOf(document['caches'], '"caches"'));
+  const services = Object.entries(objectOf(document['deliveryServices'], '"deliveryServices"'));
+  return {
+    caches: new Map(caches.map(([name, cache]) => [name, readCache(cache, `cache "${name}"`)])),
+    deliveryServices: new Map(
+      services.map(([id, service]) => {
+        const where = `delivery service "${id}"`;
+        return [id, booleanOf(objectOf(service, where)['isAvailable'], `"isAvailable" of ${where}`)];
+      }),
+    ),
+  };
+}
+
+function readCache(value: unknown, where: string): ComparedCache {
+  const cache = objectOf(value, where);
+  const family = (name: string): boolean | null =>
+    cache[name] === undefined ? null : booleanOf(cache[name], `"${name}" of ${where}`);
+  return {
+    isAvailable: booleanOf(cache['isAvailable'], `"isAvailable" of ${where}`),
+    ipv4Available: family('ipv4Available'),
+    ipv6Available: family('ipv6Available'),
+    status: typeof cache['status'] === 'string' ? cache['status'] : '',
+  };
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new NotCrStatesError('the answer is not JSON');
+  }
+}
+
+function objectOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value))
+    return value as Readonly<Record<string, unknown>>;
+  throw new NotCrStatesError(`${what} is not a JSON object`);
+}
+
+function booleanOf(value: unknown, what: string): boolean {
+  if (typeof value === 'boolean') return value;
+  throw new NotCrStatesError(`${what} is neither true nor false`);
 }

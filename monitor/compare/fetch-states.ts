@@ -1,44 +1,41 @@
-import { Agent, request } from 'undici';
-import { requestProblem } from '../../common/connection-attempts.ts';
-import { readCrStates } from './compared-states.ts';
-import type { Answer } from './comparison-run.ts';
+import { Deadline, HttpClient } from '../../common/http/client.ts';
+import { requestProblem } from '../../common/http/connections.ts';
+import type { FetchResult } from './comparison-run.ts';
+import { readCrStates } from './differences.ts';
 
-/** A monitor that takes longer counts as not answering, in ms. */
 const TIMEOUT_MS = 5000;
-/** CrStates of 100,000 caches takes a quarter of this. */
-const MAX_BYTES = 128 * 2 ** 20;
+/** Four times the size of CrStates with 100,000 caches. */
+const MAX_BODY_BYTES = 128 * 2 ** 20;
 
 export interface StatesFetcher {
-  fetch(url: string): Promise<Answer>;
+  fetch(url: string): Promise<FetchResult>;
   close(): Promise<void>;
 }
 
-/** Requests CrStates from monitors. A failure is an answer too. */
+/** Fetches CrStates from monitors. Failures are returned, not thrown. */
 export function statesFetcher(verifyCertificates: boolean, timeoutMs = TIMEOUT_MS): StatesFetcher {
-  const agent = new Agent({
-    maxResponseSize: MAX_BYTES,
-    connect: { rejectUnauthorized: verifyCertificates },
+  const client = new HttpClient({
+    maxBodyBytes: MAX_BODY_BYTES,
+    tls: { rejectUnauthorized: verifyCertificates },
   });
   return {
     async fetch(url) {
+      const deadline = new Deadline((ms) => new Error(`no complete answer within ${ms} ms`));
+      deadline.start(timeoutMs);
       try {
-        const signal = AbortSignal.timeout(timeoutMs);
-        const { statusCode, body } = await request(url, { dispatcher: agent, signal });
+        const { statusCode, body } = await client.get(url, { signal: deadline.signal });
         const text = await body.text();
         if (statusCode !== 200)
           return { kind: 'failure', reason: `status ${statusCode}: ${firstLine(text)}` };
         return { kind: 'states', states: readCrStates(text) };
       } catch (error) {
-        return { kind: 'failure', reason: reasonOf(error, timeoutMs) };
+        return { kind: 'failure', reason: requestProblem(error) };
+      } finally {
+        deadline.release();
       }
     },
-    close: () => agent.destroy(),
+    close: () => client.close(),
   };
 }
 
 const firstLine = (text: string): string => text.split('\n', 1)[0]?.slice(0, 200) ?? '';
-
-function reasonOf(error: unknown, timeoutMs: number): string {
-  const isLate = error instanceof Error && error.name === 'TimeoutError';
-  return isLate ? `no complete answer within ${timeoutMs} ms` : requestProblem(error);
-}
