@@ -47,7 +47,7 @@ describe('the request of a poll', () => {
     );
   });
 
-  it('asks for the connection to be closed if it is not kept', async (t) => {
+  it('has "connection: close" if keep-alive is off', async (t) => {
     const headers = await headOf(t, { keepAlive: false });
     assert.ok(
       headers.some((header) => header.toLowerCase() === 'connection: close'),
@@ -57,7 +57,7 @@ describe('the request of a poll', () => {
 });
 
 describe('the connection of polls', () => {
-  it('takes no longer than the timeout to make', async (t) => {
+  it('times out while connecting', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
     const connection = connectTo(t, `http://127.0.0.2:${server.port}/`, { timeoutMs: 100 });
@@ -65,14 +65,14 @@ describe('the connection of polls', () => {
       assert.equal(failed(await beforeConnected(fetchOver(connection))).class, 'timeout');
   });
 
-  it('is used again', async (t) => {
+  it('is reused', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end('ok'));
     const connection = connectTo(t, `http://127.0.0.1:${server.port}/`);
     for (let i = 0; i < 5; i++) answered(await fetchOver(connection));
     assert.equal(server.connections(), 1);
   });
 
-  it('is used again after a bad status', async (t) => {
+  it('is reused after a bad status', async (t) => {
     let status = 500;
     const server = await httpServer(t, (_request, response) => {
       response.statusCode = status;
@@ -85,7 +85,7 @@ describe('the connection of polls', () => {
     assert.equal(server.connections(), 1);
   });
 
-  it('is a new one each time if it is not kept', async (t) => {
+  it('is new for each poll if keep-alive is off', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end('ok'));
     const connection = connectTo(t, `http://127.0.0.1:${server.port}/`, { keepAlive: false });
     for (let i = 0; i < 3; i++) answered(await fetchOver(connection));
@@ -96,7 +96,7 @@ describe('the connection of polls', () => {
     ['closes', (socket: Socket) => socket.end()],
     ['resets', (socket: Socket) => socket.resetAndDestroy()],
   ] as const) {
-    it(`that the cache ${how} just as it is used again costs no poll`, async (t) => {
+    it(`is replaced without a failure if the cache ${how} it just as it is reused`, async (t) => {
       let requests = 0;
       const server = await tcpServer(t, (socket) =>
         onRequest(socket, (number) => {
@@ -112,7 +112,7 @@ describe('the connection of polls', () => {
     });
   }
 
-  it('that was reset while this process was busy costs no poll, though it shows only later', async (t) => {
+  it('is replaced without a failure if it was reset while the event loop was busy', async (t) => {
     const sockets: Socket[] = [];
     const server = await tcpServer(t, (socket) => {
       sockets.push(socket);
@@ -122,7 +122,7 @@ describe('the connection of polls', () => {
     answered(await fetchOver(connection));
     // The connection has to be idle.
     await settle();
-    // In one turn of the event loop, as after a pause.
+    // The reset and the poll happen in one event loop iteration, as after a stall.
     sockets[0]?.resetAndDestroy();
     // An unhandled error fails this test.
     assert.equal(answered(await fetchOver(connection)).body, 'ok');
@@ -162,7 +162,7 @@ describe('the connection of polls', () => {
     assert.equal(requests, 2);
   });
 
-  it('ignores the late answer of a poll that expired; the next poll has its own', async (t) => {
+  it('never gives the late response of a timed-out poll to the next poll', async (t) => {
     const timers = new ManualTimers();
     let requests = 0;
     let answerFirst = (): void => {};
@@ -187,7 +187,7 @@ describe('the connection of polls', () => {
     assert.equal(answered(await fetchOver(connection)).body, '3');
   });
 
-  it('recovers at once when a cache that refused comes back', async (t) => {
+  it('recovers immediately when a cache that refused comes back', async (t) => {
     const port = await freePort();
     const connection = connectTo(t, `http://127.0.0.1:${port}/`);
     assert.equal(failed(await fetchOver(connection)).class, 'refused');
@@ -201,9 +201,9 @@ describe('the connection of polls', () => {
     const connection = connectTo(t, `http://127.0.0.1:${server.port}/`, { timeoutMs: 500, timers });
     let outcomes = 0;
     connection.fetch(() => outcomes++);
-    await until('it is asked', () => server.connections() === 1);
+    await until('the connection', () => server.connections() === 1);
     connection.close();
-    await until('it has hung up', () => server.open() === 0);
+    await until('the connection is closed', () => server.open() === 0);
     assert.equal(timers.nextMs, null);
     assert.equal(outcomes, 0);
   });
@@ -256,7 +256,7 @@ describe('polls over HTTPS', () => {
     assert.match(misnamed.text, /edge-2\.cdn\.test/);
   });
 
-  it('fail in the class tls where there is no TLS', async (t) => {
+  it('fail with class tls if the server does not speak TLS', async (t) => {
     const { port } = await tcpServer(t, (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
     const failure = failed(await fetchOver(connectTo(t, `https://127.0.0.1:${port}/`)));
     assert.equal(failure.class, 'tls', failure.text);

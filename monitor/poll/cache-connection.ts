@@ -1,71 +1,162 @@
 import net, { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext, type ConnectionOptions as TlsOptions } from 'node:tls';
+import { isConnectionDropped } from '../../common/http/connections.ts';
 import { inNextTurn } from '../../common/next-turn.ts';
 import { systemTimers, type Timers } from '../../common/timers.ts';
-import { type BodyBudget, cacheBodies } from './body-budget.ts';
-import { type Carrier, Exchange, type FetchOutcome } from './exchange.ts';
-import { ResponseError } from './fetch-failure.ts';
-import { type Place, redirectedTo } from './redirect.ts';
+import {
+  type BodyBudget,
+  cacheBodies,
+  Exchange,
+  type ExchangeConnection,
+  type FetchOutcome,
+} from './exchange.ts';
+import { isSilence, ResponseError } from './fetch-failure.ts';
+import { type RequestTarget, redirectedTo } from './redirect.ts';
 import { ResponseParser } from './response-parser.ts';
+
+export interface RetryingConnectionOptions extends ConnectionOptions {
+  /**
+   * Returns true if a failure without a response counts only when it happens twice, half the timeout apart.
+   */
+  readonly retriesRefusals: () => boolean;
+}
+
+/**
+ * The connection to one address of a cache. If a request has no response after half the timeout, it is
+ * retried once on a new connection, within the same timeout. There are two cases:
+ *
+ * - A firewall that has forgotten a kept-alive connection drops its packets, while a new connection works. The
+ *   first request stays open, so a slow cache loses nothing. This retry is sent only if the last response was fast.
+ * - A refusal may come from a firewall, and "no route" may be temporary. If `retriesRefusals` returns true, such a
+ *   failure counts only when it happens twice.
+ */
+export class RetryingConnection {
+  readonly #options: RetryingConnectionOptions;
+  readonly #timers: Timers;
+  #connection: CacheConnection;
+  #second: CacheConnection | null = null;
+  #timer: object | null = null;
+  /** True if the connection is kept alive and its last response took less than half the timeout. */
+  #wasFast = false;
+
+  constructor(options: RetryingConnectionOptions) {
+    this.#options = options;
+    this.#timers = options.timers ?? systemTimers;
+    this.#connection = new CacheConnection(options);
+  }
+
+  /** Polls the cache. Calls `done` exactly once, unless the connection is closed first. */
+  fetch(done: (outcome: FetchOutcome) => void): void {
+    const halfMs = this.#options.timeoutMs / 2;
+    const startMs = this.#timers.now();
+    let pending = 0;
+    const send = (connection: CacheConnection, withinMs: number): void => {
+      pending++;
+      connection.fetch((outcome) => {
+        pending--;
+        const isUnanswered = outcome.kind === 'failure' && isSilence(outcome.failure);
+        const elapsedMs = this.#timers.now() - startMs;
+        if (isUnanswered) {
+          if (pending > 0) return;
+          if (this.#second === null && elapsedMs < halfMs && this.#options.retriesRefusals()) {
+            this.#timer ??= this.#timers.set(retry, halfMs - elapsedMs);
+            return;
+          }
+        }
+        this.#wasFast = !isUnanswered && (connection === this.#second || elapsedMs < halfMs);
+        this.#keep(isUnanswered ? this.#connection : connection);
+        done(outcome);
+      }, withinMs);
+    };
+    const retry = (): void => {
+      if (this.#connection.hasResponse) return;
+      this.#second = new CacheConnection(this.#options);
+      send(this.#second, halfMs);
+    };
+    if (this.#wasFast) this.#timer = this.#timers.set(retry, halfMs);
+    send(this.#connection, 2 * halfMs);
+  }
+
+  /** Closes the connection. A running exchange ends without an outcome. */
+  close(): void {
+    this.#keep(this.#connection);
+    this.#connection.close();
+  }
+
+  /** Keeps the given connection, closes the other one, and cancels a pending retry. */
+  #keep(connection: CacheConnection): void {
+    if (this.#timer !== null) this.#timers.clear(this.#timer);
+    this.#timer = null;
+    if (this.#second === null) return;
+    (connection === this.#second ? this.#connection : this.#second).close();
+    this.#connection = connection;
+    this.#second = null;
+  }
+}
 
 export interface ConnectionOptions {
   readonly url: string;
-  /** `Host` header, and the name that a certificate must have; empty: the URL's host. */
+  /** The `Host` header and the name required in the certificate. If empty, the URL's host is used. */
   readonly fqdn: string;
   readonly accept: string;
   readonly userAgent: string;
-  /** For connecting, headers and body together, in ms. */
+  /** Covers connecting, headers and body together. */
   readonly timeoutMs: number;
-  /** Compressed or uncompressed. */
+  /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
   readonly keepAlive: boolean;
-  /** A connection that was idle for longer than this, in ms, is not used again. */
+  /** A connection that was idle for longer is not reused. */
   readonly idleMs: number;
-  /** Which certificates to accept, asked for each new connection; undefined: those that the process trusts. */
+  /** Returns the trusted CAs for each new connection, or undefined for those of the process. */
   readonly secureContext?: (() => SecureContext | undefined) | undefined;
-  /** For timeouts; absent: the system's. */
+  /** Defaults to the system timers. */
   readonly timers?: Timers;
-  /** Limits the memory of all bodies together; absent: that of caches. */
+  /** Limits the memory of all bodies together. Defaults to `cacheBodies`. */
   readonly budget?: BodyBudget;
-  /** More names and addresses of the host: redirects to it are followed. Absent: redirects are failures. */
+  /**
+   * Returns the host's other names and addresses; redirects to them are followed. If absent, every redirect
+   * fails.
+   */
   readonly hostNames?: () => readonly string[];
-  /** The requests of a poll that were redirected before this one; absent: none. */
-  readonly before?: readonly Place[];
-  /** `Host` header after a redirect; absent: the fqdn. */
+  /** Earlier requests of this poll that were redirected. */
+  readonly before?: readonly RequestTarget[];
+  /** The `Host` header after a redirect. Defaults to `fqdn`. */
   readonly host?: string;
 }
 
 /** All sockets read into this buffer, so that a read allocates nothing. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(65_536);
 
-/** After this many bytes a socket pauses for one turn of the event loop, so that the others get theirs. */
-const TURN_BYTES = 262_144;
+/**
+ * A socket pauses for one event loop iteration after this many bytes, so that it cannot starve the others.
+ */
+const PAUSE_AFTER_BYTES = 262_144;
 
 const TCP_KEEP_ALIVE_MS = 60_000;
 
 /**
- * An HTTP/1.1 client for one URL: one kept-alive connection, one exchange at a time. If the cache redirects the
- * request, another connection is kept to the place where the last redirect led, until a request fails.
+ * An HTTP/1.1 client for one URL, with one kept-alive socket and one exchange at a time. After a redirect it
+ * keeps a second connection to the redirect's target, until a request fails.
  */
-export class CacheConnection implements Carrier {
+export class CacheConnection implements ExchangeConnection {
   readonly url: string;
   readonly maxBodyBytes: number;
   readonly timers: Timers;
   readonly budget: BodyBudget;
   readonly #options: ConnectionOptions;
-  /** null: a header has characters that HTTP does not allow. */
+  /** The request text, or null if a header contains characters that HTTP does not allow. */
   readonly #request: string | null;
   #socket: Socket | null = null;
-  /** Whether the socket has carried an answer, and nothing of the next one has arrived. */
+  /** True if the socket has delivered a response and no byte of the next one yet. */
   #isReused = false;
   #usedMs = 0;
   #unpausedBytes = 0;
   /** The exchange that waits for this socket, and the parser of its response. */
   #awaiting: { readonly exchange: Exchange; readonly parser: ResponseParser } | null = null;
-  /** The running exchange that began here; it may have been redirected. */
+  /** The running exchange that started here. It may have been redirected to another connection. */
   #running: Exchange | null = null;
-  #followed: CacheConnection | null = null;
-  /** Resumed by the next connection, unless the accepted certificates have changed. */
+  #redirected: CacheConnection | null = null;
+  /** The next connection resumes this TLS session, unless the trusted CAs have changed. */
   #tls: { readonly session: Buffer; readonly context: SecureContext | undefined } | null = null;
   #isClosed = false;
 
@@ -86,14 +177,14 @@ export class CacheConnection implements Carrier {
     this.send(this.#running);
   }
 
-  /** Whether the answer to the last request has begun to arrive. */
-  get isAnswered(): boolean {
-    return this.#running?.isAnswered ?? false;
+  /** True once the headers of the running request's response have arrived. */
+  get hasResponse(): boolean {
+    return this.#running?.hasResponse ?? false;
   }
 
   send(exchange: Exchange): void {
     const nowMs = this.timers.now();
-    if (this.#awaiting !== null || nowMs - this.#usedMs > this.#options.idleMs) this.cutOff();
+    if (this.#awaiting !== null || nowMs - this.#usedMs > this.#options.idleMs) this.destroySocket();
     this.#usedMs = nowMs;
     this.#unpausedBytes = 0;
     this.#awaiting = { exchange, parser: new ResponseParser(exchange) };
@@ -108,7 +199,7 @@ export class CacheConnection implements Carrier {
     }
   }
 
-  cutOff(): void {
+  destroySocket(): void {
     this.#socket?.destroy();
     this.#socket = null;
     this.#awaiting = null;
@@ -119,30 +210,30 @@ export class CacheConnection implements Carrier {
     this.#running = null;
   }
 
-  follow(location: string): Carrier | string | null {
+  follow(location: string): ExchangeConnection | string | null {
     const { url, fqdn, host = fqdn, hostNames, before = [] } = this.#options;
     if (hostNames === undefined) return null;
     const from = { url, host };
     const target = redirectedTo(location, from, before, hostNames());
     if (typeof target === 'string') return target;
-    if (this.#followed?.url === target.url && this.#followed.#options.host === target.host)
-      return this.#followed;
-    this.hangUpFollowed();
-    this.#followed = new CacheConnection({ ...this.#options, ...target, before: [...before, from] });
-    return this.#followed;
+    if (this.#redirected?.url === target.url && this.#redirected.#options.host === target.host)
+      return this.#redirected;
+    this.closeRedirected();
+    this.#redirected = new CacheConnection({ ...this.#options, ...target, before: [...before, from] });
+    return this.#redirected;
   }
 
-  hangUpFollowed(): void {
-    this.#followed?.close();
-    this.#followed = null;
+  closeRedirected(): void {
+    this.#redirected?.close();
+    this.#redirected = null;
   }
 
   /** Closes the connection. A running exchange ends without an outcome. */
   close(): void {
     this.#isClosed = true;
-    this.#running?.forget();
-    this.hangUpFollowed();
-    this.cutOff();
+    this.#running?.cancel();
+    this.closeRedirected();
+    this.destroySocket();
   }
 
   #connect(): Socket {
@@ -158,23 +249,23 @@ export class CacheConnection implements Carrier {
     if (this.#options.keepAlive) socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
     return socket
       .once(isSecure ? 'secureConnect' : 'connect', () => this.#write(socket))
-      .on('error', (error) => this.#lose(socket, error))
-      .on('end', () => this.#lose(socket, null));
+      .on('error', (error) => this.#onSocketLost(socket, error))
+      .on('end', () => this.#onSocketLost(socket, null));
   }
 
-  /** Checks the certificate for the name of the cache, not for its address (D24). */
+  /** Verifies the certificate against the cache's name, not its address (D24). */
   #connectSecurely(target: TlsOptions & { readonly host: string }): Socket {
     const { fqdn, secureContext } = this.#options;
     const context = secureContext?.();
     const name = fqdn === '' ? target.host : fqdn;
-    const known = this.#tls;
+    const saved = this.#tls;
     this.#tls = null;
     return connectTls({
       ...target,
       ALPNProtocols: ['http/1.1'],
       ...(isIP(name) === 0 ? { servername: name } : {}),
       ...(context === undefined ? {} : { secureContext: context }),
-      ...(known !== null && known.context === context ? { session: known.session } : {}),
+      ...(saved !== null && saved.context === context ? { session: saved.session } : {}),
     }).on('session', (session) => {
       this.#tls = { session, context };
     });
@@ -186,13 +277,13 @@ export class CacheConnection implements Carrier {
     socket.write(this.#request, 'latin1');
   }
 
-  /** @returns false to pause the socket */
+  /** Returns false to pause the socket. */
   #read(socket: Socket, size: number): boolean {
     if (socket !== this.#socket) return true;
     const awaiting = this.#awaiting;
     if (awaiting === null) {
-      // Nobody asked for these bytes, so the next response could not be trusted.
-      this.cutOff();
+      // After unrequested bytes, the next response could not be trusted.
+      this.destroySocket();
       return true;
     }
     this.#isReused = false;
@@ -203,17 +294,17 @@ export class CacheConnection implements Carrier {
       this.#fail(error);
       return true;
     }
-    if (end < 0) return this.#mayReadOn(socket, size);
+    if (end < 0) return this.#shouldKeepReading(socket, size);
     this.#awaiting = null;
     this.#isReused = true;
-    if (end < size || !awaiting.parser.keepsAlive || !this.#options.keepAlive) this.cutOff();
+    if (end < size || !awaiting.parser.keepsAlive || !this.#options.keepAlive) this.destroySocket();
     awaiting.exchange.onEnd();
     return true;
   }
 
-  #mayReadOn(socket: Socket, size: number): boolean {
+  #shouldKeepReading(socket: Socket, size: number): boolean {
     this.#unpausedBytes += size;
-    if (this.#unpausedBytes < TURN_BYTES) return true;
+    if (this.#unpausedBytes < PAUSE_AFTER_BYTES) return true;
     this.#unpausedBytes = 0;
     inNextTurn(() => {
       if (socket === this.#socket) socket.resume();
@@ -221,24 +312,24 @@ export class CacheConnection implements Carrier {
     return false;
   }
 
-  /** @param error null: the server has closed the connection */
-  #lose(socket: Socket, error: NodeJS.ErrnoException | null): void {
+  /** Handles a socket error, or a close by the server if `error` is null. */
+  #onSocketLost(socket: Socket, error: Error | null): void {
     if (socket !== this.#socket) return;
     const awaiting = this.#awaiting;
     const wasReused = this.#isReused;
-    this.cutOff();
+    this.destroySocket();
     if (awaiting === null) return;
     const { exchange, parser } = awaiting;
-    const isDropped = error === null || error.code === 'ECONNRESET' || error.code === 'EPIPE';
-    // A server may close a kept connection just when it is used again. That is no failure.
+    const isDropped = error === null || isConnectionDropped(error);
+    // The server may close a kept-alive connection just as it is reused. Retry once on a new one.
     if (isDropped && wasReused) this.send(exchange);
     else if (isDropped && parser.endsAtClose) exchange.onEnd();
-    else exchange.onError(error ?? new ResponseError(parser.isShort ? 'truncated' : 'closed'));
+    else exchange.onError(error ?? new ResponseError(parser.isTruncated ? 'truncated' : 'closed'));
   }
 
   #fail(error: unknown): void {
     const exchange = this.#awaiting?.exchange;
-    this.cutOff();
+    this.destroySocket();
     exchange?.onError(error);
   }
 }

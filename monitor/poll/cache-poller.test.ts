@@ -7,11 +7,10 @@ import { ManualTimers } from '../../common/testing/manual-timers.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { systemTimers, type Timers } from '../../common/timers.ts';
 import { httpServer, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { CachePoller, type PollOptions, type PollResult } from './cache-poller.ts';
-import { PollCounters } from './poll-counters.ts';
+import { CachePoller, PollCounters, type PollOptions, type PollResult } from './cache-poller.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
-const manner = (changes: Partial<PollOptions> = {}): PollOptions => ({
+const pollOptions = (changes: Partial<PollOptions> = {}): PollOptions => ({
   intervalMs: 25,
   keepAlive: true,
   accept: 'text/json',
@@ -34,7 +33,7 @@ const target = (name: string, probes: readonly Probe[], changes: Partial<PollTar
   ...changes,
 });
 
-/** A poller that stops with the test, and its results. */
+/** Creates a poller that records its results and stops after the test. */
 function pollerOf(t: TestContext, { turns = new PollCounters(), timers = systemTimers as Timers } = {}) {
   const results: PollResult[] = [];
   const poller = new CachePoller({
@@ -53,7 +52,7 @@ function pollerOf(t: TestContext, { turns = new PollCounters(), timers = systemT
   return { poller, results, more };
 }
 
-/** Lets time pass, and waits for the result of each poll. */
+/** Advances the time, and waits for the result of each poll. */
 async function pass(poller: CachePoller, timers: ManualTimers, totalMs: number) {
   for (let ms = 0; ms < totalMs; ms++) {
     timers.pass(1);
@@ -65,7 +64,7 @@ const okServer = (t: TestContext): Promise<RunningServer> =>
   httpServer(t, (_request, response) => response.end('ok'));
 
 describe('polling', { concurrency: true }, () => {
-  it('asks each cache once an interval, over one connection each', async (t) => {
+  it('polls each cache once per interval, over one connection each', async (t) => {
     const timers = new ManualTimers();
     const server = await httpServer(t, (_request, response) => {
       timers.pass(3);
@@ -73,10 +72,10 @@ describe('polling', { concurrency: true }, () => {
     });
     const { poller, results } = pollerOf(t, { timers });
     const startMs = Date.now();
-    poller.apply([target('edge-1', [at(server)]), target('edge-2', [at(server)])], manner());
+    poller.apply([target('edge-1', [at(server)]), target('edge-2', [at(server)])], pollOptions());
     assert.deepEqual([...poller.names], ['edge-1', 'edge-2']);
     for (let interval = 1; interval <= 5; interval++) {
-      timers.pass(interval * manner().intervalMs - timers.now());
+      timers.pass(interval * pollOptions().intervalMs - timers.now());
       await until('both have answered', () => results.length === 2 * interval);
     }
     assert.equal(results.filter((result) => result.target.cache === 'edge-1').length, 5);
@@ -85,37 +84,40 @@ describe('polling', { concurrency: true }, () => {
     assert.ok(first);
     assert.equal(first.outcome.kind, 'answer');
     assert.ok(first.endMs >= startMs && first.endMs <= Date.now());
-    assert.ok(first.durationMs >= 3 && first.durationMs <= manner().intervalMs + 6, `${first.durationMs} ms`);
+    assert.ok(
+      first.durationMs >= 3 && first.durationMs <= pollOptions().intervalMs + 6,
+      `${first.durationMs} ms`,
+    );
   });
 
   it('skips the turns of a cache during its pause', async (t) => {
     const timers = new ManualTimers();
     const { poller, results } = pollerOf(t, { timers });
     const noop: Probe = { kind: 'noop', family: 'ipv4' };
-    poller.apply([target('costly', [noop]), target('usual', [noop])], manner({ intervalMs: 100 }));
+    poller.apply([target('costly', [noop]), target('usual', [noop])], pollOptions({ intervalMs: 100 }));
     poller.pause(cacheName('costly'), 701);
     await pass(poller, timers, 1000);
     const polls = (name: string) => results.filter((result) => result.target.cache === name).length;
     assert.deepEqual([polls('costly'), polls('usual')], [3, 10]);
   });
 
-  it('knows whether any poll is under way', async (t) => {
+  it('reports whether any poll is running', async (t) => {
     const waiting: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => waiting.push(response));
     const { poller, more } = pollerOf(t);
     assert.equal(poller.isPolling, false);
-    poller.apply([target('edge-1', [at(server)])], manner({ intervalMs: 2000 }));
-    await until('it is asked', () => waiting.length === 1);
+    poller.apply([target('edge-1', [at(server)])], pollOptions({ intervalMs: 2000 }));
+    await until('the request', () => waiting.length === 1);
     assert.equal(poller.isPolling, true);
     waiting[0]?.end('ok');
     await more(1);
     assert.equal(poller.isPolling, false);
   });
 
-  it('takes turns with the families of a cache, each over its own connection', async (t) => {
+  it('alternates between IPv4 and IPv6, each over its own connection', async (t) => {
     const [four, six] = [await okServer(t), await okServer(t)];
     const { poller, results, more } = pollerOf(t);
-    poller.apply([target('edge-1', [at(four), at(six, '/', 'ipv6')])], manner());
+    poller.apply([target('edge-1', [at(four), at(six, '/', 'ipv6')])], pollOptions());
     await more(6);
     assert.deepEqual(
       results.slice(0, 6).map(({ probe }) => probe.family),
@@ -124,11 +126,11 @@ describe('polling', { concurrency: true }, () => {
     assert.deepEqual([four.connections(), six.connections()], [1, 1]);
   });
 
-  it('polls a new cache at once, and all others in their turn', async (t) => {
+  it('polls a new cache immediately, and all others in their slots', async (t) => {
     const timers = new ManualTimers();
     const server = await okServer(t);
     const { poller, results } = pollerOf(t, { timers });
-    const hourly = manner({ intervalMs: 3_600_000 });
+    const hourly = pollOptions({ intervalMs: 3_600_000 });
     poller.apply([target('edge-1', [at(server)]), target('edge-2', [at(server)])], hourly);
     poller.apply(
       [
@@ -153,40 +155,46 @@ describe('polling', { concurrency: true }, () => {
     const server = await okServer(t);
     const { poller, more } = pollerOf(t);
     for (let i = 0; i < 3; i++) {
-      poller.apply([target('edge-1', [at(server)])], manner());
+      poller.apply([target('edge-1', [at(server)])], pollOptions());
       await more(2);
     }
     assert.equal(server.connections(), 1);
   });
 
   it('restarts the polls of a changed target, with the new URL', async (t) => {
-    const asked: string[] = [];
+    const requests: string[] = [];
     const server = await httpServer(t, (request, response) => {
-      asked.push(request.url ?? '');
+      requests.push(request.url ?? '');
       response.end('ok');
     });
     const { poller, more } = pollerOf(t);
-    poller.apply([target('edge-1', [at(server, '/old')]), target('edge-2', [at(server, '/kept')])], manner());
+    poller.apply(
+      [target('edge-1', [at(server, '/old')]), target('edge-2', [at(server, '/kept')])],
+      pollOptions(),
+    );
     await more(4);
-    poller.apply([target('edge-1', [at(server, '/new')]), target('edge-2', [at(server, '/kept')])], manner());
-    await until('the new URL is asked', () => asked.includes('/new'));
+    poller.apply(
+      [target('edge-1', [at(server, '/new')]), target('edge-2', [at(server, '/kept')])],
+      pollOptions(),
+    );
+    await until('the new URL is polled', () => requests.includes('/new'));
     await until('the old connection is closed', () => server.open() === 2);
-    asked.length = 0;
+    requests.length = 0;
     await more(4);
-    assert.deepEqual([...new Set(asked)].sort(), ['/kept', '/new']);
+    assert.deepEqual([...new Set(requests)].sort(), ['/kept', '/new']);
     assert.equal(server.connections(), 3);
   });
 
   it('stops polling a cache that is gone, and closes the connection', async (t) => {
     const [staying, going] = [await okServer(t), await okServer(t)];
     const { poller, results, more } = pollerOf(t);
-    poller.apply([target('edge-1', [at(staying)]), target('edge-2', [at(going)])], manner());
+    poller.apply([target('edge-1', [at(staying)]), target('edge-2', [at(going)])], pollOptions());
     await until('both are polled', () => staying.connections() === 1 && going.connections() === 1);
-    poller.apply([target('edge-1', [at(staying)])], manner());
+    poller.apply([target('edge-1', [at(staying)])], pollOptions());
     assert.deepEqual([...poller.names], ['edge-1']);
     const before = results.length;
     await more(4);
-    await until('hung up', () => going.open() === 0);
+    await until('the connection is closed', () => going.open() === 0);
     assert.deepEqual(
       new Set(results.slice(before).map((result) => result.target.cache)),
       new Set(['edge-1']),
@@ -198,46 +206,46 @@ describe('polling', { concurrency: true }, () => {
     ['interval', { intervalMs: 20 }],
     ['keep-alive switch', { keepAlive: false }],
     ['Accept header', { accept: 'text/csv' }],
-    ['limit of bodies', { maxBodyBytes: 5 }],
+    ['body limit', { maxBodyBytes: 5 }],
   ];
   for (const [name, change] of changes) {
-    it(`restarts the polls of all targets with another ${name}`, async (t) => {
+    it(`restarts the polls of all targets if the ${name} changes`, async (t) => {
       const server = await okServer(t);
       const { poller, more } = pollerOf(t);
-      poller.apply([target('edge-1', [at(server)])], manner());
+      poller.apply([target('edge-1', [at(server)])], pollOptions());
       await more(2);
       assert.equal(server.connections(), 1);
-      poller.apply([target('edge-1', [at(server)])], manner(change));
+      poller.apply([target('edge-1', [at(server)])], pollOptions(change));
       await more(2);
       assert.ok(server.connections() >= 2);
     });
   }
 
   it('skips the turns of a cache that is still busy', async (t) => {
-    const asked: ServerResponse[] = [];
-    const server = await httpServer(t, (_request, response) => asked.push(response));
+    const requests: ServerResponse[] = [];
+    const server = await httpServer(t, (_request, response) => requests.push(response));
     const timers = new ManualTimers();
     const turns = new PollCounters();
     const { poller, results } = pollerOf(t, { turns, timers });
-    poller.apply([target('edge-1', [at(server)])], manner());
+    poller.apply([target('edge-1', [at(server)])], pollOptions());
     for (let polls = 1; polls <= 3; polls++) {
-      timers.pass(manner().intervalMs);
-      await until('it is asked', () => asked.length === polls);
-      timers.pass(3 * manner().intervalMs);
-      assert.equal(asked.length, polls);
-      // Turns that were postponed instead of skipped would count as taken.
+      timers.pass(pollOptions().intervalMs);
+      await until('the request', () => requests.length === polls);
+      timers.pass(3 * pollOptions().intervalMs);
+      assert.equal(requests.length, polls);
+      // Turns that were postponed instead of skipped would count as started.
       assert.equal(turns.lateness.count, polls);
-      asked.at(-1)?.end('ok');
-      await until('its answer is told', () => results.length === polls);
+      requests.at(-1)?.end('ok');
+      await until('its result is reported', () => results.length === polls);
     }
     assert.ok(results.every(({ outcome }) => outcome.kind === 'answer'));
     assert.equal(server.connections(), 1);
   });
 
-  it('goes on with a cache after a failed poll', async (t) => {
+  it('keeps polling a cache after a failed poll', async (t) => {
     const server = await tcpServer(t, (socket) => socket.destroy());
     const { poller, results, more } = pollerOf(t);
-    poller.apply([target('edge-1', [at(server)])], manner());
+    poller.apply([target('edge-1', [at(server)])], pollOptions());
     await more(3);
     assert.ok(results.every(({ outcome }) => outcome.kind === 'failure'));
   });
@@ -245,8 +253,8 @@ describe('polling', { concurrency: true }, () => {
   it('sends no request for a noop cache, which always has an empty answer', async (t) => {
     const timers = new ManualTimers();
     const { poller, results } = pollerOf(t, { timers });
-    poller.apply([target('edge-1', [{ kind: 'noop', family: 'ipv4' }])], manner());
-    await pass(poller, timers, 2 * manner().intervalMs);
+    poller.apply([target('edge-1', [{ kind: 'noop', family: 'ipv4' }])], pollOptions());
+    await pass(poller, timers, 2 * pollOptions().intervalMs);
     assert.equal(results.length, 2);
     const [first] = results;
     assert.ok(first?.outcome.kind === 'answer');
@@ -257,28 +265,28 @@ describe('polling', { concurrency: true }, () => {
 
   it('reports nothing after it was stopped, and can be started again', async (t) => {
     const timers = new ManualTimers();
-    const asked: ServerResponse[] = [];
-    const server = await httpServer(t, (_request, response) => asked.push(response));
+    const requests: ServerResponse[] = [];
+    const server = await httpServer(t, (_request, response) => requests.push(response));
     const { poller, results } = pollerOf(t, { timers });
-    poller.apply([target('edge-1', [at(server)])], manner());
-    timers.pass(manner().intervalMs);
-    await until('it is asked', () => asked.length === 1);
+    poller.apply([target('edge-1', [at(server)])], pollOptions());
+    timers.pass(pollOptions().intervalMs);
+    await until('the request', () => requests.length === 1);
     poller.stop();
-    await until('hung up', () => server.open() === 0);
-    timers.pass(10 * manner().intervalMs);
+    await until('the connection is closed', () => server.open() === 0);
+    timers.pass(10 * pollOptions().intervalMs);
     assert.deepEqual([...poller.names], []);
-    poller.apply([target('edge-1', [at(server)])], manner());
-    timers.pass(manner().intervalMs);
-    await until('it is asked again', () => asked.length === 2);
+    poller.apply([target('edge-1', [at(server)])], pollOptions());
+    timers.pass(pollOptions().intervalMs);
+    await until('the next request', () => requests.length === 2);
     assert.deepEqual(results, []);
-    asked[1]?.end('ok');
-    await until('its answer is told', () => results.length === 1);
+    requests[1]?.end('ok');
+    await until('its result is reported', () => results.length === 1);
   });
 });
 
-// Not at the same time as the others: it holds up their polls, which are then repeated over new connections.
-describe('polling in a process that is held up', () => {
-  it('does not count time in which this process was held up as time of a cache', async (t) => {
+// Runs apart from the other tests, because its stall would make their polls retry on new connections.
+describe('polling during an event loop stall', () => {
+  it('does not count the stall as response time', async (t) => {
     const blockedMs = 700;
     const server = await tcpServer(t, (socket) =>
       onRequest(socket, () => {
@@ -289,12 +297,12 @@ describe('polling in a process that is held up', () => {
     );
     const { poller, results, more } = pollerOf(t);
     const startMs = performance.now();
-    poller.apply([target('edge-1', [at(server)])], manner());
+    poller.apply([target('edge-1', [at(server)])], pollOptions());
     await more(1);
     const tookMs = performance.now() - startMs;
     const [result] = results;
     assert.equal(result?.outcome.kind, 'answer');
-    // A hold-up is noticed to a tenth of a second.
+    // Stalls are measured with a resolution of 100 ms.
     assert.ok(result.stalledMs >= blockedMs - 130, `${result.stalledMs} ms`);
     assert.ok(result.durationMs <= tookMs - result.stalledMs, `${result.durationMs} of ${tookMs} ms`);
   });
@@ -302,26 +310,26 @@ describe('polling in a process that is held up', () => {
 
 describe('the turns of a poller', () => {
   it('are missed while a cache is busy, and counted by how its poll ends', async (t) => {
-    const asked: ServerResponse[] = [];
-    const server = await httpServer(t, (_request, response) => asked.push(response));
+    const requests: ServerResponse[] = [];
+    const server = await httpServer(t, (_request, response) => requests.push(response));
     const timers = new ManualTimers();
     const turns = new PollCounters();
     const { poller } = pollerOf(t, { turns, timers });
-    const { intervalMs } = manner();
-    poller.apply([target('edge-1', [at(server)])], manner());
+    const { intervalMs } = pollOptions();
+    poller.apply([target('edge-1', [at(server)])], pollOptions());
     timers.pass(intervalMs);
-    await until('it is asked', () => asked.length === 1);
+    await until('the request', () => requests.length === 1);
     timers.pass(3 * intervalMs);
-    asked[0]?.end('ok');
-    await until('they are told', () => turns.missedTurns.slow > 0);
+    requests[0]?.end('ok');
+    await until('the missed turns are reported', () => turns.missedTurns.slow > 0);
     assert.equal(turns.missedTurns.slow, 3);
     timers.pass(intervalMs);
-    await until('it is asked again', () => asked.length === 2);
+    await until('the next request', () => requests.length === 2);
     timers.pass(2 * intervalMs);
-    asked[1]?.destroy();
-    await until('it is asked once more, as a kept connection has ended', () => asked.length === 3);
-    asked[2]?.destroy();
-    await until('they are told as well', () => turns.missedTurns.failing > 0);
+    requests[1]?.destroy();
+    await until('the retry after the dropped connection', () => requests.length === 3);
+    requests[2]?.destroy();
+    await until('the next missed turns are reported', () => turns.missedTurns.failing > 0);
     assert.deepEqual([turns.missedTurns.slow, turns.missedTurns.failing], [3, 2]);
   });
 });

@@ -1,56 +1,52 @@
-import type { CacheName } from '../../common/ids.ts';
+import type { CachegroupName, CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/monotonic-clock.ts';
 import type { Timers } from '../../common/timers.ts';
-import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
-import { Backlog } from './backlog.ts';
-import { BatchedTimers } from './batched-timers.ts';
-import type { ConnectionOptions } from './cache-connection.ts';
+import type { Work } from '../../common/work.ts';
+import { type ConnectionOptions, RetryingConnection } from './cache-connection.ts';
+import { Backlog, BatchedTimers, EventLoopStalls } from './event-loop.ts';
 import type { FetchOutcome } from './exchange.ts';
-import { EventLoopStalls } from './hold-ups.ts';
-import type { MissReason, TurnObserver } from './poll-counters.ts';
+import { FAILURE_CLASSES, type FailureClass } from './fetch-failure.ts';
+import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
 import { hostNamesOf } from './redirect.ts';
-import { RepeatingConnection } from './repeating-connection.ts';
-import { Schedule } from './schedule.ts';
 
-/** A poll that has ended. Its answer is not parsed yet. */
+/** A finished poll. Its response is not parsed yet. */
 export interface PollResult {
   readonly target: PollTarget;
   readonly probe: Probe;
-  /** ms since the epoch. */
+  /** Wall-clock time, in ms since the epoch. */
   readonly endMs: number;
-  /** The same moment on the steady clock. */
+  /** The same moment on the monotonic clock. */
   readonly monotonicMs: number;
-  /** ms, without the time in which this process was held up. */
+  /** Excludes `stalledMs`. */
   readonly durationMs: number;
-  /** ms in which this process was held up meanwhile: the answer may have waited this long. */
+  /** Time for which the event loop was stalled during the poll. The response may have waited this long. */
   readonly stalledMs: number;
   readonly outcome: FetchOutcome;
 }
 
 export interface PollerOptions {
   readonly userAgent: string;
-  /** Gives two monitors different times for their turns. */
+  /** Shifts the schedule, so that two monitors poll a cache at different times. */
   readonly seed: string;
-  /** The longest time whose polls are sent together, in ms; absent: 10. */
+  /** Polls that are due within this time may be sent together. Defaults to 10. */
   readonly slotMs?: number;
-  /** How many new caches may have their first poll in 10 ms. The others wait. */
+  /** Maximum number of early polls per 10 ms, such as the first polls of new caches. The others wait. */
   readonly welcomes: number;
-  /** If it returns a promise, the poll counts as running until that is settled. */
+  /** If it returns a promise, the poll counts as running until the promise settles. */
   readonly onResult: (result: PollResult) => unknown;
-  /** Is called for every turn; for metrics. */
+  /** Counts the turns for the metrics. */
   readonly turns?: TurnObserver;
-  /** Whether a refusal counts only if it comes twice, half of the poll's timeout apart; absent: never. */
+  /** Returns true if a refusal counts only when it happens twice, half the timeout apart. Defaults to false. */
   readonly doubtsRefusals?: () => boolean;
-  /** See `ConnectionOptions`. */
   readonly secureContext?: ConnectionOptions['secureContext'];
-  /** For turns, timeouts and durations; absent: the system's. */
+  /** Drives turns, timeouts and durations. Defaults to the system timers. */
   readonly timers?: Timers;
 }
 
-/** How all caches are polled; a change restarts every loop (reference 3.2). */
+/** Applies to all caches. As in the Go monitor, a change restarts all polling. */
 export interface PollOptions {
-  /** ms. */
   readonly intervalMs: number;
   readonly keepAlive: boolean;
   readonly accept: string;
@@ -59,183 +55,127 @@ export interface PollOptions {
 
 interface PolledTarget {
   target: PollTarget;
-  /** By the number of the probe, each created with its first poll; null: none, as usual without keep-alive */
-  connections: (RepeatingConnection | undefined)[] | null;
+  /** One per probe, created by its first poll. Null while there are none, which is usual without keep-alive. */
+  connections: (RetryingConnection | undefined)[] | null;
   turn: number;
   running: boolean;
-  /** Turns that were missed since the running poll began. */
-  passed: number;
-  /** Its turns are skipped until then, by the clock of the timers; 0: they are not. */
+  /** Turns missed since the running poll started. */
+  missedTurns: number;
+  /** Turns are skipped until this time on the clock of the timers; 0 if not paused. */
   pausedUntilMs: number;
 }
 
-/** For a cache that is polled less often, a kept connection costs more memory than a new one costs time. */
-const LONGEST_KEPT_MS = 60_000;
+/** With a longer interval, keeping a connection costs more in memory than it saves in time. */
+const MAX_KEEP_ALIVE_INTERVAL_MS = 60_000;
 
-/** Parsing an answer up to this size takes two ms at worst. */
+/** Parsing a response up to this size takes 2 ms at worst. */
 export const SMALL_BYTES = 16_384;
 
 /**
- * The results of all pollers, in the order of their arrival. All sockets are read first: then a burst of answers
- * cannot block the event loop, and handling them together costs less. A cache has one result here per poller.
+ * The results of all pollers in order of arrival, at most one per cache and poller. They are handled after all
+ * sockets are read: a burst of responses then cannot block the event loop, and a batch costs less CPU.
  */
 const results = new Backlog();
 
-const noopAnswer: FetchOutcome = { kind: 'answer', body: Buffer.alloc(0), contentType: '' };
+const noopOutcome: FetchOutcome = { kind: 'answer', body: Buffer.alloc(0), contentType: '' };
 
-/** Polls every target once an interval, over its own kept connection. The families of a cache take turns. */
+/** Polls each cache once per interval over its own kept-alive connection, alternating between IPv4 and IPv6. */
 export class CachePoller {
   readonly #options: PollerOptions;
   readonly #timers: Timers;
-  readonly #polled = new Map<string, PolledTarget>();
-  readonly #holdUps: EventLoopStalls;
-  #manner: PollOptions | null = null;
-  #schedule: Schedule | null = null;
+  readonly #stalls: EventLoopStalls;
+  readonly #loop: PollLoop<PollTarget, PollOptions, PolledTarget>;
 
   constructor(options: PollerOptions) {
+    const { seed, slotMs = 10, welcomes: maxEarlyTurns, turns, timers } = options;
     this.#options = options;
-    this.#timers = options.timers ?? new BatchedTimers();
-    this.#holdUps = new EventLoopStalls(this.#timers);
-  }
-
-  /** Polls these targets from now on. Targets that did not change keep their connections and their turns. */
-  apply(targets: readonly PollTarget[], manner: PollOptions): void {
-    finish(this.applyInSteps(targets, manner));
-  }
-
-  *applyInSteps(targets: readonly PollTarget[], manner: PollOptions): Work {
-    const known = yield* setOf(this.#polled.keys(), (name) => name);
-    const wanted = yield* mapOf(targets, (target) => [target.cache as string, target]);
-    const isSameManner = this.#manner !== null && sameManner(this.#manner, manner);
-    for (const [name, polled] of this.#polled) {
-      yield;
-      const target = wanted.get(name);
-      if (isSameManner && target !== undefined && sameTarget(target, polled.target)) polled.target = target;
-      else this.#drop(name);
-    }
-    const schedule = (isSameManner ? this.#schedule : null) ?? this.#newSchedule(manner);
-    for (const [name, target] of wanted) {
-      yield;
-      if (this.#polled.has(name)) continue;
-      this.#polled.set(name, {
+    this.#timers = timers ?? new BatchedTimers();
+    this.#stalls = new EventLoopStalls(this.#timers);
+    this.#loop = new PollLoop<PollTarget, PollOptions, PolledTarget>({
+      nameOf: (target) => target.cache,
+      isSame: sameTarget,
+      open: (target) => ({
         target,
         connections: null,
         turn: 0,
         running: false,
-        passed: 0,
+        missedTurns: 0,
         pausedUntilMs: 0,
-      });
-      // At the start, the network may not be ready. And a cache that was polled until now would get rates
-      // over too short a time.
-      if (known.size === 0 || known.has(name)) schedule.add(name);
-      else schedule.welcome(name);
-    }
+      }),
+      close: closeConnections,
+      onTurn: (polled, lateMs) => this.#onTurn(polled, lateMs),
+      scheduleOptions: ({ intervalMs }) => ({
+        seed,
+        // Short intervals need enough slots to spread the polls.
+        slotMs: Math.min(slotMs, Math.max(10, intervalMs / 30)),
+        maxEarlyTurns,
+        onLost: (count) => turns?.missed(count, 'stalled'),
+        ...(timers === undefined ? {} : { timers }),
+      }),
+      onStart: () => this.#stalls.start(),
+    });
+  }
+
+  /** Polls these targets from now on. Unchanged targets keep their connections and their slots. */
+  apply(targets: readonly PollTarget[], options: PollOptions): void {
+    this.#loop.apply(targets, options);
+  }
+
+  applyInSteps(targets: readonly PollTarget[], options: PollOptions): Work {
+    return this.#loop.applyInSteps(targets, options);
   }
 
   /** Skips the turns of a cache for this long. They count neither as due nor as missed. */
   pause(cache: CacheName, pauseMs: number): void {
-    const polled = this.#polled.get(cache);
+    const polled = this.#loop.states.get(cache);
     if (polled !== undefined) polled.pausedUntilMs = this.#timers.now() + pauseMs;
-  }
-
-  stop(): void {
-    this.#schedule?.stop();
-    this.#holdUps.stop();
-    this.#schedule = null;
-    this.#manner = null;
-    for (const polled of this.#polled.values()) hangUp(polled);
-    this.#polled.clear();
   }
 
   /** Polls a cache before its regular turn, as soon as there is room. */
   hasten(cache: CacheName): void {
-    if (this.#polled.has(cache)) this.#schedule?.welcome(cache);
+    this.#loop.pollSoon(cache);
   }
 
-  /** Caches that are polled. */
+  stop(): void {
+    this.#loop.stop();
+    this.#stalls.stop();
+  }
+
+  /** The names of the polled caches. */
   get names(): Iterable<CacheName> {
-    return [...this.#polled.values()].map(({ target }) => target.cache);
+    return [...this.#loop.states.values()].map(({ target }) => target.cache);
   }
 
-  /** Whether any poll is under way. */
+  /** True while any poll is running. */
   get isPolling(): boolean {
-    for (const { running } of this.#polled.values()) if (running) return true;
+    for (const { running } of this.#loop.states.values()) if (running) return true;
     return false;
   }
 
-  #newSchedule(manner: PollOptions): Schedule {
-    this.stop();
-    const { seed, slotMs = 10, welcomes, turns, timers } = this.#options;
-    const schedule = new Schedule({
-      intervalMs: manner.intervalMs,
-      // Short intervals need enough slots to spread the polls.
-      slotMs: Math.min(slotMs, Math.max(10, manner.intervalMs / 30)),
-      seed,
-      welcomes,
-      onTurn: (name, lateMs) => this.#poll(name, lateMs),
-      onLost: (count) => turns?.missed(count, 'stalled'),
-      ...(timers === undefined ? {} : { timers }),
-    });
-    schedule.start();
-    this.#holdUps.start();
-    this.#manner = manner;
-    this.#schedule = schedule;
-    return schedule;
-  }
-
-  #connect(target: PollTarget, url: string, manner: PollOptions): RepeatingConnection {
-    return new RepeatingConnection({
-      url,
-      fqdn: target.fqdn,
-      accept: manner.accept,
-      userAgent: this.#options.userAgent,
-      timeoutMs: target.timeoutMs,
-      maxBodyBytes: manner.maxBodyBytes,
-      keepAlive: keepsConnections(target, manner),
-      idleMs: Math.max(60_000, manner.intervalMs * target.probes.length * 2),
-      doubtsRefusals: this.#options.doubtsRefusals ?? (() => false),
-      secureContext: this.#options.secureContext,
-      timers: this.#timers,
-      hostNames: () => hostNamesOf(target),
-    });
-  }
-
-  #drop(name: string): void {
-    const polled = this.#polled.get(name);
-    if (polled === undefined) return;
-    hangUp(polled);
-    this.#schedule?.remove(name);
-    this.#polled.delete(name);
-  }
-
-  /** A cache whose last poll is still running misses its turn: reference 3.2. */
-  #poll(name: string, lateMs: number): void {
-    const polled = this.#polled.get(name);
-    if (polled === undefined) return;
-    const { turns } = this.#options;
+  /** As in the Go monitor, a cache misses its turn if its previous poll is still running. */
+  #onTurn(polled: PolledTarget, lateMs: number): void {
     if (polled.running) {
-      polled.passed++;
+      polled.missedTurns++;
       return;
     }
     if (polled.pausedUntilMs > 0 && this.#timers.now() < polled.pausedUntilMs) return;
-    turns?.taken(lateMs);
-    const { probes } = polled.target;
-    this.#ask(polled, polled.turn++ % probes.length);
+    this.#options.turns?.taken(lateMs);
+    this.#poll(polled, polled.turn++ % polled.target.probes.length);
   }
 
-  #ask(polled: PolledTarget, number: number): void {
-    const probe = polled.target.probes[number];
-    const manner = this.#manner;
-    if (probe === undefined || manner === null) return;
+  #poll(polled: PolledTarget, probeIndex: number): void {
+    const probe = polled.target.probes[probeIndex];
+    const { options } = this.#loop;
+    if (probe === undefined || options === null) return;
     polled.running = true;
     const startMs = this.#timers.now();
-    const heldUpBeforeMs = this.#holdUps.totalAt(startMs);
+    const stalledBeforeMs = this.#stalls.totalAt(startMs);
     const done = (outcome: FetchOutcome): void => {
       const nowMs = this.#timers.now();
-      const stalledMs = this.#holdUps.totalAt(nowMs) - heldUpBeforeMs;
+      const stalledMs = this.#stalls.totalAt(nowMs) - stalledBeforeMs;
       const durationMs = Math.max(0, nowMs - startMs - stalledMs);
       const { target } = polled;
-      if (!keepsConnections(target, manner)) hangUp(polled);
+      if (!keepsConnections(target, options)) closeConnections(polled);
       this.#end(polled, outcome.kind === 'answer' ? 'slow' : 'failing');
       const result = {
         target,
@@ -247,48 +187,171 @@ export class CachePoller {
         outcome,
       };
       polled.running = true;
-      // A large body must count against the budget of all bodies again at once.
+      // A large body skips the backlog, where it would not count against the body budget.
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);
       else results.add(() => this.#report(polled, result));
     };
     if (probe.kind === 'noop') {
-      done(noopAnswer);
+      done(noopOutcome);
       return;
     }
     polled.connections ??= [];
-    const connection = polled.connections[number] ?? this.#connect(polled.target, probe.url, manner);
-    polled.connections[number] = connection;
+    const connection = polled.connections[probeIndex] ?? this.#connect(polled.target, probe.url, options);
+    polled.connections[probeIndex] = connection;
     connection.fetch(done);
   }
 
-  /** Passes on a result, unless its target was removed or changed meanwhile. */
+  #connect(target: PollTarget, url: string, options: PollOptions): RetryingConnection {
+    return new RetryingConnection({
+      url,
+      fqdn: target.fqdn,
+      accept: options.accept,
+      userAgent: this.#options.userAgent,
+      timeoutMs: target.timeoutMs,
+      maxBodyBytes: options.maxBodyBytes,
+      keepAlive: keepsConnections(target, options),
+      idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),
+      retriesRefusals: this.#options.doubtsRefusals ?? (() => false),
+      secureContext: this.#options.secureContext,
+      timers: this.#timers,
+      hostNames: () => hostNamesOf(target),
+    });
+  }
+
+  /** Passes a result on, unless its target has been removed or changed in the meantime. */
   #report(polled: PolledTarget, result: PollResult): void {
-    if (this.#polled.get(result.target.cache) !== polled) return;
+    if (this.#loop.states.get(result.target.cache) !== polled) return;
     this.#end(polled, 'stalled');
-    const taking = this.#options.onResult(result);
-    if (!(taking instanceof Promise)) return;
+    const handling = this.#options.onResult(result);
+    if (!(handling instanceof Promise)) return;
     polled.running = true;
-    void taking.finally(() => this.#end(polled, 'slow'));
+    void handling.finally(() => this.#end(polled, 'slow'));
   }
 
   #end(polled: PolledTarget, reason: MissReason): void {
     polled.running = false;
-    if (polled.passed > 0) this.#options.turns?.missed(polled.passed, reason);
-    polled.passed = 0;
+    if (polled.missedTurns > 0) this.#options.turns?.missed(polled.missedTurns, reason);
+    polled.missedTurns = 0;
   }
 }
 
-function hangUp(polled: PolledTarget): void {
+function closeConnections(polled: PolledTarget): void {
   for (const connection of polled.connections ?? []) connection?.close();
   polled.connections = null;
 }
 
-/** Each address of a cache has its turn only once in as many intervals as there are probes. */
+/** The probes of a cache alternate, so each connection is used only once in `probes.length` intervals. */
 const keepsConnections = ({ probes }: PollTarget, { keepAlive, intervalMs }: PollOptions): boolean =>
-  keepAlive && intervalMs * probes.length <= LONGEST_KEPT_MS;
+  keepAlive && intervalMs * probes.length <= MAX_KEEP_ALIVE_INTERVAL_MS;
 
-const sameManner = (a: PollOptions, b: PollOptions): boolean =>
-  a.intervalMs === b.intervalMs &&
-  a.keepAlive === b.keepAlive &&
-  a.accept === b.accept &&
-  a.maxBodyBytes === b.maxBodyBytes;
+/** The reason for a failed poll. `parse` means that the response could not be parsed. */
+export type PollFailure = FailureClass | 'parse';
+
+export const POLL_FAILURES: readonly PollFailure[] = [...FAILURE_CLASSES, 'parse'];
+
+/** Seconds. Normal polls take milliseconds; failing ones end at their timeout, 2 s by default. */
+const DURATION_BOUNDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+/** Seconds. Polls start in slots of 10 ms. */
+const LATENESS_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+/** The polls of one cachegroup's caches. */
+export interface CachegroupTally {
+  /** Durations of all finished polls in seconds, including failed ones. */
+  readonly durations: HistogramTally;
+  readonly failures: Map<PollFailure, number>;
+}
+
+/**
+ * The reason for a missed turn. `stalled`: the event loop stalled for more than an interval. `slow`: the
+ * previous poll was still running, and later succeeded. `failing`: it was still running, and later failed.
+ */
+export type MissReason = 'stalled' | 'slow' | 'failing';
+
+/** Receives the started and missed turns of a poller. */
+export interface TurnObserver {
+  /** A poll started, `lateMs` behind schedule. */
+  taken(lateMs: number): void;
+  /** Turns that were missed because of a running poll are reported when that poll ends. */
+  missed(count: number, reason: MissReason): void;
+}
+
+/** Counts the polls of one poller since the process started. Costs the same for any number of caches. */
+export class PollCounters implements TurnObserver {
+  due = 0;
+  readonly missedTurns: Record<MissReason, number> = { stalled: 0, slow: 0, failing: 0 };
+  /** Seconds. */
+  readonly lateness = new HistogramTally(LATENESS_BOUNDS);
+  readonly #byCachegroup = new Map<CachegroupName, CachegroupTally>();
+
+  taken(lateMs: number): void {
+    this.due++;
+    this.lateness.observe(Math.max(0, lateMs) / 1000);
+  }
+
+  missed(count: number, reason: MissReason): void {
+    this.due += count;
+    this.missedTurns[reason] += count;
+  }
+
+  /** Counts a finished poll. `failure` is null if its response was parsed. */
+  ended(cachegroup: CachegroupName, durationMs: number, failure: PollFailure | null): void {
+    const counters = this.#countersOf(cachegroup);
+    counters.durations.observe(durationMs / 1000);
+    if (failure !== null) counters.failures.set(failure, (counters.failures.get(failure) ?? 0) + 1);
+  }
+
+  /** Keeps only these cachegroups, so that names from old snapshots do not pile up. */
+  retain(cachegroups: ReadonlySet<CachegroupName>): void {
+    keepOnly(this.#byCachegroup, cachegroups);
+    // Each starts at 0, so that its first failure shows as an increase.
+    for (const name of cachegroups) this.#countersOf(name);
+  }
+
+  get cachegroups(): ReadonlyMap<CachegroupName, CachegroupTally> {
+    return this.#byCachegroup;
+  }
+
+  #countersOf(cachegroup: CachegroupName): CachegroupTally {
+    let counters = this.#byCachegroup.get(cachegroup);
+    if (counters === undefined) {
+      counters = { durations: new HistogramTally(DURATION_BOUNDS), failures: new Map() };
+      this.#byCachegroup.set(cachegroup, counters);
+    }
+    return counters;
+  }
+}
+
+/** A histogram of plain numbers: an observation costs only a short loop over the bounds. */
+export class HistogramTally {
+  /** Upper bounds, ascending. */
+  readonly bounds: readonly number[];
+  sum = 0;
+  /** One count per bound, and a last one for the values above all bounds. */
+  readonly #counts: Float64Array;
+
+  constructor(bounds: readonly number[]) {
+    this.bounds = bounds;
+    this.#counts = new Float64Array(bounds.length + 1);
+  }
+
+  observe(value: number): void {
+    let bucket = 0;
+    while (bucket < this.bounds.length && value > (this.bounds[bucket] ?? 0)) bucket++;
+    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
+    this.sum += value;
+  }
+
+  /** Returns Prometheus buckets: the number of values up to each bound, then the total. */
+  cumulative(): number[] {
+    let total = 0;
+    return Array.from(this.#counts, (count) => {
+      total += count;
+      return total;
+    });
+  }
+
+  get count(): number {
+    return this.#counts.reduce((total, count) => total + count, 0);
+  }
+}

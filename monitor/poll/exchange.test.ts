@@ -17,35 +17,39 @@ import {
   saysAndEnds,
 } from '../testing/fetching.ts';
 import { freePort, httpServer, onRequest, tcpServer } from '../testing/servers.ts';
-import type { FetchOutcome } from './exchange.ts';
+import { BodyBudget, type FetchOutcome } from './exchange.ts';
 import type { FailureClass } from './fetch-failure.ts';
 
-describe('a poll is answered', () => {
+describe('a poll succeeds', () => {
   const body = JSON.stringify({ ats: {}, text: 'é'.repeat(100) });
   const long = JSON.stringify(Array.from({ length: 10_000 }, (_, i) => i * 7919));
-  const packed = (text: string): Buffer => gzipSync(text);
+  const gzipped = (text: string): Buffer => gzipSync(text);
   const gzip = 'Content-Encoding: gzip\r\n';
-  assert.ok(packed(body).length < 4096 && packed(long).length > 4096);
+  assert.ok(gzipped(body).length < 4096 && gzipped(long).length > 4096);
 
   const rows: readonly [name: string, parts: readonly (string | Buffer)[], body: string][] = [
-    ['plainly', [head(Buffer.byteLength(body)), body], body],
-    ['with a little gzip', [head(packed(body).length, gzip), packed(body)], body],
-    ['with much gzip', [head(packed(long).length, gzip), packed(long)], long],
-    ['with GZIP in capitals', [head(packed(body).length, 'Content-Encoding: GZIP\r\n'), packed(body)], body],
-    ['with gzip of two members', [head(packed('a').length * 2, gzip), packed('a'), packed('b')], 'ab'],
-    ['with nothing', [head(0)], ''],
-    ['with gzip of nothing at all', [head(0, gzip)], ''],
+    ['with a plain body', [head(Buffer.byteLength(body)), body], body],
+    ['with a small gzip body', [head(gzipped(body).length, gzip), gzipped(body)], body],
+    ['with a large gzip body', [head(gzipped(long).length, gzip), gzipped(long)], long],
+    [
+      'with GZIP in capitals',
+      [head(gzipped(body).length, 'Content-Encoding: GZIP\r\n'), gzipped(body)],
+      body,
+    ],
+    ['with gzip of two members', [head(gzipped('a').length * 2, gzip), gzipped('a'), gzipped('b')], 'ab'],
+    ['with an empty body', [head(0)], ''],
+    ['with an empty body that is declared as gzip', [head(0, gzip)], ''],
     [
       'in chunks',
       ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n0\r\n\r\n'],
       'abc',
     ],
-    ['after an interim answer', ['HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n', head(2), 'ok'], 'ok'],
+    ['after an interim response', ['HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n', head(2), 'ok'], 'ok'],
     ['with another status below 300', [head(2, '', '299 Fine'), 'ok'], 'ok'],
-    ['with a body as large as may be', [head(LIMIT), 'x'.repeat(LIMIT)], 'x'.repeat(LIMIT)],
+    ['with a body of the maximum size', [head(LIMIT), 'x'.repeat(LIMIT)], 'x'.repeat(LIMIT)],
     [
-      'with gzip as large as may be',
-      [head(packed('x'.repeat(LIMIT)).length, gzip), packed('x'.repeat(LIMIT))],
+      'with gzip that decompresses to the maximum size',
+      [head(gzipped('x'.repeat(LIMIT)).length, gzip), gzipped('x'.repeat(LIMIT))],
       'x'.repeat(LIMIT),
     ],
   ];
@@ -53,12 +57,12 @@ describe('a poll is answered', () => {
     it(name, async (t) => assert.equal(answered(await poll(t, says(...parts))).body, expected));
   }
 
-  it('until the connection ends, if there is no length', async (t) => {
+  it('with a body that ends when the connection closes', async (t) => {
     const outcome = await poll(t, saysAndEnds('HTTP/1.1 200 OK\r\nContent-Type: text/csv\r\n\r\n', 'a,b'));
     assert.deepEqual(answered(outcome), { body: 'a,b', contentType: 'text/csv' });
   });
 
-  it('with the content type as received; none is empty', async (t) => {
+  it('with the content type as received, or an empty one', async (t) => {
     const typed = head(2, '').replace('text/json', 'Text/JSON; charset=utf-8');
     assert.equal(answered(await poll(t, says(typed, '{}'))).contentType, 'Text/JSON; charset=utf-8');
     const untyped = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}';
@@ -68,7 +72,7 @@ describe('a poll is answered', () => {
 
 describe('a poll fails', () => {
   const small = gzipSync(Buffer.alloc(LIMIT * 2));
-  const packed = gzipSync('a body that is small whichever way it comes');
+  const gzipped = gzipSync('a body that is small whichever way it comes');
   const large = gzipSync(Buffer.concat([Buffer.alloc(30_000_000), Buffer.from('end')]));
   assert.ok(small.length < 4096 && large.length > 4096 && large.length < LIMIT);
   const gzip = 'Content-Encoding: gzip\r\n';
@@ -83,17 +87,22 @@ describe('a poll fails', () => {
   ];
   const rows: readonly Row[] = [
     [
-      'reset when asked',
+      'a reset after the request',
       (s) => onRequest(s, () => s.resetAndDestroy()),
       'reset',
       /^Get ".*": read: connection reset/,
     ],
-    ['closed when asked', (s) => onRequest(s, () => s.destroy()), 'reset', /^Get "http:.*\/_astats": EOF$/],
-    ['closed when connected', (s) => s.destroy(), 'reset', /^Get ".*": /],
-    ['no answer', () => {}, 'timeout', /^Get ".*": context deadline exceeded .*awaiting headers\)$/, 80],
+    [
+      'a close after the request',
+      (s) => onRequest(s, () => s.destroy()),
+      'reset',
+      /^Get "http:.*\/_astats": EOF$/,
+    ],
+    ['a close after connecting', (s) => s.destroy(), 'reset', /^Get ".*": /],
+    ['no response', () => {}, 'timeout', /^Get ".*": context deadline exceeded .*awaiting headers\)$/, 80],
     ['a stall in the headers', says('HTTP/1.1 200 OK\r\nX-'), 'timeout', /awaiting headers\)$/, 80],
     ['a stall in the body', says(head(100), 'half'), 'timeout', /^reading body: .*while reading body\)$/, 80],
-    ['an end in the body', saysAndEnds(head(100), 'half'), 'reset', /^reading body: unexpected EOF$/],
+    ['a close in the body', saysAndEnds(head(100), 'half'), 'reset', /^reading body: unexpected EOF$/],
     [
       'a reset in the body',
       (s) => onRequest(s, () => s.write(head(100), () => s.resetAndDestroy())),
@@ -107,7 +116,7 @@ describe('a poll fails', () => {
       /larger than max_body_bytes \(100000\)$/,
     ],
     [
-      'a body without an end',
+      'an endless body',
       pour('HTTP/1.1 200 OK\r\n\r\n', ' '.repeat(65_536)),
       'too_large',
       /^reading body: .*max_body_bytes/,
@@ -124,10 +133,10 @@ describe('a poll fails', () => {
       'too_large',
       /^reading body: the unpacked body is larger/,
     ],
-    ['gzip that is none', says(head(5, gzip), 'plain'), 'encoding', /^reading body: .*header/],
+    ['invalid gzip', says(head(5, gzip), 'plain'), 'encoding', /^reading body: .*header/],
     [
-      'gzip cut off',
-      says(head(packed.length - 20, gzip), packed.subarray(0, -20)),
+      'truncated gzip',
+      says(head(gzipped.length - 20, gzip), gzipped.subarray(0, -20)),
       'encoding',
       /^reading body: /,
     ],
@@ -154,26 +163,26 @@ describe('a poll fails', () => {
       80,
     ],
     [
-      'a status of 503 and an end',
+      'a status of 503 and a close',
       saysAndEnds(head(9, '', '503 No'), 'oops'),
       'status',
       /^bad HTTP status: 503$/,
     ],
     [
-      'a status of 503 and no end',
+      'a status of 503 and an endless body',
       pour('HTTP/1.1 503 No\r\n\r\n', ' '.repeat(65_536)),
       'status',
       /^bad HTTP status: 503$/,
     ],
     [
-      'an upgrade that nobody asked for',
+      'an unrequested upgrade',
       says('HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n'),
       'reset',
       /^Get /,
     ],
   ];
   for (const [name, onSocket, failureClass, text, timeoutMs = 60_000] of rows) {
-    it(`by ${name}`, async (t) => {
+    it(`on ${name}`, async (t) => {
       const failure = failed(await poll(t, onSocket, { timeoutMs }));
       assert.equal(failure.class, failureClass, failure.text);
       assert.match(failure.text, text);
@@ -189,7 +198,7 @@ describe('a poll fails', () => {
     });
   });
 
-  it('by a redirect, which is not followed', async (t) => {
+  it('on a redirect, which is not followed', async (t) => {
     const elsewhere = await httpServer(t, (_request, response) => response.end('elsewhere'));
     const location = `Location: http://127.0.0.1:${elsewhere.port}/\r\n`;
     const failure = failed(await poll(t, says(head(0, location, '302 Found'))));
@@ -223,7 +232,7 @@ describe('a poll fails', () => {
   });
 
   it('at the deadline while connecting, and closes the socket', async (t) => {
-    // TLS that never begins: the request has not been sent by then.
+    // The TLS handshake never completes, so the request is never sent.
     const server = await tcpServer(t, () => {});
     const connection = connectTo(t, `https://127.0.0.1:${server.port}/`, { timeoutMs: 100 });
     assert.equal(failed(await fetchOver(connection)).class, 'timeout');
@@ -232,7 +241,7 @@ describe('a poll fails', () => {
 
   for (const [name, onSocket] of [
     ['a stall in the body', says(head(100), 'half')],
-    ['a body without an end', pour('HTTP/1.1 200 OK\r\n\r\n', ' '.repeat(65_536))],
+    ['an endless body', pour('HTTP/1.1 200 OK\r\n\r\n', ' '.repeat(65_536))],
   ] as const) {
     it(`and closes the socket after ${name}`, async (t) => {
       const server = await tcpServer(t, onSocket);
@@ -243,21 +252,21 @@ describe('a poll fails', () => {
   }
 });
 
-describe('a deadline that this process notices late', () => {
-  /** A poll of a cache that answers when the test says so. */
+describe('a deadline that expires during an event loop stall', () => {
+  /** Starts a poll to which the cache responds when the test calls `answer`. */
   async function slowPoll(t: TestContext) {
     const timers = new ManualTimers();
-    const asked: Socket[] = [];
+    const sockets: Socket[] = [];
     const outcomes: FetchOutcome[] = [];
-    const { port } = await tcpServer(t, (socket) => onRequest(socket, () => asked.push(socket)));
+    const { port } = await tcpServer(t, (socket) => onRequest(socket, () => sockets.push(socket)));
     connectTo(t, `http://127.0.0.1:${port}/`, { timeoutMs: 500, timers }).fetch((outcome) =>
       outcomes.push(outcome),
     );
-    await until('the request', () => asked.length === 1);
-    return { timers, outcomes, answer: () => asked[0]?.write(`${head(2)}ok`) };
+    await until('the request', () => sockets.length === 1);
+    return { timers, outcomes, answer: () => sockets[0]?.write(`${head(2)}ok`) };
   }
 
-  it('fails no poll whose answer is waiting to be read', async (t) => {
+  it('does not fail a poll whose response is waiting to be read', async (t) => {
     const outcome = await poll(
       t,
       (socket) =>
@@ -272,7 +281,7 @@ describe('a deadline that this process notices late', () => {
     assert.equal(answered(outcome).body, 'ok');
   });
 
-  it('gives a cache the time that was lost', async (t) => {
+  it('is extended by the lost time', async (t) => {
     const { timers, outcomes, answer } = await slowPoll(t);
     timers.holdUp(800);
     timers.pass(299);
@@ -281,7 +290,7 @@ describe('a deadline that this process notices late', () => {
     assert.equal(answered(outcomes[0] ?? assert.fail()).body, 'ok');
   });
 
-  it('gives no more than the timeout once more, even if this process is held up again', async (t) => {
+  it('is extended only once, and by at most the timeout', async (t) => {
     for (const [stalledMs, thenMs] of [
       [800, 300],
       [60_000, 500],
@@ -293,5 +302,54 @@ describe('a deadline that this process notices late', () => {
       timers.holdUp(400);
       assert.equal(failed(outcomes[0] ?? assert.fail()).class, 'timeout');
     }
+  });
+});
+
+describe('the budget of all bodies', () => {
+  const holder = () => ({
+    evictions: 0,
+    evict() {
+      this.evictions++;
+    },
+  });
+
+  it('evicts the largest body, old or new', () => {
+    const budget = new BodyBudget(100_000);
+    const [large, small, larger] = [holder(), holder(), holder()];
+    assert.ok(budget.hold(large, 70_000) && budget.hold(small, 40_000));
+    assert.equal(budget.hold(larger, 80_000), false);
+    assert.deepEqual([large.evictions, small.evictions, larger.evictions, budget.bytes], [1, 0, 0, 40_000]);
+  });
+
+  it('lets a single body have max_body_bytes, and never refuses a health poll', () => {
+    const budget = new BodyBudget(100_000);
+    const only = holder();
+    assert.ok(budget.hold(only, 500_000) && budget.hold(holder(), 2000));
+    assert.equal(only.evictions, 0);
+  });
+
+  it('fails only the poll of the cache whose large response stalls', async (t) => {
+    const budget = new BodyBudget(100_000);
+    const stalled = poll(t, says(head(90_000), 'x'), { budget });
+    await until('the large answer has begun', () => budget.bytes === 90_000);
+    const body = 'y'.repeat(30_000);
+    assert.equal(answered(await poll(t, says(head(body.length), body), { budget })).body, body);
+    assert.deepEqual(failed(await stalled), {
+      class: 'too_large',
+      text: 'reading body: too many large answers are in memory, and this one is the largest',
+      isCrowdedOut: true,
+      status: 200,
+    });
+    assert.equal(budget.bytes, 0);
+  });
+
+  it('counts the decompressed size of a body', async (t) => {
+    const budget = new BodyBudget(1_000_000);
+    budget.hold(holder(), 100_000);
+    const bomb = gzipSync(Buffer.alloc(5_000_000));
+    const options = { budget, maxBodyBytes: 10_000_000 };
+    const outcome = await poll(t, says(head(bomb.length, 'Content-Encoding: gzip\r\n'), bomb), options);
+    assert.match(failed(outcome).text, /too many large answers/);
+    assert.equal(budget.bytes, 100_000);
   });
 });

@@ -17,7 +17,7 @@ const coded = (code: string, message = '', more: Record<string, unknown> = {}): 
 const at4 = { address: '192.0.2.1', port: 80 };
 const at6 = { address: '2001:db8::1', port: 80 };
 
-describe('what the published status says of a poll that failed', () => {
+describe('the published status of a failed poll', () => {
   const rows: readonly [error: Error, phase: FetchPhase, failureClass: FailureClass, cause: string][] = [
     [
       coded('ECONNREFUSED', '', at4),

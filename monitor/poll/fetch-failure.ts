@@ -1,6 +1,6 @@
-import { requestProblem } from '../../common/connection-attempts.ts';
+import { requestProblem } from '../../common/http/connections.ts';
 
-/** Why a poll got no answer, in the classes that metrics count. */
+/** The reasons for a failed poll, as the metrics label them. */
 export const FAILURE_CLASSES = [
   'timeout',
   'refused',
@@ -18,19 +18,19 @@ export const FAILURE_CLASSES = [
 
 export type FailureClass = (typeof FAILURE_CLASSES)[number];
 
-/** Ends a request whose time is up. */
+/** Ends a request that has timed out. */
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
   readonly code = 'DEADLINE';
 }
 
-/** Ends a request whose answer is larger than `max_body_bytes`. */
+/** Ends a request whose response is larger than `max_body_bytes`. */
 export class BodyLimitError extends Error {
   override readonly name = 'BodyLimitError';
   readonly code = 'BODY_LIMIT';
 }
 
-/** Why the HTTP client ended a request. The codes are those of undici, so errors of both get the same texts. */
+/** An error of the poll client. It uses undici's error codes, so that both clients get the same texts. */
 export class ResponseError extends Error {
   override readonly name = 'ResponseError';
   readonly code: string;
@@ -52,34 +52,44 @@ const RESPONSE_CODES = {
 
 export interface FetchFailure {
   readonly class: FailureClass;
-  /** What follows `fetch error: ` in the published status. */
+  /** The text after `fetch error: ` in the published status. */
   readonly text: string;
-  /** Status of the answer, if one began. */
+  /** The HTTP status, if the response headers arrived. */
   readonly status?: number;
-  /** The monitor had no memory for the answer, so the failure says little about the cache. */
+  /** Set if the monitor had no memory for the response. The failure then says little about the cache. */
   readonly isCrowdedOut?: true;
 }
 
-/** Whether the cache did not answer at all, or not in time. A refusal may come from a firewall. */
+/**
+ * Returns true if the cache sent no response, or timed out. A refusal is not a response: a firewall may send
+ * it.
+ */
 export const isSilence = ({ class: failureClass, status }: FetchFailure): boolean =>
   failureClass === 'timeout' || status === undefined;
 
-const UNREACHED: ReadonlySet<FailureClass> = new Set(['timeout', 'refused', 'reset', 'unreachable', 'dns']);
+const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
+  'timeout',
+  'refused',
+  'reset',
+  'unreachable',
+  'dns',
+]);
 
-/** Whether the reason may be the network between this monitor and the cache. */
-export const isUnreached = ({ class: failureClass }: FetchFailure): boolean => UNREACHED.has(failureClass);
+/** Returns true if the cause may be the network between this monitor and the cache. */
+export const isUnreached = ({ class: failureClass }: FetchFailure): boolean =>
+  NETWORK_FAILURES.has(failureClass);
 
-/** How far a request was when it failed. */
+/** The phase in which a request failed. */
 export type FetchPhase = 'before-headers' | 'body';
 
-/** @param why more than the status says; empty: nothing */
-export const badStatus = (status: number, why = ''): FetchFailure => ({
+/** @param detail added in brackets, unless it is empty */
+export const badStatus = (status: number, detail = ''): FetchFailure => ({
   class: 'status',
-  text: `bad HTTP status: ${status}${why === '' ? '' : ` (${why})`}`,
+  text: `bad HTTP status: ${status}${detail === '' ? '' : ` (${detail})`}`,
   status,
 });
 
-/** Describes a failure as the Go monitor does, as far as the two libraries are comparable: reference 3.4. */
+/** Describes a failure in the Go monitor's words, where Go has an equivalent error. */
 export function fetchFailure(error: Error, url: string, phase: FetchPhase): FetchFailure {
   const { class: failureClass, cause } = causeOf(error, phase);
   const text = phase === 'body' ? `reading body: ${cause}` : `Get "${url}": ${cause}`;
@@ -93,7 +103,7 @@ const dialErrors: Readonly<Record<string, readonly [FailureClass, string]>> = {
   ECONNREFUSED: ['refused', 'connect: connection refused'],
   EHOSTUNREACH: ['unreachable', 'connect: no route to host'],
   ENETUNREACH: ['unreachable', 'connect: network is unreachable'],
-  // Routers and firewalls can say that they let nothing through.
+  // Routers and firewalls can reject packets explicitly.
   EACCES: ['unreachable', 'connect: permission denied'],
   EPERM: ['unreachable', 'connect: operation not permitted'],
   EHOSTDOWN: ['unreachable', 'connect: host is down'],
@@ -107,7 +117,7 @@ const dialErrors: Readonly<Record<string, readonly [FailureClass, string]>> = {
 
 function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause: string } {
   const code = codeOf(error);
-  // Several addresses were tried, and one of them did not answer in time.
+  // Several addresses were tried, and one of them timed out.
   if (error instanceof AggregateError && error.errors.some((each) => codeOf(each) === 'ETIMEDOUT'))
     return { class: 'timeout', cause: `dial tcp: ${requestProblem(error)}` };
   const dial = dialErrors[code];
@@ -143,7 +153,7 @@ function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause:
     case 'ERR_BUFFER_TOO_LARGE':
       return { class: 'too_large', cause: 'the unpacked body is larger than max_body_bytes' };
     default:
-      return { class: classOf(code), cause: described(error, code) };
+      return { class: classOf(code), cause: describeError(error, code) };
   }
 }
 
@@ -154,7 +164,7 @@ function classOf(code: string): FailureClass {
   return 'protocol';
 }
 
-function described(error: Error, code: string): string {
+function describeError(error: Error, code: string): string {
   const message = error.message === '' ? code : error.message;
   // Not every error of the HTTP parser has a code.
   if (code.startsWith('HPE_') || error.name === 'HTTPParserError') {

@@ -3,10 +3,10 @@ import { describe, it, type TestContext } from 'node:test';
 import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { type AskedGroup, type GroupAnswer, GroupPoller } from './group-poller.ts';
-import type { Listen } from './peer-loop.ts';
+import { type AskedGroup, type GroupAnswer, GroupPoller, MemberTurns } from './group-poller.ts';
+import type { Listen } from './news-listener.ts';
 
-const manner = {
+const pollOptions = {
   intervalMs: 40,
   timeoutMs: 120_000,
   keepAlive: true,
@@ -18,16 +18,16 @@ const manner = {
 interface Member {
   readonly name: string;
   readonly server: RunningServer;
-  isWell: boolean;
+  isHealthy: boolean;
   asked: number;
 }
 
 async function memberOf(t: TestContext, name: string): Promise<Member> {
-  const member = { name, isWell: true, asked: 0 };
+  const member = { name, isHealthy: true, asked: 0 };
   const server = await tcpServer(t, (socket) =>
     onRequest(socket, () => {
       member.asked++;
-      const status = member.isWell ? '200 OK' : '503 No';
+      const status = member.isHealthy ? '200 OK' : '503 No';
       socket.write(`HTTP/1.1 ${status}\r\nContent-Length: ${name.length}\r\n\r\n${name}`);
     }),
   );
@@ -62,39 +62,39 @@ function pollerOf(
 }
 
 describe('the members of another group', () => {
-  it('are asked in turn', async (t) => {
+  it('are polled round-robin', async (t) => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')];
     const { poller, answers } = pollerOf(t);
-    poller.apply([groupOf('apac', members)], manner);
-    await until('both have answered thrice', () => members.every(({ asked }) => asked >= 3));
+    poller.apply([groupOf('apac', members)], pollOptions);
+    await until('both have responded three times', () => members.every(({ asked }) => asked >= 3));
     const names = answers.map(({ member }) => member);
     assert.ok(names.every((name, index) => index === 0 || name !== names[index - 1]));
     assert.deepEqual([...new Set(answers.map(({ group }) => group))], ['apac']);
   });
 
-  it('are asked at once if they have news', async (t) => {
+  it('are polled immediately if they have news', async (t) => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')];
     const group = groupOf('apac', members);
-    const heard = new Map<string, () => void>();
+    const listeners = new Map<string, () => void>();
     const { poller, answers } = pollerOf(
       t,
       () => {},
       (url, onNews) => {
-        heard.set(url, onNews);
+        listeners.set(url, onNews);
         return { close() {} };
       },
     );
-    poller.apply([group], { ...manner, intervalMs: 3_600_000 });
-    heard.get(group.members[1]?.url ?? '')?.();
+    poller.apply([group], { ...pollOptions, intervalMs: 3_600_000 });
+    listeners.get(group.members[1]?.url ?? '')?.();
     await until('it has answered', () => answers.length === 1);
     assert.equal(answers[0]?.member, 'apac-1');
   });
 
-  it('answer in place of one that fails, so that their group is not silent', async (t) => {
+  it('replace a failing member, so that their group stays reachable', async (t) => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')] as const;
-    members[0].isWell = false;
+    members[0].isHealthy = false;
     const { poller, answers } = pollerOf(t);
-    poller.apply([groupOf('apac', members)], manner);
+    poller.apply([groupOf('apac', members)], pollOptions);
     await until('the other one has answered often', () => members[1].asked >= 10);
     assert.ok(answers.some(({ outcome }) => outcome.kind === 'failure'));
     assert.ok(answers.every(({ isGroupSilent }) => !isGroupSilent));
@@ -103,13 +103,13 @@ describe('the members of another group', () => {
     assert.equal(poller.isAnswering(monitorName('apac-1')), true);
   });
 
-  it('are a silent group when none of them answers, until one does again', async (t) => {
+  it('make their group unreachable while none of them responds', async (t) => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')] as const;
-    for (const member of members) member.isWell = false;
+    for (const member of members) member.isHealthy = false;
     const { poller, answers } = pollerOf(t);
-    poller.apply([groupOf('apac', members)], manner);
-    await until('the group is silent', () => answers.at(-1)?.isGroupSilent === true);
-    members[1].isWell = true;
+    poller.apply([groupOf('apac', members)], pollOptions);
+    await until('the group is unreachable', () => answers.at(-1)?.isGroupSilent === true);
+    members[1].isHealthy = true;
     await until('it answers', () => answers.at(-1)?.outcome.kind === 'answer');
     assert.equal(answers.at(-1)?.member, 'apac-1');
   });
@@ -118,28 +118,83 @@ describe('the members of another group', () => {
     const gone = await memberOf(t, 'apac-0');
     const stays = await memberOf(t, 'amer-0');
     const { poller } = pollerOf(t);
-    poller.apply([groupOf('apac', [gone]), groupOf('amer', [stays])], manner);
-    await until('both are asked', () => gone.asked > 0 && stays.asked > 0);
-    poller.apply([groupOf('amer', [stays])], manner);
+    poller.apply([groupOf('apac', [gone]), groupOf('amer', [stays])], pollOptions);
+    await until('both are polled', () => gone.asked > 0 && stays.asked > 0);
+    poller.apply([groupOf('amer', [stays])], pollOptions);
     const { asked } = gone;
     const before = stays.asked;
-    await until('the other group is asked on', () => stays.asked > before + 2);
+    await until('the other group is still polled', () => stays.asked > before + 2);
     assert.ok(gone.asked <= asked + 1);
   });
 
-  it('are not asked in place of one whose failure has removed their group', async (t) => {
+  it('do not replace a member whose failure has removed their group', async (t) => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')];
-    for (const member of members) member.isWell = false;
+    for (const member of members) member.isHealthy = false;
     const other = await memberOf(t, 'amer-0');
     const { poller, answers } = pollerOf(t, ({ group }) => {
-      if (group === 'apac') poller.apply([groupOf('amer', [other])], manner);
+      if (group === 'apac') poller.apply([groupOf('amer', [other])], pollOptions);
     });
-    poller.apply([groupOf('apac', members)], manner);
-    await until('the other group is asked', () => other.asked > 2);
+    poller.apply([groupOf('apac', members)], pollOptions);
+    await until('the other group is polled', () => other.asked > 2);
     assert.equal(answers.filter(({ group }) => group === 'apac').length, 1);
     assert.equal(
       members.reduce((sum, { asked }) => sum + asked, 0),
       1,
     );
+  });
+});
+
+/** Runs `count` turns in which only the members in `dead` fail. Returns the polled members of each turn. */
+function run(turns: MemberTurns, count: number, dead: readonly string[] = []): string[] {
+  return Array.from({ length: count }, () => {
+    const asked: string[] = [];
+    const queue = [...turns.next()];
+    for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
+      asked.push(name);
+      if (dead.includes(name)) {
+        const instead = turns.failed(name);
+        if (instead !== null) queue.push(instead);
+      } else turns.succeeded(name);
+    }
+    return asked.join(' ');
+  });
+}
+
+describe('choosing members', () => {
+  it('picks one per turn, round-robin', () => {
+    assert.deepEqual(run(new MemberTurns(['a', 'b', 'c'], 1), 4), ['b', 'c', 'a', 'b']);
+  });
+
+  it('replaces a failing member in the same turn, and then takes it out of the rotation', () => {
+    const turns = new MemberTurns(['a', 'b', 'c'], 0);
+    assert.equal(run(turns, 1, ['a'])[0], 'a b');
+    // Every turn has an answer. The dead member is polled in addition, with backoff.
+    const later = run(turns, 40, ['a']);
+    assert.ok(later.every((asked) => /[bc]/.test(asked)));
+    assert.ok(later.filter((asked) => asked.includes('a')).length < 8);
+  });
+
+  it('puts a recovered member back into the rotation', () => {
+    const turns = new MemberTurns(['a', 'b'], 0);
+    run(turns, 3, ['a']);
+    run(turns, 20);
+    assert.deepEqual(run(turns, 4).sort(), ['a', 'a', 'b', 'b']);
+  });
+
+  it('tries all members while all fail, at least one per turn', () => {
+    const turns = new MemberTurns(['a', 'b'], 0);
+    const asked = run(turns, 20, ['a', 'b']);
+    assert.ok(asked.every((names) => names !== ''));
+    assert.ok(asked.some((names) => names.includes('a')) && asked.some((names) => names.includes('b')));
+    assert.deepEqual(run(turns, 1).length, 1);
+  });
+
+  it('skips members with a running request, without delaying the others', () => {
+    const turns = new MemberTurns(['a', 'b'], 0);
+    assert.deepEqual(turns.next(), ['a']);
+    assert.deepEqual(turns.next(), ['b']);
+    assert.deepEqual(turns.next(), []);
+    turns.succeeded('b');
+    assert.deepEqual(turns.next(), ['b']);
   });
 });

@@ -1,10 +1,9 @@
 import type { GroupName, MonitorName } from '../../common/ids.ts';
 import { stableHash } from '../../common/stable-hash.ts';
-import { EarlyTurns, earlySpacingMs } from './early-turns.ts';
 import type { FetchOutcome } from './exchange.ts';
-import { MemberTurns } from './member-turns.ts';
-import type { PeerConnection } from './peer-connection.ts';
-import { connectPeer, type Listen, PeerLoop, type PeerPollOptions } from './peer-loop.ts';
+import { EarlyTurns, earlySpacingMs, type Listen } from './news-listener.ts';
+import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
+import { PollLoop } from './poll-loop.ts';
 
 /** Another group, and the URLs of its members. */
 export interface AskedGroup {
@@ -12,136 +11,225 @@ export interface AskedGroup {
   readonly members: readonly { readonly name: MonitorName; readonly url: string }[];
 }
 
-/** The outcome of one request to a member of another group. */
+/** The result of one request to a member of another group. */
 export interface GroupAnswer {
   readonly group: GroupName;
   readonly member: MonitorName;
   readonly url: string;
-  /** ms since the epoch. */
+  /** Wall-clock time, in ms since the epoch. */
   readonly endMs: number;
   readonly durationMs: number;
   readonly outcome: FetchOutcome;
-  /** After a failure: no other member is expected to answer, so the group cannot be reached. */
+  /** True if this request failed and the last request to every other member failed too. */
   readonly isGroupSilent: boolean;
 }
 
 export interface GroupPollerOptions {
   readonly userAgent: string;
-  /** Gives two monitors different times for their turns. */
+  /** Shifts the schedule, so that two monitors poll a group at different times. */
   readonly seed: string;
-  readonly onAnswer: (answer: GroupAnswer) => void;
-  /** Listens for news of a member, which is then asked before its turn; absent: no listening. */
+  readonly onAnswer: (result: GroupAnswer) => void;
+  /** If given, a member that announces news is polled before its turn. */
   readonly listen?: Listen;
 }
 
-interface Asked {
-  readonly group: AskedGroup;
-  readonly manner: PeerPollOptions;
+interface PolledGroup {
+  target: AskedGroup;
+  readonly options: PeerPollOptions;
   readonly turns: MemberTurns;
+  /** Keyed by member name. */
   readonly connections: Map<string, PeerConnection>;
+  readonly early: EarlyTurns;
+  readonly listeners: readonly (ReturnType<Listen> | undefined)[];
   isClosed: boolean;
-  close(): void;
 }
 
-/** A member is asked once in as many intervals as its group has members. Ten members are many. */
-const KEPT_INTERVALS = 20;
+/** In a group of n members, each connection is used once in n intervals. Few groups have more than ten. */
+const MAX_IDLE_INTERVALS = 20;
 
-/** Asks one member of each other group once an interval, in turn: reference 7.7. If it fails, another one. */
+/** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */
 export class GroupPoller {
   readonly #options: GroupPollerOptions;
-  readonly #loop: PeerLoop<Asked>;
+  readonly #loop = new PollLoop<AskedGroup, PeerPollOptions, PolledGroup>({
+    nameOf: (group) => group.name,
+    isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
+    open: (group, options) => this.#open(group, options),
+    close: (polled) => {
+      polled.isClosed = true;
+      polled.early.close();
+      for (const listener of polled.listeners) listener?.close();
+      for (const connection of polled.connections.values()) connection.close();
+    },
+    onTurn: (polled) => {
+      for (const member of polled.turns.next()) this.#poll(polled, member);
+    },
+    scheduleOptions: () => ({ seed: this.#options.seed }),
+  });
 
   constructor(options: GroupPollerOptions) {
     this.#options = options;
-    this.#loop = new PeerLoop({ seed: options.seed, onTurn: (asked) => this.#takeTurn(asked) });
   }
 
-  /** Asks these groups from now on. Groups that did not change keep their connections and their turns. */
-  apply(groups: readonly AskedGroup[], manner: PeerPollOptions): void {
-    this.#loop.apply(
-      groups
-        .filter(({ members }) => members.length > 0)
-        .map((group) => ({
-          name: group.name,
-          key: JSON.stringify(group),
-          begin: () => this.#begin(group, manner),
-        })),
-      manner,
-    );
+  /** Polls these groups from now on. Unchanged groups keep their connections and their slots. */
+  apply(groups: readonly AskedGroup[], options: PeerPollOptions): void {
+    const withMembers = groups.filter(({ members }) => members.length > 0);
+    this.#loop.apply(withMembers, options);
   }
 
-  /** Whether the last request to this member was answered, or none was sent yet. */
+  /** Returns true if this member responded to the last request, or has not been polled yet. */
   isAnswering(member: MonitorName): boolean {
-    return this.#loop.members.some(({ turns }) => turns.isAnswering(member));
+    return [...this.#loop.states.values()].some(({ turns }) => turns.isAnswering(member));
   }
 
   stop(): void {
     this.#loop.stop();
   }
 
-  #begin(group: AskedGroup, manner: PeerPollOptions): Asked {
-    const names = group.members.map(({ name }) => name);
-    const turns = new MemberTurns(names, stableHash(`${this.#options.seed} ${group.name}`));
-    const connections = new Map<string, PeerConnection>();
-    // Each member reports the verdicts of its whole group, so the one that sent news last is the most up to
-    // date.
-    let speaker = names[0] ?? '';
-    const spacingMs = () => earlySpacingMs(manner.intervalMs, this.#loop.members.length);
+  #open(target: AskedGroup, options: PeerPollOptions): PolledGroup {
+    const names = target.members.map(({ name }) => name);
+    const turns = new MemberTurns(names, stableHash(`${this.#options.seed} ${target.name}`));
+    // Each member reports the verdicts of its whole group, so the last one to announce news is the most current.
+    let lastAnnouncer = names[0] ?? '';
+    const spacingMs = () => earlySpacingMs(options.intervalMs, this.#loop.states.size);
     const early = new EarlyTurns(spacingMs, () => {
-      const isFree = turns.takeEarly(speaker);
-      if (isFree) this.#ask(asked, speaker);
-      return isFree;
+      const isStarted = turns.startEarly(lastAnnouncer);
+      if (isStarted) this.#poll(polled, lastAnnouncer);
+      return isStarted;
     });
-    const lines = group.members.map(({ name, url }) =>
+    const listeners = target.members.map(({ name, url }) =>
       this.#options.listen?.(url, () => {
-        speaker = name;
-        early.hear();
+        lastAnnouncer = name;
+        early.request();
       }),
     );
-    const asked: Asked = {
-      group,
-      manner,
-      turns,
-      connections,
-      isClosed: false,
-      close() {
-        this.isClosed = true;
-        early.close();
-        for (const line of lines) line?.close();
-        for (const connection of connections.values()) connection.close();
-      },
-    };
-    return asked;
+    const connections = new Map<string, PeerConnection>();
+    const polled: PolledGroup = { target, options, turns, connections, early, listeners, isClosed: false };
+    return polled;
   }
 
-  #takeTurn(asked: Asked): void {
-    for (const member of asked.turns.take()) this.#ask(asked, member);
-  }
-
-  #ask(asked: Asked, memberName: string): void {
-    const member = asked.group.members.find(({ name }) => name === memberName);
-    if (member === undefined || asked.isClosed) return;
-    const connection = asked.connections.get(memberName) ?? this.#connect(member.url, asked.manner);
-    asked.connections.set(memberName, connection);
+  #poll(polled: PolledGroup, memberName: string): void {
+    const { target, options, turns, connections } = polled;
+    const member = target.members.find(({ name }) => name === memberName);
+    if (member === undefined || polled.isClosed) return;
+    const connection =
+      connections.get(memberName) ??
+      new PeerConnection(member.url, this.#options.userAgent, options, MAX_IDLE_INTERVALS);
+    connections.set(memberName, connection);
     const startMs = performance.now();
     connection.fetch((outcome) => {
-      const { group, turns } = asked;
-      const instead = outcome.kind === 'answer' ? null : turns.failed(memberName);
-      if (outcome.kind === 'answer') turns.answered(memberName);
+      const substitute = outcome.kind === 'answer' ? null : turns.failed(memberName);
+      if (outcome.kind === 'answer') turns.succeeded(memberName);
       this.#options.onAnswer({
-        group: group.name,
+        group: target.name,
         member: member.name,
         url: member.url,
         endMs: Date.now(),
         durationMs: performance.now() - startMs,
         outcome,
-        isGroupSilent: !turns.isHopeful,
+        isGroupSilent: !turns.hasHealthyMember,
       });
-      if (instead !== null) this.#ask(asked, instead);
+      if (substitute !== null) this.#poll(polled, substitute);
     });
   }
+}
 
-  #connect(url: string, manner: PeerPollOptions): PeerConnection {
-    return connectPeer(url, this.#options.userAgent, manner, KEPT_INTERVALS);
+/** Number of turns until a failing member is retried. It doubles with each failure, up to the maximum. */
+const FIRST_PAUSE_TURNS = 1;
+const MAX_PAUSE_TURNS = 16;
+
+interface MemberState {
+  /** Number of consecutive failed polls. */
+  failures: number;
+  /** Number of turns until a failing member is retried. */
+  pause: number;
+  isRunning: boolean;
+}
+
+/**
+ * Chooses which members of a group to poll in each turn. Healthy members are polled round-robin. A failing
+ * member is polled in addition, with backoff, until it recovers. While all members fail, all are tried
+ * round-robin.
+ */
+export class MemberTurns {
+  readonly #states: ReadonlyMap<string, MemberState>;
+  readonly #names: readonly string[];
+  #nextIndex: number;
+
+  /** @param start index of the first member to poll; differs between monitors to spread the load */
+  constructor(names: readonly string[], start: number) {
+    this.#names = names;
+    this.#nextIndex = names.length === 0 ? 0 : start % names.length;
+    this.#states = new Map(names.map((name) => [name, { failures: 0, pause: 0, isRunning: false }]));
+  }
+
+  /** Returns the members to poll in this turn. They count as running until `succeeded` or `failed`. */
+  next(): readonly string[] {
+    const chosen: string[] = [];
+    const regular = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
+    if (regular !== null) chosen.push(regular);
+    else {
+      const fallback = this.#findNext(({ isRunning }) => !isRunning);
+      if (fallback !== null) chosen.push(fallback);
+    }
+    for (const [name, state] of this.#states) {
+      if (state.failures === 0 || state.isRunning || chosen.includes(name)) continue;
+      if (--state.pause <= 0) chosen.push(name);
+    }
+    for (const name of chosen) this.#stateOf(name).isRunning = true;
+    return chosen;
+  }
+
+  /** Marks a member as running for an early turn. Returns false if it is running already. */
+  startEarly(name: string): boolean {
+    const state = this.#stateOf(name);
+    if (state.isRunning) return false;
+    state.isRunning = true;
+    return true;
+  }
+
+  succeeded(name: string): void {
+    const state = this.#stateOf(name);
+    state.isRunning = false;
+    state.failures = 0;
+  }
+
+  /** Returns the member to poll instead, immediately, or null if no other member is healthy and idle. */
+  failed(name: string): string | null {
+    const state = this.#stateOf(name);
+    const wasRegular = state.failures === 0;
+    state.isRunning = false;
+    state.failures++;
+    state.pause = Math.min(FIRST_PAUSE_TURNS * 2 ** (state.failures - 1), MAX_PAUSE_TURNS);
+    if (!wasRegular) return null;
+    const other = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
+    if (other !== null) this.#stateOf(other).isRunning = true;
+    return other;
+  }
+
+  /** True if any member is expected to respond to the next request. */
+  get hasHealthyMember(): boolean {
+    return [...this.#states.values()].some(({ failures }) => failures === 0);
+  }
+
+  /** Returns true if this member responded to the last request, or has not been polled yet. */
+  isAnswering(name: string): boolean {
+    return this.#states.get(name)?.failures === 0;
+  }
+
+  #findNext(matches: (state: MemberState) => boolean): string | null {
+    for (let step = 0; step < this.#names.length; step++) {
+      const index = (this.#nextIndex + step) % this.#names.length;
+      const name = this.#names[index];
+      if (name === undefined || !matches(this.#stateOf(name))) continue;
+      this.#nextIndex = index + 1;
+      return name;
+    }
+    return null;
+  }
+
+  #stateOf(name: string): MemberState {
+    const state = this.#states.get(name);
+    if (state === undefined) throw new RangeError(`no member ${name}`);
+    return state;
   }
 }

@@ -4,7 +4,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import { getDefaultAutoSelectFamilyAttemptTimeout, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { allowFarAddresses } from '../../common/connection-attempts.ts';
+import { allowFarAddresses } from '../../common/http/connections.ts';
 import { monitorName } from '../../common/ids.ts';
 import { nameHas, slowServer } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -18,11 +18,11 @@ import {
   type RunningServer,
   tcpServer,
 } from '../testing/servers.ts';
-import type { Listen, PeerPollOptions } from './peer-loop.ts';
-import { PeerPoller, type PeerResult } from './peer-poller.ts';
+import type { Listen } from './news-listener.ts';
+import { PeerPoller, type PeerPollOptions, type PeerResult } from './peer-poller.ts';
 import type { PeerTarget } from './peer-targets.ts';
 
-const manner = (changes: Partial<PeerPollOptions> = {}): PeerPollOptions => ({
+const pollOptions = (changes: Partial<PeerPollOptions> = {}): PeerPollOptions => ({
   intervalMs: 25,
   timeoutMs: 120_000,
   keepAlive: true,
@@ -36,7 +36,7 @@ const at = (name: string, { port }: Pick<RunningServer, 'port'>, host = '127.0.0
   url: `http://${host}:${port}/publish/CrStates?raw`,
 });
 
-/** A poller that stops with the test, and its results. */
+/** Creates a poller that records its results and stops after the test. */
 function pollerOf(t: TestContext, listen: Listen = () => ({ close() {} })) {
   const results: PeerResult[] = [];
   const onResult = (result: PeerResult): void => void results.push(result);
@@ -49,11 +49,11 @@ function pollerOf(t: TestContext, listen: Listen = () => ({ close() {} })) {
   return { poller, results, more };
 }
 
-const told = ({ outcome }: PeerResult): string =>
+const textOf = ({ outcome }: PeerResult): string =>
   outcome.kind === 'answer' ? outcome.body.toString() : outcome.failure.text;
 
 describe('polling peers', { concurrency: true }, () => {
-  it('asks each once an interval as the contract says, over a kept connection', async (t) => {
+  it('sends the request of the Go monitor once per interval, over a kept-alive connection', async (t) => {
     const seen = new Set<string>();
     const server = await httpServer(t, ({ url, headers }, response) => {
       const { accept, host, 'user-agent': userAgent, 'accept-encoding': encoding } = headers;
@@ -61,9 +61,9 @@ describe('polling peers', { concurrency: true }, () => {
       response.end('{}');
     });
     const { poller, results } = pollerOf(t);
-    poller.apply([at('tm-b', server), at('tm-c', server)], manner());
+    poller.apply([at('tm-b', server), at('tm-c', server)], pollOptions());
     const polls = (name: string): number => results.filter(({ target }) => target.peer === name).length;
-    await until('each is asked again and again', () => polls('tm-b') >= 4 && polls('tm-c') >= 4);
+    await until('each is polled repeatedly', () => polls('tm-b') >= 4 && polls('tm-c') >= 4);
     assert.deepEqual(
       [...seen],
       [`/publish/CrStates?raw 127.0.0.1:${server.port} text/json traffic_monitor/1.2.3 gzip`],
@@ -71,17 +71,17 @@ describe('polling peers', { concurrency: true }, () => {
     assert.equal(server.connections(), 2);
   });
 
-  it('asks a peer that has news at once, and not the others', async (t) => {
+  it('polls a peer with news immediately, and not the others', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end('{}'));
-    const heard = new Map<string, () => void>();
+    const listeners = new Map<string, () => void>();
     let closed = 0;
     const { poller, results, more } = pollerOf(t, (url, onNews) => {
-      heard.set(url, onNews);
+      listeners.set(url, onNews);
       return { close: () => closed++ };
     });
     const [first, second] = [at('tm-b', server), at('tm-c', server, 'localhost')];
-    poller.apply([first, second], manner({ intervalMs: 3_600_000 }));
-    heard.get(second.url)?.();
+    poller.apply([first, second], pollOptions({ intervalMs: 3_600_000 }));
+    listeners.get(second.url)?.();
     await more(1);
     assert.deepEqual(
       results.map(({ target }) => target.peer),
@@ -94,9 +94,9 @@ describe('polling peers', { concurrency: true }, () => {
   it('does not disturb peers that stay, and drops those that are removed', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end('{}'));
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-b', server), at('tm-c', server)], manner());
+    poller.apply([at('tm-b', server), at('tm-c', server)], pollOptions());
     await more(4);
-    poller.apply([at('tm-b', server)], manner());
+    poller.apply([at('tm-b', server)], pollOptions());
     results.length = 0;
     await more(4);
     assert.ok(results.every(({ target }) => target.peer === 'tm-b'));
@@ -104,7 +104,7 @@ describe('polling peers', { concurrency: true }, () => {
     await until('the other connection is closed', () => server.open() === 1);
   });
 
-  it('gives a far address its time, and a dead one leaves time for the next', async (t) => {
+  it('waits long enough for a distant address, but leaves time for the next one', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
     nameHas(t, 'tm-far.test', '127.0.0.2', '127.0.0.3');
@@ -113,7 +113,7 @@ describe('polling peers', { concurrency: true }, () => {
     t.after(() => setDefaultAutoSelectFamilyAttemptTimeout(before));
     assert.ok(getDefaultAutoSelectFamilyAttemptTimeout() < 2000 / 2, 'less than half of the usual timeout');
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-far', server, 'tm-far.test')], manner());
+    poller.apply([at('tm-far', server, 'tm-far.test')], pollOptions());
     await more(1);
     const [{ durationMs, outcome }] = results as [PeerResult];
     assert.ok(durationMs > 700, `given up after ${durationMs} ms`);
@@ -123,7 +123,7 @@ describe('polling peers', { concurrency: true }, () => {
     });
   });
 
-  it('repeats the failed poll of a peer that has answered so far', async (t) => {
+  it('retries a failed poll if the previous one succeeded', async (t) => {
     let requests = 0;
     const server = await tcpServer(t, (socket) =>
       onRequest(socket, () => {
@@ -135,13 +135,13 @@ describe('polling peers', { concurrency: true }, () => {
       }),
     );
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-b', server)], manner());
+    poller.apply([at('tm-b', server)], pollOptions());
     await more(9);
-    assert.deepEqual(new Set(results.map(told)), new Set(['{}']));
+    assert.deepEqual(new Set(results.map(textOf)), new Set(['{}']));
     assert.ok(requests > results.length);
   });
 
-  it('repeats the poll of a peer whose program has ended', async (t) => {
+  it('retries the poll of a peer whose process has exited', async (t) => {
     const port = await freePort();
     const server = createServer((_request, response) => {
       response.setHeader('connection', 'close');
@@ -150,16 +150,16 @@ describe('polling peers', { concurrency: true }, () => {
     });
     await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-b', { port })], manner());
+    poller.apply([at('tm-b', { port })], pollOptions());
     await more(3);
     assert.deepEqual(
       results.slice(0, 3).map(({ outcome }) => outcome.kind),
       ['answer', 'failure', 'failure'],
     );
-    assert.match(told(results[1] ?? assert.fail()), /connection refused/);
+    assert.match(textOf(results[1] ?? assert.fail()), /connection refused/);
   });
 
-  it('counts two failures as one, and does not ask a dead peer twice', async (t) => {
+  it('counts a failure and its retry as one, and does not retry a dead peer', async (t) => {
     let requests = 0;
     let isDead = false;
     const server = await httpServer(t, (_request, response) => {
@@ -168,7 +168,7 @@ describe('polling peers', { concurrency: true }, () => {
       response.end('{}');
     });
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-b', server)], manner());
+    poller.apply([at('tm-b', server)], pollOptions());
     await more(2);
     isDead = true;
     await until('it has failed', () => results.some(({ outcome }) => outcome.kind === 'failure'));
@@ -176,21 +176,21 @@ describe('polling peers', { concurrency: true }, () => {
     const failures = results.filter(({ outcome }) => outcome.kind === 'failure').length;
     const good = results.length - failures;
     assert.ok(Math.abs(requests - (good + failures + 1)) <= 1, `${requests} requests, ${failures} failures`);
-    assert.equal(told(results.at(-1) as PeerResult), 'bad HTTP status: 503');
+    assert.equal(textOf(results.at(-1) as PeerResult), 'bad HTTP status: 503');
   });
 
-  it('gives up on a peer that hangs', async (t) => {
+  it('times out if a peer hangs', async (t) => {
     const server = await httpServer(t, () => {});
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-b', server)], manner({ timeoutMs: 50 }));
+    poller.apply([at('tm-b', server)], pollOptions({ timeoutMs: 50 }));
     await more(1);
     const [first] = results;
-    assert.match(first === undefined ? '' : told(first), /deadline exceeded/);
+    assert.match(first === undefined ? '' : textOf(first), /deadline exceeded/);
   });
 });
 
 describe('a peer that serves HTTPS', () => {
-  it('is asked there, with its certificate checked, until that fails', async (t) => {
+  it('is polled over HTTPS, with certificate verification, until that fails', async (t) => {
     const made = makeCertificates(t, 'localhost');
     if (made === null) return;
     const { key, cert, ca } = made;
@@ -213,15 +213,15 @@ describe('a peer that serves HTTPS', () => {
       response.writeHead(301, { Location: `https://localhost:${portOf(secure)}${url}` }).end();
     });
     const { poller, results, more } = pollerOf(t);
-    poller.apply([at('tm-b', plain, 'localhost')], manner());
+    poller.apply([at('tm-b', plain, 'localhost')], pollOptions());
     await more(4);
-    assert.deepEqual(new Set(results.map(told)), new Set(['secure']));
+    assert.deepEqual(new Set(results.map(textOf)), new Set(['secure']));
     assert.equal(redirects, 1);
     isSecureUp = false;
-    await until('it has failed', () => results.some((result) => told(result) === 'bad HTTP status: 500'));
+    await until('it has failed', () => results.some((result) => textOf(result) === 'bad HTTP status: 500'));
     isSecureUp = true;
     results.length = 0;
-    await until('it is back', () => results.some((result) => told(result) === 'secure'));
+    await until('it is back', () => results.some((result) => textOf(result) === 'secure'));
     assert.ok(redirects > 1);
   });
 
@@ -232,10 +232,10 @@ describe('a peer that serves HTTPS', () => {
     );
     const { poller, results, more } = pollerOf(t);
     for (leadsTo of ['https://elsewhere.cdn.test/', `http://127.0.0.1:${server.port}/x`, '/x', '::']) {
-      poller.apply([at('tm-b', server)], manner());
+      poller.apply([at('tm-b', server)], pollOptions());
       results.length = 0;
       await more(1);
-      assert.deepEqual(new Set(results.map(told)), new Set(['bad HTTP status: 302']));
+      assert.deepEqual(new Set(results.map(textOf)), new Set(['bad HTTP status: 302']));
       poller.stop();
     }
   });

@@ -1,99 +1,166 @@
-import { EarlyTurns, earlySpacingMs } from './early-turns.ts';
-import type { FetchOutcome } from './exchange.ts';
-import type { PeerConnection } from './peer-connection.ts';
-import { connectPeer, type Listen, PeerLoop, type PeerPollOptions } from './peer-loop.ts';
+import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
+import { type FetchOutcome, monitorBodies } from './exchange.ts';
+import { EarlyTurns, earlySpacingMs, type Listen } from './news-listener.ts';
 import type { PeerTarget } from './peer-targets.ts';
+import { PollLoop } from './poll-loop.ts';
+import { secureUrl } from './redirect.ts';
 
-/** A poll of a peer that has ended. Its answer is not parsed yet. */
+/** Applies to all polled monitors. A change restarts all polling. */
+export interface PeerPollOptions {
+  readonly intervalMs: number;
+  /** Covers connecting, headers and body together. */
+  readonly timeoutMs: number;
+  readonly keepAlive: boolean;
+  readonly accept: string;
+  readonly maxBodyBytes: number;
+}
+
+/** A finished poll of a peer. Its response is not parsed yet. */
 export interface PeerResult {
   readonly target: PeerTarget;
-  /** ms since the epoch. */
+  /** Wall-clock time, in ms since the epoch. */
   readonly endMs: number;
-  /** ms. */
   readonly durationMs: number;
   readonly outcome: FetchOutcome;
 }
 
 export interface PeerPollerOptions {
   readonly userAgent: string;
-  /** Gives two monitors different times for their turns. */
+  /** Shifts the schedule, so that two monitors poll a peer at different times. */
   readonly seed: string;
   readonly onResult: (result: PeerResult) => void;
-  /** Listens for news of a peer, which is then asked before its turn; absent: no listening. */
+  /** If given, a peer that announces news is polled before its turn. */
   readonly listen?: Listen;
 }
 
 interface PolledPeer {
-  readonly target: PeerTarget;
+  target: PeerTarget;
   readonly connection: PeerConnection;
+  readonly early: EarlyTurns;
+  readonly listener: ReturnType<Listen> | undefined;
   isRunning: boolean;
-  /** Whether its last poll succeeded. */
-  hasAnswered: boolean;
-  close(): void;
+  hasLastPollSucceeded: boolean;
 }
 
 /**
- * Polls every peer once an interval: reference 7.1. If a peer answered last time, a failed poll is repeated
- * once before it counts: one lost poll must not remove the verdict that keeps a cache up.
+ * Polls every peer once per interval. The first failure after a success is retried before it counts, so that a
+ * single failed poll never removes the verdict that keeps a cache up.
  */
 export class PeerPoller {
   readonly #options: PeerPollerOptions;
-  readonly #loop: PeerLoop<PolledPeer>;
+  readonly #loop = new PollLoop<PeerTarget, PeerPollOptions, PolledPeer>({
+    nameOf: (target) => target.peer,
+    isSame: (a, b) => a.url === b.url,
+    open: (target, options) => this.#open(target, options),
+    close: ({ listener, early, connection }) => {
+      listener?.close();
+      early.close();
+      connection.close();
+    },
+    onTurn: (polled) => this.#poll(polled),
+    scheduleOptions: () => ({ seed: this.#options.seed }),
+  });
 
   constructor(options: PeerPollerOptions) {
     this.#options = options;
-    this.#loop = new PeerLoop({ seed: options.seed, onTurn: (polled) => this.#poll(polled) });
   }
 
-  /** Polls these peers from now on. Peers that did not change keep their connections and their turns. */
-  apply(targets: readonly PeerTarget[], manner: PeerPollOptions): void {
-    this.#loop.apply(
-      targets.map((target) => ({
-        name: target.peer,
-        key: target.url,
-        begin: () => this.#begin(target, manner),
-      })),
-      manner,
-    );
+  /** Polls these peers from now on. Unchanged peers keep their connections and their slots. */
+  apply(targets: readonly PeerTarget[], options: PeerPollOptions): void {
+    this.#loop.apply(targets, options);
   }
 
   stop(): void {
     this.#loop.stop();
   }
 
-  #begin(target: PeerTarget, manner: PeerPollOptions): PolledPeer {
-    const connection = connectPeer(target.url, this.#options.userAgent, manner, 2);
-    const spacingMs = () => earlySpacingMs(manner.intervalMs, this.#loop.members.length);
+  #open(target: PeerTarget, options: PeerPollOptions): PolledPeer {
+    const connection = new PeerConnection(target.url, this.#options.userAgent, options, 2);
+    const spacingMs = () => earlySpacingMs(options.intervalMs, this.#loop.states.size);
     const early = new EarlyTurns(spacingMs, () => this.#poll(polled));
-    const news = this.#options.listen?.(target.url, () => early.hear());
-    const close = (): void => {
-      news?.close();
-      early.close();
-      connection.close();
+    const listener = this.#options.listen?.(target.url, () => early.request());
+    const polled: PolledPeer = {
+      target,
+      connection,
+      early,
+      listener,
+      isRunning: false,
+      hasLastPollSucceeded: false,
     };
-    const polled: PolledPeer = { target, connection, isRunning: false, hasAnswered: false, close };
     return polled;
   }
 
-  /** A peer whose last poll is still running misses its turn. @returns whether the poll began */
+  /** Starts a poll. Returns false if the previous one is still running. */
   #poll(polled: PolledPeer): boolean {
     if (polled.isRunning) return false;
     polled.isRunning = true;
-    this.#ask(polled, polled.hasAnswered ? 2 : 1);
+    this.#fetch(polled, polled.hasLastPollSucceeded ? 2 : 1);
     return true;
   }
 
-  #ask(polled: PolledPeer, tries: number): void {
+  #fetch(polled: PolledPeer, attempts: number): void {
     const startMs = performance.now();
     polled.connection.fetch((outcome) => {
-      if (outcome.kind === 'failure' && tries > 1) {
-        this.#ask(polled, tries - 1);
+      if (outcome.kind === 'failure' && attempts > 1) {
+        this.#fetch(polled, attempts - 1);
         return;
       }
       polled.isRunning = false;
-      polled.hasAnswered = outcome.kind === 'answer';
+      polled.hasLastPollSucceeded = outcome.kind === 'answer';
       const durationMs = performance.now() - startMs;
       this.#options.onResult({ target: polled.target, endMs: Date.now(), durationMs, outcome });
+    });
+  }
+}
+
+/**
+ * The connection to another monitor. A monitor that serves HTTPS redirects plain HTTP to it. That redirect is
+ * followed, with certificate verification, and remembered until a request fails. No other redirect is (D53).
+ */
+export class PeerConnection {
+  readonly #options: ConnectionOptions;
+  readonly #plain: CacheConnection;
+  #secure: CacheConnection | null = null;
+  #isClosed = false;
+
+  /** @param idleIntervals the connection is reused if it was idle for at most this many intervals, or a minute */
+  constructor(url: string, userAgent: string, options: PeerPollOptions, idleIntervals: number) {
+    const { intervalMs, timeoutMs, keepAlive, accept, maxBodyBytes } = options;
+    const idleMs = Math.max(60_000, intervalMs * idleIntervals);
+    const budget = monitorBodies;
+    this.#options = { url, fqdn: '', accept, userAgent, timeoutMs, maxBodyBytes, keepAlive, idleMs, budget };
+    this.#plain = new CacheConnection(this.#options);
+  }
+
+  /** Sends one request. Calls `done` exactly once, unless the connection is closed first. */
+  fetch(done: (outcome: FetchOutcome) => void): void {
+    if (this.#secure !== null) this.#fetchSecure(this.#secure, done);
+    else {
+      this.#plain.fetch((outcome) => {
+        const location = outcome.kind === 'failure' ? outcome.location : undefined;
+        const url = secureUrl(location, this.#options.url);
+        if (url === null || this.#isClosed) done(outcome);
+        else {
+          this.#secure = new CacheConnection({ ...this.#options, url });
+          this.#fetchSecure(this.#secure, done);
+        }
+      });
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#plain.close();
+    this.#secure?.close();
+  }
+
+  #fetchSecure(secure: CacheConnection, done: (outcome: FetchOutcome) => void): void {
+    secure.fetch((outcome) => {
+      if (outcome.kind === 'failure') {
+        secure.close();
+        this.#secure = null;
+      }
+      done(outcome);
     });
   }
 }

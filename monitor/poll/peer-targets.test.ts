@@ -22,7 +22,7 @@ const plan = (...monitors: MonitorServer[]) =>
 const namesOf = (...monitors: MonitorServer[]): string[] => plan(...monitors).peers.map(({ peer }) => peer);
 
 describe('the peers of a monitor', () => {
-  it('are all others with its own status, asked for their own verdicts', () => {
+  it('are all others with its own status, and are polled for their own verdicts', () => {
     assert.deepEqual(plan(monitor('tm-a'), monitor('tm-b'), monitor('tm-c', { status: 'OFFLINE' })), {
       peers: [{ peer: 'tm-b', url: 'http://tm-b.cdn.test:8080/publish/CrStates?raw' }],
       warnings: [],
@@ -38,7 +38,7 @@ describe('the peers of a monitor', () => {
     ]);
   });
 
-  it('are none if Traffic Ops does not name it, and a warning says what to do', () => {
+  it('are empty if Traffic Ops does not list it, and a warning says what to do', () => {
     const { peers, warnings } = plan(monitor('tm-b'));
     assert.deepEqual(peers, []);
     assert.match(String(warnings), /"tm-a", is not among the trafficMonitors.*short_hostname_override/);
@@ -60,6 +60,6 @@ it('an IPv6 address is bracketed', () => {
   assert.equal(crStatesUrl('2001:db8::1', 80, 'local'), 'http://[2001:db8::1]:80/publish/CrStates?local');
 });
 
-it('without a view a monitor is asked for the whole CDN', () => {
+it('the view of the whole CDN needs no query', () => {
   assert.equal(crStatesUrl('tm-1.cdn.test', 80, 'all'), 'http://tm-1.cdn.test:80/publish/CrStates');
 });

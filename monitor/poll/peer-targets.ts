@@ -1,7 +1,7 @@
 import type { MonitorName } from '../../common/ids.ts';
 import type { MonitoringConfig, MonitorServer } from '../../common/traffic-ops/monitoring.ts';
 
-/** Another monitor, and the URL at which it is asked. */
+/** Another monitor, and the URL at which it is polled. */
 export interface PeerTarget {
   readonly peer: MonitorName;
   readonly url: string;
@@ -9,18 +9,18 @@ export interface PeerTarget {
 
 export interface PeerPlan {
   readonly peers: readonly PeerTarget[];
-  /** For people: why there are no peers, or fewer peers than Traffic Ops has monitors. */
+  /** Explains why there are no peers, or fewer than Traffic Ops has monitors. */
   readonly warnings: readonly string[];
 }
 
 /**
- * The peers of the monitor `own` in legacy mode: all other monitors with exactly its status, reference 7.1. A
- * monitor that Traffic Ops does not name has no peers and works alone. The Go monitor refuses the whole
- * config in this case.
+ * Returns the peers of the monitor `own` in legacy mode: all other monitors with the same status. A monitor
+ * that Traffic Ops does not list has no peers and works alone; the Go monitor rejects the whole config in
+ * that case.
  */
 export function planPeers({ monitors }: Pick<MonitoringConfig, 'monitors'>, own: MonitorName): PeerPlan {
   const status = monitors.get(own)?.status ?? '';
-  if (status === '') return { peers: [], warnings: [monitors.has(own) ? noStatus(own) : notNamed(own)] };
+  if (status === '') return { peers: [], warnings: [monitors.has(own) ? noStatus(own) : notListed(own)] };
   const others = [...monitors.values()].filter(
     ({ name, ...other }) => name !== own && other.status === status,
   );
@@ -35,23 +35,23 @@ export function planPeers({ monitors }: Pick<MonitoringConfig, 'monitors'>, own:
 }
 
 /**
- * Always plain HTTP (D53); null: the address does not make a valid URL.
- *
- * @param view `all`: the whole CDN as that monitor and its peers together see it
+ * Returns a monitor's CrStates URL, or null if the address is invalid. As in the Go monitor, it is always
+ * plain HTTP.
  * @param host a name or an address, IPv6 without brackets
+ * @param view `all` is the whole CDN, combined from that monitor and its peers
  */
 export function crStatesUrl(host: string, port: number, view: 'raw' | 'local' | 'all'): string | null {
   const base = monitorUrl(host, port);
   return base === null ? null : `${base}/publish/CrStates${view === 'all' ? '' : `?${view}`}`;
 }
 
-/** The URL of the monitor without a path. */
+/** Returns a monitor's base URL, or null if the address is invalid. */
 export function monitorUrl(host: string, port: number): string | null {
   const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
   return host !== '' && port > 0 && URL.canParse(url) ? url : null;
 }
 
-const notNamed = (own: MonitorName): string =>
+const notListed = (own: MonitorName): string =>
   `this monitor, "${own}", is not among the trafficMonitors of the monitoring config: it polls all caches, but has no peers; add it in Traffic Ops and take a snapshot, or set short_hostname_override to its name in Traffic Ops`;
 
 const noStatus = (own: MonitorName): string =>

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, profileName } from '../../common/ids.ts';
+import { healthUrl } from '../../common/traffic-ops/health-url.ts';
 import type { CacheServer, Profile } from '../../common/traffic-ops/monitoring.ts';
+import { type Family, serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
 import { cacheServer, monitoringConfig, networkInterface, profile } from '../testing/configs.ts';
-import { type PollTarget, planTargets, sameTarget } from './poll-targets.ts';
+import { type PollTarget, planTargets, sameTarget, statUrl } from './poll-targets.ts';
 
 interface Case {
   readonly cache?: Partial<CacheServer>;
@@ -12,7 +14,7 @@ interface Case {
   readonly protocol?: PollingProtocol;
 }
 
-/** The plan for one cache. */
+/** Plans the polls of one cache. */
 function planOf({ cache = {}, profile: changes = {}, protocol = 'both' }: Case) {
   const caches = [cacheServer('edge-1', cache)];
   const plan = planTargets(monitoringConfig({ caches, profiles: [profile(changes)] }), protocol);
@@ -61,7 +63,7 @@ describe('how a cache is polled', () => {
     });
   });
 
-  it('others can be planned as well, to ask caches that nobody polls', () => {
+  it('caches with other statuses can be planned on request', () => {
     const caches = [cacheServer('edge-1'), cacheServer('edge-2', { status: 'ONLINE' })];
     const config = monitoringConfig({ caches, profiles: [profile()] });
     const names = planTargets(config, 'both', ['ONLINE']).targets.map(({ cache }) => cache);
@@ -84,7 +86,7 @@ describe('how a cache is polled', () => {
   const v6 = '2001:db8::1/64';
   const rows: readonly [protocol: PollingProtocol, has: readonly string[], polled: readonly string[]][] = [
     ['both', [v4, v6], ['ipv4', 'ipv6']],
-    // D19: no turn is spent on a family that the cache does not have.
+    // No turn is spent on a family that the cache does not have.
     ['both', [v4], ['ipv4']],
     ['both', [v6], ['ipv6']],
     ['ipv4only', [v4, v6], ['ipv4']],
@@ -109,7 +111,7 @@ describe('how a cache is polled', () => {
     }
   });
 
-  it('by http for an unknown type, with a warning for each such profile', () => {
+  it('over HTTP for an unknown type, with a warning for each such profile', () => {
     const { target, warnings } = planOf({ profile: { pollingType: 'carrier-pigeon' } });
     assert.equal(target?.probes[0]?.kind, 'http');
     assert.equal(warnings.length, 1);
@@ -122,7 +124,7 @@ describe('how a cache is polled', () => {
   });
 });
 
-describe('a cache that cannot be polled is reported with the reason (D5, D20)', () => {
+describe('a cache that cannot be polled is reported with the reason', () => {
   const rows: readonly [name: string, theCase: Case, reason: RegExp][] = [
     ['no polling URL', { profile: { pollingUrl: '' } }, /profile "EDGE1" has no health\.polling\.url/],
     ['no interface', { cache: { interfaces: [] } }, /no interface has a service address/],
@@ -140,7 +142,7 @@ describe('a cache that cannot be polled is reported with the reason (D5, D20)', 
       /no interface has a service address/,
     ],
     [
-      'an address that is none',
+      'an invalid address',
       { cache: addresses('192.0.2.1', '192.0.2.x') },
       /"192\.0\.2\.x".*not an IP address/,
     ],
@@ -150,12 +152,8 @@ describe('a cache that cannot be polled is reported with the reason (D5, D20)', 
       /no IPv4 service address.*ipv4only/,
     ],
     ['IPv6 only, and it has IPv4', { protocol: 'ipv6only' }, /no IPv6 service address.*ipv6only/],
-    [
-      'a URL that is none',
-      { profile: { pollingUrl: '${hostname}/_stats' } },
-      /becomes "192\.0\.2\.1\/_stats"/,
-    ],
-    ['a URL that is not of HTTP', { profile: { pollingUrl: 'ftp://${hostname}/' } }, /not an HTTP URL/],
+    ['an invalid URL', { profile: { pollingUrl: '${hostname}/_stats' } }, /becomes "192\.0\.2\.1\/_stats"/],
+    ['a URL that is not HTTP', { profile: { pollingUrl: 'ftp://${hostname}/' } }, /not an HTTP URL/],
     ['a profile that is missing', { cache: { profile: profileName('GONE') } }, /profile "GONE" is missing/],
   ];
   for (const [name, theCase, reason] of rows) {
@@ -190,7 +188,75 @@ describe('a target', () => {
     ['type', { profile: { pollingType: 'noop' } }],
   ];
   for (const [name, theCase] of changes) {
-    it(`is another with another ${name}`, () =>
-      assert.equal(sameTarget(targetOf(theCase), targetOf({})), false));
+    it(`changes with its ${name}`, () => assert.equal(sameTarget(targetOf(theCase), targetOf({})), false));
   }
+});
+
+function urlOf(template: string, changes: Partial<CacheServer> = {}, family: Family = 'ipv4'): string | null {
+  const server = cacheServer('edge-1', changes);
+  return healthUrl(template, server, serviceAddressesOf(server), family);
+}
+
+const bothFamilies = { interfaces: [networkInterface(['192.0.2.1/24', '2001:DB8::1/64'])] };
+
+describe('the URL of health polls', () => {
+  const rows: readonly [template: string, url: string, changes?: Partial<CacheServer>][] = [
+    [
+      'http://${hostname}/_astats?application=&inf.name=${interface_name}',
+      'http://192.0.2.1:80/_astats?application=system&inf.name=bond0',
+    ],
+    [
+      'http://${hostname}/_astats?application=plugin.remap;proxy',
+      'http://192.0.2.1:80/_astats?application=system;proxy',
+    ],
+    // The Go monitor requests `systemsystem` here (D22).
+    ['http://${hostname}/_astats?application=system', 'http://192.0.2.1:80/_astats?application=system'],
+    ['http://${hostname}:81/_stats', 'http://192.0.2.1:81/_stats'],
+    ['https://${hostname}/_stats', 'https://192.0.2.1/_stats'],
+    ['https://${hostname}/_stats', 'https://192.0.2.1:8443/_stats', { httpsPort: 8443 }],
+    ['HTTPS://${hostname}/_stats', 'HTTPS://192.0.2.1:8443/_stats', { httpsPort: 8443 }],
+    ['https://${hostname}:444/_stats', 'https://192.0.2.1:444/_stats', { httpsPort: 8443 }],
+    ['http://${hostname}/_stats', 'http://192.0.2.1/_stats', { port: 0 }],
+    ['http://${hostname}', 'http://192.0.2.1:80'],
+    ['http://${hostname}?a', 'http://192.0.2.1:80?a'],
+    ['http://${hostname}/${hostname}/${interface_name}', 'http://192.0.2.1:80/192.0.2.1/bond0'],
+    ['http://other.cdn.test/_stats', 'http://other.cdn.test:80/_stats'],
+    // Not a URL: it is returned as it is, and refused later.
+    ['${hostname}/_stats', '192.0.2.1/_stats'],
+    ['ftp://${hostname}/', 'ftp://192.0.2.1/'],
+  ];
+  for (const [template, url, changes = {}] of rows) {
+    it(`${template} ${JSON.stringify(changes)} becomes ${url}`, () => {
+      assert.equal(urlOf(template, changes), url);
+    });
+  }
+
+  it('has the IPv6 address in brackets, without its mask, as Traffic Ops spells it', () => {
+    assert.equal(urlOf('http://${hostname}/_stats', bothFamilies, 'ipv6'), 'http://[2001:DB8::1]:80/_stats');
+    assert.equal(urlOf('http://${hostname}/_stats', bothFamilies), 'http://192.0.2.1:80/_stats');
+  });
+
+  it('keeps a port that an IPv6 URL has', () => {
+    assert.equal(urlOf('http://${hostname}:81/', bothFamilies, 'ipv6'), 'http://[2001:DB8::1]:81/');
+  });
+
+  it('is null for a family without an address', () => {
+    assert.equal(urlOf('http://${hostname}/', {}, 'ipv6'), null);
+  });
+});
+
+describe('the URL of stat polls', () => {
+  const rows: readonly [health: string, stat: string][] = [
+    [
+      'http://192.0.2.1:80/_astats?application=system&inf.name=bond0',
+      'http://192.0.2.1:80/_astats?application=&inf.name=bond0',
+    ],
+    [
+      'http://192.0.2.1:80/_astats?application=system;proxy',
+      'http://192.0.2.1:80/_astats?application=;proxy',
+    ],
+    ['http://192.0.2.1:81/_stats', 'http://192.0.2.1:81/_stats'],
+  ];
+  for (const [health, stat] of rows)
+    it(`${health} becomes ${stat}`, () => assert.equal(statUrl(health), stat));
 });

@@ -9,37 +9,35 @@ import {
 } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { PollingProtocol } from '../config/polling-protocol.ts';
-import { statUrl } from './polling-url.ts';
 
 export type { Probe } from '../../common/traffic-ops/cache-probes.ts';
 
 /** One cache, and how to poll it. */
 export interface PollTarget {
   readonly cache: CacheName;
-  /** `Host` header, and the name that a certificate must have; empty: the URL's host. */
+  /** The `Host` header and the name required in the certificate. If empty, the URL's host is used. */
   readonly fqdn: string;
   /** Payload format, named as in the profile. */
   readonly format: string;
-  /** For the whole poll, from connecting to the last byte, in ms. */
+  /** Covers the whole poll, from connecting to the last byte. */
   readonly timeoutMs: number;
   readonly probes: readonly Probe[];
 }
 
 export interface TargetPlan {
   readonly targets: readonly PollTarget[];
-  /** Caches that should be polled but cannot be, and why (D5, D20). */
+  /** Caches that should be polled but cannot be, each with the reason. */
   readonly unpollable: ReadonlyMap<CacheName, string>;
-  /** Problems of the config that do not stop the polls. */
+  /** Config problems that do not stop the polls. */
   readonly warnings: readonly string[];
 }
 
 const DEFAULT_TIMEOUT_MS = 2000;
-const LONGEST_TIMEOUT_MS = 600_000;
+const MAX_TIMEOUT_MS = 600_000;
 
 /**
- * Plans which caches to poll under `config`, and how: reference 3.1.
- *
- * @param statuses only caches with these statuses are planned; by default those that are polled
+ * Plans which caches to poll under `config`, and how.
+ * @param statuses plans only caches with these statuses; defaults to the statuses that are polled
  */
 export const planTargets = (...args: Parameters<typeof planTargetsInSteps>): TargetPlan =>
   finish(planTargetsInSteps(...args));
@@ -61,7 +59,7 @@ export function* planTargetsInSteps(
   return { targets, unpollable, warnings: [...config.profiles.values()].flatMap(profileWarnings) };
 }
 
-/** How to poll one cache, or why that is impossible. */
+/** Returns the target for one cache, or the reason why it cannot be polled. */
 export function planTarget(
   server: CacheServer,
   { profiles }: MonitoringConfig,
@@ -73,7 +71,7 @@ export function planTarget(
   return targetOf(server, profile, probes);
 }
 
-/** Whether two targets are equal. If so, the cache keeps its connection and its turns: reference 3.2. */
+/** Returns true if two targets are equal. The cache then keeps its connection and its slot. */
 export const sameTarget = (a: PollTarget, b: PollTarget): boolean =>
   a === b ||
   (a.cache === b.cache &&
@@ -97,10 +95,10 @@ const targetOf = (server: CacheServer, profile: Profile, probes: readonly Probe[
   probes: [...probes],
 });
 
-/** A negative or huge timeout would fail every poll at once, so the default or the longest is used (D6). */
+/** A negative or huge timeout would fail every poll immediately, so the default or the maximum is used. */
 function timeoutOf({ connectionTimeoutMs }: Profile): number {
   const whole = Math.trunc(connectionTimeoutMs);
-  return whole > 0 ? Math.min(whole, LONGEST_TIMEOUT_MS) : DEFAULT_TIMEOUT_MS;
+  return whole > 0 ? Math.min(whole, MAX_TIMEOUT_MS) : DEFAULT_TIMEOUT_MS;
 }
 
 function profileWarnings(profile: Profile): string[] {
@@ -120,10 +118,13 @@ function profileWarnings(profile: Profile): string[] {
 const unknownTypeWarning = ({ name, pollingType }: Profile): string =>
   `profile "${name}" has the unknown health.polling.type "${pollingType}": its caches are polled by http; correct the parameter in Traffic Ops`;
 
-/** The same cache, with the URL for all its statistics. */
+/** Returns the same target with the URLs for stat polls. */
 export const statTarget = (target: PollTarget): PollTarget => ({
   ...target,
   probes: target.probes.map((probe) =>
     probe.kind === 'http' ? { ...probe, url: statUrl(probe.url) } : probe,
   ),
 });
+
+/** Turns the URL for health polls into the URL for stat polls, which requests all statistics. */
+export const statUrl = (url: string): string => url.replaceAll('application=system', 'application=');

@@ -18,7 +18,7 @@ describe('the interval of health polls', () => {
     [{}, 5820],
   ];
   for (const [parameters, intervalMs] of rows) {
-    it(`${JSON.stringify(parameters)}: ${intervalMs} ms, 97 % of what Traffic Ops says`, () => {
+    it(`${JSON.stringify(parameters)}: ${intervalMs} ms, 97 % of the configured value`, () => {
       assert.equal(read(parameters).healthIntervalMs, intervalMs);
     });
   }
@@ -43,7 +43,7 @@ describe('the interval of stat polls', () => {
   });
 });
 
-describe('keeping connections', () => {
+describe('keep-alive', () => {
   const rows: readonly [value: number | string | boolean, kept: boolean][] = [
     ['true', true],
     ['True', true],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import { describe, it } from 'node:test';
+import { describe, it, test } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-timers.ts';
@@ -10,14 +10,14 @@ import { makeCertificates } from '../testing/certificates.ts';
 import { answered, connectTo, failed, fetchOver } from '../testing/fetching.ts';
 import { httpServer, portOf } from '../testing/servers.ts';
 import { CachePoller, type PollResult } from './cache-poller.ts';
-import { hostNamesOf, type Place, redirectedTo } from './redirect.ts';
+import { hostNamesOf, type RequestTarget, redirectedTo, secureUrl } from './redirect.ts';
 
 const FQDN = 'edge-1.cdn.test';
 const NAMES = ['edge-1', FQDN, '[fd00::1]'];
 const hostNames = () => NAMES;
 
 describe('a redirect', () => {
-  const from: Place = { url: 'http://10.0.0.1:8080/_astats?application=system', host: FQDN };
+  const from: RequestTarget = { url: 'http://10.0.0.1:8080/_astats?application=system', host: FQDN };
   const followed: readonly (readonly [location: string, url: string, host: string])[] = [
     ['/stats?x=1#part', 'http://10.0.0.1:8080/stats?x=1', FQDN],
     ['stats', 'http://10.0.0.1:8080/stats', FQDN],
@@ -51,7 +51,7 @@ describe('a redirect', () => {
       assert.equal(redirectedTo(location, { ...from, host: '10.0.0.1:8080' }, [], NAMES), reason));
   }
 
-  it('is the last one if it is the tenth', () => {
+  it('is refused after ten requests', () => {
     const before = Array.from({ length: 9 }, (_, number) => ({ ...from, url: `http://10.0.0.1/${number}` }));
     assert.equal(redirectedTo('/next', from, before, NAMES), 'stopped after 10 redirects');
     assert.equal(typeof redirectedTo('/next', from, before.slice(1), NAMES), 'object');
@@ -69,7 +69,7 @@ describe('a redirect', () => {
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Answers at /stats, and redirects everything else there. */
+/** Responds at /stats, and redirects everything else there. */
 const redirecting =
   (status = 302, location = '/stats'): Answer =>
   ({ url }, response) => {
@@ -79,7 +79,7 @@ const redirecting =
 
 describe('a cache that redirects', () => {
   for (const status of [301, 302, 303, 307, 308]) {
-    it(`with ${status} is followed with each poll, over kept connections`, async (t) => {
+    it(`with ${status} is followed with each poll, over kept-alive connections`, async (t) => {
       const server = await httpServer(t, redirecting(status));
       const connection = connectTo(t, `http://127.0.0.1:${server.port}/`, { hostNames });
       for (let poll = 0; poll < 3; poll++) assert.equal(answered(await fetchOver(connection)).body, 'ok');
@@ -141,9 +141,9 @@ describe('a cache that redirects', () => {
 
   it('has one timeout for the whole poll', async (t) => {
     const timers = new ManualTimers();
-    let isAsked = false;
+    let isRequested = false;
     const server = await httpServer(t, ({ url }, response) => {
-      if (url === '/stats') isAsked = true;
+      if (url === '/stats') isRequested = true;
       else {
         timers.pass(300);
         response.writeHead(302, { Location: '/stats' }).end();
@@ -151,7 +151,7 @@ describe('a cache that redirects', () => {
     });
     const url = `http://127.0.0.1:${server.port}/`;
     const outcome = fetchOver(connectTo(t, url, { hostNames, timers, timeoutMs: 500 }));
-    await until('the second request', () => isAsked);
+    await until('the second request', () => isRequested);
     assert.equal(timers.nextMs, 200);
     timers.pass(200);
     const failure = failed(await outcome);
@@ -173,4 +173,34 @@ describe('a cache that redirects', () => {
     await until('it has answered', () => results.length > 1);
     assert.ok(results.every(({ outcome }) => outcome.kind === 'answer'));
   });
+});
+
+const REQUEST_URL = 'http://tm-b.test:8080/publish/CrStates?raw';
+
+test('a redirect of another monitor is followed only to its own HTTPS', () => {
+  const followed = [
+    'https://tm-b.test/publish/CrStates?raw',
+    'https://tm-b.test:443/publish/CrStates?raw',
+    'https://TM-B.test:8443/publish/CrStates?raw',
+    'https://tm-b.test:1024/publish/CrStates?raw',
+  ];
+  for (const location of followed) assert.equal(secureUrl(location, REQUEST_URL), new URL(location).href);
+  const refused = [
+    'https://tm-c.test/publish/CrStates?raw',
+    'https://tm-b.test:22/publish/CrStates?raw',
+    'https://tm-b.test:1023/publish/CrStates?raw',
+    'https://tm-b.test/publish/CrStates',
+    'https://tm-b.test/admin?raw',
+    'http://tm-b.test:8081/publish/CrStates?raw',
+    '/publish/CrStates?raw',
+    'https://',
+    undefined,
+  ];
+  for (const location of refused) assert.equal(secureUrl(location, REQUEST_URL), null, location);
+});
+
+test('credentials in a redirect are not used, and HTTPS redirects no further', () => {
+  const path = 'tm-b.test:8443/publish/CrStates?raw';
+  assert.equal(secureUrl(`https://me:secret@${path}#x`, REQUEST_URL), `https://${path}`);
+  assert.equal(secureUrl(`https://${path}`, `https://${path}`), null);
 });

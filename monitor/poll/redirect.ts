@@ -1,19 +1,19 @@
 import type { PollTarget } from './poll-targets.ts';
 
 /** One request of a poll. */
-export interface Place {
-  /** Always at the polled address, whatever name a redirect uses. */
+export interface RequestTarget {
+  /** Always has the polled address, whichever name the redirect uses. */
   readonly url: string;
   /** `Host` header. */
   readonly host: string;
 }
 
-/** As many requests as Go sends for one poll. */
-const MOST_REQUESTS = 10;
+/** The limit of Go's HTTP client. */
+const MAX_REQUESTS = 10;
 
-const LONGEST_NAME = 253;
+const MAX_NAME_LENGTH = 253;
 
-/** Names and addresses of a cache: a redirect to one of them stays on the same host. */
+/** Returns the names and addresses of a cache. A redirect to one of them stays on the same host. */
 export const hostNamesOf = ({ cache, fqdn, probes }: PollTarget): readonly string[] => [
   cache,
   fqdn,
@@ -21,34 +21,50 @@ export const hostNamesOf = ({ cache, fqdn, probes }: PollTarget): readonly strin
 ];
 
 /**
- * Where a redirect leads to, or why it is not followed: another host could report another machine's health, or
- * be an internal address (D73).
- *
+ * Returns the target of a cache's redirect, or the reason for refusing it. Other hosts are refused: they
+ * could report another machine's health, or be an internal address (D73).
  * @param from the redirected request
  * @param before earlier requests of the same poll
- * @param hostNames other names and addresses of the polled host than the one in the URL
+ * @param hostNames the polled host's names and addresses, in addition to the one in the URL
  */
 export function redirectedTo(
   location: string,
-  from: Place,
-  before: readonly Place[],
+  from: RequestTarget,
+  before: readonly RequestTarget[],
   hostNames: readonly string[],
-): Place | string {
+): RequestTarget | string {
   const polled = new URL(from.url);
   const target = URL.parse(location, from.url);
   if (target === null || !['http:', 'https:'].includes(target.protocol))
     return 'redirect to something that is not an HTTP URL';
   const name = bareName(target.hostname);
   if (![polled.hostname, ...hostNames].some((known) => bareName(known) === name))
-    return `redirect to another host, ${name.slice(0, LONGEST_NAME)}, is not followed`;
+    return `redirect to another host, ${name.slice(0, MAX_NAME_LENGTH)}, is not followed`;
   // As in Go, a relative redirect keeps the header.
   const host = URL.canParse(location) ? target.host : from.host;
   target.hostname = polled.hostname;
   target.hash = '';
   const url = target.href;
-  const asked = [...before, from];
-  if (asked.some((place) => place.url === url && place.host === host)) return 'redirect loop';
-  return asked.length < MOST_REQUESTS ? { url, host } : `stopped after ${MOST_REQUESTS} redirects`;
+  const requests = [...before, from];
+  if (requests.some((request) => request.url === url && request.host === host)) return 'redirect loop';
+  return requests.length < MAX_REQUESTS ? { url, host } : `stopped after ${MAX_REQUESTS} redirects`;
 }
 
 const bareName = (name: string): string => name.toLowerCase().replace(/\.$/, '');
+
+/** Lower ports belong to other services, such as SSH and mail. */
+const MIN_UNPRIVILEGED_PORT = 1024;
+
+/**
+ * Returns the HTTPS URL to which another monitor redirects plain HTTP, or null if the redirect is refused. It must
+ * have the same host and path. Traffic Ops does not know the port, so 443 and any port from 1024 up are accepted.
+ * Redirects from HTTPS are refused, which rules out loops.
+ */
+export function secureUrl(location: string | undefined, requestUrl: string): string | null {
+  const target = location === undefined ? null : URL.parse(location, requestUrl);
+  const from = new URL(requestUrl);
+  if (target === null || from.protocol !== 'http:' || target.protocol !== 'https:') return null;
+  const { hostname, port, host, pathname, search } = target;
+  if (hostname !== from.hostname || pathname !== from.pathname || search !== from.search) return null;
+  return port === '' || Number(port) >= MIN_UNPRIVILEGED_PORT ? `https://${host}${pathname}${search}` : null;
+}

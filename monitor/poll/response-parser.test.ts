@@ -8,7 +8,7 @@ import { ResponseParser } from './response-parser.ts';
 
 const RUNS = randomRuns(1500, 100_000).numRuns;
 
-/** Status, content type, body and size of the response; null: refused or incomplete. */
+/** Parses a response with our parser. Returns null if it is rejected or incomplete. */
 function ours(text: string, cuts: number[] = []) {
   const bytes = Buffer.from(text, 'latin1');
   const seen = { status: 0, contentType: '', body: '' };
@@ -21,7 +21,7 @@ function ours(text: string, cuts: number[] = []) {
   const ends = [...new Set([...cuts.map((cut) => cut % bytes.length), bytes.length])].sort((a, b) => a - b);
   let start = 0;
   for (const end of ends) {
-    // As with the shared read buffer, other bytes follow the piece.
+    // Unrelated bytes follow the piece, as in the shared read buffer.
     const piece = Buffer.concat([bytes.subarray(start, end), Buffer.from('\n:\r\n')]);
     try {
       const used = parser.feed(piece, end - start);
@@ -36,7 +36,7 @@ function ours(text: string, cuts: number[] = []) {
   return parser.endsAtClose ? { ...seen, size: bytes.length } : null;
 }
 
-/** The same from llhttp, the strict parser of Node.js. */
+/** Parses a response with llhttp, the strict parser of Node.js. */
 function strict(text: string) {
   return new Promise((resolve) => {
     const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
@@ -136,7 +136,7 @@ describe('the parser of responses', () => {
 
   const OK = 'HTTP/1.1 200 OK\r\n';
   const CHUNKED = `${OK}Transfer-Encoding: chunked\r\n\r\n`;
-  for (const [name, begin, repeated, mostBytes] of [
+  for (const [name, begin, repeated, maxBytes] of [
     ['headers', OK, 'a:\r\n', 16_400],
     ['one header', `${OK}a:`, 'x', 16_400],
     ['empty lines', '', '\r\n', 16_400],
@@ -151,7 +151,7 @@ describe('the parser of responses', () => {
       parser.feed(Buffer.from(begin), begin.length);
       assert.throws(
         () => {
-          for (let fed = 0; fed < mostBytes; fed += more.length) parser.feed(more, more.length);
+          for (let fed = 0; fed < maxBytes; fed += more.length) parser.feed(more, more.length);
         },
         { name: 'ResponseError' },
       );

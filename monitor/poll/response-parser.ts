@@ -1,9 +1,9 @@
 import { ResponseError } from './fetch-failure.ts';
 
-/** The parts of a response head that polls use. Headers that are absent are empty. */
+/** The parts of a response head that polls use. A missing header is an empty string. */
 export interface ResponseHead {
   status: number;
-  /** -1: no Content-Length. */
+  /** Content-Length, or -1 if there is none. */
   length: number;
   contentType: string;
   contentEncoding: string;
@@ -17,48 +17,51 @@ export interface ResponseHandler {
   onBody(bytes: Buffer, start: number, end: number): void;
 }
 
-/** For the head together with interim responses, for the trailers, and for one chunk header. */
-export const MOST_HEAD_BYTES = 16_384;
+/** Applies to the head with its interim responses, to the trailers, and to each chunk header. */
+export const MAX_HEAD_BYTES = 16_384;
 
-/** Chunk headers may take this much, plus a quarter of the body. Millions of tiny chunks cost too much. */
+/**
+ * Chunk headers may use this many bytes plus a quarter of the body. Millions of tiny chunks cost too much
+ * CPU.
+ */
 const FREE_FRAMING_BYTES = 262_144;
 
 type State =
   'status' | 'headers' | 'body' | 'until-close' | 'chunk-size' | 'chunk' | 'chunk-end' | 'trailers' | 'done';
 
-/** How many bytes are decoded at a time to find the end of a head, or of a chunk header. */
+/** Bytes decoded at a time to find the end of a head or of a chunk header. */
 const HEAD_WINDOW = 512;
 const CHUNK_WINDOW = 32;
 
 const TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
 const TEXT = String.raw`[\t -~\x80-\xff]*`;
-const USED = 'content-type|content-length|connection|content-encoding|transfer-encoding|location';
+const USED_HEADERS = 'content-type|content-length|connection|content-encoding|transfer-encoding|location';
 const EXTENSION = String.raw`;${TOKEN}(?:=(?:${TOKEN}|"[\t !#-[\]-~\x80-\xff]*"))?`;
 
 const STATUS_LINE = new RegExp(String.raw`HTTP/1\.([01]) ([1-9]\d\d)(?: ${TEXT})?\r\n`, 'y');
 const CHUNK_LINE = new RegExp(String.raw`([0-9A-Fa-f]{1,16})(?:${EXTENSION})*\r\n`, 'y');
 
-/** Skips the headers that polls do not use; then takes a used one, or the empty line, if it is there. */
+/** Skips the headers that polls ignore, then matches a used header or the empty line, if one follows. */
 const NEXT_HEADER = new RegExp(
-  String.raw`(?:(?!(?:${USED}):)${TOKEN}:${TEXT}\r\n)*(?:(${USED}):(${TEXT})\r\n|(\r\n))?`,
+  String.raw`(?:(?!(?:${USED_HEADERS}):)${TOKEN}:${TEXT}\r\n)*(?:(${USED_HEADERS}):(${TEXT})\r\n|(\r\n))?`,
   'iy',
 );
 
 /**
- * Parses one HTTP/1.1 response to a GET request (RFC 9112), from bytes that arrive in any pieces. It is
- * strict: lines end in CRLF, headers are not folded, and the length of the body is unambiguous.
+ * Parses one HTTP/1.1 response to a GET request (RFC 9112), however its bytes are split. It is strict: lines
+ * must end in CRLF, headers must not be folded, and the body length must be unambiguous.
  */
 export class ResponseParser {
-  /** Whether the server keeps the connection open after this response. */
+  /** True if the server keeps the connection open after this response. */
   keepsAlive = false;
   readonly #handler: ResponseHandler;
   #state: State = 'status';
   #head = newHead();
   #isChunked = false;
-  #asksToClose = false;
+  #hasCloseHeader = false;
   /** The start of a line whose end has not arrived. */
   #partial = '';
-  /** Bytes of lines, counted against `MOST_HEAD_BYTES`. */
+  /** Bytes of lines read so far, counted against `MAX_HEAD_BYTES`. */
   #lineBytes = 0;
   #framingBytes = 0;
   /** Bytes left of the body, or of the current chunk. */
@@ -70,8 +73,7 @@ export class ResponseParser {
 
   /**
    * Parses the first `end` bytes.
-   *
-   * @returns where the response ends in them; -1: it is not complete yet
+   * @returns the offset at which the response ends, or -1 if it is incomplete
    * @throws ResponseError
    */
   feed(bytes: Buffer, end: number): number {
@@ -82,13 +84,13 @@ export class ResponseParser {
     return this.#state === 'done' ? at : -1;
   }
 
-  /** Whether the body has no length, so that it ends with the connection. */
+  /** True if the body has no length and ends when the connection closes. */
   get endsAtClose(): boolean {
     return this.#state === 'until-close';
   }
 
-  /** Whether the server announced that it would close the connection after more bytes than it has sent. */
-  get isShort(): boolean {
+  /** True if a response that closes its connection has delivered fewer bytes than its Content-Length. */
+  get isTruncated(): boolean {
     return this.#state === 'body' && !this.keepsAlive;
   }
 
@@ -113,18 +115,18 @@ export class ResponseParser {
     // A line that arrives byte by byte is searched only once.
     let hasLine = this.#partial === '' || arrived.includes('\n');
     while (hasLine && !this.#isInData && this.#state !== 'done') {
-      const next = this.#takeLines(text, at);
+      const next = this.#parseLines(text, at);
       hasLine = next > at;
       at = next;
       if (!hasLine && text.includes('\n', at)) throw malformed(`invalid line in ${this.#state}`);
     }
     this.#partial = hasLine ? '' : text.slice(at);
-    if (this.#lineBytes + this.#partial.length > MOST_HEAD_BYTES) throw new ResponseError('head too large');
+    if (this.#lineBytes + this.#partial.length > MAX_HEAD_BYTES) throw new ResponseError('head too large');
     return hasLine ? end - (text.length - at) : end;
   }
 
-  /** @returns where the lines end that it has taken; `at`: the next one is incomplete or invalid */
-  #takeLines(text: string, at: number): number {
+  /** Returns the end of the parsed lines, or `at` if the next line is incomplete or invalid. */
+  #parseLines(text: string, at: number): number {
     const state = this.#state;
     if (state === 'status' && !'H\r'.includes(text[at] ?? '')) throw malformed('not HTTP');
     if (state === 'chunk-end' || (state === 'status' && text.startsWith('\r', at))) {
@@ -142,8 +144,8 @@ export class ResponseParser {
       this.#head.status = Number(match[2]);
       this.keepsAlive = first === '1';
       this.#state = 'headers';
-    } else if (state === 'chunk-size') this.#takeChunkSize(first ?? '');
-    else if (first !== undefined) this.#takeHeader(first.toLowerCase(), withoutBlanks(match[2] ?? ''));
+    } else if (state === 'chunk-size') this.#parseChunkSize(first ?? '');
+    else if (first !== undefined) this.#parseHeader(first.toLowerCase(), trimBlanks(match[2] ?? ''));
     else if (match[3] !== undefined && state === 'headers') this.#endHead();
     else if (match[3] !== undefined) this.#state = 'done';
     return end;
@@ -151,11 +153,11 @@ export class ResponseParser {
 
   #count(start: number, end: number): number {
     this.#lineBytes += end - start;
-    if (this.#lineBytes > MOST_HEAD_BYTES) throw new ResponseError('head too large');
+    if (this.#lineBytes > MAX_HEAD_BYTES) throw new ResponseError('head too large');
     return end;
   }
 
-  #takeHeader(name: string, value: string): void {
+  #parseHeader(name: string, value: string): void {
     if (this.#state === 'trailers') {
       if (name === 'content-length' || name === 'transfer-encoding')
         throw malformed('a trailer sets the length');
@@ -174,7 +176,7 @@ export class ResponseParser {
         this.#isChunked = true;
         break;
       case 'connection':
-        this.#asksToClose ||= value !== 'keep-alive' && /(?:^|,)[ \t]*close[ \t]*(?:,|$)/i.test(value);
+        this.#hasCloseHeader ||= value !== 'keep-alive' && /(?:^|,)[ \t]*close[ \t]*(?:,|$)/i.test(value);
         this.keepsAlive ||= /(?:^|,)[ \t]*keep-alive[ \t]*(?:,|$)/i.test(value);
         break;
       case 'content-type':
@@ -204,11 +206,11 @@ export class ResponseParser {
     if (!hasBody) this.#state = 'done';
     else if (this.#isChunked) this.#state = 'chunk-size';
     else this.#state = length < 0 ? 'until-close' : 'body';
-    if (this.#asksToClose || this.endsAtClose) this.keepsAlive = false;
+    if (this.#hasCloseHeader || this.endsAtClose) this.keepsAlive = false;
     this.#handler.onHead(this.#head);
   }
 
-  #takeChunkSize(digits: string): void {
+  #parseChunkSize(digits: string): void {
     this.#left = Number.parseInt(digits, 16);
     this.#framingBytes += this.#lineBytes - this.#left / 4;
     if (this.#framingBytes > FREE_FRAMING_BYTES) throw malformed('too many tiny chunks');
@@ -228,7 +230,7 @@ const newHead = (): ResponseHead => ({
 const malformed = (reason: string): ResponseError => new ResponseError('malformed', reason);
 
 /** Unlike `trim`, this keeps the byte 0xa0. */
-function withoutBlanks(value: string): string {
+function trimBlanks(value: string): string {
   let start = 0;
   let end = value.length;
   while (start < end && value.charCodeAt(start) <= 0x20) start++;

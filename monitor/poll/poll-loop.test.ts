@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { ManualTimers } from '../../common/testing/manual-timers.ts';
 import { systemTimers } from '../../common/timers.ts';
-import { Schedule } from './schedule.ts';
+import { PollLoop, Schedule } from './poll-loop.ts';
 
 interface Turn {
   readonly id: string;
@@ -11,15 +12,15 @@ interface Turn {
 
 const EPOCH = 1_700_000_000_000;
 
-/** A schedule whose time stands still unless a test moves it. */
-function scheduleAt(t: TestContext, intervalMs: number, { seed = 'tm-1', welcomes = 5 } = {}) {
+/** Creates a schedule on a manual clock. */
+function scheduleAt(t: TestContext, intervalMs: number, { seed = 'tm-1', maxEarlyTurns = 5 } = {}) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: EPOCH });
   const turns: Turn[] = [];
   const lost: number[] = [];
   const schedule = new Schedule({
     intervalMs,
     seed,
-    welcomes,
+    maxEarlyTurns,
     onTurn: (id, lateMs) => turns.push({ id, lateMs, ms: Date.now() - EPOCH }),
     onLost: (count) => lost.push(count),
     timers: { ...systemTimers, now: () => Date.now() },
@@ -39,7 +40,7 @@ function addAll(schedule: Schedule, ids: readonly string[]): void {
 }
 
 describe('a schedule', () => {
-  it('gives each member one turn an interval, always at the same place in it', (t) => {
+  it('gives each member one turn per interval, always in the same slot', (t) => {
     const { schedule, pass, timesOf } = scheduleAt(t, 500);
     const ids = names(40);
     addAll(schedule, ids);
@@ -56,7 +57,7 @@ describe('a schedule', () => {
     }
   });
 
-  it('keeps the places over a restart', (t) => {
+  it('keeps the slots across a restart', (t) => {
     const { schedule, pass, timesOf } = scheduleAt(t, 500);
     schedule.add('edge-1');
     schedule.start();
@@ -65,12 +66,12 @@ describe('a schedule', () => {
     pass(333);
     schedule.start();
     pass(600);
-    const places = new Set(timesOf('edge-1').map((ms) => ms % 500));
-    assert.equal(places.size, 1, `turns at ${timesOf('edge-1')}`);
+    const slots = new Set(timesOf('edge-1').map((ms) => ms % 500));
+    assert.equal(slots.size, 1, `turns at ${timesOf('edge-1')}`);
   });
 
   for (const filled of ['before', 'after'] as const) {
-    it(`spreads thousands of members that come ${filled} the start: no slot has more than twice the mean`, (t) => {
+    it(`spreads thousands of members that are added ${filled} the start: no slot has more than twice the mean`, (t) => {
       const { schedule, turns, pass } = scheduleAt(t, 2000);
       const ids = names(8000);
       if (filled === 'before') addAll(schedule, ids);
@@ -86,7 +87,7 @@ describe('a schedule', () => {
     });
   }
 
-  it('gives a member that comes later its own place, not that of the next member', (t) => {
+  it('gives a member that is added later its own slot', (t) => {
     const ids = names(20);
     const { schedule, pass, timesOf } = scheduleAt(t, 1000);
     schedule.start();
@@ -101,13 +102,13 @@ describe('a schedule', () => {
     }
   });
 
-  it('gives a new member a turn at once, and the next at its place, at least half an interval later', (t) => {
+  it('gives a new member an early turn, and the next in its slot, at least half an interval later', (t) => {
     const { schedule, pass, timesOf } = scheduleAt(t, 1000);
     schedule.start();
     for (const id of names(40)) {
       pass(7);
       const cameMs = Date.now() - EPOCH;
-      schedule.welcome(id);
+      schedule.addEarly(id);
       pass(3000);
       const [first = Number.NaN, second = Number.NaN, ...later] = timesOf(id);
       assert.ok(first > cameMs && first <= cameMs + 20, `${id} came at ${cameMs}, first turn at ${first}`);
@@ -117,16 +118,16 @@ describe('a schedule', () => {
     }
   });
 
-  it('gives a limited number of new members a turn in each slot, and none later than at its place', (t) => {
-    const { schedule, turns, pass, timesOf } = scheduleAt(t, 1000, { welcomes: 2 });
+  it('limits the early turns per slot, but never delays a member beyond its own slot', (t) => {
+    const { schedule, turns, pass, timesOf } = scheduleAt(t, 1000, { maxEarlyTurns: 2 });
     const ids = names(400);
-    for (const id of ids) schedule.welcome(id);
+    for (const id of ids) schedule.addEarly(id);
     schedule.start();
     pass(100);
     const early = turns.length;
     assert.ok(
       early >= 2 * 9 + 20 && early <= 2 * 10 + 70,
-      `${early} turns: two in each slot, and a tenth at their places`,
+      `${early} turns: two in each slot, and a tenth in their own slots`,
     );
     pass(910);
     assert.equal(new Set(turns.map(({ id }) => id)).size, ids.length);
@@ -138,7 +139,7 @@ describe('a schedule', () => {
   it('has no turn for a new member that is removed before its first one', (t) => {
     const { schedule, turns, pass } = scheduleAt(t, 1000);
     schedule.start();
-    schedule.welcome('edge-1');
+    schedule.addEarly('edge-1');
     schedule.remove('edge-1');
     pass(2500);
     assert.deepEqual(turns, []);
@@ -214,24 +215,24 @@ describe('a schedule', () => {
     assert.equal(turns.length, 30);
     assert.ok(turns.every(({ lateMs }) => lateMs >= 0 && lateMs <= 510));
     assert.ok(turns.some(({ lateMs }) => lateMs > 250));
-    // Ten intervals have passed. Only the turns of the last one were taken.
+    // Ten intervals have passed. Only the turns of the last one ran.
     assert.equal(lost[0], 9 * 30);
   });
 
-  it('has other places under another seed', (t) => {
-    const places = (seed: string): string => {
+  it('picks different slots for a different seed', (t) => {
+    const slots = (seed: string): string => {
       const { schedule, pass, timesOf } = scheduleAt(t, 1000, { seed });
       const ids = names(20);
       addAll(schedule, ids);
       schedule.start();
       pass(1000);
       schedule.stop();
-      const told = ids.map((id) => (timesOf(id)[0] ?? 0) % 1000).join();
+      const offsets = ids.map((id) => (timesOf(id)[0] ?? 0) % 1000).join();
       t.mock.timers.reset();
-      return told;
+      return offsets;
     };
-    assert.equal(places('tm-1'), places('tm-1'));
-    assert.notEqual(places('tm-1'), places('tm-2'));
+    assert.equal(slots('tm-1'), slots('tm-1'));
+    assert.notEqual(slots('tm-1'), slots('tm-2'));
   });
 
   it('works with an interval shorter than a slot', (t) => {
@@ -244,7 +245,7 @@ describe('a schedule', () => {
 });
 
 describe('a slot with many members', () => {
-  it('is taken in portions of 3 ms, and a member that is removed meanwhile gets no turn', (t) => {
+  it('runs in batches of 3 ms, and a member that is removed meanwhile gets no turn', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const ids = names(100);
     const turns: string[] = [];
@@ -268,5 +269,66 @@ describe('a slot with many members', () => {
     schedule.remove(ids.pop() ?? '');
     for (let turn = 0; turn < 10; turn++) t.mock.timers.tick(1);
     assert.deepEqual(turns, ids);
+  });
+});
+
+describe('a poll loop', () => {
+  interface Target {
+    readonly name: string;
+    readonly url: string;
+  }
+  const a = { name: 'a', url: '/a' };
+  const b = { name: 'b', url: '/b' };
+  const hourly = { intervalMs: 3_600_000 };
+
+  /** Creates a loop on a manual clock. `events` returns the driver's calls since it was last called. */
+  function loopOf(t: TestContext, scheduleOptions: { maxEarlyTurns?: number } = {}) {
+    const timers = new ManualTimers();
+    const calls: string[] = [];
+    const loop = new PollLoop<Target, { intervalMs: number }, { target: Target }>({
+      nameOf: ({ name }) => name,
+      isSame: (one, other) => one.url === other.url,
+      open: (target) => {
+        calls.push(`open ${target.url}`);
+        return { target };
+      },
+      close: ({ target }) => calls.push(`close ${target.url}`),
+      onTurn: ({ target }) => calls.push(`poll ${target.url}`),
+      scheduleOptions: () => ({ seed: 'tm-1', timers, ...scheduleOptions }),
+    });
+    t.after(() => loop.stop());
+    return { loop, timers, events: () => calls.splice(0) };
+  }
+
+  it('reopens only changed targets, unless the options change', (t) => {
+    const { loop, events } = loopOf(t);
+    loop.apply([a, b], hourly);
+    assert.deepEqual(events(), ['open /a', 'open /b']);
+    loop.apply([{ ...a }, { ...b, url: '/moved' }], { ...hourly });
+    assert.deepEqual(events(), ['close /b', 'open /moved']);
+    loop.apply([a], { intervalMs: 1000 });
+    assert.deepEqual(events(), ['close /a', 'close /moved', 'open /a']);
+  });
+
+  it('polls a new target early only if the driver allows early turns', (t) => {
+    for (const [scheduleOptions, polls] of [
+      [{ maxEarlyTurns: 5 }, ['poll /b']],
+      [{}, []],
+    ] as const) {
+      const { loop, timers, events } = loopOf(t, scheduleOptions);
+      loop.apply([a], hourly);
+      loop.apply([a, b], hourly);
+      events();
+      timers.pass(100);
+      assert.deepEqual(events(), polls);
+    }
+  });
+
+  it('closes all targets and its timer when it stops', (t) => {
+    const { loop, timers, events } = loopOf(t);
+    loop.apply([a, b], hourly);
+    events();
+    loop.stop();
+    assert.deepEqual([events(), timers.nextMs, loop.options], [['close /a', 'close /b'], null, null]);
   });
 });

@@ -1,11 +1,54 @@
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
+import { createServer } from 'node:https';
 import { describe, it, type TestContext } from 'node:test';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
-import { httpServer } from '../testing/servers.ts';
-import { LineSource } from './line-source.ts';
+import { makeCertificates } from '../testing/certificates.ts';
+import { httpServer, portOf } from '../testing/servers.ts';
+import { LineSource, MonitorClient, StatusError } from './monitor-client.ts';
+
+const signal = AbortSignal.timeout(120_000);
+
+it('a monitor that serves HTTPS redirects to it, and answers there', async (t) => {
+  const made = makeCertificates(t, 'localhost');
+  if (made === null) return;
+  const trusted = getCACertificates('default');
+  setDefaultCACertificates([...trusted, made.ca.toString()]);
+  t.after(() => setDefaultCACertificates(trusted));
+  const secure = createServer(made, (request, response) => response.end(`secure ${request.url}`));
+  await new Promise<void>((resolve) => secure.listen(0, 'localhost', resolve));
+  t.after(() => secure.close());
+  const { port } = await httpServer(t, (request, response) => {
+    response.writeHead(302, { Location: `https://localhost:${portOf(secure)}${request.url}` }).end();
+  });
+  const client = new MonitorClient('traffic_monitor/1.2.3', 1);
+  t.after(() => client.close());
+  assert.equal(await client.text(`http://localhost:${port}/path?query=1`, signal), 'secure /path?query=1');
+});
+
+it('redirects to another host are not followed', async (t) => {
+  const { port } = await httpServer(t, (_, response) => {
+    response.writeHead(302, { Location: 'https://elsewhere.test/' }).end();
+  });
+  const client = new MonitorClient('traffic_monitor/1.2.3', 1);
+  t.after(() => client.close());
+  await assert.rejects(client.text(`http://127.0.0.1:${port}/`, signal), new StatusError(302));
+});
+
+it('a request times out even while connecting', async (t) => {
+  const server = await slowServer(t);
+  if (server === null) return;
+  const client = new MonitorClient('traffic_monitor/1.2.3', 1);
+  t.after(() => client.close());
+  // The client has only one connection, so the first attempt to connect must not block the second request.
+  for (const _request of [1, 2]) {
+    const text = client.text(`http://127.0.0.2:${server.port}/`, AbortSignal.timeout(100));
+    await beforeConnected(assert.rejects(text, { name: 'TimeoutError' }));
+  }
+});
 
 async function sourceOf(t: TestContext, listener: RequestListener, timeoutMs = 5000) {
   const { port } = await httpServer(t, listener);
@@ -44,7 +87,7 @@ describe('lines of another monitor', () => {
   });
 
   const failing: readonly [what: string, listener: RequestListener, reason: RegExp][] = [
-    ['a status that is no 200', (_request, response) => response.writeHead(503).end('no'), /status: 503/],
+    ['a status other than 200', (_request, response) => response.writeHead(503).end('no'), /status: 503/],
     ['an end in the middle of a line', (_request, response) => response.end('one\ntw'), /middle of a line/],
     ['no answer', () => {}, /^no answer within 200 ms$/],
     ['an answer that stops', (_request, response) => response.write('one\n'), /[Tt]imeout/],
@@ -54,13 +97,13 @@ describe('lines of another monitor', () => {
       /terminated|closed|aborted/,
     ],
     [
-      'packed nonsense',
+      'invalid gzip',
       (_request, response) => response.writeHead(200, { 'Content-Encoding': 'gzip' }).end('x'),
       /header|end of file/,
     ],
   ];
   for (const [what, listener, reason] of failing) {
-    it(`are no answer: ${what}`, async (t) => {
+    it(`fail on ${what}`, async (t) => {
       const lines = await sourceOf(t, listener, 200);
       await assert.rejects(all(lines()), (error) => error instanceof Error && reason.test(error.message));
     });
@@ -100,11 +143,11 @@ describe('lines of another monitor', () => {
     await assert.rejects(all(answer), /terminated|closed|aborted/);
   });
 
-  it('are requested at once, and aborted when nobody needs them', async (t) => {
-    let isAsked = false;
+  it('are requested immediately, and can be aborted', async (t) => {
+    let isRequested = false;
     let isGone = false;
     const lines = await sourceOf(t, (request, response) => {
-      isAsked = true;
+      isRequested = true;
       request.once('close', () => {
         isGone = true;
       });
@@ -112,7 +155,7 @@ describe('lines of another monitor', () => {
     });
     const gone = new AbortController();
     lines(gone.signal);
-    await until('the question', () => isAsked);
+    await until('the request', () => isRequested);
     gone.abort();
     await until('the end of the request', () => isGone);
   });

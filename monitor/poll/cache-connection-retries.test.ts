@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import type { Socket } from 'node:net';
+import { describe, it, type TestContext } from 'node:test';
+import { ManualTimers } from '../../common/testing/manual-timers.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { answered, failed, fetchOver, head, optionsFor } from '../testing/fetching.ts';
+import { freePort, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
+import { RetryingConnection } from './cache-connection.ts';
+import { Exchange } from './exchange.ts';
+
+const TIMEOUT_MS = 2000;
+
+/** Creates a connection with manual timers. It is closed after the test. */
+function connectionTo(t: TestContext, port: number, retriesRefusals = false) {
+  const timers = new ManualTimers();
+  const options = optionsFor(`http://127.0.0.1:${port}/`, { timeoutMs: TIMEOUT_MS, timers });
+  const connection = new RetryingConnection({ ...options, retriesRefusals: () => retriesRefusals });
+  t.after(() => connection.close());
+  return { connection, timers };
+}
+
+/** Starts a server that holds its requests, so that the test can respond to them. */
+async function holdingServer(t: TestContext): Promise<{ server: RunningServer; sockets: Socket[] }> {
+  const sockets: Socket[] = [];
+  const server = await tcpServer(t, (socket) => onRequest(socket, () => sockets.push(socket)));
+  return { server, sockets };
+}
+
+const answer = (socket: Socket | undefined): void => void socket?.write(`${head(2)}ok`);
+
+/** Runs one poll with an immediate response. */
+async function pollQuickly(connection: RetryingConnection, sockets: readonly Socket[]): Promise<void> {
+  const before = sockets.length;
+  const outcome = fetchOver(connection);
+  await until('the request', () => sockets.length > before);
+  answer(sockets.at(-1));
+  answered(await outcome);
+}
+
+describe('a poll on a kept-alive connection', { concurrency: true }, () => {
+  it('is retried on a new one after half the timeout if a firewall drops it', async (t) => {
+    const { server, sockets } = await holdingServer(t);
+    const { connection, timers } = connectionTo(t, server.port);
+    await pollQuickly(connection, sockets);
+    const outcome = fetchOver(connection);
+    await until('the request over the old one', () => sockets.length === 2);
+    timers.pass(TIMEOUT_MS / 2 - 1);
+    assert.equal(server.connections(), 1);
+    timers.pass(1);
+    await until('the request over a new one', () => sockets.length === 3);
+    answer(sockets[2]);
+    answered(await outcome);
+    await pollQuickly(connection, sockets);
+    assert.equal(server.connections(), 2);
+    assert.equal(sockets[3], sockets[2]);
+    await until('the old one is closed', () => server.open() === 1);
+  });
+
+  it('still gets the response of a slow cache, and only the first slow poll is sent twice', async (t) => {
+    const { server, sockets } = await holdingServer(t);
+    const { connection, timers } = connectionTo(t, server.port);
+    await pollQuickly(connection, sockets);
+    for (const requests of [3, 4, 5]) {
+      const first = sockets.length;
+      const outcome = fetchOver(connection);
+      await until('the request', () => sockets.length === first + 1);
+      timers.pass(0.7 * TIMEOUT_MS);
+      await until('all requests', () => sockets.length === requests);
+      answer(sockets[first]);
+      assert.equal(answered(await outcome).body, 'ok');
+    }
+    assert.equal(sockets.length, 5);
+    await until('the second one is closed', () => server.open() === 1);
+  });
+
+  it('times out if the cache hangs, and later polls are sent only once', async (t) => {
+    const { server, sockets } = await holdingServer(t);
+    const { connection, timers } = connectionTo(t, server.port);
+    await pollQuickly(connection, sockets);
+    let outcome = fetchOver(connection);
+    await until('the request', () => sockets.length === 2);
+    timers.pass(TIMEOUT_MS / 2);
+    await until('the second request', () => sockets.length === 3);
+    timers.pass(TIMEOUT_MS / 2);
+    assert.equal(failed(await outcome).class, 'timeout');
+    outcome = fetchOver(connection);
+    await until('the next request', () => sockets.length === 4);
+    timers.pass(TIMEOUT_MS);
+    assert.equal(failed(await outcome).class, 'timeout');
+    assert.equal(sockets.length, 4);
+    await until('all are closed', () => server.open() === 0);
+  });
+});
+
+describe('a poll whose response headers have arrived', () => {
+  it('is not retried', async (t) => {
+    const { server, sockets } = await holdingServer(t);
+    const { connection, timers } = connectionTo(t, server.port);
+    await pollQuickly(connection, sockets);
+    const onHead = t.mock.method(Exchange.prototype, 'onHead');
+    const outcome = fetchOver(connection);
+    await until('the request', () => sockets.length === 2);
+    sockets[1]?.write(`${head(2)}o`);
+    await until('it has arrived', () => onHead.mock.callCount() === 1);
+    timers.pass(0.7 * TIMEOUT_MS);
+    sockets[1]?.write('k');
+    assert.equal(answered(await outcome).body, 'ok');
+    assert.deepEqual([sockets.length, server.connections()], [2, 1]);
+  });
+});
+
+describe('a refusal', { concurrency: true }, () => {
+  const closesOnRequest = (socket: Socket): void => onRequest(socket, () => socket.end());
+
+  it('fails the poll immediately if retries are off', async (t) => {
+    const server = await tcpServer(t, closesOnRequest);
+    assert.equal(failed(await fetchOver(connectionTo(t, server.port).connection)).class, 'reset');
+    assert.equal(server.connections(), 1);
+  });
+
+  it('fails the poll if the retry after half the timeout is refused too', async (t) => {
+    const { connection, timers } = connectionTo(t, await freePort(), true);
+    const outcome = fetchOver(connection);
+    await until('the retry is scheduled', () => timers.nextMs === TIMEOUT_MS / 2);
+    timers.pass(TIMEOUT_MS / 2);
+    assert.equal(failed(await outcome).class, 'refused');
+  });
+
+  it('does not fail the poll if the retry succeeds', async (t) => {
+    const port = await freePort();
+    const { connection, timers } = connectionTo(t, port, true);
+    const outcome = fetchOver(connection);
+    await until('the retry is scheduled', () => timers.nextMs === TIMEOUT_MS / 2);
+    await tcpServer(t, (socket) => onRequest(socket, () => answer(socket)), port);
+    timers.pass(TIMEOUT_MS / 2);
+    assert.equal(answered(await outcome).body, 'ok');
+  });
+
+  it('differs from a bad status, which is never retried', async (t) => {
+    const server = await tcpServer(t, (socket) =>
+      onRequest(socket, () => socket.write(head(0, '', '403 Forbidden'))),
+    );
+    assert.equal(failed(await fetchOver(connectionTo(t, server.port, true).connection)).class, 'status');
+    assert.equal(server.connections(), 1);
+  });
+
+  it('is not retried after the connection was closed', async (t) => {
+    const server = await tcpServer(t, closesOnRequest);
+    const { connection, timers } = connectionTo(t, server.port, true);
+    let outcomes = 0;
+    connection.fetch(() => outcomes++);
+    await until('the retry is scheduled', () => timers.nextMs === TIMEOUT_MS / 2);
+    connection.close();
+    assert.equal(timers.nextMs, null);
+    timers.pass(TIMEOUT_MS);
+    assert.deepEqual([server.connections(), outcomes], [1, 0]);
+  });
+});

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import { EarlyTurns, earlySpacingMs } from './news-listener.ts';
+
+/** Creates early turns for a member with an interval of one second, on a manual clock. */
+function earlyTurns(t: TestContext, isFree: () => boolean = () => true) {
+  let nowMs = 0;
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.method(performance, 'now', () => nowMs);
+  const polledAt: number[] = [];
+  const turns = new EarlyTurns(
+    () => earlySpacingMs(1000, 1),
+    () => {
+      if (isFree()) polledAt.push(nowMs);
+      return isFree();
+    },
+  );
+  t.after(() => turns.close());
+  const pass = (ms: number): void => {
+    for (let passed = 0; passed < ms; passed++) {
+      nowMs++;
+      t.mock.timers.tick(1);
+    }
+  };
+  return { turns, polledAt, pass };
+}
+
+it('a member with news is polled immediately, and then at most four times per interval', (t) => {
+  const { turns, polledAt, pass } = earlyTurns(t);
+  for (let news = 0; news < 30; news++) {
+    turns.request();
+    pass(20);
+  }
+  assert.deepEqual(polledAt, [1, 251, 501]);
+  pass(2000);
+  assert.deepEqual(polledAt, [1, 251, 501, 751], 'the last news gets a poll too, and then polling ends');
+});
+
+it('news during a request causes another request after it', (t) => {
+  let isFree = false;
+  const { turns, polledAt, pass } = earlyTurns(t, () => isFree);
+  turns.request();
+  pass(300);
+  assert.deepEqual(polledAt, []);
+  isFree = true;
+  pass(300);
+  assert.equal(polledAt.length, 1);
+});
+
+it('there are no early polls after closing', (t) => {
+  const { turns, polledAt, pass } = earlyTurns(t);
+  turns.request();
+  turns.close();
+  pass(1000);
+  assert.deepEqual(polledAt, []);
+});
+
+it('if hundreds of members have news, each is polled less often', () => {
+  const spacings = [1, 10, 50, 200].map((count) => earlySpacingMs(5000, count));
+  assert.deepEqual(spacings, [1000, 1000, 1000, 4000]);
+});
