@@ -282,7 +282,7 @@ export class CacheConnection implements ExchangeConnection {
     if (socket !== this.#socket) return true;
     const awaiting = this.#awaiting;
     if (awaiting === null) {
-      // After unrequested bytes, the next response could not be trusted.
+      // Unrequested bytes would corrupt the next response.
       this.destroySocket();
       return true;
     }

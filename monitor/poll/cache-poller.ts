@@ -65,7 +65,7 @@ interface PolledTarget {
   pausedUntilMs: number;
 }
 
-/** With a longer interval, keeping a connection costs more in memory than it saves in time. */
+/** A connection that is used less often costs more in memory than it saves in time. */
 const MAX_KEEP_ALIVE_INTERVAL_MS = 60_000;
 
 /** Parsing a response up to this size takes 2 ms at worst. */

@@ -203,7 +203,7 @@ const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
 const isRedirect = (status: number): boolean => [301, 302, 303, 307, 308].includes(status);
 
-/** Up to this size, decompressing on the main thread is faster than in the thread pool. */
+/** Bodies up to this size decompress faster on the main thread than in the thread pool. */
 const SYNC_GUNZIP_BYTES = 262_144;
 
 const NO_BYTES = Buffer.alloc(0);

@@ -44,7 +44,7 @@ interface PolledGroup {
   isClosed: boolean;
 }
 
-/** In a group of n members, each connection is used once in n intervals. Few groups have more than ten. */
+/** A group of n members uses each connection once in n intervals. Few groups have more than ten. */
 const MAX_IDLE_INTERVALS = 20;
 
 /** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */

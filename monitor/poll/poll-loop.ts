@@ -255,7 +255,7 @@ export class Schedule {
 
   #run(): void {
     const now = this.#currentSlot();
-    // After a long stall every member gets one turn, not one for each turn that it missed.
+    // Every member gets one turn after a long stall, not one for each turn that it missed.
     const first = Math.max(this.#completed + 1, now - this.#slots.length + 1);
     let lost = 0;
     for (let number = this.#completed + 1; number < first; number++) lost += this.#slot(number).length;
