@@ -12,7 +12,7 @@ const queries = readDashboardQueries(path.join(DASHBOARDS_DIRECTORY, 'cdn-overvi
 /** Metrics of one monitor by their names, some with additional labels. */
 type Scraped = Readonly<Record<string, number>>;
 
-/** What a panel shows: values by the labels of their series, written as in Prometheus. */
+/** The values that a panel shows, keyed by the labels of their series, written as in Prometheus. */
 type Shown = Readonly<Record<string, number>>;
 
 /**
@@ -63,7 +63,7 @@ it('a monitor that is cut off does not hide the data of the others', { skip }, (
 
 it('a cachegroup is polled although a monitor has an assignment that does not name it', { skip }, (t) => {
   assertShown(t, [{ tm_cachegroups_unassigned: 1 }, { tm_operator_coverage_gaps: 0 }], {
-    'Cachegroups that nobody polls': { '{}': 0 },
+    'Unpolled cachegroups': { '{}': 0 },
   });
 });
 
@@ -79,7 +79,7 @@ it('the traffic of a cache counts once, even if several monitors poll it', { ski
     'tm_cachegroup_bandwidth_kbps{cachegroup="rome"}': 1000 * rome,
     'tm_cachegroup_bandwidth_capacity_kbps{cachegroup="rome"}': 4000 * rome,
     'tm_cachegroup_measured_ratio{cachegroup="rome"}': rome / 2,
-    // Its caches are ONLINE: nobody polls them.
+    // Its caches are ONLINE, so they are not polled.
     'tm_cachegroup_bandwidth_kbps{cachegroup="oslo"}': 0,
     'tm_cachegroup_measured_ratio{cachegroup="oslo"}': 0,
   });

@@ -23,7 +23,7 @@ tests:
         values: "4x30"
       - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="london"}
         values: "0x30"
-      # In maintenance: all of its caches are ADMIN_DOWN, which nobody has to be woken up for.
+      # In maintenance: all of its caches are ADMIN_DOWN, which must not page.
       - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-1", cachegroup="rome"}
         values: "4x3 0x27"
       - series: tm_cachegroup_caches_down{cdn="cdn1", instance="tm-1", cachegroup="rome"}
@@ -132,7 +132,7 @@ tests:
         values: "10x60"
       - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-2", cachegroup="paris"}
         values: "10x9 8x19 10x30"
-      # Its gate is closed: what it says is told to nobody.
+      # It is not ready, so routers do not see its verdicts.
       - series: tm_cachegroup_caches_available{cdn="cdn1", instance="tm-3", cachegroup="paris"}
         values: "0x60"
       - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "1x60" }
@@ -148,7 +148,7 @@ tests:
             exp_annotations:
               summary: Monitors disagree about 2 caches of cachegroup paris.
               description: >-
-                For ten minutes the monitors of CDN cdn1 have told routers different things about cachegroup paris.
+                For ten minutes the monitors of CDN cdn1 have given routers different states for cachegroup paris.
               runbook: docs/runbooks/TrafficMonitorsDisagree.md
               web_ui: "#caches?cachegroup=paris"
       - { eval_time: 40m, alertname: TrafficMonitorsDisagree, exp_alerts: [] }

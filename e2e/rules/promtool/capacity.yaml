@@ -26,7 +26,7 @@ tests:
         }
       - series: tm_cachegroup_usable_capacity_kbps{cdn="cdn1", instance="tm-3", cachegroup="rome"}
         values: "1000x40"
-      # Of another group: it measures no cache of paris.
+      # It belongs to another group, and measures no cache of paris.
       - {
           series: 'tm_cachegroup_demand_kbps{cdn="cdn1", instance="tm-4", cachegroup="rome"}',
           values: "100x40",

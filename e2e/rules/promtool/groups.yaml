@@ -33,8 +33,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1 }
             exp_annotations:
-              summary: 3 cachegroups of CDN cdn1 do not arrive at their new group.
-              description: The handover has not ended for ten minutes. Until it ends, both groups poll them.
+              summary: 3 cachegroups of CDN cdn1 are stuck in a handover.
+              description: The handover has been running for ten minutes. Both groups poll them until it completes.
               runbook: docs/runbooks/TrafficMonitorHandoverStuck.md
               web_ui: "#groups"
       - { eval_time: 25m, alertname: TrafficMonitorHandoverStuck, exp_alerts: [] }
@@ -50,7 +50,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1 }
             exp_annotations:
-              summary: Other groups poll 2 cachegroups of CDN cdn1, because their own is down.
+              summary: Other groups poll 2 cachegroups of CDN cdn1, because their own group is down.
               description: Whole groups of monitors are down. Their cachegroups are polled from farther away.
               runbook: docs/runbooks/TrafficMonitorGroupFailedOver.md
               web_ui: "#groups"
@@ -76,7 +76,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, group: emea }
             exp_annotations:
-              summary: Group emea of CDN cdn1 is short of 1 monitors.
+              summary: Group emea of CDN cdn1 is missing 1 monitors.
               description: Monitors of the group do not renew their Leases. The others do their share of the polls.
               runbook: docs/runbooks/TrafficMonitorGroupShortOfMonitors.md
               web_ui: "#groups"
@@ -86,9 +86,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, group: emea }
             exp_annotations:
-              summary: 1 monitors of group emea work by an older assignment.
+              summary: 1 monitors of group emea use an outdated assignment.
               description: >-
-                Monitors of group emea of CDN cdn1 live, but have not applied the revision in force.
+                Monitors of group emea of CDN cdn1 are live, but have not applied the current
+                revision.
               runbook: docs/runbooks/TrafficMonitorAssignmentNotApplied.md
               web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorAssignmentNotApplied, exp_alerts: [] }
@@ -129,7 +130,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, group: apac }
             exp_annotations:
-              summary: Group apac of CDN cdn1 is short of 3 monitors.
+              summary: Group apac of CDN cdn1 is missing 3 monitors.
               description: Monitors of the group do not renew their Leases. The others do their share of the polls.
               runbook: docs/runbooks/TrafficMonitorGroupShortOfMonitors.md
               web_ui: "#groups"
@@ -155,12 +156,12 @@ tests:
             exp_annotations:
               summary: No assignment names 1 cachegroups of CDN cdn1.
               description: >-
-                Monitors choose one group for each, which polls it, even one that excludes it. If that group does not
-                reach the caches, they stay in service only while another group does.
+                Monitors choose one group for each, which polls it, even one that excludes it. If that group cannot reach
+                the caches, they stay in service only while another group can.
               runbook: docs/runbooks/TrafficMonitorCachegroupsUnassigned.md
               web_ui: "#groups"
       - { eval_time: 22m, alertname: TrafficMonitorCachegroupsUnassigned, exp_alerts: [] }
-      # They are polled: nobody has to be woken up.
+      # They are polled: this must not page.
       - { eval_time: 13m, alertname: TrafficMonitorCoverageIncomplete, exp_alerts: [] }
       - { eval_time: 22m, alertname: TrafficMonitorCoverageIncomplete, exp_alerts: [] }
 
@@ -177,7 +178,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, group: apac }
             exp_annotations:
-              summary: 2 monitors of CDN cdn1 do not reach group apac.
+              summary: 2 monitors of CDN cdn1 cannot reach group apac.
               description: They report old states of its caches, or poll these caches themselves.
               runbook: docs/runbooks/TrafficMonitorGroupUnreachable.md
               web_ui: "#groups"
@@ -211,7 +212,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, group: emea, cachegroup: paris }
             exp_annotations:
-              summary: Group emea does not reach 3 or more caches of cachegroup paris.
+              summary: Group emea cannot reach 3 or more caches of cachegroup paris.
               description: >-
                 These caches of CDN cdn1 stay in service, because they are up from amer, apac. If these groups lose the
                 path too, monitors report the caches as down.
@@ -231,7 +232,7 @@ tests:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
               summary: tm-1 refuses its assignment document.
-              description: An older assignment stays in force at tm-1.
+              description: An older assignment is still in use on tm-1.
               runbook: docs/runbooks/TrafficMonitorAssignmentRefused.md
               web_ui: "#groups"
       - { eval_time: 14m, alertname: TrafficMonitorAssignmentRefused, exp_alerts: [] }

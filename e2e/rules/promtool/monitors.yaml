@@ -9,12 +9,12 @@ tests:
       - { series: 'tm_quorum{cdn="cdn1", instance="tm-1"}', values: "1x5 stale _x20 1x30" }
       - { series: 'tm_ready{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
       - { series: 'tm_quorum{cdn="cdn1", instance="tm-2"}', values: "1x10 stale" }
-      # They live, but one is not ready and the other has no quorum: neither serves.
+      # They are live, but one is not ready and the other has no quorum: neither serves.
       - { series: 'tm_ready{cdn="cdn2", instance="tm-3"}', values: "1x10 0x17 1x30" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-3"}', values: "1x60" }
       - { series: 'tm_ready{cdn="cdn2", instance="tm-4"}', values: "1x60" }
       - { series: 'tm_quorum{cdn="cdn2", instance="tm-4"}', values: "1x10 0x50" }
-      # This CDN is well all the time.
+      # This CDN is healthy all the time.
       - { series: 'tm_ready{cdn="cdn3", instance="tm-5"}', values: "1x60" }
       - { series: 'tm_quorum{cdn="cdn3", instance="tm-5"}', values: "1x60" }
     alert_rule_test:
@@ -86,10 +86,10 @@ tests:
           series: 'tm_requests_total{cdn="cdn1", instance="tm-2", route="/publish/CrStates", code="200"}',
           values: "0+120x28 3360x32 3480+120x30",
         }
-      # Monitors go on asking each other.
+      # Monitors keep polling each other.
       - series: tm_requests_total{cdn="cdn1", instance="tm-1", route="/publish/CrStates?", code="200"}
         values: "0+60x90"
-      # No router uses these yet; somebody looks now and then.
+      # No router uses these yet; there are only occasional manual requests.
       - { series: 'tm_ready{cdn="cdn2", instance="tm-3"}', values: "1x90" }
       - {
           series: 'tm_requests_total{cdn="cdn2", instance="tm-3", route="/publish/CrStates", code="200"}',
@@ -108,7 +108,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, cdn: cdn1 }
             exp_annotations:
-              summary: No router asks the monitors of CDN cdn1 any more.
+              summary: Routers have stopped polling the monitors of CDN cdn1.
               description: >-
                 Monitors are ready, but for five minutes no router has requested CrStates. Routers use the last answer,
                 and still send clients to caches that fail now.
@@ -128,7 +128,7 @@ tests:
             exp_annotations:
               summary: tm-1 has lost the quorum of its peers.
               description: >-
-                Fewer peers answer than peer_optimistic_quorum_min asks for, so tm-1 answers 503 to CrStates.
+                Fewer peers answer than peer_optimistic_quorum_min requires, so tm-1 answers 503 to CrStates.
               runbook: docs/runbooks/TrafficMonitorQuorumLost.md
               web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorQuorumLost, exp_alerts: [] }
@@ -145,7 +145,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: tm-1 does not reach 2 of its peers.
+              summary: tm-1 cannot reach 2 of its peers.
               description: tm-1 ignores the verdicts of these peers.
               runbook: docs/runbooks/TrafficMonitorPeersUnreachable.md
               web_ui: "#groups"
@@ -165,7 +165,7 @@ tests:
             exp_annotations:
               summary: tm-1 does not serve data.
               description: >-
-                Since its start tm-1 has not got to know all of its caches, so it answers 503 to data routes.
+                Since starting, tm-1 has not had a verdict on every cache, so it answers 503 to data routes.
               runbook: docs/runbooks/TrafficMonitorGateClosed.md
               web_ui: "#groups"
       - { eval_time: 15m, alertname: TrafficMonitorGateClosed, exp_alerts: [] }
@@ -184,7 +184,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cdn: cdn1, instance: tm-1 }
             exp_annotations:
-              summary: tm-1 does not reach the caches.
+              summary: tm-1 cannot reach the caches.
               description: No cache of CDN cdn1 answers tm-1, so it answers 503 to data routes.
               runbook: docs/runbooks/TrafficMonitorCutOff.md
               web_ui: "#groups"
@@ -197,7 +197,7 @@ tests:
     input_series:
       - { series: 'tm_build_info{instance="tm-1"}', values: "1x100" }
       - { series: 'process_start_time_seconds{instance="tm-1"}', values: "0x9 600x2 780x2 960x2 1140x80" }
-      # Somebody else's process.
+      # An unrelated process.
       - { series: 'process_start_time_seconds{instance="db"}', values: "0+60x100" }
     alert_rule_test:
       - { eval_time: 10m, alertname: TrafficMonitorRestarting, exp_alerts: [] }
@@ -223,7 +223,7 @@ tests:
           0 stale _x4 360 stale _x4 720 stale _x4 1080 stale _x4 1440 stale _x4 1800 stale _x4 2160 stale _x4
           2520 stale _x4 2880 stale _x4
     alert_rule_test:
-      # It is away at that moment.
+      # It is down at that moment.
       - eval_time: 52m
         alertname: TrafficMonitorRestarting
         exp_alerts:
@@ -247,7 +247,7 @@ tests:
             exp_annotations:
               summary: Traffic Ops has not confirmed the snapshot of tm-1 for 17m 5s.
               description: &stale >-
-                Since then, or since tm-1 has started, Traffic Ops has given no snapshot that can be used. Polls go on with
+                Since then, or since tm-1 has started, Traffic Ops has returned no usable snapshot. Polling continues with
                 the last one; changes in Traffic Ops do not arrive.
               runbook: &stale-page docs/runbooks/TrafficMonitorSnapshotStale.md
               web_ui: "#caches"
@@ -277,7 +277,7 @@ tests:
     input_series:
       - { series: 'tm_snapshot_age_seconds{cdn="cdn1", instance="tm-1"}', values: "5+60x8 5x10" }
       - { series: 'tm_snapshot_from_backup{cdn="cdn1", instance="tm-1"}', values: "1x8 0x10" }
-      # As usual: Traffic Ops confirms the copies at once.
+      # As usual: Traffic Ops confirms the copies immediately.
       - { series: 'tm_snapshot_age_seconds{cdn="cdn1", instance="tm-2"}', values: "5x18" }
       - { series: 'tm_snapshot_from_backup{cdn="cdn1", instance="tm-2"}', values: "1 0x17" }
     alert_rule_test:
@@ -298,7 +298,7 @@ tests:
     input_series:
       - { series: 'tm_snapshot_held_back_caches{cdn="cdn1", instance="tm-1"}', values: "0x4 33x3 0x10" }
       - { series: 'tm_snapshot_held_back_caches{cdn="cdn1", instance="tm-2"}', values: "0x17" }
-      # Of a CDN whose monitors are not scraped.
+      # A CDN whose monitors are not scraped.
       - {
           series: 'tm_operator_snapshot_held_back_caches{cdn="cdn2", instance="op-1"}',
           values: "0x4 12x3 0x10",
@@ -312,9 +312,8 @@ tests:
             exp_annotations:
               summary: The new snapshot of CDN cdn1 would take 33 caches down and is held back.
               description: &held >-
-                Traffic Ops has lost many caches at once, or what monitors need to poll them. Logs and pages say
-                which. If they name a time, routers lose these caches then. Until then only the statuses of caches
-                can be changed.
+                The snapshot drops many caches, or what monitors need to poll them. The logs and the web UI say which. If
+                they name a time, routers lose these caches then. Until then only cache statuses can be changed.
               runbook: &page docs/runbooks/TrafficMonitorSnapshotHeldBack.md
               web_ui: "#caches"
           - exp_labels: { severity: critical, cdn: cdn2 }
@@ -338,7 +337,7 @@ tests:
           - exp_labels: { severity: warning, cdn: cdn1 }
             exp_annotations:
               summary: No monitor of CDN cdn1 reaches Traffic Ops.
-              description: Polls go on with the last snapshot; changes in Traffic Ops do not arrive.
+              description: Polling continues with the last snapshot; changes in Traffic Ops do not arrive.
               runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
               web_ui: "#caches"
       - { eval_time: 25m, alertname: TrafficMonitorTrafficOpsUnreachable, exp_alerts: [] }

@@ -35,7 +35,7 @@ tests:
             exp_annotations:
               summary: No replica of the operator in cdn leads.
               description: >-
-                Nobody holds the Lease tmo. Monitors go on as they are; groups are neither failed over nor changed.
+                No replica holds the Lease tmo. Monitors keep running; groups are neither failed over nor changed.
               runbook: docs/runbooks/TrafficMonitorOperatorNotLeading.md
       - { eval_time: 15m, alertname: TrafficMonitorOperatorNotLeading, exp_alerts: [] }
 
@@ -50,7 +50,7 @@ tests:
         values: "1x5 stale"
       - series: leader_election_master_status{namespace="cdn", instance="op-2", name="tmo"}
         values: "_x30 1x30"
-      # The operator of another release: it leads on, and says nothing about the first.
+      # The operator of another release: it keeps leading, which must not hide the alert.
       - series: tm_operator_watched_objects{namespace="cdn", instance="other-1", kind="Pod"}
         values: "6x60"
       - series: leader_election_master_status{namespace="cdn", instance="other-1", name="other"}
@@ -64,7 +64,7 @@ tests:
             exp_annotations:
               summary: No replica of the operator in cdn leads.
               description: >-
-                Nobody holds the Lease tmo. Monitors go on as they are; groups are neither failed over nor changed.
+                No replica holds the Lease tmo. Monitors keep running; groups are neither failed over nor changed.
               runbook: docs/runbooks/TrafficMonitorOperatorNotLeading.md
       - { eval_time: 35m, alertname: TrafficMonitorOperatorNotLeading, exp_alerts: [] }
 
@@ -85,7 +85,7 @@ tests:
       - { eval_time: 7m30s, alertname: TrafficMonitorOperatorNotLeading, exp_alerts: [] }
       - { eval_time: 10m, alertname: TrafficMonitorOperatorNotLeading, exp_alerts: [] }
 
-  - name: the API server is away for four minutes, while the control plane is upgraded
+  - name: the API server is down for four minutes, while the control plane is upgraded
     interval: 1m
     input_series:
       - series: tm_operator_watched_objects{namespace="cdn", instance="op-1", kind="Pod"}
@@ -115,8 +115,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, namespace: cdn, controller: group }
             exp_annotations:
-              summary: The operator in cdn keeps failing at group.
-              description: Reconciliations of group have been failing for a quarter of an hour.
+              summary: The operator in cdn keeps failing in controller group.
+              description: Reconciliations of group have been failing for 15 minutes.
               runbook: docs/runbooks/TrafficMonitorOperatorReconcileErrors.md
       - { eval_time: 40m, alertname: TrafficMonitorOperatorReconcileErrors, exp_alerts: [] }
 
@@ -139,7 +139,7 @@ tests:
           - exp_labels: { severity: warning, namespace: cdn, instance: op-1 }
             exp_annotations:
               summary: op-1 has received nothing from the API server for 9m 10s.
-              description: The operator works with its state of that time.
+              description: The operator is working from stale cached state.
               runbook: docs/runbooks/TrafficMonitorOperatorBlind.md
       - { eval_time: 15m, alertname: TrafficMonitorOperatorBlind, exp_alerts: [] }
 

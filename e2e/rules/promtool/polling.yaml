@@ -22,8 +22,7 @@ tests:
             exp_annotations:
               summary: Polls of tm-1 begin late.
               description: >-
-                One in a hundred health polls of tm-1 begins more than 1.98s after its turn. Failures are seen later than
-                they should be.
+                One in a hundred health polls of tm-1 begins more than 1.98s late. Cache failures are detected late.
               runbook: docs/runbooks/TrafficMonitorPollsLate.md
       - { eval_time: 45m, alertname: TrafficMonitorPollsLate, exp_alerts: [] }
 

@@ -1,11 +1,11 @@
-# What the monitors see. Every monitor reports the whole CDN, so an alert takes the best value of all that serve. A
+# Alerts on caches. Every monitor reports the whole CDN, so an alert takes the best value of all serving monitors. A
 # monitor that has just started knows nothing, and one that is cut off has old verdicts: neither may raise or hide an
 # alert. If no monitor serves, TrafficMonitorsDown fires. Targets have the label cdn. Alerts are per namespace, because
 # a trial release of the same CDN in another namespace must not affect them.
 groups:
   - name: traffic-monitor-availability
     rules:
-      # Caches that are ADMIN_DOWN do not count as down: maintenance of a site must not page anybody.
+      # Caches that are ADMIN_DOWN do not count as down: maintenance of a site must not page.
       - alert: TrafficMonitorCachegroupDown
         expr: |
           max by (namespace, cdn, cachegroup) (
@@ -22,7 +22,7 @@ groups:
           runbook: docs/runbooks/TrafficMonitorCachegroupDown.md
           web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=down"
 
-      # A share of the caches in service only: otherwise caches in maintenance would hide failures of the others.
+      # Counts only caches in service: otherwise caches in maintenance would hide failures of the others.
       - alert: TrafficMonitorCachegroupDegraded
         expr: |
           min by (namespace, cdn, cachegroup) (
@@ -40,7 +40,7 @@ groups:
           runbook: docs/runbooks/TrafficMonitorCachegroupDegraded.md
           web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=down"
 
-      # For failures that are spread so evenly that no cachegroup stands out. The minimums keep small CDNs quiet.
+      # Catches failures that are spread so evenly that no cachegroup stands out. The minimums keep small CDNs quiet.
       - alert: TrafficMonitorManyCachesDown
         expr: |
           min by (namespace, cdn) (
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: Monitors disagree about {{ $value }} caches of cachegroup {{ $labels.cachegroup }}.
           description: >-
-            For ten minutes the monitors of CDN {{ $labels.cdn }} have told routers different things about cachegroup
+            For ten minutes the monitors of CDN {{ $labels.cdn }} have given routers different states for cachegroup
             {{ $labels.cachegroup }}.
           runbook: docs/runbooks/TrafficMonitorsDisagree.md
           web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}"

@@ -1,4 +1,4 @@
-# Whether cachegroups have bandwidth left. A monitor measures only the caches that it polls, so both sides of the ratio
+# Alerts on the bandwidth of cachegroups. A monitor measures only the caches that it polls, so both sides of the ratio
 # are sums over all serving monitors: a cache that several monitors poll counts equally often on both sides. Averages
 # over two minutes keep an alert firing while overloaded caches go down and come back. For a cachegroup without an
 # available cache, TrafficMonitorCachegroupDown fires instead.

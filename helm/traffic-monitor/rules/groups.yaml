@@ -1,4 +1,4 @@
-# Whether all caches are polled, and by the right group: as the leading operator and the monitors report it.
+# Alerts on coverage and assignment, as reported by the leading operator and the monitors.
 groups:
   - name: traffic-monitor-groups
     rules:
@@ -24,8 +24,8 @@ groups:
         annotations:
           summary: No assignment names {{ $value }} cachegroups of CDN {{ $labels.cdn }}.
           description: >-
-            Monitors choose one group for each, which polls it, even one that excludes it. If that group does not reach
-            the caches, they stay in service only while another group does.
+            Monitors choose one group for each, which polls it, even one that excludes it. If that group cannot reach
+            the caches, they stay in service only while another group can.
           runbook: docs/runbooks/TrafficMonitorCachegroupsUnassigned.md
           web_ui: "#groups"
 
@@ -35,9 +35,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} cachegroups of CDN {{ $labels.cdn }} do not arrive at their new group."
+          summary: "{{ $value }} cachegroups of CDN {{ $labels.cdn }} are stuck in a handover."
           description: >-
-            The handover has not ended for ten minutes. Until it ends, both groups poll them.
+            The handover has been running for ten minutes. Both groups poll them until it completes.
           runbook: docs/runbooks/TrafficMonitorHandoverStuck.md
           web_ui: "#groups"
 
@@ -47,7 +47,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Other groups poll {{ $value }} cachegroups of CDN {{ $labels.cdn }}, because their own is down.
+          summary: Other groups poll {{ $value }} cachegroups of CDN {{ $labels.cdn }}, because their own group is down.
           description: Whole groups of monitors are down. Their cachegroups are polled from farther away.
           runbook: docs/runbooks/TrafficMonitorGroupFailedOver.md
           web_ui: "#groups"
@@ -60,7 +60,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Group {{ $labels.group }} of CDN {{ $labels.cdn }} is short of {{ $value }} monitors.
+          summary: Group {{ $labels.group }} of CDN {{ $labels.cdn }} is missing {{ $value }} monitors.
           description: Monitors of the group do not renew their Leases. The others do their share of the polls.
           runbook: docs/runbooks/TrafficMonitorGroupShortOfMonitors.md
           web_ui: "#groups"
@@ -73,10 +73,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} monitors of group {{ $labels.group }} work by an older assignment."
+          summary: "{{ $value }} monitors of group {{ $labels.group }} use an outdated assignment."
           description: >-
-            Monitors of group {{ $labels.group }} of CDN {{ $labels.cdn }} live, but have not applied the revision in
-            force.
+            Monitors of group {{ $labels.group }} of CDN {{ $labels.cdn }} are live, but have not applied the current
+            revision.
           runbook: docs/runbooks/TrafficMonitorAssignmentNotApplied.md
           web_ui: "#groups"
 
@@ -104,7 +104,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} monitors of CDN {{ $labels.cdn }} do not reach group {{ $labels.group }}."
+          summary: "{{ $value }} monitors of CDN {{ $labels.cdn }} cannot reach group {{ $labels.group }}."
           description: They report old states of its caches, or poll these caches themselves.
           runbook: docs/runbooks/TrafficMonitorGroupUnreachable.md
           web_ui: "#groups"
@@ -120,7 +120,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Group {{ $labels.group }} does not reach {{ $value }} or more caches of cachegroup {{ $labels.cachegroup }}.
+          summary: >-
+            Group {{ $labels.group }} cannot reach {{ $value }} or more caches of cachegroup {{ $labels.cachegroup }}.
           description: >-
             These caches of CDN {{ $labels.cdn }} stay in service, because they are up from
             {{ range $i, $other := printf
@@ -138,6 +139,6 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} refuses its assignment document."
-          description: An older assignment stays in force at {{ $labels.instance }}.
+          description: An older assignment is still in use on {{ $labels.instance }}.
           runbook: docs/runbooks/TrafficMonitorAssignmentRefused.md
           web_ui: "#groups"

@@ -1,4 +1,4 @@
-# Whether the monitors themselves work.
+# Alerts on the monitors themselves.
 groups:
   - name: traffic-monitor-monitors
     rules:
@@ -28,7 +28,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No router asks the monitors of CDN {{ $labels.cdn }} any more.
+          summary: Routers have stopped polling the monitors of CDN {{ $labels.cdn }}.
           description: >-
             Monitors are ready, but for five minutes no router has requested CrStates. Routers use the last answer, and
             still send clients to caches that fail now.
@@ -43,7 +43,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost the quorum of its peers."
           description: >-
-            Fewer peers answer than peer_optimistic_quorum_min asks for, so {{ $labels.instance }} answers 503 to CrStates.
+            Fewer peers answer than peer_optimistic_quorum_min requires, so {{ $labels.instance }} answers 503 to
+            CrStates.
           runbook: docs/runbooks/TrafficMonitorQuorumLost.md
           web_ui: "#groups"
 
@@ -53,7 +54,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not reach {{ $value }} of its peers."
+          summary: "{{ $labels.instance }} cannot reach {{ $value }} of its peers."
           description: "{{ $labels.instance }} ignores the verdicts of these peers."
           runbook: docs/runbooks/TrafficMonitorPeersUnreachable.md
           web_ui: "#groups"
@@ -66,7 +67,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve data."
           description: >-
-            Since its start {{ $labels.instance }} has not got to know all of its caches, so it answers 503 to data
+            Since starting, {{ $labels.instance }} has not had a verdict on every cache, so it answers 503 to data
             routes.
           runbook: docs/runbooks/TrafficMonitorGateClosed.md
           web_ui: "#groups"
@@ -77,7 +78,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not reach the caches."
+          summary: "{{ $labels.instance }} cannot reach the caches."
           description: >-
             No cache of CDN {{ $labels.cdn }} answers {{ $labels.instance }}, so it answers 503 to data routes.
           runbook: docs/runbooks/TrafficMonitorCutOff.md
@@ -111,13 +112,12 @@ groups:
         annotations:
           summary: Traffic Ops has not confirmed the snapshot of {{ $labels.instance }} for {{ $value | humanizeDuration }}.
           description: >-
-            Since then, or since {{ $labels.instance }} has started, Traffic Ops has given no snapshot that can be used.
-            Polls go on with the last one; changes in Traffic Ops do not arrive.
+            Since then, or since {{ $labels.instance }} has started, Traffic Ops has returned no usable snapshot.
+            Polling continues with the last one; changes in Traffic Ops do not arrive.
           runbook: docs/runbooks/TrafficMonitorSnapshotStale.md
           web_ui: "#caches"
 
-      # Fires at once: if caches are missing, the snapshot is applied after five minutes, and somebody has to check it
-      # before.
+      # Fires immediately: a snapshot with missing caches is applied after five minutes, and needs a check before that.
       - alert: TrafficMonitorSnapshotHeldBack
         expr: |
           max by (namespace, cdn) (tm_snapshot_held_back_caches) > 0
@@ -127,8 +127,8 @@ groups:
         annotations:
           summary: The new snapshot of CDN {{ $labels.cdn }} would take {{ $value }} caches down and is held back.
           description: >-
-            Traffic Ops has lost many caches at once, or what monitors need to poll them. Logs and pages say which. If
-            they name a time, routers lose these caches then. Until then only the statuses of caches can be changed.
+            The snapshot drops many caches, or what monitors need to poll them. The logs and the web UI say which. If
+            they name a time, routers lose these caches then. Until then only cache statuses can be changed.
           runbook: docs/runbooks/TrafficMonitorSnapshotHeldBack.md
           web_ui: "#caches"
 
@@ -139,6 +139,6 @@ groups:
           severity: warning
         annotations:
           summary: No monitor of CDN {{ $labels.cdn }} reaches Traffic Ops.
-          description: Polls go on with the last snapshot; changes in Traffic Ops do not arrive.
+          description: Polling continues with the last snapshot; changes in Traffic Ops do not arrive.
           runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
           web_ui: "#caches"

@@ -1,4 +1,4 @@
-# Whether the operator works. Monitors go on without it, but changes of the groups do not reach them. Every controller
+# Alerts on the operator. Monitors keep running without it, but changes to groups do not reach them. Every controller
 # has metrics like leader_election_master_status, so each query selects those of our operator.
 groups:
   - name: traffic-monitor-operator
@@ -17,7 +17,7 @@ groups:
         annotations:
           summary: No replica of the operator in {{ $labels.namespace }} leads.
           description: >-
-            Nobody holds the Lease {{ $labels.name }}. Monitors go on as they are; groups are neither failed over nor
+            No replica holds the Lease {{ $labels.name }}. Monitors keep running; groups are neither failed over nor
             changed.
           runbook: docs/runbooks/TrafficMonitorOperatorNotLeading.md
 
@@ -30,8 +30,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The operator in {{ $labels.namespace }} keeps failing at {{ $labels.controller }}.
-          description: Reconciliations of {{ $labels.controller }} have been failing for a quarter of an hour.
+          summary: The operator in {{ $labels.namespace }} keeps failing in controller {{ $labels.controller }}.
+          description: Reconciliations of {{ $labels.controller }} have been failing for 15 minutes.
           runbook: docs/runbooks/TrafficMonitorOperatorReconcileErrors.md
 
       - alert: TrafficMonitorOperatorBlind
@@ -41,7 +41,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has received nothing from the API server for {{ $value | humanizeDuration }}."
-          description: The operator works with its state of that time.
+          description: The operator is working from stale cached state.
           runbook: docs/runbooks/TrafficMonitorOperatorBlind.md
 
       - alert: TrafficMonitorOperatorStuck

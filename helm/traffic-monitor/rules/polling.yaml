@@ -1,4 +1,4 @@
-# Whether monitors poll on time.
+# Alerts on late and missed polls.
 groups:
   - name: traffic-monitor-polling
     rules:
@@ -14,7 +14,7 @@ groups:
           summary: Polls of {{ $labels.instance }} begin late.
           description: >-
             One in a hundred {{ $labels.poller }} polls of {{ $labels.instance }} begins more than
-            {{ $value | humanizeDuration }} after its turn. Failures are seen later than they should be.
+            {{ $value | humanizeDuration }} late. Cache failures are detected late.
           runbook: docs/runbooks/TrafficMonitorPollsLate.md
 
       # Polls of caches that are switched off are mostly skipped, which does no harm.
