@@ -31,11 +31,11 @@ spec:
         - name: Desired
           type: integer
           jsonPath: .spec.replicas
-          description: wanted monitors
+          description: desired number of monitors
         - name: Ready
           type: integer
           jsonPath: .status.readyReplicas
-          description: monitors that answer
+          description: ready monitors
         - name: Cachegroups
           type: integer
           jsonPath: .status.cachegroupCount
@@ -47,7 +47,7 @@ spec:
         - name: Available
           type: string
           jsonPath: .status.conditions[?(@.type=="Available")].status
-          description: a monitor answers
+          description: at least one monitor is ready
         - name: Degraded
           type: string
           jsonPath: .status.conditions[?(@.type=="Degraded")].status
@@ -59,7 +59,7 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: since its creation
+          description: time since creation
         - name: Revision
           type: integer
           jsonPath: .status.revision
@@ -78,7 +78,7 @@ spec:
         - name: Paused
           type: boolean
           jsonPath: .spec.paused
-          description: operator pauses
+          description: reconciliation is paused
           priority: 1
       selectableFields:
         - jsonPath: .spec.cdn
@@ -109,7 +109,7 @@ spec:
                 cdn:
                   type: string
                   minLength: 1
-                  description: Name of the CDN in Traffic Ops whose caches the group polls. Cannot be changed.
+                  description: CDN name in Traffic Ops. Immutable.
                   maxLength: 63
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
@@ -120,23 +120,21 @@ spec:
                   type: string
                   minLength: 1
                   description: >-
-                    A cachegroup in Traffic Ops. Its coordinates are the position of the group, which polls
-                    the cachegroups closest to it. Needed with strategy closest. It does not decide on which
-                    nodes the monitors run: podTemplate.spec.nodeSelector does.
+                    The group polls the cachegroups nearest this cachegroup. To place pods, use
+                    podTemplate.spec.nodeSelector.
                   maxLength: 128
                 replicas:
                   type: integer
                   format: int32
-                  description: How many monitors the group has. To stop polling, delete the group.
+                  description: Number of monitors. To stop polling, delete the group.
                   minimum: 1
                   maximum: 64
                   default: 2
                 redundancy:
                   x-kubernetes-int-or-string: true
                   description: >-
-                    How many monitors of the group poll each cache: All, or a number. With a number, a group
-                    with more replicas can poll more caches, and every cache is polled while fewer monitors
-                    than this are down.
+                    Monitors that poll each cache. With a number N, more replicas add capacity, and N-1 may
+                    fail.
                   default: All
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 1 : self == ''All'''
@@ -147,9 +145,8 @@ spec:
                     - closest
                     - buckets
                   description: >-
-                    How to distribute the cachegroups that are in cacheGroups of no group: to the closest
-                    groups, or evenly by a hash of their names. All groups of a CDN use the strategy of the
-                    first group by name.
+                    Assign unclaimed cachegroups by distance, or evenly by name hash. The first group by name
+                    decides for the CDN.
                   default: closest
                 cacheGroups:
                   type: array
@@ -160,7 +157,7 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 128
-                  description: Cachegroups that this group always polls. They count as part of its share.
+                  description: Cachegroups always polled; they count toward the group's share.
                 exclude:
                   type: array
                   x-kubernetes-list-type: set
@@ -170,14 +167,13 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 128
-                  description: Cachegroups that this group never polls.
+                  description: Cachegroups never polled.
                 failoverAfterSeconds:
                   type: integer
                   format: int32
                   description: >-
-                    If no monitor of the group has renewed its Lease for this long, other groups poll its
-                    cachegroups. A new group has 30 s more to start, unless Kubernetes reports that none of
-                    its pods can start.
+                    Time without any Lease renewal before other groups take over. New groups get 30 s more,
+                    unless no pod can start.
                   minimum: 10
                   maximum: 3600
                   default: 10
@@ -185,8 +181,8 @@ spec:
                   type: integer
                   format: int32
                   description: >-
-                    After a failure, the group gets its cachegroups back when it has been live for this long;
-                    at once if no other group can poll them.
+                    Time a recovered group must be live to regain its cachegroups, unless no other group can
+                    poll them.
                   minimum: 0
                   maximum: 86400
                   default: 60
@@ -194,9 +190,8 @@ spec:
                   type: integer
                   format: int32
                   description: >-
-                    When this group takes over a cachegroup, the old owner polls it too until this group has
-                    polled all its caches. If this group is live, the old owner stops after this time at the
-                    latest.
+                    Longest time that the old owner keeps polling a cachegroup while this group is live and
+                    taking it over.
                   minimum: 5
                   maximum: 3600
                   default: 60
@@ -206,7 +201,7 @@ spec:
                     url:
                       type: string
                       minLength: 1
-                      description: URL of Traffic Ops. The default is the URL that the operator uses.
+                      description: 'Default: the operator''s URL.'
                       maxLength: 1024
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
@@ -217,16 +212,14 @@ spec:
                         name:
                           type: string
                           minLength: 1
-                          description: Name of the Secret.
+                          description: Secret name.
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: 'must be the name of a Secret: lower-case letters, digits, - and .'
                       description: >-
-                        Secret in the namespace of the group with the keys username and password. Needed with
-                        url, because the credentials of the operator are not sent to another Traffic Ops. If
-                        the values of the chart do not have this group, the key url of the Secret has to
-                        contain that URL.
+                        Secret in this namespace with username and password. Unless the chart defines this
+                        group, its key url must list the URL.
                       required:
                         - name
                     caConfigMapRef:
@@ -235,7 +228,7 @@ spec:
                         name:
                           type: string
                           minLength: 1
-                          description: Name of the ConfigMap.
+                          description: ConfigMap name.
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
@@ -243,22 +236,20 @@ spec:
                         key:
                           type: string
                           minLength: 1
-                          description: Key of the ConfigMap that holds the certificates, in PEM.
+                          description: Key with PEM certificates.
                           maxLength: 253
                           default: ca.crt
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[-._a-zA-Z0-9]+$')
                               message: must be a key of a ConfigMap
-                      description: >-
-                        ConfigMap in the namespace of the group with the certificate authorities to trust for
-                        Traffic Ops, instead of the usual ones.
+                      description: ConfigMap in this namespace with CAs to trust instead of the defaults.
                       required:
                         - name
                     insecure:
                       type: boolean
-                      description: Whether to accept any certificate of Traffic Ops.
+                      description: Skip certificate verification.
                       default: false
-                  description: The Traffic Ops that this group uses. The default is the one that the operator uses.
+                  description: Overrides the operator's Traffic Ops.
                   x-kubernetes-validations:
                     - rule: '!has(self.url) || has(self.secretRef)'
                       message: >-
@@ -281,33 +272,26 @@ spec:
                     - ipv4forboth
                     - ipv6forboth
                   description: >-
-                    IP family over which caches are polled; with both in turn. With ipv4only, routers give
-                    clients no IPv6 addresses. With ipv4forboth, the result over IPv4 counts for IPv6 too: use
-                    it if clients have IPv6 but the cluster does not. ipv6only and ipv6forboth: the same with
-                    IPv4 and IPv6 exchanged.
+                    IP family for polls; both alternates. With ipv4only, routers return no IPv6 addresses.
+                    ipv4forboth applies the IPv4 result to IPv6, for clusters without IPv6. Likewise for ipv6.
                   default: both
                 statPolling:
                   type: boolean
-                  description: >-
-                    Whether to poll the statistics of caches too, not only their health. Without statistics,
-                    limits of delivery services are not checked.
+                  description: Also poll statistics. Required to enforce delivery service limits.
                   default: false
                 healthProtocol:
                   type: string
                   enum:
                     - optimistic
                     - pessimistic
-                  description: >-
-                    How the verdicts of several monitors are combined. optimistic: a cache is up if any of
-                    them sees it up. pessimistic: only if all of them do.
+                  description: A cache is up if any monitor (optimistic) or every monitor (pessimistic) sees it up.
                   default: optimistic
                 peerOptimisticQuorumMin:
                   type: integer
                   format: int32
                   description: >-
-                    How many other monitors of its group a monitor must reach to answer routers. With replicas
-                    - 1, the whole group answers 503 whenever one monitor restarts. 0: it always answers. Has
-                    an effect only with 3 replicas or more.
+                    Peers in its group that a monitor must reach to answer routers; ignored below 3 replicas.
+                    At replicas-1, any restart makes the whole group return 503.
                   minimum: 0
                   maximum: 63
                   default: 0
@@ -315,61 +299,55 @@ spec:
                   type: integer
                   format: int32
                   description: >-
-                    Over how many polls the bandwidth of a cache is averaged. With fewer polls, an overload
-                    shows sooner, but a short burst can take a cache down. Without it, `history.count` of the
-                    profile of the cache counts.
+                    Polls over which bandwidth is averaged. Fewer detect overload sooner, but bursts can take
+                    caches down. Default: the profile's `history.count`.
                   minimum: 1
                   maximum: 1000
                 healthFlushIntervalMs:
                   type: integer
                   format: int32
-                  description: Longest time in ms until the result of a health poll appears in the answers.
+                  description: Maximum delay until a health result is served.
                   minimum: 1
                   maximum: 60000
                   default: 200
                 statFlushIntervalMs:
                   type: integer
                   format: int32
-                  description: The same as healthFlushIntervalMs, for statistics. Only with statPolling.
+                  description: Maximum delay until statistics are served.
                   minimum: 0
                   maximum: 60000
                 statBufferIntervalMs:
                   type: integer
                   format: int32
-                  description: >-
-                    Added to statFlushIntervalMs, in ms. Raise it if many clients request large statistics.
-                    Only with statPolling.
+                  description: Added to statFlushIntervalMs. Raise it if many clients request large statistics.
                   minimum: 0
                   maximum: 60000
                 httpTimeoutMs:
                   type: integer
                   format: int32
-                  description: How long a monitor waits for an answer of another monitor, in ms. The default is 2000.
+                  description: 'Timeout for requests between monitors. Default: 2000.'
                   minimum: 100
                   maximum: 60000
                 groupFailoverMs:
                   type: integer
                   format: int32
                   description: >-
-                    If no monitor of another group answers for this long, in ms, a monitor polls the caches of
-                    that group itself, without waiting for the operator. The default is 60000. 0: never, for
-                    monitors that are too small for the whole CDN.
+                    Time before monitors take over an unreachable group's caches without the operator.
+                    Default: 60000. Set 0 (never) if they are too small for the whole CDN.
                   minimum: 0
                   maximum: 3600000
                 secondOpinionMs:
                   type: integer
                   format: int32
                   description: >-
-                    Before a monitor reports a cache as down because it cannot reach it, monitors of other
-                    groups poll the cache too, and have this long to answer, in ms. The cache stays available
-                    while any of them sees it healthy. The default is 1000. 0: other groups are not asked, as
-                    with healthProtocol pessimistic.
+                    Time for other groups to poll an unreachable cache, which stays available while any sees
+                    it healthy. Default: 1000. Disabled by 0 or healthProtocol pessimistic.
                   minimum: 0
                   maximum: 60000
                 statsdAddress:
                   type: string
                   minLength: 1
-                  description: host:port of a statsd server. Monitors send it all metrics by UDP, with DogStatsD tags.
+                  description: Send all metrics to this host:port over UDP, with DogStatsD tags.
                   maxLength: 262
                   x-kubernetes-validations:
                     - rule: self.matches(r'^(\[[0-9A-Fa-f:.]+\]|[0-9A-Za-z_]([-0-9A-Za-z_.]*[0-9A-Za-z_.])?):[0-9]{1,5}$')
@@ -377,21 +355,19 @@ spec:
                 alertmanagerUrl:
                   type: string
                   minLength: 1
-                  description: >-
-                    URL at which browsers reach Alertmanager. The web UI then links failed caches, cachegroups
-                    and delivery services to a new silence. Monitors never connect to it.
+                  description: Alertmanager URL for the web UI's silence links. Only browsers connect to it.
                   maxLength: 1024
                   x-kubernetes-validations:
                     - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
                       message: must be an http or https URL without user, query or fragment
                 metricsPerCache:
                   type: boolean
-                  description: Whether there are metrics of each single cache too, not only of cachegroups.
+                  description: Also export metrics per cache.
                   default: false
                 image:
                   type: string
                   minLength: 1
-                  description: Image of the monitors. The default is the image of the operator.
+                  description: 'Default: the operator''s image.'
                   maxLength: 1024
                   x-kubernetes-validations:
                     - rule: self.matches(r'^\S+$')
@@ -402,13 +378,13 @@ spec:
                     - Always
                     - IfNotPresent
                     - Never
-                  description: When the image is pulled.
+                  description: Image pull policy.
                 resources:
                   type: object
                   properties:
                     requests:
                       type: object
-                      description: What Kubernetes reserves for each monitor.
+                      description: Resource requests.
                       maxProperties: 16
                       additionalProperties:
                         anyOf:
@@ -418,7 +394,7 @@ spec:
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     limits:
                       type: object
-                      description: The most that each monitor may use.
+                      description: Resource limits.
                       maxProperties: 16
                       additionalProperties:
                         anyOf:
@@ -428,8 +404,8 @@ spec:
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-map-type: atomic
                   description: >-
-                    CPU and memory of each monitor. A CPU limit delays polls under load. A memory limit should
-                    be at least twice the usual use.
+                    CPU and memory per monitor. CPU limits delay polls; limit memory to at least twice normal
+                    usage.
                 podTemplate:
                   type: object
                   properties:
@@ -438,30 +414,27 @@ spec:
                       properties:
                         labels:
                           type: object
-                          description: Additional labels of the pods.
+                          description: Extra labels.
                           maxProperties: 64
                           additionalProperties:
                             type: string
                             maxLength: 4096
                         annotations:
                           type: object
-                          description: Additional annotations of the pods.
+                          description: Extra annotations.
                           maxProperties: 64
                           additionalProperties:
                             type: string
                             maxLength: 4096
-                      description: Additional metadata of the pods.
+                      description: Extra pod metadata.
                     spec:
                       type: object
                       description: >-
-                        A partial pod spec, merged into that of the monitors as kubectl patch does. In lists
-                        with names (containers, volumes, environment variables), entries with the same name
-                        are merged. The container of the monitor is called monitor. To remove an object or an
-                        entry of a list that the operator sets, put "$patch: delete" into it; with "$patch:
-                        replace" it has only your fields. Null removes a field too, but only with server-side
-                        apply: kubectl apply drops nulls.
+                        Strategic merge patch; containers, volumes and env merge by name. The container is
+                        named monitor. Supports "$patch: delete" and "$patch: replace". Null removes a field
+                        only with server-side apply.
                       x-kubernetes-preserve-unknown-fields: true
-                  description: Changes to the pods for which there is no other field.
+                  description: Pod overrides.
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.metadata) || !has(self.metadata.labels) ||
@@ -479,11 +452,11 @@ spec:
                         - ClusterIP
                         - NodePort
                         - LoadBalancer
-                      description: Type of the Service. Clients outside the cluster need NodePort or LoadBalancer.
+                      description: External clients need NodePort or LoadBalancer.
                       default: ClusterIP
                     annotations:
                       type: object
-                      description: Annotations of the Service, e.g. for a load balancer.
+                      description: Service annotations.
                       maxProperties: 64
                       additionalProperties:
                         type: string
@@ -491,21 +464,17 @@ spec:
                     nodePort:
                       type: integer
                       format: int32
-                      description: Port on every node that leads to the monitors. By default Kubernetes chooses one.
+                      description: 'Default: chosen by Kubernetes.'
                       minimum: 1
                       maximum: 65535
                     loadBalancerClass:
                       type: string
                       minLength: 1
-                      description: >-
-                        Which load balancer serves the Service, if there are several. To change it, delete the
-                        Service: the operator creates it again, with another address.
+                      description: To change it, delete the Service; it is recreated with a new address.
                       maxLength: 317
                     loadBalancerSourceRanges:
                       type: array
-                      description: >-
-                        Networks that the load balancer accepts requests from, e.g. 192.0.2.0/24. By default
-                        all.
+                      description: 'Allowed client CIDRs. Default: all.'
                       maxItems: 256
                       items:
                         type: string
@@ -516,26 +485,24 @@ spec:
                       enum:
                         - Cluster
                         - Local
-                      description: >-
-                        Local: a node forwards requests only to monitors on the same node, and these see the
-                        addresses of the clients. Nodes without monitors get no requests.
+                      description: Local preserves client addresses and uses only nodes with monitors.
                     ipFamilyPolicy:
                       type: string
                       enum:
                         - SingleStack
                         - PreferDualStack
                         - RequireDualStack
-                      description: Whether the Service has addresses of one IP family or of both.
+                      description: One IP family or both.
                     ipFamilies:
                       type: array
-                      description: IPv4, IPv6 or both. To change the first one, delete the Service.
+                      description: IPv4, IPv6 or both. To change the first, delete the Service.
                       maxItems: 2
                       items:
                         type: string
                         enum:
                           - IPv4
                           - IPv6
-                  description: The group's own Service. It leads to the ready monitors of the group.
+                  description: The Service for this group's ready monitors.
                   default: {}
                   x-kubernetes-validations:
                     - rule: self.type != 'ClusterIP' || !has(self.nodePort) && !has(self.externalTrafficPolicy)
@@ -547,19 +514,16 @@ spec:
                 podDisruptionBudget:
                   type: boolean
                   description: >-
-                    Whether drains of nodes evict only one monitor of the group at a time. Set it to false if
-                    you have a budget of your own for these pods: Kubernetes evicts no pod that has two
-                    budgets.
+                    Let drains evict one monitor at a time. Disable if you have your own budget: two budgets
+                    block all evictions.
                   default: true
                 networkPolicy:
                   type: boolean
-                  description: Whether a NetworkPolicy allows connections only to the HTTP port of the monitors.
+                  description: Allow ingress only to the HTTP port.
                   default: false
                 paused:
                   type: boolean
-                  description: >-
-                    Whether the operator stops changing the group. Its monitors go on. Changes take effect
-                    when the group is no longer paused.
+                  description: Defer all changes to the group. Monitors keep running.
                   default: false
               description: The desired state of the group.
               x-kubernetes-validations:
@@ -583,38 +547,38 @@ spec:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: Generation of the resource that the status describes.
+                  description: Generation described.
                 replicas:
                   type: integer
                   format: int64
-                  description: How many pods there are.
+                  description: Existing pods.
                 readyReplicas:
                   type: integer
                   format: int64
-                  description: How many monitors answer routers.
+                  description: Ready monitors.
                 selector:
                   type: string
-                  description: Label selector of the pods, for the scale subresource.
+                  description: Pod selector, for scaling.
                 revision:
                   type: integer
                   format: int64
-                  description: Revision of the assignment that the group should use.
+                  description: Desired assignment revision.
                 appliedMembers:
                   type: string
-                  description: How many monitors use it, and how many there should be, e.g. 2/2.
+                  description: Monitors using that revision, e.g. 2/2.
                 onDuty:
                   type: boolean
-                  description: Whether it polls its cachegroups; if not, other groups stand in for it.
+                  description: False while other groups poll its cachegroups.
                 cachegroupCount:
                   type: integer
                   format: int64
-                  description: How many cachegroups it polls.
+                  description: Number of cachegroups polled.
                 cachegroups:
                   type: array
                   items:
                     type: string
                     description: Name of a cachegroup.
-                  description: The cachegroups that it polls.
+                  description: Cachegroups polled.
                 handovers:
                   type: array
                   items:
@@ -622,19 +586,19 @@ spec:
                     properties:
                       cachegroup:
                         type: string
-                        description: Cachegroup that is handed over.
+                        description: Cachegroup name.
                       from:
                         type: string
-                        description: Group that polls it until the handover ends.
+                        description: Old owner, still polling.
                       to:
                         type: string
-                        description: Group that takes it over.
+                        description: New owner.
                     description: One handover that has not ended.
                     required:
                       - cachegroup
                       - from
                       - to
-                  description: Handovers to and from this group.
+                  description: Handovers in progress.
                 failovers:
                   type: array
                   items:
@@ -642,13 +606,13 @@ spec:
                     properties:
                       cachegroup:
                         type: string
-                        description: Cachegroup that another group polls.
+                        description: Cachegroup name.
                       home:
                         type: string
                         description: Group that is down.
                       standIn:
                         type: string
-                        description: Group that polls it instead.
+                        description: Group polling instead.
                     description: One cachegroup of a group that is down.
                     required:
                       - cachegroup
@@ -662,28 +626,28 @@ spec:
                     properties:
                       name:
                         type: string
-                        description: Name of the pod.
+                        description: Pod name.
                       ready:
                         type: boolean
-                        description: Whether it answers routers. After a start it first needs a verdict on every cache.
+                        description: It has a verdict on every cache and answers routers.
                       live:
                         type: boolean
-                        description: Whether it renews its Lease.
+                        description: It renews its Lease.
                       node:
                         type: string
-                        description: Node that it runs on.
+                        description: Node name.
                       appliedRevision:
                         type: integer
                         format: int64
-                        description: Revision of the assignment that it uses.
+                        description: Revision in use.
                       polledRevision:
                         type: integer
                         format: int64
-                        description: Highest revision of the assignment for which it has polled its whole share.
+                        description: Highest revision fully polled.
                       unpolledCachegroups:
                         type: integer
                         format: int64
-                        description: How many cachegroups of its share are not fully polled yet.
+                        description: Cachegroups not fully polled yet.
                     description: One monitor.
                     required:
                       - name
@@ -707,21 +671,21 @@ spec:
                           - 'True'
                           - 'False'
                           - Unknown
-                        description: Whether the condition is true.
+                        description: Condition status.
                       reason:
                         type: string
-                        description: Why, in one word.
+                        description: Machine-readable cause.
                       message:
                         type: string
-                        description: Why, and what to do about it.
+                        description: Cause and remedy.
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: Generation of the resource that the condition describes.
+                        description: Generation described.
                       lastTransitionTime:
                         type: string
                         format: date-time
-                        description: When status last changed.
+                        description: Last status change.
                     description: One aspect of the state of the group.
                     required:
                       - type

@@ -10,10 +10,10 @@ import { least, many, refused } from './refused-groups.ts';
 import { reasonOf } from './rest.ts';
 
 const missing = whyMissing(programSets.api);
-if (missing !== null) console.log(`SKIPPED: the definition of TrafficMonitorGroup: ${missing}`);
+if (missing !== null) console.log(`SKIPPED: the TrafficMonitorGroup CRD: ${missing}`);
 
 const crds = path.join(import.meta.dirname, '../../crds');
-describe('the definition of TrafficMonitorGroup, on a real API server,', { skip: missing ?? false }, () => {
+describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?? false }, () => {
   let plane: ControlPlane;
   let namespace: string;
   let groups: string;
@@ -226,8 +226,8 @@ describe('the definition of TrafficMonitorGroup, on a real API server,', { skip:
   });
 
   test('explains every field', async () => {
-    const told = await plane.kubectl('explain', 'tmg.spec', '--recursive=false');
-    assert.match(told, /failoverAfterSeconds\s+<integer>\s+If no monitor of the group has renewed/);
-    assert.doesNotMatch(told, /<no description>/);
+    const explanation = await plane.kubectl('explain', 'tmg.spec', '--recursive=false');
+    assert.match(explanation, /failoverAfterSeconds\s+<integer>\s+Time without any Lease renewal/);
+    assert.doesNotMatch(explanation, /<no description>/);
   });
 });

@@ -52,7 +52,7 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     ['a group with a bad name', { ...least, groups: { A_b: {} } }, /A_b/],
     ['an unknown field of the defaults', { ...least, groupDefaults: { x: 1 } }, /x/],
     ['an unknown type of Service', { ...least, routerService: { type: 'Ingress' } }, /type/],
-    ['a port of nodes that nobody has', { ...least, routerService: { nodePort: 30_080 } }, /nodePort/],
+    ['an unusable node port', { ...least, routerService: { nodePort: 30_080 } }, /nodePort/],
     [
       'addresses for a load balancer that is none',
       { ...least, routerService: { type: 'NodePort', loadBalancerSourceRanges: ['192.0.2.0/24'] } },
@@ -73,19 +73,19 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     ['a digest that is none', { ...least, image: { digest: 'abc' } }, /digest/],
     ['both a tag and a digest', { ...least, image: { tag: '1', digest: aDigest } }, /image\.tag/],
     [
-      'a group that nobody tells of Traffic Ops',
+      'a group without a Traffic Ops URL',
       { cdn: 'my-cdn', groups: { a: { location } } },
       /groups\.a .*trafficOps\.url/,
     ],
     [
-      'an account of nobody',
+      'a service account without a name',
       { ...least, serviceAccount: { create: false } },
-      /serviceAccount\.name is needed/,
+      /serviceAccount\.name is required/,
     ],
     [
       'a user without a password',
       { ...least, trafficOps: { ...trafficOps, existingSecret: '', username: 'a' } },
-      /password is needed/,
+      /password is required/,
     ],
   ];
   const written: readonly (readonly [what: string, values: Values, message: RegExp])[] = [

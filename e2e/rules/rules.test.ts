@@ -137,7 +137,7 @@ describe('a dashboard', () => {
 });
 
 describe('the target labels of the chart', () => {
-  const template = fs.readFileSync(path.join(RULES_DIRECTORY, '..', 'templates', 'monitoring.yaml'), 'utf8');
+  const template = fs.readFileSync(path.join(RULES_DIRECTORY, '..', 'templates', 'metrics.yaml'), 'utf8');
   const targetLabels = [...template.matchAll(/targetLabel: (\w+)/g)].map(([, label = '']) => label);
 
   it('have the one by which rules and dashboards distinguish CDNs', () =>

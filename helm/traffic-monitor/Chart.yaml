@@ -4,7 +4,7 @@ description: Traffic Monitors of one CDN of Apache Traffic Control, in groups, w
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-# The definition has selectable fields, which API servers support from this version on.
+# The CRD has selectable fields, which API servers support from this version on.
 kubeVersion: ">=1.31.0-0"
 keywords: [cdn, traffic-control, traffic-monitor, operator]
 home: https://trafficcontrol.apache.org/

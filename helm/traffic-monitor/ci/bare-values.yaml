@@ -1,4 +1,4 @@
-# The definition, rights and accounts come from elsewhere, and so do the groups.
+# The CRD, RBAC objects, service accounts and groups are created outside the chart.
 cdn: second-cdn
 trafficOps:
   url: http://traffic-ops.example.net:8080

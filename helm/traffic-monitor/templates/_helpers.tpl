@@ -78,7 +78,7 @@ app.kubernetes.io/part-of: traffic-control
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 
-{{/* One map of several. Of fields with the same name the last one counts; null removes the field. */}}
+{{/* Merges several maps. The last value of a field wins; null removes the field. */}}
 {{- define "tm.merged" -}}
 {{- $all := dict -}}
 {{- range . -}}
@@ -105,7 +105,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if .Values.serviceAccount.create -}}
 {{- .Values.serviceAccount.name | default (include "tm.operator" .) -}}
 {{- else -}}
-{{- required "serviceAccount.name is needed where serviceAccount.create is false: the account \"default\" is that of every pod" .Values.serviceAccount.name -}}
+{{- required "serviceAccount.name is required if serviceAccount.create is false: the account \"default\" is shared with other pods" .Values.serviceAccount.name -}}
 {{- end -}}
 {{- end -}}
 
@@ -189,29 +189,13 @@ imagePullSecrets:
 {{- end }}
 {{- end -}}
 
-{{/* The groups, as operator/release/ reads them. */}}
-{{- define "tm.groups" -}}
-{{- $groups := list -}}
-{{- range $name, $spec := .Values.groups -}}
-{{- $merged := mergeOverwrite (deepCopy $.Values.groupDefaults) (deepCopy ($spec | default dict)) -}}
-{{- if not (or $.Values.trafficOps.url ($merged.trafficOps).url) -}}
-{{- fail (printf "groups.%s has no URL of Traffic Ops: set trafficOps.url, or trafficOps.url of this group" $name) -}}
-{{- end -}}
-{{- if not (or $merged.location (eq "buckets" ($merged.strategy | default "closest"))) -}}
-{{- fail (printf "groups.%s has no location: set it to a cachegroup in Traffic Ops, and the group polls the cachegroups closest to it" $name) -}}
-{{- end -}}
-{{- $groups = append $groups (dict "name" $name "spec" $merged) -}}
-{{- end -}}
-{{- $groups | toPrettyJson -}}
-{{- end -}}
-
 {{/* Names of the Secrets that the operator may read. Never empty: an empty list would allow all Secrets. */}}
 {{- define "tm.readableSecrets" -}}
 {{- $names := concat (list (include "tm.trafficOpsSecret" .)) .Values.trafficOps.otherSecrets -}}
 {{- range include "tm.groups" . | fromJsonArray -}}
 {{- $names = append $names ((.spec.trafficOps).secretRef).name -}}
 {{- end -}}
-{{/* Monitors that run already keep their Secrets, also those of groups that are not in the values. */}}
+{{/* Running monitors keep their Secrets, also those of groups that are not in the values. */}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- if eq $.Values.cdn (get (.metadata.labels | default dict) "trafficcontrol.cdn/cdn") -}}
 {{- range .spec.template.spec.volumes -}}
@@ -226,7 +210,7 @@ imagePullSecrets:
 {{- $names | compact | uniq | sortAlpha | toJson -}}
 {{- end -}}
 
-{{/* Where the credentials of groups with their own Traffic Ops may be sent, as the operator reads it. */}}
+{{/* The allowed SECRET=URL pairs of groups with their own Traffic Ops, for TRAFFIC_OPS_SECRET_URLS. */}}
 {{- define "tm.secretUrls" -}}
 {{- $pairs := list -}}
 {{- range include "tm.groups" . | fromJsonArray -}}

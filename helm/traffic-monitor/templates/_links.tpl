@@ -3,7 +3,7 @@
 {{- .root.Values.metrics.webUiUrl | default (include "tm.forwardedUrl" .) | trimSuffix "/" | replace "{cdn}" .cdn -}}
 {{- end -}}
 
-{{/* Where the command of "tm.portForward" listens. The links in dashboards/ have the same address. */}}
+{{/* The address at which the command of "tm.portForward" listens. The links in dashboards/ use it too. */}}
 {{- define "tm.forwardedUrl" -}}
 http://localhost:8080
 {{- end -}}

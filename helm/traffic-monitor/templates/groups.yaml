@@ -1,6 +1,6 @@
 {{- include "tm.prepareValues" . }}
 # The groups are not objects of the release: Helm must know every kind before it creates the first object, and the
-# definition of this kind is one of the objects. A Job applies them after each install, upgrade and rollback.
+# CRD is one of those objects. A Job applies them after each install, upgrade and rollback.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,3 +10,18 @@ metadata:
 data:
   groups.json: |
     {{- include "tm.groups" . | nindent 4 }}
+{{- /* Merges groupDefaults into each group. The Job in hooks.yaml (operator/release/) applies the result. */}}
+{{- define "tm.groups" -}}
+{{- $groups := list -}}
+{{- range $name, $spec := .Values.groups -}}
+{{- $merged := mergeOverwrite (deepCopy $.Values.groupDefaults) (deepCopy ($spec | default dict)) -}}
+{{- if not (or $.Values.trafficOps.url ($merged.trafficOps).url) -}}
+{{- fail (printf "groups.%s has no URL of Traffic Ops: set trafficOps.url, or trafficOps.url of this group" $name) -}}
+{{- end -}}
+{{- if not (or $merged.location (eq "buckets" ($merged.strategy | default "closest"))) -}}
+{{- fail (printf "groups.%s has no location: set it to a cachegroup in Traffic Ops, and the group polls the cachegroups closest to it" $name) -}}
+{{- end -}}
+{{- $groups = append $groups (dict "name" $name "spec" $merged) -}}
+{{- end -}}
+{{- $groups | toPrettyJson -}}
+{{- end -}}

@@ -86,7 +86,7 @@ spec:
                   fieldPath: spec.serviceAccountName
             - name: CDN
               value: {{ .Values.cdn | quote }}
-            # Operators of the first releases have this Lease. They lead until an upgrade has ended them.
+            # Operators of the first releases use this Lease. They keep leading until the upgrade stops them.
             - name: FORMER_LEASE_NAME
               value: {{ include "tm.operator" . }}
             - name: MONITOR_IMAGE

@@ -13,7 +13,7 @@ metadata:
 # The pod template of the operator asks for the token.
 automountServiceAccountToken: false
 ---
-# For the Jobs that create and delete the groups.
+# The account of the Jobs that create and delete the groups.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -10,7 +10,7 @@ metadata:
 type: Opaque
 stringData:
   username: {{ .username | quote }}
-  password: {{ required "trafficOps.password is needed with trafficOps.username" .password | quote }}
+  password: {{ required "trafficOps.password is required with trafficOps.username" .password | quote }}
 ---
 {{- end }}
 {{- if and .ca (not .existingCaConfigMap) }}

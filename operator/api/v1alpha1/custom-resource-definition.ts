@@ -10,12 +10,12 @@ const PLURAL = 'trafficmonitorgroups';
 
 const status = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
 
-/** What `kubectl get tmg` shows; priority 1: only with `-o wide`. */
+/** The columns of `kubectl get tmg`. Those with priority 1 need `-o wide`. */
 const columns = [
   { name: 'CDN', type: 'string', jsonPath: '.spec.cdn', description: 'CDN that is polled' },
   { name: 'Location', type: 'string', jsonPath: '.spec.location', description: 'position of the group' },
-  { name: 'Desired', type: 'integer', jsonPath: '.spec.replicas', description: 'wanted monitors' },
-  { name: 'Ready', type: 'integer', jsonPath: '.status.readyReplicas', description: 'monitors that answer' },
+  { name: 'Desired', type: 'integer', jsonPath: '.spec.replicas', description: 'desired number of monitors' },
+  { name: 'Ready', type: 'integer', jsonPath: '.status.readyReplicas', description: 'ready monitors' },
   {
     name: 'Cachegroups',
     type: 'integer',
@@ -28,7 +28,12 @@ const columns = [
     jsonPath: '.status.appliedMembers',
     description: 'monitors that use the newest assignment',
   },
-  { name: 'Available', type: 'string', jsonPath: status('Available'), description: 'a monitor answers' },
+  {
+    name: 'Available',
+    type: 'string',
+    jsonPath: status('Available'),
+    description: 'at least one monitor is ready',
+  },
   { name: 'Degraded', type: 'string', jsonPath: status('Degraded'), description: 'something is wrong' },
   {
     name: 'Reason',
@@ -36,7 +41,7 @@ const columns = [
     jsonPath: '.status.conditions[?(@.type=="Degraded")].reason',
     description: 'what is wrong',
   },
-  { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp', description: 'since its creation' },
+  { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp', description: 'time since creation' },
   {
     name: 'Revision',
     type: 'integer',
@@ -58,7 +63,13 @@ const columns = [
     description: 'Traffic Ops answers',
     priority: 1,
   },
-  { name: 'Paused', type: 'boolean', jsonPath: '.spec.paused', description: 'operator pauses', priority: 1 },
+  {
+    name: 'Paused',
+    type: 'boolean',
+    jsonPath: '.spec.paused',
+    description: 'reconciliation is paused',
+    priority: 1,
+  },
 ];
 
 const rules: readonly Rule[] = [

@@ -22,15 +22,15 @@ function quantities(description: string) {
 
 export const resourcesSchema = fields(
   {
-    requests: Type.Optional(quantities('What Kubernetes reserves for each monitor.')),
-    limits: Type.Optional(quantities('The most that each monitor may use.')),
+    requests: Type.Optional(quantities('Resource requests.')),
+    limits: Type.Optional(quantities('Resource limits.')),
   },
   {
-    // Without this, server-side apply writes null for an object that becomes empty. An empty one is allowed,
+    // Keeps server-side apply from writing null for an object that becomes empty. An empty one is allowed,
     // and means no requests at all.
     'x-kubernetes-map-type': 'atomic',
     description:
-      'CPU and memory of each monitor. A CPU limit delays polls under load. A memory limit should be at least twice the usual use.',
+      'CPU and memory per monitor. CPU limits delay polls; limit memory to at least twice normal usage.',
   },
 );
 
@@ -39,20 +39,20 @@ export const podTemplateSchema = fields(
     metadata: Type.Optional(
       fields(
         {
-          labels: Type.Optional(texts('Additional labels of the pods.')),
-          annotations: Type.Optional(texts('Additional annotations of the pods.')),
+          labels: Type.Optional(texts('Extra labels.')),
+          annotations: Type.Optional(texts('Extra annotations.')),
         },
-        { description: 'Additional metadata of the pods.' },
+        { description: 'Extra pod metadata.' },
       ),
     ),
     spec: Type.Optional(
       anything<Wire<Partial<V1PodSpec>>>(
-        'A partial pod spec, merged into that of the monitors as kubectl patch does. In lists with names (containers, volumes, environment variables), entries with the same name are merged. The container of the monitor is called monitor. To remove an object or an entry of a list that the operator sets, put "$patch: delete" into it; with "$patch: replace" it has only your fields. Null removes a field too, but only with server-side apply: kubectl apply drops nulls.',
+        'Strategic merge patch; containers, volumes and env merge by name. The container is named monitor. Supports "$patch: delete" and "$patch: replace". Null removes a field only with server-side apply.',
       ),
     ),
   },
   {
-    description: 'Changes to the pods for which there is no other field.',
+    description: 'Pod overrides.',
     rules: [
       {
         rule: "!has(self.metadata) || !has(self.metadata.labels) || !self.metadata.labels.exists(name, name.startsWith('trafficcontrol.cdn/') || name.startsWith('app.kubernetes.io/'))",
@@ -70,21 +70,20 @@ function listOf<Item extends string>(items: object, maxItems: number, descriptio
 export const serviceSchema = fields(
   {
     type: oneOf(['ClusterIP', 'NodePort', 'LoadBalancer'], {
-      description: 'Type of the Service. Clients outside the cluster need NodePort or LoadBalancer.',
+      description: 'External clients need NodePort or LoadBalancer.',
       default: 'ClusterIP',
     }),
-    annotations: Type.Optional(texts('Annotations of the Service, e.g. for a load balancer.')),
+    annotations: Type.Optional(texts('Service annotations.')),
     nodePort: Type.Optional(
       whole({
-        description: 'Port on every node that leads to the monitors. By default Kubernetes chooses one.',
+        description: 'Default: chosen by Kubernetes.',
         minimum: 1,
         maximum: 65_535,
       }),
     ),
     loadBalancerClass: Type.Optional(
       text({
-        description:
-          'Which load balancer serves the Service, if there are several. To change it, delete the Service: the operator creates it again, with another address.',
+        description: 'To change it, delete the Service; it is recreated with a new address.',
         maxLength: 317,
       }),
     ),
@@ -92,30 +91,29 @@ export const serviceSchema = fields(
       listOf(
         { type: 'string', maxLength: 49, pattern: '^[0-9A-Fa-f.:]+/[0-9]{1,3}$' },
         256,
-        'Networks that the load balancer accepts requests from, e.g. 192.0.2.0/24. By default all.',
+        'Allowed client CIDRs. Default: all.',
       ),
     ),
     externalTrafficPolicy: Type.Optional(
       oneOf(['Cluster', 'Local'], {
-        description:
-          'Local: a node forwards requests only to monitors on the same node, and these see the addresses of the clients. Nodes without monitors get no requests.',
+        description: 'Local preserves client addresses and uses only nodes with monitors.',
       }),
     ),
     ipFamilyPolicy: Type.Optional(
       oneOf(['SingleStack', 'PreferDualStack', 'RequireDualStack'], {
-        description: 'Whether the Service has addresses of one IP family or of both.',
+        description: 'One IP family or both.',
       }),
     ),
     ipFamilies: Type.Optional(
       listOf<'IPv4' | 'IPv6'>(
         { type: 'string', enum: ['IPv4', 'IPv6'] },
         2,
-        'IPv4, IPv6 or both. To change the first one, delete the Service.',
+        'IPv4, IPv6 or both. To change the first, delete the Service.',
       ),
     ),
   },
   {
-    description: "The group's own Service. It leads to the ready monitors of the group.",
+    description: "The Service for this group's ready monitors.",
     default: {},
     rules: [
       {

@@ -16,13 +16,13 @@ const validations = (rules: readonly Rule[] | undefined) =>
 
 interface TextOptions extends Described {
   readonly minLength?: number;
-  /** Limits the cost of rules: without it the API server refuses the definition. */
+  /** Limits the cost of rules: without it the API server rejects the CRD. */
   readonly maxLength: number;
   readonly form?: Form;
   readonly default?: string;
 }
 
-/** The form of a text. It is a rule, because for a `pattern` the error shows only the regular expression. */
+/** The format of a string. It becomes a CEL rule, because for a `pattern` the error shows only the regular expression. */
 export interface Form {
   readonly pattern: string;
   readonly message: string;
@@ -87,7 +87,7 @@ export function names<Kind extends string>({
   });
 }
 
-/** Longest name of a cachegroup. Traffic Ops accepts longer ones, but nobody uses them. */
+/** Longest name of a cachegroup. Traffic Ops accepts longer ones, but they do not occur in practice. */
 export const MAX_NAME = 128;
 
 export function texts(description: string) {
@@ -127,7 +127,7 @@ export type DeepReadonly<T> = T extends string | number | boolean
       ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
       : T;
 
-/** The schema for the definition. Fields with a default are not required: the API server adds them. */
+/** The schema for the CRD. Fields with a default are not required: the API server adds them. */
 export function openApi(schema: unknown): unknown {
   if (Array.isArray(schema)) return schema.map(openApi);
   if (typeof schema !== 'object' || schema === null) return schema;

@@ -13,14 +13,14 @@ const listOf = <Item extends Type.TSchema>(item: Item, description: string) =>
 const conditionSchema = fields(
   {
     type: stringField('Available, Progressing, Degraded, TrafficOpsReachable or CoverageComplete.'),
-    status: oneOf(['True', 'False', 'Unknown'], { description: 'Whether the condition is true.' }),
-    reason: stringField('Why, in one word.'),
-    message: stringField('Why, and what to do about it.'),
-    observedGeneration: count('Generation of the resource that the condition describes.'),
+    status: oneOf(['True', 'False', 'Unknown'], { description: 'Condition status.' }),
+    reason: stringField('Machine-readable cause.'),
+    message: stringField('Cause and remedy.'),
+    observedGeneration: count('Generation described.'),
     lastTransitionTime: Type.Unsafe<string>({
       type: 'string',
       format: 'date-time',
-      description: 'When status last changed.',
+      description: 'Last status change.',
     }),
   },
   { description: 'One aspect of the state of the group.' },
@@ -28,33 +28,31 @@ const conditionSchema = fields(
 
 const memberSchema = fields(
   {
-    name: stringField<MonitorName>('Name of the pod.'),
-    ready: booleanField('Whether it answers routers. After a start it first needs a verdict on every cache.'),
-    live: booleanField('Whether it renews its Lease.'),
-    node: Type.Optional(stringField('Node that it runs on.')),
-    appliedRevision: Type.Optional(count('Revision of the assignment that it uses.')),
-    polledRevision: Type.Optional(
-      count('Highest revision of the assignment for which it has polled its whole share.'),
-    ),
-    unpolledCachegroups: Type.Optional(count('How many cachegroups of its share are not fully polled yet.')),
+    name: stringField<MonitorName>('Pod name.'),
+    ready: booleanField('It has a verdict on every cache and answers routers.'),
+    live: booleanField('It renews its Lease.'),
+    node: Type.Optional(stringField('Node name.')),
+    appliedRevision: Type.Optional(count('Revision in use.')),
+    polledRevision: Type.Optional(count('Highest revision fully polled.')),
+    unpolledCachegroups: Type.Optional(count('Cachegroups not fully polled yet.')),
   },
   { description: 'One monitor.' },
 );
 
 const handoverSchema = fields(
   {
-    cachegroup: stringField<CachegroupName>('Cachegroup that is handed over.'),
-    from: stringField('Group that polls it until the handover ends.'),
-    to: stringField('Group that takes it over.'),
+    cachegroup: stringField<CachegroupName>('Cachegroup name.'),
+    from: stringField('Old owner, still polling.'),
+    to: stringField('New owner.'),
   },
   { description: 'One handover that has not ended.' },
 );
 
 const failoverSchema = fields(
   {
-    cachegroup: stringField<CachegroupName>('Cachegroup that another group polls.'),
+    cachegroup: stringField<CachegroupName>('Cachegroup name.'),
     home: stringField('Group that is down.'),
-    standIn: stringField('Group that polls it instead.'),
+    standIn: stringField('Group polling instead.'),
   },
   { description: 'One cachegroup of a group that is down.' },
 );
@@ -62,22 +60,18 @@ const failoverSchema = fields(
 /** Everything is optional, because a new group has no status yet. */
 export const statusSchema = fields(
   {
-    observedGeneration: Type.Optional(count('Generation of the resource that the status describes.')),
-    replicas: Type.Optional(count('How many pods there are.')),
-    readyReplicas: Type.Optional(count('How many monitors answer routers.')),
-    selector: Type.Optional(stringField('Label selector of the pods, for the scale subresource.')),
-    revision: Type.Optional(count('Revision of the assignment that the group should use.')),
-    appliedMembers: Type.Optional(
-      stringField('How many monitors use it, and how many there should be, e.g. 2/2.'),
-    ),
-    onDuty: Type.Optional(
-      booleanField('Whether it polls its cachegroups; if not, other groups stand in for it.'),
-    ),
-    cachegroupCount: Type.Optional(count('How many cachegroups it polls.')),
+    observedGeneration: Type.Optional(count('Generation described.')),
+    replicas: Type.Optional(count('Existing pods.')),
+    readyReplicas: Type.Optional(count('Ready monitors.')),
+    selector: Type.Optional(stringField('Pod selector, for scaling.')),
+    revision: Type.Optional(count('Desired assignment revision.')),
+    appliedMembers: Type.Optional(stringField('Monitors using that revision, e.g. 2/2.')),
+    onDuty: Type.Optional(booleanField('False while other groups poll its cachegroups.')),
+    cachegroupCount: Type.Optional(count('Number of cachegroups polled.')),
     cachegroups: Type.Optional(
-      listOf(stringField<CachegroupName>('Name of a cachegroup.'), 'The cachegroups that it polls.'),
+      listOf(stringField<CachegroupName>('Name of a cachegroup.'), 'Cachegroups polled.'),
     ),
-    handovers: Type.Optional(listOf(handoverSchema, 'Handovers to and from this group.')),
+    handovers: Type.Optional(listOf(handoverSchema, 'Handovers in progress.')),
     failovers: Type.Optional(listOf(failoverSchema, 'Cachegroups polled for or by other groups.')),
     members: Type.Optional(
       Type.Array(memberSchema, {

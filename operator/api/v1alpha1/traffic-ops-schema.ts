@@ -3,7 +3,7 @@ import { fields, flag, HTTP_URL, text } from './schema-kinds.ts';
 
 const objectName = (kind: string) =>
   text({
-    description: `Name of the ${kind}.`,
+    description: `${kind} name.`,
     maxLength: 253,
     form: {
       pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$',
@@ -15,7 +15,7 @@ export const trafficOpsSchema = fields(
   {
     url: Type.Optional(
       text({
-        description: 'URL of Traffic Ops. The default is the URL that the operator uses.',
+        description: "Default: the operator's URL.",
         maxLength: 1024,
         form: HTTP_URL,
       }),
@@ -25,7 +25,7 @@ export const trafficOpsSchema = fields(
         { name: objectName('Secret') },
         {
           description:
-            'Secret in the namespace of the group with the keys username and password. Needed with url, because the credentials of the operator are not sent to another Traffic Ops. If the values of the chart do not have this group, the key url of the Secret has to contain that URL.',
+            'Secret in this namespace with username and password. Unless the chart defines this group, its key url must list the URL.',
         },
       ),
     ),
@@ -34,22 +34,21 @@ export const trafficOpsSchema = fields(
         {
           name: objectName('ConfigMap'),
           key: text({
-            description: 'Key of the ConfigMap that holds the certificates, in PEM.',
+            description: 'Key with PEM certificates.',
             maxLength: 253,
             form: { pattern: '^[-._a-zA-Z0-9]+$', message: 'must be a key of a ConfigMap' },
             default: 'ca.crt',
           }),
         },
         {
-          description:
-            'ConfigMap in the namespace of the group with the certificate authorities to trust for Traffic Ops, instead of the usual ones.',
+          description: 'ConfigMap in this namespace with CAs to trust instead of the defaults.',
         },
       ),
     ),
-    insecure: flag({ description: 'Whether to accept any certificate of Traffic Ops.', default: false }),
+    insecure: flag({ description: 'Skip certificate verification.', default: false }),
   },
   {
-    description: 'The Traffic Ops that this group uses. The default is the one that the operator uses.',
+    description: "Overrides the operator's Traffic Ops.",
     rules: [
       {
         rule: '!has(self.url) || has(self.secretRef)',

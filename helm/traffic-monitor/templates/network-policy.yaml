@@ -1,20 +1,5 @@
 {{- include "tm.prepareValues" . }}
-{{- if .Values.operator.podDisruptionBudget.enabled }}
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ include "tm.operator" . }}
-  labels:
-    {{- include "tm.labels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "tm.operator.selector" . | nindent 6 }}
-{{- end }}
 {{- if .Values.networkPolicy.enabled }}
----
 # Outgoing traffic is not limited, because the API server and Traffic Ops may have any address.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
