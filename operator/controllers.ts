@@ -53,7 +53,7 @@ export class Controllers {
       const controller = new Controller({
         ...work,
         reconcile: async (key, signal) => {
-          if (!election.isLeader) throw new Error('not the leader any more: nothing is written');
+          if (!election.isLeader) throw new Error('lost the leadership: nothing is written');
           return work.reconcile(key, signal);
         },
         timeoutMs: RECONCILE_TIMEOUT_MS,

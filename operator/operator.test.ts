@@ -114,7 +114,7 @@ test('a monitor that was scaled down is forgotten with its Lease: a new one of t
   assert.deepEqual(await marked(t, server, renews), ['tm-b-0']);
 });
 
-test('a leader that stops gives its Lease back, even if it cannot write events', async (t) => {
+test('a leader that stops releases its Lease, even if it cannot write events', async (t) => {
   const { server } = await fakeApi(t);
   const metadata = { name: 'a', namespace: NAMESPACE };
   const status = { conditions: [{ type: 'Ready', status: 'True', reason: 'AllReady', message: '' }] };
@@ -163,10 +163,10 @@ test('an error message that is different each time does not make the operator wr
     'many different messages, and a status of each group',
     () => id >= 22 && statusesIn(server).length >= 2,
   );
-  const told = statusesIn(server).length;
+  const reported = statusesIn(server).length;
   const seconds = (performance.now() - startMs) / 1000;
-  // Each write would cause the next one within milliseconds. More time than this measures allows only more.
-  assert.ok(told < 6 + 4 * seconds, `${told} times in ${seconds} seconds`);
+  // In a loop, each write would cause the next within milliseconds. The limit grows with the elapsed time.
+  assert.ok(reported < 6 + 4 * seconds, `${reported} times in ${seconds} seconds`);
 });
 
 test('an operator that has just started does not report that a dead monitor serves', async (t) => {
@@ -193,8 +193,8 @@ test('an operator that has just started does not report that a dead monitor serv
   const isRenewal = ({ method, path }: { readonly method: string; readonly path: string }): boolean =>
     method === 'PUT' && path.endsWith('/traffic-monitor-operator');
   await until('it has led for a while', () => server.requests.some(isRenewal));
-  const told = statusesIn(server).flatMap(({ conditions = [] }) => conditions);
-  assert.ok(!told.some(({ type, status }) => type === 'Available' && status === 'True'));
+  const reported = statusesIn(server).flatMap(({ conditions = [] }) => conditions);
+  assert.ok(!reported.some(({ type, status }) => type === 'Available' && status === 'True'));
 });
 
 /** Creates a group, or changes its spec. */
@@ -216,16 +216,16 @@ test('after a pause a group gets the assignment that the other groups already ha
   const operator = operatorOn(server);
   t.after(() => operator.stop());
   await operator.start();
-  const told = (group: string): number => {
+  const reported = (group: string): number => {
     const map = server.objects.get(pathOf(CONFIG_MAPS), `tm-${group}`) as ConfigMap | undefined;
     return (JSON.parse(map?.data?.['assignment.json'] ?? '{}') as { revision?: number }).revision ?? 0;
   };
-  await until('both are told', () => told('a') > 0 && told('b') > 0);
+  await until('both have a document', () => reported('a') > 0 && reported('b') > 0);
   want(server, 'a', { paused: true });
   want(server, 'b', { redundancy: 1 });
-  await until('the other one is told something new', () => told('b') > told('a'));
+  await until('the other one has a newer revision', () => reported('b') > reported('a'));
   want(server, 'a');
-  await until('both are told the same', () => told('a') === told('b'));
+  await until('both have the same revision', () => reported('a') === reported('b'));
 });
 
 test('a webhook that hangs on the Service of one CDN does not delay other CDNs', async (t) => {

@@ -2,7 +2,7 @@
 export interface ApiRequest {
   /** The verb in RBAC: get, list, watch, create, update, patch, delete, deletecollection. */
   readonly verb: string;
-  /** `pods`, `statefulsets.apps`, `statefulsets.apps/status`; the path itself if it is no resource. */
+  /** `pods`, `statefulsets.apps`, `statefulsets.apps/status`; the path itself if it is not a resource. */
   readonly resource: string;
   readonly namespace: string | null;
   readonly name: string | null;

@@ -42,7 +42,7 @@ export class BackgroundProgram {
     if (this.#child !== null) throw new Error(`${this.name} runs already`);
     const log = fs.openSync(this.#log, 'a');
     const [command, ...args] = [...dyingWithParent(), this.#command, ...this.#args];
-    // In its own process group: Ctrl-C reaches only the test, which then stops it properly.
+    // It gets its own process group: Ctrl-C reaches only the test, which then stops it properly.
     const child = spawn(command ?? '', args, { stdio: ['ignore', log, log], detached: true });
     fs.closeSync(log);
     this.#child = child;
@@ -102,7 +102,7 @@ function dyingWithParent(): readonly string[] {
   return guard;
 }
 
-/** Whether all threads of a process have been stopped; true on systems without /proc. */
+/** Returns true if all threads of a process are stopped, or if there is no /proc. */
 function areStopped(pid: number): boolean {
   const folder = `/proc/${pid}/task`;
   if (!fs.existsSync(folder)) return true;

@@ -24,7 +24,7 @@ export function etcdArguments(folder: string, client: string, peer: string): rea
     `--listen-peer-urls=${peer}`,
     `--initial-advertise-peer-urls=${peer}`,
     `--initial-cluster=default=${peer}`,
-    // Without this news, the API server lets some requests wait for the next write. kubeadm sets 5 s.
+    // Without these notifications, the API server lets some requests wait for the next write. kubeadm sets 5 s.
     '--experimental-watch-progress-notify-interval=1s',
     '--unsafe-no-fsync',
     '--log-level=warn',
@@ -65,7 +65,7 @@ export function controllerManagerArguments(folder: string): readonly string[] {
     `--root-ca-file=${path.join(folder, 'certs', 'apiserver.crt')}`,
     '--use-service-account-credentials',
     '--leader-elect=false',
-    // No port: nobody sends it requests.
+    // It needs no port, because it gets no requests.
     '--secure-port=0',
   ];
 }

@@ -88,7 +88,7 @@ describe('a real API server on loopback', { skip: missing ?? false }, () => {
     assert.equal((await asked).status, 200);
   });
 
-  test('kubectl speaks to it', async () => {
+  test('works with kubectl', async () => {
     const printed = await plane.kubectl('get', 'namespace', namespace, '-o', 'name');
     assert.equal(printed, `namespace/${namespace}\n`);
     await assert.rejects(plane.kubectl('get', 'nothing-such'), /the server doesn't have a resource type/);
@@ -199,7 +199,7 @@ class Watch {
     const { authority, token } = plane.access('admin');
     const client = restAgent(authority);
     const watch = new Watch(client);
-    // Without a version, the API server waits for one that an older etcd does not tell it on a quiet server.
+    // Without a version, the API server waits for one that an older etcd does not send on a quiet server.
     const { body } = await request(`${server}${path}?watch=true&resourceVersion=0`, {
       dispatcher: client,
       headers: { authorization: `Bearer ${token}` },

@@ -25,9 +25,9 @@ const lookEveryMs = 50;
  */
 export class ControlPlane {
   readonly #place: ServerPlace;
-  /** null: another process has started them, and ends them. */
+  /** Null if another process owns the programs. */
   readonly #programs: ControlPrograms | null;
-  /** For the files of this process. */
+  /** The folder for the files of this process. */
   readonly #folder: string;
   readonly #removeOnExit = (): void => fs.rmSync(this.#folder, { recursive: true, force: true });
   readonly #onSignal = (): void => {
@@ -48,7 +48,7 @@ export class ControlPlane {
    * Starts all three programs and waits some seconds until they work. Throws an error if a program is
    * missing.
    *
-   * @param featureGates of Kubernetes to switch on
+   * @param featureGates Kubernetes feature gates to enable
    */
   static async start(featureGates: readonly string[] = []): Promise<ControlPlane> {
     const users = userNames.map((name) => newUser(name, ...(name === 'admin' ? ['system:masters'] : [])));
@@ -69,7 +69,7 @@ export class ControlPlane {
   }
 
   /**
-   * The API server that all test files share, or an own one if there is none. For tests that neither interrupt
+   * The API server that all test files share, or a new one if there is none. For tests that neither interrupt
    * it nor change objects outside of their namespaces.
    */
   static async shared(): Promise<ControlPlane> {
@@ -132,7 +132,7 @@ export class ControlPlane {
   }
 
   /**
-   * Waits until the API server serves the objects of a CRD, and tells clients of them. Both happen a moment after
+   * Waits until the API server serves the objects of a CRD, and lists them in discovery. Both happen a moment after
    * the CRD is established.
    *
    * @param collection /apis/GROUP/VERSION/PLURAL
@@ -184,7 +184,7 @@ export class ControlPlane {
     await this.#untilReady();
   }
 
-  /** Until `resumeApiServer`, connections stay open and nothing answers. */
+  /** Pauses the API server until `resumeApiServer`: connections stay open and nothing answers. */
   pauseApiServer(): Promise<void> {
     return this.#ownPrograms.pauseApiServer();
   }

@@ -21,7 +21,7 @@ export interface ServerPlace {
 
 /** An API server with open watches does not end by itself. */
 const stopGraceMs = 2000;
-/** At the end no data has to be saved. */
+/** No data has to be saved at the end. */
 const noGraceMs = 0;
 const prefix = 'tmo-api-';
 
@@ -108,7 +108,7 @@ export class ControlPrograms {
     this.#apiServer.resume();
   }
 
-  /** Name and last output of a program that has ended; null: all run. */
+  /** Name and last output of a program that has ended, or null if all are running. */
   get ended(): string | null {
     const program = [this.#etcd, this.#apiServer].find(({ running }) => !running);
     return program === undefined ? null : `${program.name} ended:\n${program.lastWords}`;

@@ -80,7 +80,7 @@ export class DocumentRecorder {
     this.#said.set(revision, other);
     const owned = new Set<string>(document.groups.flatMap(({ cachegroups }) => cachegroups));
     const lost = expected.filter((cachegroup) => !owned.has(cachegroup));
-    if (lost.length > 0) this.#breach(`${name}: revision ${revision}: nobody polls ${lost.join(', ')}`);
+    if (lost.length > 0) this.#breach(`${name}: revision ${revision}: no group polls ${lost.join(', ')}`);
   }
 
   #breach(what: string): void {

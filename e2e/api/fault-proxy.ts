@@ -51,7 +51,7 @@ export class FaultProxy {
   readonly #connections = new Set<Socket>();
   /** The TCP connections below them by the client's port: only these can be reset. */
   readonly #wires = new Map<number, Socket>();
-  /** Connections that stay open, but transfer nothing any more. */
+  /** Connections that stay open, but transfer nothing. */
   readonly #frozen = new WeakSet<Socket>();
   #rule: FaultRule = () => null;
   #isCutOff = false;
@@ -108,7 +108,7 @@ export class FaultProxy {
     return this.#counts;
   }
 
-  /** How many requests got a fault, or a reset while the proxy was cut off. */
+  /** The number of requests that got a fault, or a reset while the proxy was cut off. */
   get faultCount(): number {
     return this.#faultCount;
   }
@@ -117,12 +117,12 @@ export class FaultProxy {
     return this.#watches.size;
   }
 
-  /** From now on this rule applies to each request. */
+  /** Applies this rule to all further requests. */
   setRule(rule: FaultRule): void {
     this.#rule = rule;
   }
 
-  /** From now on all requests pass. */
+  /** Lets all further requests pass. */
   clearRule(): void {
     this.#rule = () => null;
   }
@@ -135,7 +135,7 @@ export class FaultProxy {
   }
 
   /**
-   * Makes the present connections half-open: they stay open, but transfer nothing any more, as when a
+   * Makes the present connections half-open: they stay open, but transfer nothing, as when a
    * firewall forgets them. New connections work.
    */
   freezeConnections(): number {

@@ -34,7 +34,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
     load(fs.readFileSync(path.join(import.meta.dirname, '../../crds/trafficmonitorgroups.yaml'), 'utf8')) as {
       metadata: object;
     };
-  /** Creates the definition as Helm does for a release in this namespace. */
+  /** Creates the CRD as Helm does for a release in this namespace. */
   const bringDefinition = async (namespace: string): Promise<void> => {
     const { metadata, ...rest } = definition();
     const annotations = { 'meta.helm.sh/release-namespace': namespace };
@@ -64,11 +64,11 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
 
   after(() => plane?.stop());
 
-  test('without our objects needs the definition', async () => {
+  test('without our objects needs the CRD', async () => {
     assert.equal(await needsDefinition(plane.admin), true);
   });
 
-  test('with the same definition keeps it', async () => {
+  test('with the same CRD keeps it', async () => {
     await bringDefinition('elsewhere');
     assert.equal(await needsDefinition(plane.admin), false);
     await createRunNamespace(plane.admin, run('1'));
@@ -79,7 +79,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
     await removeDefinition();
   });
 
-  test('loses the definition that a test run has created', async () => {
+  test('loses the CRD that a test run has created', async () => {
     await createRunNamespace(plane.admin, run('2'));
     await bringDefinition(run('2').namespace);
     await groupIn(run('2').namespace);
@@ -88,7 +88,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
     assert.equal(await plane.admin.get(definitionPath), null);
   });
 
-  test('with another definition is refused', async () => {
+  test('with another CRD is refused', async () => {
     await bringDefinition('elsewhere');
     await plane.admin.ask(
       'PATCH',
@@ -96,7 +96,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
       [{ op: 'replace', path: '/spec/versions/0/schema/openAPIV3Schema/description', value: 'another' }],
       'application/json-patch+json',
     );
-    // For a moment after the change the API server answers 429.
+    // The API server answers 429 for a moment after the change.
     await plane.until('the refusal', () =>
       needsDefinition(plane.admin).then(
         () => false,
@@ -141,7 +141,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
     assert.equal(await exists(namespace), false);
   });
 
-  describe('taken for a proof', {
+  describe('used for a test run', {
     skip: outer === undefined ? 'this machine has loopback only' : false,
   }, () => {
     let cluster: FoundCluster;
@@ -150,14 +150,14 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
     let port: number;
     const core = (): string => `/api/v1/namespaces/${cluster.namespace}`;
     /** Writes a pod's status, as a kubelet would. */
-    const tell = (pod: string, status: object): Promise<KubeObject> =>
+    const setStatus = (pod: string, status: object): Promise<KubeObject> =>
       plane.admin.mergePatch(`${core()}/pods/${pod}/status`, { status });
     const endProbe = (exitCode: number, message: string): Promise<void> =>
       plane.until('the probe', async () => {
         const name = 'probe';
         const terminated = { exitCode, message };
         const containerStatus = { name, image: name, imageID: '', ready: false, restartCount: 0 };
-        await tell(name, { containerStatuses: [{ ...containerStatus, state: { terminated } }] });
+        await setStatus(name, { containerStatuses: [{ ...containerStatus, state: { terminated } }] });
         return true;
       });
 
@@ -185,12 +185,12 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
     });
 
     test('reports an error when pods do not reach this machine', async () => {
-      const told = assert.rejects(
+      const rejected = assert.rejects(
         cluster.createNamespace(),
         new RegExp(`do not reach this machine at ${outer}.*ETIMEDOUT.*E2E_HOST_ADDRESS`),
       );
       await endProbe(1, 'connect ETIMEDOUT');
-      await told;
+      await rejected;
     });
 
     test('has the credentials to pull its image', async () => {
@@ -212,7 +212,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
           ],
         },
       });
-      await tell('tm-emea-0', { podIP: outer, podIPs: [{ ip: outer }] });
+      await setStatus('tm-emea-0', { podIP: outer, podIPs: [{ ip: outer }] });
       const ask = cluster.reachPod({ name: 'tm-emea-0' }, port);
       assert.deepEqual(await ask('/publish/CrStates?raw', 2000), {
         status: 200,

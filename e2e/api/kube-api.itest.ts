@@ -110,7 +110,7 @@ describe('our client at a real API server', { skip: missing ?? false }, () => {
     assert.equal(written.spec?.serviceName, 'one');
   });
 
-  test('gets the reason when it lacks a right', async (t) => {
+  test('gets the reason when it lacks a permission', async (t) => {
     const operator = await kubeClient(plane.kubeconfigFile('operator', namespace));
     t.after(() => operator.transport.close());
     await assert.rejects(operator.api.list(CONFIG_MAPS, { namespace }), (error) => {

@@ -63,7 +63,7 @@ describe('a reflector at a real API server', { skip: missing ?? false }, () => {
       api,
       resource: CONFIG_MAPS,
       selection: { namespace },
-      onChange: (change) => void changes.push(told(change)),
+      onChange: (change) => void changes.push(summary(change)),
       log,
       timing: QUICK,
       ...changed,
@@ -76,7 +76,7 @@ describe('a reflector at a real API server', { skip: missing ?? false }, () => {
     return { reflector, changes, log, valueIn };
   }
 
-  const told = ({ type, object }: Change<ConfigMap>): string => `${type} ${object.metadata.name}`;
+  const summary = ({ type, object }: Change<ConfigMap>): string => `${type} ${object.metadata.name}`;
 
   test('lists in pages and gets changes', async (t) => {
     for (let number = 0; number < 25; number++) await write(`m${number}`, 'old');

@@ -41,15 +41,15 @@ describe('at a real API server', { skip: missing ?? false }, () => {
     const kubeconfig = plane.kubeconfigFile('operator', namespace, proxy.address);
     const { api, transport } = await kubeClient(kubeconfig);
     const log = keptLog();
-    const told: string[] = [];
+    const callbacks: string[] = [];
     const election = new LeaderElection({
       api,
       namespace,
       name: 'operator',
       identity,
       log,
-      onElected: () => void told.push('elected'),
-      onLost: () => void told.push('lost'),
+      onElected: () => void callbacks.push('elected'),
+      onLost: () => void callbacks.push('lost'),
       timing: TIMING,
     });
     t.after(async () => {
@@ -57,7 +57,7 @@ describe('at a real API server', { skip: missing ?? false }, () => {
       await transport.close();
       await proxy.stop();
     });
-    return { election, proxy, api, told, log };
+    return { election, proxy, api, callbacks, log };
   }
 
   const holder = async (): Promise<unknown> => {
@@ -97,7 +97,7 @@ describe('at a real API server', { skip: missing ?? false }, () => {
       `from the last request of a leader to the next leader, with a Lease of ${TIMING.leaseMs} ms`,
       performance.now() - startMs,
     );
-    assert.deepEqual(second.told, ['elected', 'lost']);
+    assert.deepEqual(second.callbacks, ['elected', 'lost']);
     assert.equal(most, 1);
   });
 

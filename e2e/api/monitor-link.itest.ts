@@ -49,7 +49,7 @@ describe('a monitor at a real API server, with only the rights that it needs', {
       `/apis/coordination.k8s.io/v1/namespaces/${account.namespace}/leases/${podName}`,
     )) as Lease | null;
 
-  /** @param leaseMs it renews its Lease five times as often; nobody here takes it for dead */
+  /** @param leaseMs the Lease is renewed five times in this period; nothing here checks for expiry */
   async function linked(t: TestContext, podName: string, leaseMs = 5000) {
     const got: string[] = [];
     const log = keptLog();

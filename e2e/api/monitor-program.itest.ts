@@ -131,9 +131,9 @@ describe('the program of a monitor, with a real API server and a simulated CDN',
       [],
     );
     const lines = child.stdout.split('\n').slice(linesBefore - 1);
-    const told = lines.filter((line) => line.startsWith('WARNING'));
-    t.diagnostic(`${answers.length} answers and ${told.length} warnings without the API server`);
-    assert.ok(told.length >= 1 && told.length <= 6, told.join('\n'));
+    const warnings = lines.filter((line) => line.startsWith('WARNING'));
+    t.diagnostic(`${answers.length} answers and ${warnings.length} warnings without the API server`);
+    assert.ok(warnings.length >= 1 && warnings.length <= 6, warnings.join('\n'));
     proxy.reconnect();
     await assign(3, 0);
     await until('the next revision', async () => (await said()) === '3 3 true 0');

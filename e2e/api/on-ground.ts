@@ -15,8 +15,8 @@ export interface Ground {
  * Runs tests in their own namespace. If the programs of the API server are missing, the tests are skipped with
  * the reason.
  *
- * @param options of the simulated CDN. With `ownServer` the API server is not shared, and may be stopped. So it is
- * with `featureGates`, which are switched on.
+ * @param options configure the simulated CDN. With `ownServer` or `featureGates`, the API server is not shared,
+ *   and may be stopped.
  */
 export function describeOnGround(
   title: string,

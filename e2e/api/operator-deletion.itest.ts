@@ -29,7 +29,7 @@ describeOnGround('a deleted group', (at) => {
       );
     });
     await ground.members.untilRenewed(2);
-    assert.notEqual(await ground.group('apac'), null, 'nobody else polls its cachegroups yet');
+    assert.notEqual(await ground.group('apac'), null, 'no other group polls its cachegroups yet');
     assert.ok((await named('apac')).includes('statefulsets tm-apac'), 'its pods run on');
     ground.members.speedUp('tm-emea');
     await plane.until('the end of the group', async () => (await ground.group('apac')) === null);
@@ -40,7 +40,7 @@ describeOnGround('a deleted group', (at) => {
     await ground.untilSettled('emea');
   });
 
-  test('with foreground deletion Kubernetes ends its pods at once: they are created again once, and only if still needed', async () => {
+  test('with foreground deletion Kubernetes ends its pods immediately: they are created again once, and only if still needed', async () => {
     const { plane, ground } = at();
     const setUid = async () => (await ground.object('apps/v1', 'statefulsets', 'tm-apac'))?.metadata.uid;
     await ground.applyGroup('apac', { location: ground.world.cachegroups[6]?.cachegroup });
@@ -119,7 +119,7 @@ describeOnGround('a deleted group', (at) => {
     assert.equal((await ground.object('v1', 'services', service))?.metadata.uid, uid);
   });
 
-  test('the last group is removed at once, and nothing is left', async () => {
+  test('the last group is removed immediately, and nothing is left', async () => {
     const { plane, ground } = at();
     ground.members.die('tm-emea');
     await ground.deleteGroup('emea');
@@ -146,11 +146,14 @@ describeOnGround('a deleted group', (at) => {
       readonly reason: string;
       readonly regarding: { readonly uid?: string };
     }[];
-    const told = events.filter(({ regarding }) => regarding.uid === uid).map(({ reason }) => reason);
-    assert.ok(!told.includes('ApplyFailed'), `what is left of the one before is no trouble: ${told}`);
+    const reported = events.filter(({ regarding }) => regarding.uid === uid).map(({ reason }) => reason);
+    assert.ok(
+      !reported.includes('ApplyFailed'),
+      `leftovers of the previous group cause no error: ${reported}`,
+    );
   });
 
-  test('lets its namespace go, although Kubernetes may delete the rights of the operator first', async () => {
+  test('does not block the deletion of its namespace, although the Role of the operator may be deleted first', async () => {
     const { plane, ground } = at();
     await ground.applyGroup('apac', { location: ground.world.cachegroups[6]?.cachegroup });
     await ground.untilSettled('emea', 'apac');

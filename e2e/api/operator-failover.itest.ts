@@ -8,7 +8,7 @@ describeOnGround('a group whose monitors die', (at) => {
   let own: readonly string[] = [];
   const ownersOfOwn = async (): Promise<Set<string>> => {
     const owners = await at().ground.owners('emea');
-    return new Set(own.flatMap((cachegroup) => owners.get(cachegroup) ?? ['nobody']));
+    return new Set(own.flatMap((cachegroup) => owners.get(cachegroup) ?? ['no group']));
   };
 
   before(async () => {
@@ -47,7 +47,7 @@ describeOnGround('a group whose monitors die', (at) => {
     await plane.until('others to poll its cachegroups', async () => (await ownersOfOwn()).has('emea'));
     reportTime('from the death of a group to the assignment without it', performance.now() - diedMs);
     await ground.untilReason('apac', 'Degraded', 'FailedOver');
-    await plane.until('the stand-in to tell', async () => {
+    await plane.until('the other group to report the failover', async () => {
       return /of groups that are down/.test((await ground.condition('emea', 'Degraded'))?.message ?? '');
     });
     await ground.untilStatus('apac', 'Available', 'False');
@@ -62,7 +62,7 @@ describeOnGround('a group whose monitors die', (at) => {
     console.log(await recorder.stop());
   });
 
-  test('people can read what happened, with the reasons of the conditions', async () => {
+  test('events show what happened, with the reasons of the conditions', async () => {
     const { plane, ground } = at();
     await plane.until('the events', async () => {
       const text = await plane.kubectl('describe', 'tmg', 'apac', '-n', ground.namespace);

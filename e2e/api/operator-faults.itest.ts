@@ -7,10 +7,10 @@ import { FaultProxy } from './fault-proxy.ts';
 import { describeOnGround } from './on-ground.ts';
 import type { OperatorProcess } from './operator-process.ts';
 
-/** How many requests fail before the API server works again. */
+/** The number of requests that fail before the API server works again. */
 const FAULTS = process.env['FULL'] === 'yes' ? 20 : 6;
 /** Requests of all kinds, with those that fail. Without pauses the operator would send 300 a second. */
-const MOST_REQUESTS = { aChange: 60, aSecond: 25 };
+const MAX_REQUESTS = { perChange: 60, perSecond: 25 };
 
 describeOnGround('between the operator and its API server', (at) => {
   const random = seededRandom(20);
@@ -77,7 +77,7 @@ describeOnGround('between the operator and its API server', (at) => {
       const counts = proxy.counts.since(earlier);
       console.log(`${what}, ${(elapsedMs / 1000).toFixed(1)} s:\n${counts.describe(elapsedMs)}`);
       const most =
-        (changes - changesBefore) * MOST_REQUESTS.aChange + (elapsedMs / 1000) * MOST_REQUESTS.aSecond;
+        (changes - changesBefore) * MAX_REQUESTS.perChange + (elapsedMs / 1000) * MAX_REQUESTS.perSecond;
       assert.ok(counts.total() < most, 'a hot loop');
     };
   };

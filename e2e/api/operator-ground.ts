@@ -14,7 +14,7 @@ import { SimulatedMembers, type SimulatedMembersOptions } from './simulated-memb
 
 const crds = path.join(import.meta.dirname, '../../crds/trafficmonitorgroups.yaml');
 
-/** Of each log, if a test fails. */
+/** The part of each log that is printed if a test fails. */
 const PRINTED_CHARACTERS = 20_000;
 
 /** Fields of a group's spec; the others have usual values. */
@@ -129,7 +129,7 @@ export class OperatorGround {
     this.trafficOps.replace(this.#world);
   }
 
-  /** @param server of a proxy in front of the API server */
+  /** @param server the URL of a proxy in front of the API server */
   async startOperator(
     identity = 'operator-0',
     server?: string,
@@ -214,7 +214,7 @@ export class OperatorGround {
     });
   }
 
-  /** One condition of a group; null: it does not exist. */
+  /** One condition of a group, or null if it does not exist. */
   async condition(
     name: string,
     type: string,
@@ -225,14 +225,14 @@ export class OperatorGround {
     return status?.conditions?.find((condition) => condition.type === type) ?? null;
   }
 
-  /** The assignment document of a group; null: none yet. */
+  /** The assignment document of a group, or null if it has none yet. */
   async assignment(name: string): Promise<AssignmentDocument | null> {
     const map = await this.object('v1', 'configmaps', `tm-${name}`);
     const text = (map?.['data'] as Readonly<Record<string, string>> | undefined)?.['assignment.json'];
     return text === undefined ? null : decodeAssignment(text);
   }
 
-  /** Who polls each cachegroup by the document of this group: one group, or two. */
+  /** The one or two owners of each cachegroup, according to this group's document. */
   async owners(ofDocument: string): Promise<ReadonlyMap<string, readonly string[]>> {
     const document = await this.assignment(ofDocument);
     const owners = new Map<string, string[]>();

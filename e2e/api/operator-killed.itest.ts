@@ -26,7 +26,7 @@ describeOnGround(`an operator that is killed ${KILLS} times during changes (SEED
     await apply(name);
   };
 
-  /** A random change, as people make them. */
+  /** A random change that a user might make. */
   const changeSomething = async (): Promise<string> => {
     const { ground } = at();
     const missing = NAMES.filter((name) => !wanted.has(name));

@@ -6,7 +6,7 @@ import { describeOnGround } from './on-ground.ts';
 import type { OperatorProcess } from './operator-process.ts';
 
 describeOnGround('two operators', (at) => {
-  /** Its Lease lasts so long that the other can lead only if it gives the Lease back. */
+  /** Its Lease lasts so long that the other can lead only if it is released. */
   let patient: OperatorProcess;
   let other: OperatorProcess;
 
@@ -21,7 +21,7 @@ describeOnGround('two operators', (at) => {
   };
   const standbyOf = (leading: OperatorProcess): OperatorProcess => (leading === patient ? other : patient);
 
-  /** Makes the operator lead whose Lease ends soon after its death. */
+  /** Makes the operator with the short Lease the leader. */
   const shortLeader = async (): Promise<OperatorProcess> => {
     if ((await leader()) === other) return other;
     await patient.stop();
@@ -62,7 +62,7 @@ describeOnGround('two operators', (at) => {
     assert.equal(Number(await patient.isLeader()) + Number(await other.isLeader()), 1);
   });
 
-  test('the leader gets SIGTERM: the other leads at once, and does not change the condition of Traffic Ops yet', async () => {
+  test('the leader gets SIGTERM: the other leads immediately, and does not change the condition of Traffic Ops yet', async () => {
     const { ground } = at();
     const leading = await leader();
     assert.equal(leading, patient, 'its Lease would last longer than this test waits');

@@ -46,7 +46,7 @@ describeOnGround(
           performance.now() - backMs,
         );
         await ground.untilSettled('emea', 'apac');
-        // A monitor that dies now counts as dead after every monitor that the operator has not heard since.
+        // Once a monitor killed now counts as dead, so would any monitor that has been silent since the outage.
         ground.members.die('tm-apac-1');
         const message = await ground.untilReason('apac', 'Degraded', 'MonitorsDown');
         assert.match(message, /no Lease renewal from tm-apac-1/);

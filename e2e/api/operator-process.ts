@@ -23,7 +23,7 @@ export interface OperatorProcessOptions {
 
 const main = path.join(import.meta.dirname, '../../operator/main.ts');
 const stopGraceMs = 60_000;
-/** Nobody counts as dead because a busy machine gives him no processor for some seconds. */
+/** Long enough that no process counts as dead when a busy machine starves it for some seconds. */
 const slowMachineSeconds = 60;
 
 /** One operator, running as a program. */

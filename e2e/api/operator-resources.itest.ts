@@ -172,7 +172,7 @@ describeOnGround('the operator creates everything that the monitors of a group n
     await ground.untilSettled('emea');
   });
 
-  test('the disruption budget is removed if the user has his own', async () => {
+  test('the disruption budget is removed if the user has a budget of their own', async () => {
     const { plane, ground } = at();
     const budget = () => ground.object('policy/v1', 'poddisruptionbudgets', 'tm-emea');
     await ground.patchGroup('emea', { podDisruptionBudget: false });

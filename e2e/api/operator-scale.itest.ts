@@ -136,7 +136,7 @@ describeOnGround('a group follows its resource', (at) => {
     assert.deepEqual(await polledBy('emea'), kept);
     assert.deepEqual(await names('v1', 'pods'), ['tm-emea-0', 'tm-emea-1']);
     const others = (await ground.assignment('apac'))?.groups.find(({ name }) => name === 'emea');
-    assert.equal(others?.members.length, 2, 'nobody is told of a monitor that there is not');
+    assert.equal(others?.members.length, 2, 'documents list no monitor that does not exist');
     await ground.untilReason('emea', 'Available', 'MonitorsReady');
     assert.equal((await ground.owners('apac')).size, ground.world.cachegroups.length);
     await ground.patchGroup('emea', { paused: false });

@@ -55,7 +55,7 @@ describeOnGround('a user who may create groups, but not read Secrets,', (at) => 
     await closeServer(foreign);
   });
 
-  test('gets nobody to send the credentials of the operator to his own URL', async () => {
+  test('cannot have the credentials of the operator sent to their own URL', async () => {
     const { ground } = at();
     await assert.rejects(creator.get(`${ground.path('v1', 'secrets')}/traffic-ops`), /403/);
     await create('aaa', { url, secretRef: { name: 'traffic-ops' } });
@@ -65,7 +65,7 @@ describeOnGround('a user who may create groups, but not read Secrets,', (at) => 
     assert.deepEqual(requests, []);
   });
 
-  test('does not disturb the other groups of the CDN, although his group is the first by name', async () => {
+  test('does not disturb the other groups of the CDN, although their group is the first by name', async () => {
     const { ground } = at();
     const { status, message } = (await ground.condition('emea', 'TrafficOpsReachable')) ?? {};
     assert.equal(status, 'True', message);
@@ -73,7 +73,7 @@ describeOnGround('a user who may create groups, but not read Secrets,', (at) => 
     await ground.untilSettled('emea', 'apac');
   });
 
-  test('cannot point a running group to his URL: its monitors keep theirs, and still get assignments', async () => {
+  test('cannot point a running group to their URL: its monitors keep theirs, and still get assignments', async () => {
     const { plane, ground } = at();
     const [cachegroup] = ground.world.cachegroups;
     await creator.mergePatch(`${groups()}/emea`, {

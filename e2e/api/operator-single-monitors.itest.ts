@@ -77,7 +77,7 @@ describeOnGround('groups with one monitor each', (at) => {
     runPods(t, at());
     const quotas = ground.path('v1', 'resourcequotas');
     await ground.admin.create(quotas, { metadata: { name: 'full' }, spec: { hard: { pods: '1' } } });
-    await plane.until('a quota that is in force', async () => {
+    await plane.until('the quota to take effect', async () => {
       const [quota] = await ground.list('v1', 'resourcequotas');
       return JSON.stringify(quota?.status).includes('"used":{"pods":"2"}');
     });

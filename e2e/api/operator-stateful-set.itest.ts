@@ -66,7 +66,7 @@ describeOnGround('fields of a StatefulSet that cannot be changed', (at) => {
     });
   }
 
-  test('an update strategy that somebody else has set is corrected', async () => {
+  test('an update strategy that another client has set is corrected', async () => {
     const { plane, ground } = at();
     const rolling = { type: 'RollingUpdate', rollingUpdate: { partition: 1 } };
     await ground.admin.mergePatch(`${ground.path('apps/v1', 'statefulsets')}/tm-emea`, {

@@ -32,7 +32,7 @@ describeOnGround('the operator and Traffic Ops', (at) => {
   test('with the Secret, the outage of Traffic Ops itself is reported', async () => {
     const { plane, ground } = at();
     await ground.createSecret();
-    await plane.until('the outage to be told', async () => {
+    await plane.until('the outage to be reported', async () => {
       const condition = await ground.condition('emea', 'TrafficOpsReachable');
       return /ECONNREFUSED|refused/.test(condition?.message ?? '');
     });
@@ -57,7 +57,7 @@ describeOnGround('the operator and Traffic Ops', (at) => {
     await ground.untilSettled('emea');
   });
 
-  const refusals: readonly (readonly [what: string, serve: () => Promise<void> | void, told: RegExp])[] = [
+  const refusals: readonly (readonly [what: string, serve: () => Promise<void> | void, pattern: RegExp])[] = [
     [
       'an older snapshot',
       () =>
@@ -78,7 +78,7 @@ describeOnGround('the operator and Traffic Ops', (at) => {
     ['a page of a proxy', () => at().ground.trafficOps.setMode('garbage'), /./],
     ['nothing but errors', () => at().ground.trafficOps.setMode('error'), /500/],
   ];
-  for (const [what, serve, told] of refusals) {
+  for (const [what, serve, pattern] of refusals) {
     test(`${what} is refused and reported, and the last good one stays`, async () => {
       const { plane, ground } = at();
       const before = await ground.assignment('emea');
@@ -86,7 +86,9 @@ describeOnGround('the operator and Traffic Ops', (at) => {
       await ground.untilStatus('emea', 'TrafficOpsReachable', 'False');
       await plane.until('the reason', async () => {
         const condition = await ground.condition('emea', 'TrafficOpsReachable');
-        return told.test(condition?.message ?? '') && /stays in force/.test(condition?.message ?? '');
+        return (
+          pattern.test(condition?.message ?? '') && /using the snapshot of/.test(condition?.message ?? '')
+        );
       });
       assert.deepEqual(await ground.assignment('emea'), before);
       await ground.trafficOps.setMode('up');
@@ -140,7 +142,7 @@ describeOnGround('the operator and Traffic Ops', (at) => {
       return owners.includes('apac') && owners.includes('emea');
     });
     const message = await ground.untilReason('apac', 'TrafficOpsReachable', 'Unreachable');
-    assert.match(message, /the snapshot of .* stays in force/);
+    assert.match(message, /using the snapshot of /);
     await ground.trafficOps.setMode('up');
     await ground.untilStatus('apac', 'TrafficOpsReachable', 'True');
     await ground.untilSettled('emea', 'apac');

@@ -5,7 +5,7 @@ import { untilRemoved } from './group-objects.ts';
 import { describeOnGround } from './on-ground.ts';
 import type { OperatorProcess } from './operator-process.ts';
 
-/** How often all monitors renew their Leases while nothing else happens. */
+/** The number of times that all monitors renew their Leases while nothing else happens. */
 const QUIET_RENEWALS = process.env['FULL'] === 'yes' ? 20 : 4;
 
 describeOnGround('the operator does not write correct objects, and repairs wrong ones', (at) => {
@@ -34,7 +34,7 @@ describeOnGround('the operator does not write correct objects, and repairs wrong
     return since.writes - (renewals?.count ?? 0);
   };
 
-  /** Waits until the operator has checked a group again: it does so whenever somebody changes its metadata. */
+  /** Waits until the operator has checked a group again: it does so whenever its metadata changes. */
   const untilChecked = async (group: string): Promise<void> => {
     const { plane, ground } = at();
     const checks = () => operator.metric('controller_runtime_reconcile_total');
@@ -126,7 +126,7 @@ describeOnGround('the operator does not write correct objects, and repairs wrong
     const member = await ground.object(leases, 'leases', 'tm-emea-0');
     assert.ok(member);
     const { labels, ownerReferences } = member.metadata;
-    // A renewal would be news, and make the operator look at the group.
+    // A renewal would make the operator reconcile the group.
     ground.members.die('tm-emea-7');
     await ground.admin.create(ground.path(leases, 'leases'), {
       metadata: { name: 'tm-emea-7', labels, ownerReferences },
@@ -193,7 +193,7 @@ describeOnGround('the operator does not write correct objects, and repairs wrong
     const message = await ground.untilReason('latam', 'Degraded', 'ApplyFailed');
     assert.match(
       message,
-      /Service .*\/tm-latam exists and was not made by this operator; rename or delete it/,
+      /Service .*\/tm-latam exists and was not created by this operator; rename or delete it/,
     );
     const foreign = await ground.admin.get(where);
     assert.deepEqual(foreign?.metadata.labels, { team: 'other' });

@@ -35,14 +35,14 @@ interface Resource {
   readonly verbs: readonly string[];
 }
 
-/** With the content of its compressed data. */
+/** An object as text, including its decompressed data. */
 function textOf(object: KubeObject): string {
   const data = Object.values((object['binaryData'] ?? {}) as Readonly<Record<string, string>>);
-  const unpacked = data.map((packed) => gunzipSync(Buffer.from(packed, 'base64')).toString());
-  return [JSON.stringify(object), ...unpacked].join('\n');
+  const gunzipped = data.map((gzipped) => gunzipSync(Buffer.from(gzipped, 'base64')).toString());
+  return [JSON.stringify(object), ...gunzipped].join('\n');
 }
 
-/** What the operator shows to anybody but its Secret. */
+/** Everything that the operator exposes outside its Secret. */
 async function shownBy(at: Ground, operator: OperatorProcess): Promise<Map<string, string>> {
   const shown = await objectsIn(at);
   for (const route of SERVED) shown.set(route, await (await fetch(`${operator.url}${route}`)).text());

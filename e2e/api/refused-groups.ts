@@ -165,7 +165,7 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
     'supported values: "ClusterIP", "NodePort", "LoadBalancer"',
   ],
   [
-    'a port of nodes that nobody has',
+    'an unusable node port',
     { ...least, service: { nodePort: 30_080 } },
     'nodePort and externalTrafficPolicy need type NodePort or LoadBalancer',
   ],

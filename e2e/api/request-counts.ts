@@ -50,7 +50,7 @@ export class RequestCounts {
     return this.total('create', 'update', 'patch', 'delete', 'deletecollection');
   }
 
-  /** A table for people, with rates if the duration is given. */
+  /** A human-readable table, with rates if the duration is given. */
   describe(overMs: number | null = null): string {
     const rate = (count: number): string =>
       overMs === null ? '' : ` ${((count * 60_000) / overMs).toFixed(1).padStart(9)} a minute`;

@@ -94,7 +94,7 @@ export class Rest {
     return this.#agent;
   }
 
-  /** The object at a path; null if there is none. */
+  /** The object at a path, or null if there is none. */
   async get(path: string): Promise<KubeObject | null> {
     const answer = await this.ask('GET', path);
     return answer.status === 404 ? null : (accepted('GET', path, answer) as KubeObject);
@@ -106,7 +106,7 @@ export class Rest {
     return answer.items;
   }
 
-  /** Like `list`, but only with metadata: for large objects that are read often. */
+  /** Lists only the metadata, for large objects that are read often. */
   async listMetadata(path: string): Promise<readonly Pick<KubeObject, 'metadata'>[]> {
     const accept = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
     const answer = accepted('GET', path, await this.ask('GET', path, undefined, undefined, accept));

@@ -5,7 +5,7 @@ import type { Ground } from './on-ground.ts';
 import { showRunning } from './program-pods.ts';
 import type { KubeObject } from './rest.ts';
 
-/** How long a new pod is not ready. */
+/** The time for which a new pod is not ready. */
 const STARTING_MS = 300;
 const LOOK_MS = 100;
 

@@ -4,10 +4,10 @@ import { until } from '../../common/testing/waiting.ts';
 import type { KubeObject, Rest } from './rest.ts';
 
 export interface SimulatedMembersOptions {
-  /** How often Leases are renewed, and how old the revisions in them may be. */
+  /** The renewal interval of Leases, and the maximum age of the revisions in them. */
   readonly renewEveryMs: number;
   /**
-   * Where to read which revision is applied: in the documents as monitors do, or in the status of its group.
+   * The source of the applied revision: the documents, as for real monitors, or the status of the group.
    * The status is written later than the documents, but is small enough to be read for hundreds of groups.
    */
   readonly revisionsFrom: 'documents' | 'statuses';
@@ -30,7 +30,7 @@ export class SimulatedMembers {
     revisions: new Map(),
   };
   #timer: NodeJS.Timeout | null = null;
-  /** How often all Leases were renewed. */
+  /** The number of completed rounds of renewals. */
   #rounds = 0;
   #renewing: Promise<void> = Promise.resolve();
 

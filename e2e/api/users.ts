@@ -10,7 +10,7 @@ export interface User {
   readonly token: string;
 }
 
-/** How to reach an API server as one user. */
+/** The address of an API server, and the credentials of one user. */
 export interface Access {
   /** https://HOST:PORT */
   readonly server: string;

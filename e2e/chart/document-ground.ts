@@ -22,7 +22,7 @@ const root = path.join(import.meta.dirname, '../..');
  */
 const linked = 'helm crds monitor common node_modules package.json package-lock.json scripts'.split(' ');
 
-/** Why the commands of documents cannot be tested here; null: they can. */
+/** The reason why the commands in the docs cannot be tested here, or null. */
 export const whyNoDocumentGround = (): string | null => whyMissing(needed);
 
 /** The same snapshot as this monitor serves it and as the Go monitor serves it: the bytes differ. */

@@ -12,7 +12,7 @@ if (missing !== null) console.log(`SKIPPED: commands of the documents: ${missing
 const namespace = 'traffic-control';
 const commands = commandsOf('e2e/chart/documents.itest.ts');
 const isLast = ({ title }: DocumentCommand): boolean => title === 'Uninstall';
-/** In the order in which a reader of all documents would run them. */
+/** Sorted in the order in which a reader of all documents would run them. */
 const blocks = [...commands.filter((block) => !isLast(block)), ...commands.filter(isLast)];
 
 describe('the commands in the documents work', { skip: missing ?? false }, () => {
@@ -64,7 +64,7 @@ function assertNarrow(printed: string): void {
     text
       .split('\n')
       .slice(1)
-      // Rights that every user has: to list his own rights, and to read the version of the API server.
+      // Rights that every user has: to list their own rights, and to read the version of the API server.
       .filter((line) => line !== '' && !line.startsWith('self') && !/\[\/[^\]]*\]/.test(line))
       .map((line) => line.replace(/ +/g, ' ').trim());
   assert.deepEqual(rights(monitor).sort(), [

@@ -23,7 +23,7 @@ export interface OpenApi {
 const re2 = Object.assign(
   (pattern: string) => {
     const compiled = RE2JS.compile(pattern);
-    // Ajv tells patterns apart by their text.
+    // Ajv distinguishes patterns by their text.
     return { test: (text: string): boolean => compiled.matcher(text).find(), toString: () => pattern };
   },
   { code: 're2' },
@@ -50,7 +50,7 @@ export class ManifestSchemas {
     return this.#names.has(`${apiVersion} ${kind}`);
   }
 
-  /** What is wrong with a manifest, with the place of each error; empty: nothing. */
+  /** Returns the errors of a manifest, each with its path. */
   errorsIn(manifest: KubeObject): readonly string[] {
     const name = this.#names.get(`${manifest.apiVersion} ${manifest.kind}`);
     if (name === undefined) return [`unknown kind: ${manifest.apiVersion} ${manifest.kind}`];

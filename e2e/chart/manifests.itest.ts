@@ -195,7 +195,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
     }
   });
 
-  test('have the policy for image and podTemplate if the chart creates definition and Roles, or as configured', async () => {
+  test('have the policy for image and podTemplate if the chart creates CRD and Roles, or as configured', async () => {
     const has = async (values: Values): Promise<boolean> =>
       (await objectsOf({ ...least, ...values })).some(({ kind }) => kind === 'ValidatingAdmissionPolicy');
     assert.equal(await has({}), true);
@@ -295,12 +295,12 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
     assert.deepEqual([...new Set(labels)], ['severity,team']);
   });
 
-  test('are not rendered for a Kubernetes that is too old for the definition', async () => {
+  test('are not rendered for a Kubernetes that is too old for the CRD', async () => {
     await assert.rejects(render(least, '--kube-version', '1.30.9'), /1\.31/);
     await render(least, '--kube-version', 'v1.31.0-eks-1');
   });
 
-  test('keep, delete or omit the definition, as configured', async () => {
+  test('keep, delete or omit the CRD, as configured', async () => {
     const annotationsWith = async (crds: Values): Promise<unknown> => {
       const found = (await objectsOf({ ...least, crds })).find(({ kind }) =>
         kind.startsWith('CustomResource'),

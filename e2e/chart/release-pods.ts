@@ -39,7 +39,7 @@ export class ReleasePods {
   readonly #begun = new Set<string>();
   /** Pod → its output; the latest pod is the last. */
   readonly logs = new Map<string, string>();
-  /** How often the program of a Job may fail before the Job fails. */
+  /** The number of times that the program of a Job may fail before the Job fails. */
   tries = 3;
   /** Environment variables with another value here. */
   readonly replaced = new Map<string, string>();

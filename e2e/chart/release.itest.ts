@@ -41,7 +41,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     commonLabels,
     ...more,
   });
-  /** Without Helm's own validation, which takes half of its processor time; manifests.itest.ts does the same. */
+  /** Skips Helm's own validation, which takes half of its CPU time; manifests.itest.ts covers it. */
   const install = (release: string, all: Values): Promise<string> =>
     helm.run(
       [
@@ -55,7 +55,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
       ],
       all,
     );
-  /** For a failure that every try would have. */
+  /** Used for a failure that every attempt would have. */
   const rejectsAtOnce = async (installed: Promise<string>): Promise<void> => {
     pods.tries = 1;
     await assert.rejects(installed);
@@ -113,7 +113,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     await plane?.stop();
   });
 
-  test('an install creates definition, operator and groups in one step', async () => {
+  test('an install creates CRD, operator and groups in one step', async () => {
     await install('one', values({ emea: { replicas: 3 }, apac: {} }));
     assert.deepEqual(await names(), ['apac', 'emea']);
     const { cdn, replicas, location: place } = await specOf('emea');
@@ -246,7 +246,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     assert.deepEqual(await names(), ['apac', 'emea']);
   });
 
-  test('an uninstall leaves only the definition and the objects of others', async () => {
+  test('an uninstall leaves only the CRD and the objects of others', async () => {
     await helm.run(['uninstall', 'one', '--namespace', namespace]);
     assert.deepEqual(await names(), []);
     assert.ok((await plane.admin.get(crdPath)) !== null);
@@ -260,20 +260,20 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
       .catch(() => assert.deepEqual(left, []));
   });
 
-  test('the same release can be installed again, and its uninstall removes the definition if configured', async () => {
+  test('the same release can be installed again, and its uninstall removes the CRD if configured', async () => {
     await install('one', values({}, { crds: { keep: false } }));
     await helm.run(['uninstall', 'one', '--namespace', namespace]);
     await plane.until('the definition to go', async () => (await plane.admin.get(crdPath)) === null);
   });
 
-  test('an incomplete release can be uninstalled: without operator, without definition', async () => {
+  test('an incomplete release can be uninstalled: without operator, without CRD', async () => {
     await rejectsAtOnce(
       install('one', values({ emea: {} }, { crds: { enabled: false }, hooks: { applySeconds: 1 } })),
     );
     assert.match(lastLog(), /does not know TrafficMonitorGroups: install the chart with crds\.enabled=true/);
     await helm.run(['uninstall', 'one', '--namespace', namespace]);
     await install('one', values({ emea: {} }, { hooks: { removeSeconds: 2 } }));
-    // As if its operator had ended forever.
+    // Simulates an operator that is gone for good.
     await plane.admin.mergePatch(`${groupsPath}/namespaces/${namespace}/trafficmonitorgroups/emea`, {
       metadata: { finalizers: ['trafficcontrol.cdn/hand-over'] },
     });

@@ -19,7 +19,7 @@ import { openReleaseSpace } from './release-space.ts';
 import { scrapeConfigsOf } from './scrape-configs.ts';
 
 const missing = whyMissing([...programSets.api, ...programSets.chart]) ?? missingPrometheus;
-if (missing !== null) console.log(`SKIPPED: Prometheus finds what the chart tells it: ${missing}`);
+if (missing !== null) console.log(`SKIPPED: Prometheus finds the targets of the chart: ${missing}`);
 
 const operatorAddress = '127.77.1.1';
 
@@ -118,13 +118,13 @@ describe('Prometheus finds the targets of PodMonitor and ServiceMonitor', {
   });
 
   test('each pod once, and it answers', async () => {
-    const told = async (): Promise<readonly string[]> =>
+    const scraped = async (): Promise<readonly string[]> =>
       (await targets()).map(({ labels, health }) => `${labels['instance']} ${health}`).sort();
     const [operator = ''] = (await plane.admin.list(`/api/v1/namespaces/${namespace}/pods`))
       .map(({ metadata }) => metadata.name)
       .filter((name) => name.startsWith('one-traffic-monitor-operator-'));
     const expected = [`${operator} up`, 'tm-emea-0 up', 'tm-emea-1 up'];
-    await plane.until('all to be scraped', async () => (await told()).join() === expected.join());
+    await plane.until('all to be scraped', async () => (await scraped()).join() === expected.join());
   });
 
   test('with the labels that rules and dashboards use', async () => {
@@ -152,7 +152,7 @@ describe('Prometheus finds the targets of PodMonitor and ServiceMonitor', {
       };
       return result.length === 1 ? result[0]?.value[1] : undefined;
     };
-    await plane.until('the group to be told of by both', async () => {
+    await plane.until('both to report the group', async () => {
       const cdnLabel = `{cdn="${cdn.world.cdn}"}`;
       const byMonitors = await one(`max by (cdn, group) (tm_group_members_live${cdnLabel})`);
       const byOperator = await one(`max by (cdn, group) (tm_operator_group_monitors{state="live"})`);

@@ -10,7 +10,7 @@ import { filesIn, RULES_DIRECTORY } from './rule-files.ts';
 const PROGRAM = '/usr/bin/prometheus';
 const startLimitMs = 60_000;
 
-/** null: Prometheus is installed; otherwise the reason, and what to do. */
+/** The reason why Prometheus is missing and what to do, or null if it is installed. */
 export const missingPrometheus: string | null = fs.existsSync(PROGRAM)
   ? null
   : 'prometheus is missing: install the package of that name';

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 
 const PROGRAM = '/usr/bin/promtool';
 
-/** null: promtool is installed; otherwise the reason, and what to do. */
+/** The reason why promtool is missing and what to do, or null if it is installed. */
 export const missingPromtool: string | null = fs.existsSync(PROGRAM)
   ? null
   : 'promtool is missing: install the package prometheus';

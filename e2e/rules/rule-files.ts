@@ -46,7 +46,7 @@ export function readAlerts(): Alert[] {
   });
 }
 
-/** What promtool's test files expect, test by test, in the order of time. */
+/** The expectations in promtool's test files, test by test, in the order of time. */
 export function readExpectations(): AlertExpectation[][] {
   return filesIn(RULE_TESTS_DIRECTORY, '.yaml').flatMap((file) => {
     const document = load(fs.readFileSync(file, 'utf8')) as {

@@ -30,7 +30,7 @@ const writes = (server: FakeApiServer): [string, Record<string, unknown>][] =>
   server.requests.map(({ method, body }) => [method, JSON.parse(body) as Record<string, unknown>]);
 
 describe('an event', () => {
-  test('is written at once, with a reference to its object', async (t) => {
+  test('is written immediately, with a reference to its object', async (t) => {
     const { server, recorder } = await recording(t);
     recorder.record(SUBJECT, FACTS);
     await until('it is written', () => server.requests.length === 1);

@@ -131,7 +131,7 @@ export class EventRecorder {
         if (this.#giveUp.signal.aborted) return;
         const message = messageOf(error);
         if (this.#logThrottle.shouldLog('events', message, this.#clock.now()))
-          log.warning(`event ${series.event.reason} not written: ${message}; next try in a minute`);
+          log.warning(`event ${series.event.reason} not written: ${message}; retrying in a minute`);
       }
     });
   }

@@ -47,7 +47,7 @@ function loadFiles(files: readonly string[]): KubeConfig {
     }
     const more = new KubeConfig();
     more.loadFromFile(file);
-    // As in kubectl: the first file that sets a value wins.
+    // The first file that sets a value wins, as in kubectl.
     config.mergeConfig(more, true);
   }
   return config;

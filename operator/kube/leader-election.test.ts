@@ -23,7 +23,7 @@ function candidate(
 ) {
   const clock = new ManualClock();
   const log = keptLog();
-  const told: string[] = [];
+  const callbacks: string[] = [];
   const transport = new KubeTransport({ credentials: plainCredentials(server.url), userAgent: identity });
   const election = new LeaderElection({
     api: new KubeApi({ transport, limit: null }),
@@ -33,8 +33,8 @@ function candidate(
     identity,
     log,
     owner: async () => owner,
-    onElected: () => void told.push('elected'),
-    onLost: () => void told.push('lost'),
+    onElected: () => void callbacks.push('elected'),
+    onLost: () => void callbacks.push('lost'),
     clock,
     timing,
     random: () => 0,
@@ -55,7 +55,7 @@ function candidate(
     election.start();
     await until('the first round has ended', () => clock.nextMs !== null);
   };
-  return { election, clock, log, told, pass, start };
+  return { election, clock, log, callbacks, pass, start };
 }
 
 const leaseOf = (server: FakeApiServer): Lease['spec'] => (server.objects.get(PATH, 'leader') as Lease).spec;
@@ -80,9 +80,9 @@ describe('leader election', () => {
       ...{ spec: { ...old, renewTime: '2' } },
     });
     await a.pass(10);
-    assert.deepEqual(a.told, []);
+    assert.deepEqual(a.callbacks, []);
     await a.pass(4);
-    assert.deepEqual(a.told, ['elected']);
+    assert.deepEqual(a.callbacks, ['elected']);
     assert.equal(server.objects.get(PATH, 'former-leader'), undefined);
   });
 
@@ -100,26 +100,26 @@ describe('leader election', () => {
     put('other');
     put('');
     await a.pass(4);
-    assert.deepEqual(a.told, []);
+    assert.deepEqual(a.callbacks, []);
     await a.pass(4);
-    assert.deepEqual(a.told, ['elected']);
+    assert.deepEqual(a.callbacks, ['elected']);
   });
 
   test('makes the first candidate the leader, which renews every two seconds', async (t) => {
     const { server } = await fakeApi(t);
     const a = candidate(t, server, 'a');
     await a.start();
-    assert.deepEqual([a.told, a.election.isLeader, a.election.leader], [['elected'], true, 'a']);
+    assert.deepEqual([a.callbacks, a.election.isLeader, a.election.leader], [['elected'], true, 'a']);
     const before = server.requests.length;
     await a.pass(10);
     assert.deepEqual(
       server.requests.slice(before).map(({ method }) => method),
       ['PUT', 'PUT', 'PUT', 'PUT', 'PUT'],
     );
-    assert.deepEqual(a.told, ['elected']);
+    assert.deepEqual(a.callbacks, ['elected']);
   });
 
-  test('lets a second candidate wait until the leader gives its Lease back', async (t) => {
+  test('lets a second candidate wait until the leader releases its Lease', async (t) => {
     const { server } = await fakeApi(t);
     const [a, b] = [candidate(t, server, 'a'), candidate(t, server, 'b')];
     await a.start();
@@ -128,12 +128,12 @@ describe('leader election', () => {
       await a.pass(1);
       await b.pass(1);
     }
-    assert.deepEqual([b.told, b.election.isLeader, b.election.leader], [[], false, 'a']);
+    assert.deepEqual([b.callbacks, b.election.isLeader, b.election.leader], [[], false, 'a']);
     await a.election.stop();
     assert.equal(leaseOf(server)?.holderIdentity, '');
     await b.pass(2);
     assert.deepEqual(
-      [b.told, leaseOf(server)?.holderIdentity, leaseOf(server)?.leaseTransitions],
+      [b.callbacks, leaseOf(server)?.holderIdentity, leaseOf(server)?.leaseTransitions],
       [['elected'], 'b', 1],
     );
   });
@@ -148,7 +148,7 @@ describe('leader election', () => {
     await b.pass(3);
     assert.equal(b.election.isLeader, true);
     await a.pass(2);
-    assert.deepEqual(a.told, ['elected', 'lost']);
+    assert.deepEqual(a.callbacks, ['elected', 'lost']);
     assert.match(
       a.log.lines.at(-1) ?? '',
       /error: Lease cdn\/leader: no longer the leader: b holds the Lease now/,
@@ -161,12 +161,12 @@ describe('leader election', () => {
     await a.start();
     server.fault = () => ({ kind: 'status', code: 500 });
     await a.pass(9);
-    assert.deepEqual([a.election.isLeader, a.told], [true, ['elected']]);
+    assert.deepEqual([a.election.isLeader, a.callbacks], [true, ['elected']]);
     await a.pass(1);
-    assert.deepEqual([a.election.isLeader, a.told], [false, ['elected', 'lost']]);
+    assert.deepEqual([a.election.isLeader, a.callbacks], [false, ['elected', 'lost']]);
     server.fault = () => null;
     await a.pass(2);
-    assert.deepEqual([a.election.isLeader, a.told], [true, ['elected', 'lost', 'elected']]);
+    assert.deepEqual([a.election.isLeader, a.callbacks], [true, ['elected', 'lost', 'elected']]);
   });
 
   test('ends leadership on time even if no renewal is due then', async (t) => {
@@ -175,9 +175,9 @@ describe('leader election', () => {
     await a.start();
     server.fault = () => ({ kind: 'status', code: 500 });
     await a.pass(6);
-    assert.deepEqual(a.told, ['elected']);
+    assert.deepEqual(a.callbacks, ['elected']);
     await a.pass(1);
-    assert.deepEqual(a.told, ['elected', 'lost']);
+    assert.deepEqual(a.callbacks, ['elected', 'lost']);
   });
 
   test('ends leadership on time even while a connection is being made', async (t) => {
@@ -240,7 +240,7 @@ describe('leader election', () => {
     assert.equal([a, b].filter(({ election }) => election.isLeader).length, 1);
   });
 
-  test('keeps the leader if somebody else changes or deletes the Lease', async (t) => {
+  test('keeps the leader if another client changes or deletes the Lease', async (t) => {
     const { server } = await fakeApi(t);
     const a = candidate(t, server, 'a');
     await a.start();
@@ -250,7 +250,7 @@ describe('leader election', () => {
     server.objects.remove(PATH, 'leader');
     await a.pass(2);
     assert.deepEqual(
-      [a.told, a.election.isLeader, leaseOf(server)?.holderIdentity],
+      [a.callbacks, a.election.isLeader, leaseOf(server)?.holderIdentity],
       [['elected'], true, 'a'],
     );
   });
@@ -268,7 +268,7 @@ describe('leader election', () => {
     );
   });
 
-  test('gives the Lease back even if it is stopped during a renewal', async (t) => {
+  test('releases the Lease even if it is stopped during a renewal', async (t) => {
     const { server } = await fakeApi(t);
     const a = candidate(t, server, 'a');
     await a.start();
@@ -284,7 +284,7 @@ describe('leader election', () => {
     assert.equal(leaseOf(server)?.holderIdentity, '');
   });
 
-  test('does not give the Lease back if another candidate has taken it', async (t) => {
+  test('does not release the Lease if another candidate has taken it', async (t) => {
     const { server } = await fakeApi(t);
     const a = candidate(t, server, 'a');
     await a.start();

@@ -140,9 +140,9 @@ export class LeaderElection {
   }
 
   #consequence(): string {
-    if (this.#renewedMs === null) return 'this process is not the leader, and tries again';
+    if (this.#renewedMs === null) return 'this process is not the leader; retrying';
     const leftMs = Math.round(this.#leftMs(this.#renewedMs));
-    return `this process stays the leader for ${leftMs} ms more, and tries again until then`;
+    return `this process stays the leader for ${leftMs} ms more; retrying until then`;
   }
 
   /**

@@ -27,7 +27,7 @@ describe('a Lease that another holds', () => {
   });
 });
 
-test('a Lease that nobody holds, or we hold ourselves, may be taken at once', () => {
+test('a Lease that is free, or already ours, may be acquired immediately', () => {
   for (const holderIdentity of ['', 'me']) {
     assert.equal(
       mayTake(observe(null, lease(1, { holderIdentity, leaseDurationSeconds: 15 }), 0), 'me', 0),
@@ -60,7 +60,7 @@ describe('what is written into a Lease', () => {
     });
   }
 
-  test('when it is given back: no holder', () => {
+  test('when it is released: no holder', () => {
     assert.deepEqual(released({ ...before, holderIdentity: 'me' }, claim.timeMs), {
       ...before,
       holderIdentity: '',

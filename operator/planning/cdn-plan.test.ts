@@ -53,7 +53,7 @@ describe('the plan of a CDN', () => {
     assert.ok(isReleased(groupName('b'), after));
   });
 
-  test('a deleted group polls a cachegroup that all others exclude until one of them polls it all the same', () => {
+  test('a deleted group polls a cachegroup that all others exclude until one of them polls it anyway', () => {
     const excluded = cachegroupName('cg-03');
     const other = group('b', { excludes: [excluded] });
     const before = settled(facts([group('a'), other]));
@@ -121,7 +121,7 @@ describe('the plan of a CDN', () => {
     assert.deepEqual(excluded.plan.problems, [{ kind: 'excluded-by-all', cachegroup: 'cg-new' }]);
   });
 
-  test('others stand in for a group that is down long enough, until it has been back for a while', () => {
+  test('others take over from a group that is down long enough, until it has been back for a while', () => {
     const start = settled(facts([group('a'), group('b')]));
     const own = cachegroupsOf(start, 'b');
     const down = group('b', { live: false, sinceMs: 5000, polledRevision: null });
@@ -149,13 +149,13 @@ describe('the plan of a CDN', () => {
     assert.deepEqual([...up.offDuty], []);
   });
 
-  describe('when nobody is on duty', () => {
+  describe('when no group is on duty', () => {
     const dead = (sinceMs: number): Partial<GroupFacts> => ({ live: false, sinceMs, polledRevision: null });
     const start = settled(facts([group('a'), group('b')]));
     const plan = (groups: readonly GroupFacts[], nowMs: number, before: CdnPlan): CdnPlan =>
       settled(facts(groups, { ...written(before), nowMs }), before.memory);
 
-    test('a group that has just come back is on duty at once', () => {
+    test('a group that has just come back is on duty immediately', () => {
       const aDown = plan([group('a', dead(0)), group('b')], 10_000, start);
       const aBack = plan([group('a', { sinceMs: 12_000 }), group('b')], 12_000, aDown);
       assert.deepEqual([...aBack.offDuty], ['a']);
@@ -169,7 +169,7 @@ describe('the plan of a CDN', () => {
       assert.deepEqual(bDown.plan.problems, []);
     });
 
-    test('each group that comes back is on duty at once, so that the first one does not have to poll everything', () => {
+    test('each group that comes back is on duty immediately, so that the first one does not have to poll everything', () => {
       const allDown = plan([group('a', dead(0)), group('b', dead(0))], 10_000, start);
       assert.deepEqual([...allDown.offDuty], ['a', 'b']);
       const aBack = plan([group('a', { sinceMs: 50_000 }), group('b', dead(0))], 50_000, allDown);
@@ -180,7 +180,7 @@ describe('the plan of a CDN', () => {
       assert.deepEqual(cachegroupsOf(bBack, 'b'), cachegroupsOf(start, 'b'));
     });
 
-    test('a paused group does not count, because it cannot stand in for others', () => {
+    test('a paused group does not count, because it cannot take over from others', () => {
       const groups = [group('a'), group('b'), group('c', { state: 'paused' })];
       const before = settled(facts(groups));
       const paused = groups.slice(2);
@@ -220,7 +220,7 @@ describe('the plan of a CDN', () => {
     /** The last group has not got its document yet. */
     const half = new Map([...before.documents].filter(([name]) => name !== last));
 
-    test('a change waits until the last revision is written everywhere, and is not in force before', () => {
+    test('a change waits until the last revision is written everywhere, and has no effect before', () => {
       const early = planCdn(facts(changed, { documents: half, nowMs: 400 }), before.memory);
       assert.equal(early.revision, before.revision);
       assert.deepEqual(early.memory.ownership, before.memory.ownership);
@@ -272,7 +272,7 @@ describe('the plan of a CDN', () => {
     const again = planCdn(facts([group('a'), young], { ...written(before), nowMs: 50 }), both.memory);
     assert.equal(again.revision, both.revision);
     assert.deepEqual(again.documents, both.documents);
-    assert.equal(again.plan, both.plan, 'what was asked before is not planned anew');
+    assert.equal(again.plan, both.plan, 'the same input is not planned again');
   });
 
   test('another order of the groups makes no new plan', () => {
@@ -281,7 +281,7 @@ describe('the plan of a CDN', () => {
     assert.equal(after.plan, before.plan);
   });
 
-  test('a document that somebody edited is replaced by a higher revision, because its monitors may have read it', () => {
+  test('a document that was edited by hand is replaced by a higher revision, because its monitors may have read it', () => {
     const before = settled(facts([group('a'), group('b')]));
     const own = before.documents.get(groupName('b'));
     assert.ok(own);

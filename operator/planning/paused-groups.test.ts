@@ -16,7 +16,7 @@ function pausedAndAfter(others: readonly GroupFacts[], before: CdnPlan, nowMs = 
   return [during.plan.owners, after.plan.owners];
 }
 
-test('what a paused group polls as a stand-in goes back to the other group when that one is back', () => {
+test('what a paused group polls in a failover goes back to the other group when that one is back', () => {
   const start = settled(facts([group('a'), group('b'), group('c')]));
   const dead = group('c', { live: false, polledRevision: null });
   const down = settled(

@@ -39,7 +39,7 @@ test('after all changes every cachegroup has an owner, soon a live one, and no r
       minLength: 4,
       maxLength: 4,
     }),
-    /** Of the first group. */
+    /** Applies to the first group. */
     redundancy: fc.constantFrom('All' as const, 1),
     live: fc.array(fc.boolean(), { minLength: 4, maxLength: 4 }),
     lost: fc.boolean(),

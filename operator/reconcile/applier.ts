@@ -214,7 +214,7 @@ function refuseForeign(id: string, live: Stored<KubeObject>, desired: KubeObject
     throw new Error(`${id} belongs to ${controller.kind} ${controller.name}; rename one of them`);
   }
   if (live.metadata.labels?.['app.kubernetes.io/managed-by'] === FIELD_MANAGER) return;
-  throw new Error(`${id} exists and was not made by this operator; rename or delete it`);
+  throw new Error(`${id} exists and was not created by this operator; rename or delete it`);
 }
 
 /** Fields that Kubernetes does not change in an existing StatefulSet. */

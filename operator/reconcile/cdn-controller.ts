@@ -283,6 +283,6 @@ function logPlan(log: Log, before: CdnPlan | null, plan: CdnPlan): void {
   const { owners } = plan.plan;
   const pending = plan.memory.ownership.pending.length;
   log.info(
-    `assignment revision ${plan.revision}: ${owners.size} cachegroups, ${plan.documents.size} groups, ${pending} handovers under way, ${plan.plan.failovers.length} failed over`,
+    `assignment revision ${plan.revision}: ${owners.size} cachegroups, ${plan.documents.size} groups, ${pending} handovers in progress, ${plan.plan.failovers.length} failed over`,
   );
 }

@@ -105,7 +105,7 @@ async function keeping(t: TestContext, refuses: (method: string, path: string) =
 
 const small = { monitoring: Buffer.from('a'), crConfig: Buffer.from('b') };
 
-test("if the routers' Service is refused, pieces of an older snapshot are deleted all the same", async (t) => {
+test("if the routers' Service is refused, pieces of an older snapshot are still deleted", async (t) => {
   const { storeOf, keep, refuse } = await keeping(
     t,
     (method, path) => method === 'PATCH' && path.includes('/services/'),
@@ -117,7 +117,7 @@ test("if the routers' Service is refused, pieces of an older snapshot are delete
   assert.equal(storeOf('ConfigMap').size, 1);
 });
 
-test('if a budget cannot be deleted, the other objects are written all the same', async (t) => {
+test('if a budget cannot be deleted, the other objects are still written', async (t) => {
   const { server, storeOf, keep, refuse } = await keeping(t, (method) => method === 'DELETE');
   const name = 'traffic-monitor-cdn1-single-monitors';
   const metadata = { name, namespace: 'cdn', labels: { 'app.kubernetes.io/managed-by': FIELD_MANAGER } };

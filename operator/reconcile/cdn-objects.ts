@@ -65,7 +65,7 @@ export async function keepCdnObjects(
     const pieces = piecesOf(snapshot, common);
     if (pieces === null)
       throw new TerminalError(
-        `the compressed snapshot of CDN ${cdn} does not fit into ${SNAPSHOT_PIECES} ConfigMaps: monitors cannot start while Traffic Ops is away`,
+        `the compressed snapshot of CDN ${cdn} does not fit into ${SNAPSHOT_PIECES} ConfigMaps: monitors cannot start while Traffic Ops is down`,
       );
     for (const piece of pieces) await applier.apply(piece, signal);
     // Pieces of an older, larger snapshot have to go: together with the new ones they cannot be read.

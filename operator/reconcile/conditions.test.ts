@@ -45,7 +45,7 @@ test('a status that changes gets the current time', () => {
   assert.equal(available?.lastTransitionTime, '2026-01-02T00:00:00Z');
 });
 
-test('for a new group only bad conditions are news, not good or unknown ones', () => {
+test('for a new group only bad conditions cause events, not good or unknown ones', () => {
   assert.deepEqual(transitions([], good), []);
   const unknown = { status: 'Unknown', reason: 'NotHeardYet', message: '' } as const;
   assert.deepEqual(transitions([], { ...good, TrafficOpsReachable: unknown }), []);
@@ -56,10 +56,10 @@ test('for a new group only bad conditions are news, not good or unknown ones', (
   );
 });
 
-test('it is no news that a new group is not available yet: it starts', () =>
+test('a new group that is not available yet causes no event: it is starting', () =>
   assert.deepEqual(transitions([], bad), []));
 
-test('a new status or a new reason is news, a new message is not', () => {
+test('a new status or reason causes an event, a new message does not', () => {
   const reasons = (findings: Findings) => transitions(first, findings).map(({ finding }) => finding.reason);
   assert.deepEqual(reasons(bad), ['NoMonitorReady']);
   assert.deepEqual(reasons({ ...good, Available: { ...good.Available, reason: 'SomeReady' } }), [

@@ -65,8 +65,8 @@ describe('a controller', () => {
     await clock.advance(300);
     assert.equal(runs, 3);
     assert.deepEqual(log.lines, [
-      'error: not reconciled: no luck; the existing objects stay; failed tries: 1, next try in 100 ms',
-      'error: not reconciled: no luck; the existing objects stay; failed tries: 2, next try in 200 ms',
+      'error: not reconciled: no luck; keeping the existing objects; attempt 1, retrying in 100 ms',
+      'error: not reconciled: no luck; keeping the existing objects; attempt 2, retrying in 200 ms',
     ]);
     assert.equal(queue.failuresOf('cdn/emea'), 0);
     assert.equal(observed.filter((one) => one === 'retried').length, 2);
@@ -81,7 +81,7 @@ describe('a controller', () => {
     queue.add('cdn/emea');
     await clock.advance(600_000);
     assert.deepEqual([runs, observed], [1, ['started', 'terminal', 'error after 0']]);
-    assert.match(log.lines[0] ?? '', /not reconciled: spec.cdn is empty; .* next try when something changes/);
+    assert.match(log.lines[0] ?? '', /not reconciled: spec.cdn is empty; .* retrying when something changes/);
   });
 
   test('logs a bug of the program with its stack, and goes on', async (t) => {

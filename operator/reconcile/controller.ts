@@ -139,7 +139,7 @@ export class Controller {
       observer?.failed('terminal');
       queue.forget(key);
       logOf(key).error(
-        `not reconciled: ${error.message}; the existing objects stay; next try when something changes`,
+        `not reconciled: ${error.message}; keeping the existing objects; retrying when something changes`,
       );
       return;
     }
@@ -147,7 +147,7 @@ export class Controller {
     const pauseMs = queue.retry(key);
     const tries = queue.failuresOf(key);
     logOf(key).error(
-      `not reconciled: ${isBug(error) ? `a bug in the operator: ${error.stack}` : messageOf(error)}; the existing objects stay; failed tries: ${tries}, next try in ${pauseMs} ms`,
+      `not reconciled: ${isBug(error) ? `a bug in the operator: ${error.stack}` : messageOf(error)}; keeping the existing objects; attempt ${tries}, retrying in ${pauseMs} ms`,
     );
   }
 }

@@ -17,7 +17,7 @@ import { DeadMonitors } from './dead-monitors.ts';
 import { Liveness } from './liveness.ts';
 
 const PATH = collectionPath(PODS, 'cdn');
-/** Nobody listens there. */
+/** Nothing listens on this address. */
 const NOWHERE = '127.99.0.1';
 /** The port is fixed, so each process has its own addresses. */
 const OWN = `127.${100 + (process.pid % 100)}.${process.pid % 251}`;
@@ -40,13 +40,13 @@ interface Case {
   readonly neverLived?: readonly string[];
   readonly ready?: 'True' | 'False';
   readonly podIP?: string;
-  /** Whether each monitor belongs to a CDN of its own. */
+  /** If true, each monitor belongs to a CDN of its own. */
   readonly apart?: boolean;
-  /** When the operator checks; the dead members have renewed last at 0. */
+  /** The time of the check. The dead members last renewed at 0. */
   readonly atMs?: number;
-  /** When the others renewed for the last time. */
+  /** The time of the others' last renewal. */
   readonly silentFromMs?: number;
-  /** What the API server does with requests. */
+  /** The API server's reaction to requests. */
   readonly fault?: Fault;
 }
 

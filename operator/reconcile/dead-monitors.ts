@@ -92,7 +92,7 @@ export class DeadMonitors {
       const message = messageOf(error);
       if (!this.#logThrottle.shouldLog(member, message, this.#options.nowMs())) return;
       this.#logOf(pod).warning(
-        `does not answer, but could not be marked not ready: ${message}; the operator tries again, and Kubernetes will notice it later`,
+        `does not answer, but could not be marked not ready: ${message}; retrying; Kubernetes will notice it later`,
       );
     }
   }

@@ -106,7 +106,7 @@ export class NamespaceDeletion {
       const message = messageOf(error);
       if (!this.#stop.signal.aborted && this.#logThrottle.shouldLog('namespace', message, nowMs()))
         log.warning(
-          `the operator cannot see whether namespace ${namespace} is being deleted: ${message}; if it is, delete the groups first`,
+          `cannot check whether namespace ${namespace} is being deleted: ${message}; if it is, delete the groups first`,
         );
     }
     this.#nextMs = nowMs() + CHECK_INTERVAL_MS;
@@ -127,7 +127,7 @@ export class NamespaceDeletion {
       );
       if (metadata.deletionTimestamp === undefined) return;
       this.#isDeleting = true;
-      log.warning(`namespace ${namespace} is being deleted: its groups end without a hand-over`);
+      log.warning(`namespace ${namespace} is being deleted: its groups stop without a handover`);
     }
     const kept = [...groups()].filter(({ metadata }) => metadata.finalizers?.includes(FINALIZER) === true);
     await Promise.all(kept.map((group) => this.#removeFinalizer(group)));

@@ -188,14 +188,21 @@ const cases: readonly [
     /tm-a-0 \(no Lease renewal: Unschedulable\)/,
   ],
   [
-    'others stand in',
+    'others have taken over',
     { offDuty: true, members: [member('tm-a-0', { live: false })] },
     'Degraded',
     'True',
     'FailedOver',
     /no monitor of the group is live/,
   ],
-  ['it is back, but others stand in', { offDuty: true }, 'Degraded', 'True', 'FailedOver', /are back/],
+  [
+    'it is back, but others still poll for it',
+    { offDuty: true },
+    'Degraded',
+    'True',
+    'FailedOver',
+    /are back/,
+  ],
   [
     'a monitor has yet to start',
     { members: [member('tm-a-0'), member('tm-a-1', { live: false, starting: true, appliedRevision: 0 })] },
@@ -239,7 +246,7 @@ const cases: readonly [
     /"x"/,
   ],
   [
-    'nobody polls a cachegroup',
+    'a cachegroup is unpolled',
     { problems: [{ kind: 'no-stand-in', cachegroup: cachegroupName('x'), home: groupName('a') }] },
     'CoverageComplete',
     'False',
@@ -274,12 +281,12 @@ const cases: readonly [
     'a new leader does not know yet whether Traffic Ops answers, and the status says that it does',
     {
       trafficOps: { ...well.trafficOps, reachable: null },
-      lastTrafficOpsCondition: { status: 'True', reason: 'Answers', message: 'as told before' },
+      lastTrafficOpsCondition: { status: 'True', reason: 'Answers', message: 'as reported before' },
     },
     'TrafficOpsReachable',
     'True',
     'Answers',
-    /^as told before$/,
+    /^as reported before$/,
   ],
   [
     'Traffic Ops has not answered yet, and the group is new',
@@ -290,12 +297,12 @@ const cases: readonly [
     /https:\/\/to has not answered yet; there is no snapshot yet/,
   ],
   [
-    'Traffic Ops is away',
+    'Traffic Ops is down',
     { trafficOps: { ...well.trafficOps, reachable: false, problem: 'connection refused' } },
     'TrafficOpsReachable',
     'False',
     'Unreachable',
-    /connection refused; the snapshot of 2026/,
+    /connection refused; using the snapshot of 2026/,
   ],
   [
     'two monitors cannot log in, and a dead one could not',
@@ -309,10 +316,10 @@ const cases: readonly [
     'TrafficOpsReachable',
     'False',
     'AccessProblem',
-    /^https:\/\/to answers, but not everyone can use it: tm-a-0, tm-a-1: status 401; the snapshot of 2026.* stays in force; check Secret cdn\/traffic-ops and the network$/,
+    /^https:\/\/to answers, but not everyone can use it: tm-a-0, tm-a-1: status 401; using the snapshot of 2026.*; check Secret cdn\/traffic-ops and the network$/,
   ],
   [
-    'the operator itself cannot log in any more',
+    'the operator itself cannot log in again',
     { trafficOps: { ...well.trafficOps, lastingProblem: 'status 401' } },
     'TrafficOpsReachable',
     'False',
@@ -325,7 +332,7 @@ const cases: readonly [
     'TrafficOpsReachable',
     'False',
     'SnapshotRefused',
-    /older; the snapshot of 2026.* stays in force/,
+    /older; using the snapshot of 2026/,
   ],
   [
     'Traffic Ops sends a snapshot without many of the caches',
@@ -339,7 +346,7 @@ const cases: readonly [
     'TrafficOpsReachable',
     'False',
     'SnapshotHeldBack',
-    /lacks 20 of the 40 caches: held back until noon; the snapshot of 2026.* stays in force/,
+    /lacks 20 of the 40 caches: held back until noon; using the snapshot of 2026/,
   ],
 ];
 
@@ -364,12 +371,12 @@ test('a condition stays readable however many problems there are', () => {
 test('docs/conditions.md names every condition with each of its reasons, and no other', () => {
   const read = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), 'utf8');
   let type = '';
-  const told: string[] = [];
+  const documented: string[] = [];
   for (const [, cell = '', status, reason] of read('../../docs/conditions.md').matchAll(
     /^\|([^|]*)\| (True|False|Unknown) \| `(\w+)` \|/gm,
   )) {
     type = cell.replaceAll('`', '').trim() || type;
-    told.push(`${type} ${status} ${reason}`);
+    documented.push(`${type} ${status} ${reason}`);
   }
   const found: string[] = [];
   for (const [, name, status, reason] of read('group-conditions.ts').matchAll(
@@ -378,6 +385,6 @@ test('docs/conditions.md names every condition with each of its reasons, and no 
     if (name !== undefined) type = `${name[0]?.toUpperCase()}${name.slice(1)}`;
     else found.push(`${type} ${status} ${reason}`);
   }
-  assert.deepEqual([...new Set(told)].sort(), [...new Set(found)].sort());
+  assert.deepEqual([...new Set(documented)].sort(), [...new Set(found)].sort());
   assert.ok(found.length > 15);
 });

@@ -87,7 +87,7 @@ export function conditionsOf(facts: ConditionFacts): Findings {
 
 function available({ members, trafficOps }: ConditionFacts): Finding {
   const ready = members.filter((member) => member.live && member.ready).length;
-  const message = `${ready} of ${members.length} monitors know all their caches and serve`;
+  const message = `${ready} of ${members.length} monitors are ready`;
   if (ready === members.length) return finding('True', 'MonitorsReady', message);
   if (ready > 0) return finding('True', 'SomeMonitorsReady', `${message}; the others: ${names(members)}`);
   if (trafficOps.acceptedAt === null) {
@@ -139,7 +139,7 @@ function progressing(facts: ConditionFacts): Finding {
 const settledMessage = (revision: number): string =>
   revision === 0
     ? 'no assignment yet: the operator needs a snapshot first; see TrafficOpsReachable'
-    : `revision ${revision} is in force`;
+    : `the assignment is at revision ${revision}`;
 
 function degraded(facts: ConditionFacts): Finding {
   const { foregroundDeleted, applyError, offDuty, failoverCount, members, problems } = facts;
@@ -184,8 +184,7 @@ function degraded(facts: ConditionFacts): Finding {
 function trafficOpsReachable(facts: ConditionFacts): Finding {
   const { trafficOps, lastTrafficOpsCondition, secret } = facts;
   const { url, reachable, problem, acceptedAt, isHeldBack } = trafficOps;
-  const kept =
-    acceptedAt === null ? 'there is no snapshot yet' : `the snapshot of ${acceptedAt} stays in force`;
+  const kept = acceptedAt === null ? 'there is no snapshot yet' : `using the snapshot of ${acceptedAt}`;
   // A new leader repeats what the last one reported until it knows more.
   if (reachable === null)
     return (

@@ -125,7 +125,7 @@ async function running(t: TestContext, ...states: readonly PodState[]) {
   return ground;
 }
 
-test('a change is written at once, also while a monitor is down; its pods follow one by one', async (t) => {
+test('a change is written immediately, also while a monitor is down; its pods follow one by one', async (t) => {
   const { reconcile, want, pod, see, imageOf, evicted, waitOf } = await running(t, 'ready', 'ready');
   want('a', { image: 'tm:2' });
   await reconcile('a');
@@ -149,7 +149,7 @@ test('a disruption budget delays the replacement, which is no error', async (t) 
       ? { kind: 'status', code: 429, reason: 'TooManyRequests', message: "it would violate the pod's budget" }
       : null;
   await reconcile('a');
-  assert.match(waitOf('a') ?? '', /^Kubernetes does not let pod tm-a-1 go yet: .*budget$/);
+  assert.match(waitOf('a') ?? '', /^cannot evict pod tm-a-1 yet: .*budget$/);
   server.fault = () => null;
   await reconcile('a');
   assert.equal(waitOf('a'), 'its pods are being replaced one by one');
@@ -159,7 +159,7 @@ test('without the right to replace pods they stay, and the error names the right
   const { server, reconcile } = await running(t, 'ready', 'old, ready');
   server.fault = ({ path }) =>
     path.endsWith('/eviction') ? { kind: 'status', code: 403, reason: 'Forbidden', message: 'no' } : null;
-  await assert.rejects(reconcile('a'), /add the right to create pods\/eviction to its Role/);
+  await assert.rejects(reconcile('a'), /add the permission to create pods\/eviction to its Role/);
 });
 
 test('a surplus monitor that has to stay keeps its permissions', async (t) => {

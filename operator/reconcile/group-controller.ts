@@ -214,10 +214,10 @@ export class GroupController {
       this.#replacement.refused(pod);
       if (isForbidden(error))
         throw new Error(
-          `the operator may not replace pods, so they stay as they are: add the right to create pods/eviction to its Role (${messageOf(error)})`,
+          `the operator may not replace pods, so they stay as they are: add the permission to create pods/eviction to its Role (${messageOf(error)})`,
         );
       if (error instanceof ApiError)
-        throw new WaitError('RollingOut', `Kubernetes does not let pod ${name} go yet: ${messageOf(error)}`);
+        throw new WaitError('RollingOut', `cannot evict pod ${name} yet: ${messageOf(error)}`);
       throw error;
     }
   }

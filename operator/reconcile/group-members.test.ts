@@ -72,9 +72,9 @@ const silences: [what: string, watching: Partial<Watching>, sinceMs: number][] =
   ['after the start time if one pod may still start', { pods: [unplaced, {}] }, 35_000],
   ['after the start time if one pod does not exist yet', { pods: [unplaced] }, 35_000],
   ['after the start time if a pod pulls images', { pods: [unplaced, waiting('ContainerCreating')] }, 35_000],
-  ['at once if none of its pods can start', { pods: [waiting('ImagePullBackOff'), unplaced] }, 5000],
+  ['immediately if none of its pods can start', { pods: [waiting('ImagePullBackOff'), unplaced] }, 5000],
   [
-    'at once if its pods crash or lack a Secret',
+    'immediately if its pods crash or lack a Secret',
     { pods: [waiting('CrashLoopBackOff'), withoutSecret] },
     5000,
   ],

@@ -15,7 +15,7 @@ const renewed = (renewTime: string, polledRevision = 1): LeaseReport => ({
   trafficOpsProblem: '',
 });
 
-/** Until then, Leases of others are seen to change all the time. */
+/** Simulates a working watch until the given time. */
 function watch(liveness: Liveness, untilMs: number): void {
   for (let nowMs = 0; nowMs <= untilMs; nowMs += 2000) liveness.confirm(nowMs);
 }
@@ -95,7 +95,7 @@ test('a member that was dead before nothing could be seen stays dead until it re
   const liveness = new Liveness(10_000);
   liveness.observe('tm-a-0', renewed('t1'), 0);
   liveness.observe('tm-b-0', renewed('t1'), 0);
-  watch(liveness, 10_000); // with nobody live any more, nobody looks
+  watch(liveness, 10_000); // nothing checks the Leases while no member is live
   liveness.observe('tm-a-0', renewed('t2'), 600_000);
   assert.ok(liveness.isLive('tm-a-0', 600_000));
   assert.ok(!liveness.isLive('tm-b-0', 600_000));
@@ -155,11 +155,11 @@ test('if the API server has newer Leases, the watch has failed', async (t) => {
   renew('tm-b-0', 't2');
   await probe.tick();
   assert.equal(missed(), 1);
-  assert.match(log.lines.join(), /missed 1 renewals: the operator opens all watches again/);
+  assert.match(log.lines.join(), /missed 1 renewals: reopening all watches/);
   assert.ok(liveness.isLive('tm-b-0', 17_000));
 });
 
-test('while the API server is away, no monitor counts as dead', async (t) => {
+test('while the API server is down, no monitor counts as dead', async (t) => {
   const { probe, time, liveness, server } = await probing(t);
   await server.close();
   for (time.nowMs = 3500; time.nowMs < 60_000; time.nowMs += 2500) await probe.tick();

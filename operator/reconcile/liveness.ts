@@ -52,7 +52,7 @@ const LATE_RENEWALS = 1.5;
 export class Liveness {
   readonly #leaseMs: number;
   readonly #members = new Map<string, MemberLife>();
-  /** When the known state of the Leases was last confirmed; null: never. */
+  /** The time when the known state of the Leases was last confirmed, or null if never. */
   #confirmedMs: number | null = null;
   #beganMs: number | null = null;
 
@@ -250,7 +250,7 @@ export class LeaseProbe {
       liveness.confirm(nowMs());
       for (const lease of items) onLease(lease);
       if (missed === 0) return;
-      log.warning(`the watch of Leases has missed ${missed} renewals: the operator opens all watches again`);
+      log.warning(`the watch of Leases has missed ${missed} renewals: reopening all watches`);
       onMissed();
     } catch {
       // The API server is unreachable, which the watches report. Until it is back, no monitor counts as dead.

@@ -107,7 +107,7 @@ describe('the pod of a group with one monitor', () => {
     );
   });
 
-  it('stays until a group that is back polls its caches again: otherwise nobody would', () =>
+  it('stays until a group that is back polls its caches again: otherwise they would be unpolled', () =>
     assert.match(String(nextWith(other('b', ['ready'], true))), /^tm-b polls its caches again/));
 
   it('stays while no other group serves', () => {
@@ -115,7 +115,7 @@ describe('the pod of a group with one monitor', () => {
     assert.deepEqual(nextWith(other('b', ['starting', 'ready'])), [0]);
   });
 
-  it('goes at once if it does not serve', () =>
+  it('goes immediately if it does not serve', () =>
     assert.deepEqual(nextOf(groupOf(['old'], { others: () => [other('b', ['starting'])] })), [0]));
 
   it('waits for groups of which the message names only a few, in any order', () => {

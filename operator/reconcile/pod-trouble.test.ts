@@ -30,7 +30,7 @@ const cases: readonly (readonly [what: string, pod: PodObject, problem: string |
   ],
 ];
 for (const [what, pod, problem] of cases)
-  test(`the trouble of ${what}`, () => assert.equal(podProblem(pod), problem));
+  test(`the problem of ${what}`, () => assert.equal(podProblem(pod), problem));
 
 test('a text of Kubernetes has no times and IDs, which change with each try, and is not too long', () => {
   const id = 'ab'.repeat(32);

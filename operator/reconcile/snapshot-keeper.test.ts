@@ -47,13 +47,13 @@ async function keptOf(t: TestContext, from: FakeTrafficOps): Promise<ConfigMap[]
 }
 
 test('the state of Traffic Ops is reported again and again, even if nothing has changed', async (t) => {
-  const told: TrafficOpsStatus[] = [];
+  const reported: TrafficOpsStatus[] = [];
   const from = await trafficOps(t);
   from.monitoring = from.monitoring.replace('"config":{', '"config":{"tm.polling.interval":400,');
-  keeping(t, from, { onStatus: (status) => told.push(status) });
-  await until(() => told.some(({ acceptedAt }) => acceptedAt !== null));
-  const { acceptedAt } = told.at(-1) ?? {};
-  await until(() => (told.at(-1)?.acceptedAt ?? 0) > (acceptedAt ?? 0));
+  keeping(t, from, { onStatus: (status) => reported.push(status) });
+  await until(() => reported.some(({ acceptedAt }) => acceptedAt !== null));
+  const { acceptedAt } = reported.at(-1) ?? {};
+  await until(() => (reported.at(-1)?.acceptedAt ?? 0) > (acceptedAt ?? 0));
 });
 
 test('it is unknown whether Traffic Ops answers until the first attempt has ended', async (t) => {
@@ -67,7 +67,7 @@ test('it is unknown whether Traffic Ops answers until the first attempt has ende
   await until(() => keeper.facts.reachable === false);
 });
 
-test('a snapshot that was kept is in force while Traffic Ops is away', async (t) => {
+test('a saved snapshot is used while Traffic Ops is down', async (t) => {
   const kept = await keptOf(t, await trafficOps(t));
   const away = await trafficOps(t);
   await away.close();
@@ -140,7 +140,7 @@ test('a Secret that was missing for a moment is no longer reported once Traffic 
   const keeper = keeping(t, from, { connect });
   await until(() => keeper.facts.reachable === true);
   isMissing = true;
-  aheadMs = 15_000; // Then credentials may be read anew.
+  aheadMs = 15_000; // Then credentials may be read again.
   from.faults = { monitoring: { status: 503 } };
   await until(() => /not found/.test(keeper.facts.problem ?? ''));
   from.faults = {};

@@ -224,7 +224,7 @@ function recovered(
     return { documents, gzipped };
   } catch (error) {
     log.warning(
-      `the snapshot kept in ConfigMaps cannot be used: ${messageOf(error)}; waiting for Traffic Ops`,
+      `the snapshot saved in ConfigMaps cannot be used: ${messageOf(error)}; waiting for Traffic Ops`,
     );
     return null;
   }

@@ -72,7 +72,7 @@ test('a missing document and an unreadable one are null; the unreadable one is l
 
 test('a document of another CDN is null: it is left over from an older group of that name', () => {
   const { read } = inForce({ a: encodeAssignment(documentOf(a)) });
-  const anew = { name: a, cdn: cdnName('cdn2') };
-  assert.equal(read.of(anew), null);
-  assert.equal(read.of(anew, documentOf(a, { cdn: anew.cdn })), null);
+  const recreated = { name: a, cdn: cdnName('cdn2') };
+  assert.equal(read.of(recreated), null);
+  assert.equal(read.of(recreated, documentOf(a, { cdn: recreated.cdn })), null);
 });

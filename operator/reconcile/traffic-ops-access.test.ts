@@ -42,7 +42,7 @@ function running(plans: readonly GroupPlan[], change = (_: Written): void => {})
   return { storeOf: (kind: string) => stores.get(kind), pods: new Store() } as unknown as ClusterCache;
 }
 
-/** As a release without the annotations has written them. */
+/** The objects as a release without the annotations wrote them. */
 function asBefore({ kind, metadata, data, spec }: Written): void {
   if (kind === 'ConfigMap') {
     data['traffic_ops.cfg'] = opsCfg(theirs);
@@ -109,7 +109,7 @@ test('traffic_ops.cfg stays in the ConfigMap as it is while pods of an earlier r
   assert.equal(oldOpsCfg(running([theirs]), foreign), undefined);
 });
 
-/** Asks the owner of the Secret `theirs`, which has this key `url`. */
+/** Checks against the Secret `theirs`, which has this key `url`. */
 async function ask(t: TestContext, urls: string | null, url: string): Promise<void> {
   const { api, server } = await fakeApi(t);
   const data = urls === null ? {} : { url: Buffer.from(urls).toString('base64') };

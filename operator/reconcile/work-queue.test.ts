@@ -22,7 +22,7 @@ function queueOf(options: { retryFirstMs?: number; retryMaxMs?: number } = {}) {
   return { queue, clock, waits, works, counts };
 }
 
-/** What `take` gives without waiting; undefined: it waits. */
+/** Returns the result of `take`, or undefined if it would wait. */
 async function taken(queue: WorkQueue): Promise<string | null | undefined> {
   let key: string | null | undefined;
   void queue.take().then((one) => {

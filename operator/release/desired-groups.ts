@@ -92,5 +92,5 @@ export function refusalToEndCdn({ namespace, release, cdn, wanted, present }: Re
   }
   if (wanted.length > 0 || present.length === 0) return null;
   const names = present.map(({ name }) => name).join(' ');
-  return `no group was changed, because the values have no groups: nobody would monitor CDN ${cdn} any more. Upgrade with all your values files. If you want no groups, delete them first: kubectl delete tmg -n ${namespace} ${names}`;
+  return `no group was changed, because the values have no groups: CDN ${cdn} would be left without monitors. Upgrade with all your values files. If you want no groups, delete them first: kubectl delete tmg -n ${namespace} ${names}`;
 }

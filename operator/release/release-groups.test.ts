@@ -11,7 +11,7 @@ const groupsPath = collectionPath(GROUPS, 'cdn');
 
 const desired = (...names: readonly string[]): DesiredGroup[] => names.map((name) => ({ name, spec: {} }));
 
-/** What the chart's Job does for release `my-cdn`. */
+/** The logic of the chart's Job for release `my-cdn`. */
 function job({ api }: FakeApi, cdn = 'video'): ReleaseGroups {
   return new ReleaseGroups({
     api,
@@ -44,7 +44,7 @@ function markDeleted({ server: { objects } }: FakeApi, name: string): void {
   objects.put(groupsPath, { ...group, metadata });
 }
 
-/** Whether the error is a refusal with this text. */
+/** Matches a refusal with this text. */
 const refused = (words: RegExp) => (error: unknown) =>
   error instanceof RefusedError && words.test(error.message);
 
@@ -104,7 +104,7 @@ test('the values of another CDN are refused, whatever the names of its groups ar
   assert.equal(await namesIn(fake), 'emea,amer');
 });
 
-test('values without groups are refused until somebody has deleted the existing groups', async (t) => {
+test('values without groups are refused until the existing groups are deleted', async (t) => {
   const fake = await installed(t, 'emea', 'amer');
   await assert.rejects(
     job(fake).apply([]),

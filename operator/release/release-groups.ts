@@ -114,7 +114,7 @@ export class ReleaseGroups {
       if (groups !== null) return groups;
       if (this.#isLate()) {
         throw new Error(
-          'the API server does not know TrafficMonitorGroups: install the chart with crds.enabled=true, or apply the definition first',
+          'the API server does not know TrafficMonitorGroups: install the chart with crds.enabled=true, or apply the CRD first',
         );
       }
       await this.#pause();

@@ -28,8 +28,8 @@ const states = JSON.stringify({
 
 test('waits until monitors know their caches, and sums up their answer', async (t) => {
   const url = await serviceOf(t, [503, 'not yet'], [503, 'not yet'], [200, states]);
-  const told = await checkRouterService({ url, deadlineMs: 60_000, clock: impatient() });
-  assert.equal(told, '1 of 2 caches are available, 1 delivery services');
+  const summary = await checkRouterService({ url, deadlineMs: 60_000, clock: impatient() });
+  assert.equal(summary, '1 of 2 caches are available, 1 delivery services');
 });
 
 const failing: readonly [what: string, answer: [number, string], reason: RegExp][] = [
@@ -44,7 +44,7 @@ for (const [what, answer, reason] of failing) {
   });
 }
 
-test('says so when nobody answers', async () => {
+test('reports that there is no answer', async () => {
   const url = await new Promise<string>((resolve) => {
     const server = createServer().listen(0, '127.0.0.1', () => {
       const { port } = server.address() as AddressInfo;

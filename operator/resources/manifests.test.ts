@@ -60,7 +60,7 @@ test('a NetworkPolicy is created only if the group asks for it', () => {
   assert.ok(kinds(groupPlan({ networkPolicy: true })).includes('NetworkPolicy'));
 });
 
-test('a NetworkPolicy allows everybody, or only the monitors of the CDN and the given sources', () => {
+test('a NetworkPolicy allows all clients, or only the monitors of the CDN and the given sources', () => {
   const rulesOf = (plan: Partial<GroupPlan>): unknown => {
     const policy = groupManifests(groupPlan({ networkPolicy: true, ...plan }), null).find(
       ({ kind }) => kind === 'NetworkPolicy',

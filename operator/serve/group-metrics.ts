@@ -17,16 +17,16 @@ export interface GroupValues {
 }
 
 const CDN_GAUGES = {
-  tm_operator_assignment_revision: 'Revision of the assignment in force.',
-  tm_operator_handovers: 'Cachegroups whose handover to another group has not ended.',
-  tm_operator_failovers: 'Cachegroups that another group polls because their own is down.',
+  tm_operator_assignment_revision: 'Revision of the current assignment.',
+  tm_operator_handovers: 'Cachegroups that are being handed over to another group.',
+  tm_operator_failovers: 'Cachegroups that another group polls because their own group is down.',
   tm_operator_coverage_gaps: 'Problems that leave cachegroups unpolled.',
   tm_operator_groups: 'Groups of the CDN.',
-  tm_operator_traffic_ops_reachable: 'Whether Traffic Ops answers: 1 or 0.',
+  tm_operator_traffic_ops_reachable: '1 if Traffic Ops responds, otherwise 0.',
   tm_operator_snapshot_accepted_timestamp_seconds:
-    'When Traffic Ops last sent or confirmed the snapshot in force, or when a saved one was loaded.',
+    'Time when Traffic Ops last sent or confirmed the current snapshot, or when a saved one was loaded.',
   tm_operator_snapshot_held_back_caches:
-    'Caches that the newest snapshot lacks, or that could not be polled with it, if it is held back for this reason. 0: none is held back.',
+    'Caches that a held-back snapshot would drop or make unpollable; 0 if no snapshot is held back.',
 } as const;
 
 type CdnGauge = keyof typeof CDN_GAUGES;
@@ -61,7 +61,7 @@ export class GroupMetrics {
     });
     this.#monitors = new Gauge({
       name: 'tm_operator_group_monitors',
-      help: 'Monitors of a group: desired, live, ready, and those that have applied the assignment in force.',
+      help: 'Monitors of a group: desired, live, ready, and those that have applied the current assignment.',
       labelNames: ['cdn', 'group', 'state'],
       registers,
     });

@@ -25,20 +25,20 @@ const EXCHANGE_BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60];
  */
 export class OperatorMetrics {
   readonly registry = new Registry();
-  readonly #exchanges = this.#counter('rest_client_requests_total', 'Answers of the API server.', [
-    'code',
-    'host',
-    'method',
-  ]);
+  readonly #exchanges = this.#counter(
+    'rest_client_requests_total',
+    'Requests to the API server, by response code.',
+    ['code', 'host', 'method'],
+  );
   readonly #exchangeSeconds = this.#histogram(
     'rest_client_request_duration_seconds',
-    'Time from a request to the API server to the head of its answer.',
+    'Time from a request to the API server until its response headers arrive.',
     ['host', 'verb'],
     EXCHANGE_BUCKETS,
   );
   readonly #leader = this.#gauge(
     'leader_election_master_status',
-    'Whether this process is the leader: 1 or 0.',
+    '1 if this process is the leader, otherwise 0.',
     ['name'],
   );
   readonly #adds = this.#counter('workqueue_adds_total', 'Keys added to the queue.', ['name', 'controller']);
@@ -48,17 +48,17 @@ export class OperatorMetrics {
   ]);
   readonly #queueSeconds = this.#histogram(
     'workqueue_queue_duration_seconds',
-    'How long a key waits in the queue.',
+    'Time that a key waits in the queue.',
     ['name', 'controller'],
     QUEUE_BUCKETS,
   );
   readonly #workSeconds = this.#histogram(
     'workqueue_work_duration_seconds',
-    'How long a key is worked on.',
+    'Time spent processing a key.',
     ['name', 'controller'],
     QUEUE_BUCKETS,
   );
-  readonly #depth = this.#gauge('workqueue_depth', 'Keys that wait for their turn.', ['name', 'controller']);
+  readonly #depth = this.#gauge('workqueue_depth', 'Keys waiting in the queue.', ['name', 'controller']);
   readonly #unfinished = this.#gauge(
     'workqueue_unfinished_work_seconds',
     'Total running time of the work in progress. Rises if something hangs.',
@@ -95,15 +95,17 @@ export class OperatorMetrics {
   );
   readonly #reconcileSeconds = this.#histogram(
     'controller_runtime_reconcile_time_seconds',
-    'How long a reconciliation takes.',
+    'Duration of reconciliations.',
     ['controller'],
     RECONCILE_BUCKETS,
   );
   readonly #active = this.#gauge('controller_runtime_active_workers', 'Workers that are busy.', [
     'controller',
   ]);
-  readonly #workers = this.#gauge('controller_runtime_max_concurrent_reconciles', 'Workers.', ['controller']);
-  readonly #lists = this.#counter('tm_operator_lists_total', 'Whole lists read from the API server.', [
+  readonly #workers = this.#gauge('controller_runtime_max_concurrent_reconciles', 'Number of workers.', [
+    'controller',
+  ]);
+  readonly #lists = this.#counter('tm_operator_lists_total', 'Full lists read from the API server.', [
     'kind',
   ]);
   readonly #watches = this.#counter('tm_operator_watches_total', 'Watches opened at the API server.', [
@@ -114,9 +116,7 @@ export class OperatorMetrics {
     'Lists and watches that failed. Each is retried.',
     ['kind', 'during'],
   );
-  readonly #objects = this.#gauge('tm_operator_watched_objects', 'Objects of a kind that are known.', [
-    'kind',
-  ]);
+  readonly #objects = this.#gauge('tm_operator_watched_objects', 'Cached objects, by kind.', ['kind']);
   readonly #silent = this.#gauge(
     'tm_operator_watch_silent_seconds',
     'Time since the API server last sent anything about a kind. Above three minutes it is unreachable.',
@@ -124,7 +124,7 @@ export class OperatorMetrics {
   );
   readonly #listAge = this.#gauge(
     'tm_operator_list_age_seconds',
-    'Time since a kind was last listed as a whole.',
+    'Time since a kind was last listed in full.',
     ['kind'],
   );
 

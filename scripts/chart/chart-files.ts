@@ -6,7 +6,7 @@ import { readValues, valuesTable } from './values-table.ts';
 
 const chart = 'helm/traffic-monitor';
 
-/** The files of the chart that are generated from the sources. @param definition the text of `crds/` */
+/** The chart's generated files. @param definition the text of the CRD */
 export function chartFiles(definition: string): readonly (readonly [file: string, text: string])[] {
   return [
     [`${chart}/files/trafficmonitorgroups.yaml`, definition],
@@ -25,7 +25,7 @@ ${dump({ rules: operatorRules }, { noRefs: true, flowLevel: 3 })}`;
 
 /**
  * The defaults by name, e.g. `operator.replicas`. Helm removes the default of a value that is null, and templates cannot
- * read values.yaml. Without `runAsUser`, for which null has a meaning of its own.
+ * read values.yaml. `runAsUser` is left out, because null has its own meaning there.
  */
 function defaultValues(): string {
   const values = readValues(readProjectFile(`${chart}/values.yaml`)).filter(({ key }) => key !== 'runAsUser');

@@ -162,7 +162,7 @@ export function valuesSchema(): Schema {
       }),
       extraObjects: list({ type: ['object', 'string'] }),
       tests: exactly({ enabled: flag, seconds: whole(1) }),
-      // For charts that include this one as a subchart.
+      // Helm passes this to a subchart.
       global: anything,
     }),
   };
