@@ -6,12 +6,12 @@ const HEADLESS_SHELL = '/usr/bin/chromium-headless-shell';
 const CHROMIUM =
   process.env['CHROMIUM'] ?? [HEADLESS_SHELL, '/usr/bin/chromium'].find(existsSync) ?? HEADLESS_SHELL;
 
-/** null: a browser is installed; otherwise the reason, and what to do. */
+/** Null if a browser is installed; otherwise the reason to skip, with the fix. */
 export const missingBrowser: string | null = existsSync(CHROMIUM)
   ? null
   : `there is no ${CHROMIUM}; on Debian, as root: apt-get install --no-install-recommends chromium-headless-shell fonts-inter fonts-dejavu-core`;
 
-/** Chromium without its own background requests. */
+/** Launches Chromium with its background requests disabled. */
 export function launchBrowser(): Promise<Browser> {
   return chromium.launch({
     executablePath: CHROMIUM,
@@ -41,10 +41,10 @@ export const screens = Object.entries({ desktop, phone });
 /** A page, and the errors in it so far. */
 export interface OpenPage {
   readonly page: Page;
-  /** Exceptions, refused content, and error messages. The browser also logs answers other than 200. */
+  /** Exceptions, blocked content and console errors. The browser also logs responses other than 200. */
   readonly errors: readonly string[];
-  /** Requests that went anywhere but to the page's own origin. */
-  readonly strangers: readonly string[];
+  /** Requests to other origins. */
+  readonly foreignRequests: readonly string[];
 }
 
 /** Opens `url` and waits for the first rows, or for whatever `ready` selects. */
@@ -57,16 +57,16 @@ export async function openPage(
   const page = await browser.newPage({ viewport: { width, height }, colorScheme });
   page.setDefaultTimeout(60_000);
   const errors: string[] = [];
-  const strangers: string[] = [];
+  const foreignRequests: string[] = [];
   page.on('pageerror', (error) => errors.push(String(error)));
   page.on('console', (message) => {
     if (message.type() === 'error') errors.push(`${message.text()} (${message.location().url})`);
   });
   const { origin } = new URL(url);
   page.on('request', (request) => {
-    if (!request.url().startsWith(origin)) strangers.push(request.url());
+    if (!request.url().startsWith(origin)) foreignRequests.push(request.url());
   });
   await page.goto(url);
   await page.locator(ready).first().waitFor();
-  return { page, errors, strangers };
+  return { page, errors, foreignRequests };
 }

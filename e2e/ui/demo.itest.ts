@@ -23,7 +23,7 @@ test('the demo shows three groups, one of which dies and comes back', {
   t.after(() => browser.close());
   const urls = [...demo.pages.values()].flat();
   const [url = ''] = demo.pages.get('amer') ?? [];
-  const { page, errors, strangers } = await openPage(browser, `${url}#groups`, desktop, '.card');
+  const { page, errors, foreignRequests } = await openPage(browser, `${url}#groups`, desktop, '.card');
   const card = (group: string) =>
     page.locator('.card').filter({ has: page.locator('h3', { hasText: group }) });
 
@@ -44,7 +44,7 @@ test('the demo shows three groups, one of which dies and comes back', {
     assert.equal(new Set(chips).size, 15);
   });
 
-  await t.test('every visible column fits, also next to the details', async () => {
+  await t.test('every visible column fits, even next to the details', async () => {
     await page.keyboard.press('1');
     const fits = async (width: number) => {
       await page.setViewportSize({ width, height: desktop.height });
@@ -73,7 +73,7 @@ test('the demo shows three groups, one of which dies and comes back', {
     const pages = (demo.pages.get('apac') ?? []).map((url) => `${url}#caches?cache=edge-tokyo-01`);
     assert.ok(pages.includes((await links.first().getAttribute('href')) ?? ''));
     const opinions = page.locator('#drawer-body .opinions tr', { hasText: 'group apac' });
-    // On a busy machine a poll may have failed just now.
+    // A poll may just have failed on a busy machine, so wait.
     await until('its group sees it available', async () =>
       /available/.test((await opinions.textContent()) ?? ''),
     );
@@ -86,7 +86,7 @@ test('the demo shows three groups, one of which dies and comes back', {
   await t.test('the events have the caches of other groups too', async () => {
     await page.keyboard.press('4');
     await page.locator('#events-group').selectOption('frankfurt');
-    // The scenario of the demo begins with a crash in this cachegroup, which group emea polls.
+    // The demo scenario starts with a crash in this cachegroup, which group emea polls.
     await page
       .locator('#events-all .event[data-condition="down"]', { hasText: 'edge-frankfurt' })
       .first()
@@ -94,18 +94,18 @@ test('the demo shows three groups, one of which dies and comes back', {
     await page.locator('#events-group').selectOption('');
   });
 
-  await t.test('every monitor has a page', async () => {
+  await t.test('every monitor serves the web UI', async () => {
     for (const other of urls) {
       const opened = await openPage(browser, other);
       await opened.page.locator('#live[data-live="true"]').waitFor();
       assert.equal(await opened.page.locator('#groups-all').textContent(), '3');
-      assert.deepEqual([opened.errors, opened.strangers], [[], []]);
+      assert.deepEqual([opened.errors, opened.foreignRequests], [[], []]);
       await opened.page.close();
     }
   });
 
   await t.test(
-    'when a group dies, the page shows it, others stand in for it, and its caches stay available',
+    'when a group dies, the page shows it, others take over, and its caches stay available',
     async () => {
       await page.keyboard.press('3');
       assert.match(await demo.ask('kill'), /group apac is killed/);
@@ -125,8 +125,8 @@ test('the demo shows three groups, one of which dies and comes back', {
       const { text } = await ask({ port: Number(new URL(url).port), path: '/publish/CrStates' });
       const { caches } = JSON.parse(text) as { caches: Record<string, { isAvailable: boolean }> };
       const tokyo = Object.entries(caches).filter(([name]) => name.startsWith('edge-tokyo'));
-      // The demo's scenario may have a cache or a cachegroup down, and may have added one. But every cache
-      // has a monitor that polls it.
+      // The demo scenario may have taken down a cache or a cachegroup, or added one. Every cache is still
+      // polled.
       assert.ok(tokyo.length >= 5, `${tokyo.length} caches in tokyo`);
       console.log(
         `of tokyo ${tokyo.filter(([, { isAvailable }]) => isAvailable).length} of ${tokyo.length} caches are available`,
@@ -143,7 +143,7 @@ test('the demo shows three groups, one of which dies and comes back', {
       90_000,
     );
     await until('nobody else does', async () => (await page.locator('.card .chip').count()) === 15, 90_000);
-    assert.deepEqual([errors, strangers], [[], []]);
+    assert.deepEqual([errors, foreignRequests], [[], []]);
   });
 
   await t.test('Ctrl-C ends everything', async () => {

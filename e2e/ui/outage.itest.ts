@@ -21,7 +21,7 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
   const api = async (route: string) => JSON.parse((await folder.get(route)).text);
   await until('the history has begun', async () => (await api('/api/trends')).points.length > 0);
 
-  // All caches fail but those of one cachegroup, and with them the delivery service of one region.
+  // All caches fail except those of one cachegroup, which takes down one region's delivery service.
   const { caches, deliveryServices } = cdn.world;
   const failed = caches.filter(({ cachegroup }) => cachegroup !== 'tokyo');
   const [first] = failed;
@@ -40,7 +40,7 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
   t.after(() => browser.close());
 
   for (const [device, screen] of screens) {
-    const { page, errors, strangers } = await openPage(browser, url, screen);
+    const { page, errors, foreignRequests } = await openPage(browser, url, screen);
     const go = (fragment: string) => page.goto(`${url}${fragment}`);
     const counts = (number: number) => shows(page, '#caches-count', new RegExp(`^${number} of 72$`));
 
@@ -74,13 +74,13 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
       assert.equal(saved.length, 1 + 12);
       await page.locator('#events-cache').fill(first.name);
       await page.locator('#events-all .event b').getByText(first.name).click();
-      // The event log of five entries has long lost this event.
+      // The event log holds five entries, so it dropped this event long ago.
       await shows(page, '#drawer-body .events-short li', 'down: system.notAvailable');
       await page.locator('#drawer-close').click();
       await page.waitForURL((address) => !address.hash.includes('&cache='));
     });
 
-    await t.test(`${device}: which caches make a delivery service suffer?`, async () => {
+    await t.test(`${device}: which caches affect a delivery service?`, async () => {
       await go('#services');
       const names = () => page.locator('#services-rows th').allTextContents();
       await sortBy(page, '#services-sort', 'name', 'Delivery service');
@@ -154,7 +154,7 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
       await rows(page).first().waitFor();
     });
 
-    assert.deepEqual([errors, strangers], [[], []]);
+    assert.deepEqual([errors, foreignRequests], [[], []]);
     await page.close();
   }
 });

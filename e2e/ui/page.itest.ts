@@ -7,12 +7,10 @@ import { views } from '../../monitor/ui/page/page-state.js';
 import { type Behaviour, healthy } from '../../sim/behaviours.ts';
 import { withoutHalf } from '../../sim/without-half.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
-import { faintTexts, namelessControls } from './contrast.ts';
-import { namesInOrder, rows } from './testing/page-checks.ts';
-import { replaceCells } from './testing/replaced-cells.ts';
+import { faintTexts, namelessControls, namesInOrder, replaceCells, rows } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
-if (missingBrowser !== null) console.log(`SKIPPED: the page in a browser: ${missingBrowser}`);
+if (missingBrowser !== null) console.log(`SKIPPED: the web UI in a browser: ${missingBrowser}`);
 
 const EDGES = 24;
 const MIDS = 3;
@@ -26,7 +24,7 @@ const rowOf = (page: Page, name: string, condition: string) =>
 const eventOf = (page: Page, name: string) =>
   page.locator('#events-beside .event[data-condition="down"]', { hasText: name });
 
-test('the page', { skip: missingBrowser ?? false }, async (t) => {
+test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
   const { cdn, folder, monitor, url } = await watchCdn(
     t,
     {
@@ -49,11 +47,11 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
   await t.test(
     'shows every cache and the state of the CDN, and loads nothing from other servers',
     async () => {
-      const { page, errors, strangers } = await open();
+      const { page, errors, foreignRequests } = await open();
       await until('all rows are there', async () => (await rows(page).count()) === ALL);
       assert.equal(await page.locator('#cdn').textContent(), 'demo-cdn');
       assert.equal(await page.locator('#monitor').textContent(), 'tm-01');
-      await until('the figures are there', async () =>
+      await until('the values are there', async () =>
         /\d Gbps/.test((await page.locator('#bandwidth').textContent()) ?? ''),
       );
       await until(
@@ -62,7 +60,7 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
       );
       await page.locator('#live[data-live="true"]').waitFor();
       assert.equal(await page.locator('#notice-disk').isVisible(), false);
-      assert.deepEqual([errors, strangers], [[], []]);
+      assert.deepEqual([errors, foreignRequests], [[], []]);
       await page.close();
     },
   );
@@ -100,7 +98,7 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     await until('they are in order', async () => (await namesInOrder(page)).join() === sorted.join());
     await page.getByRole('button', { name: 'Cache', exact: true }).click();
     await until(
-      'it is turned round',
+      'the order is reversed',
       async () => (await namesInOrder(page)).join() === sorted.toReversed().join(),
     );
     const sort = await page.locator('.c-name[role="columnheader"]').getAttribute('aria-sort');
@@ -118,13 +116,13 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     for (const part of [first.fqdn, first.cachegroup, first.interfaceName, first.address, 'loadavg < 25'])
       assert.ok(text.includes(part), part);
     const opinions = await body.locator('.opinions tr').allTextContents();
-    assert.match(opinions[0] ?? '', /Routers are told.*available/);
+    assert.match(opinions[0] ?? '', /Reported to routers.*available/);
     assert.match(opinions[1] ?? '', /This monitor.*available/);
     assert.deepEqual(errors, []);
     await page.close();
   });
 
-  await t.test('shows changes without being asked', async () => {
+  await t.test('shows changes without a reload', async () => {
     const { page, errors } = await open();
     await page.locator('#live[data-live="true"]').waitFor();
     const began = performance.now();
@@ -152,7 +150,7 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     await page.close();
   });
 
-  await t.test('does not move cachegroups with failed caches while somebody points at them', async () => {
+  await t.test('does not move cachegroups with failed caches while the pointer is over them', async () => {
     const { page } = await open();
     const [one, neighbour, other] = [0, 6, 1].map((index) => cdn.world.caches[index]);
     assert.ok(one !== undefined && neighbour !== undefined && other !== undefined);
@@ -162,26 +160,26 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     const behave = async (behaviour: Behaviour, ...caches: readonly (typeof one)[]) => {
       for (const { name } of caches) await cdn.farm.update(name, { behaviour });
     };
-    const told = (text: string) => page.locator('#troubled-groups', { hasText: text }).waitFor();
+    const stripShows = (text: string) => page.locator('#troubled-groups', { hasText: text }).waitFor();
 
     await behave({ kind: 'refused' }, one);
-    await told(`${one.cachegroup} 1 of`);
+    await stripShows(`${one.cachegroup} 1 of`);
     await chip.hover();
     await page.mouse.down();
     await behave({ kind: 'refused' }, neighbour, other);
-    await told(`${one.cachegroup} 2 of`);
+    await stripShows(`${one.cachegroup} 2 of`);
     await page.mouse.up();
     await page.waitForURL(`**/#caches?cachegroup=${one.cachegroup}`);
 
     await behave(healthy, one, neighbour);
-    await told(`${one.cachegroup} 0 of`);
+    await stripShows(`${one.cachegroup} 0 of`);
     await page.mouse.move(0, 0);
-    await until('it goes when nobody points at it', async () => (await chips.count()) === 1);
+    await until('it disappears when the pointer leaves', async () => (await chips.count()) === 1);
 
     await page.keyboard.press('Tab');
     await chips.focus();
     await behave({ kind: 'refused' }, one, neighbour);
-    await told(`${one.cachegroup} 2 of`);
+    await stripShows(`${one.cachegroup} 2 of`);
     assert.match((await page.locator(':focus').textContent()) ?? '', new RegExp(`^${other.cachegroup} 1 of`));
     await page.keyboard.press('j');
     await until('the worst comes first when nobody is there', async () =>
@@ -207,7 +205,7 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     const { page } = await open();
     await replaceCells(page, { own: false });
     await page.locator('[data-show="disputed"]', { hasText: '2' }).click();
-    await until('they alone are there', async () => (await rows(page).count()) === 2);
+    await until('only they are listed', async () => (await rows(page).count()) === 2);
     assert.match((await rows(page).first().textContent()) ?? '', /peers see it available/);
     await page.unrouteAll({ behavior: 'wait' });
     await page.close();
@@ -226,7 +224,7 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     await notice.waitFor();
     assert.match((await notice.textContent()) ?? '', /up from amer: 2 caches of /);
     await notice.locator('a').click();
-    await until('they alone are there', async () => (await rows(page).count()) === 2);
+    await until('only they are listed', async () => (await rows(page).count()) === 2);
     assert.match((await rows(page).first().textContent()) ?? '', /^!Up.*down from emea, up from amer/);
     assert.deepEqual(await faintTexts(page, 4.5), []);
     await rows(page).first().click();
@@ -244,8 +242,12 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     const text = (await row.textContent()) ?? '';
     assert.match(text, /\d+ of \d+.*bps/);
     await row.locator('th').selectText();
-    await until('its figures change', async () => (await row.textContent()) !== text);
-    assert.equal(await page.evaluate(() => String(getSelection())), names[0], 'a marked name stays marked');
+    await until('its values change', async () => (await row.textContent()) !== text);
+    assert.equal(
+      await page.evaluate(() => String(getSelection())),
+      names[0],
+      'a selected name stays selected',
+    );
     await page.close();
   });
 
@@ -339,7 +341,7 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     await page.close();
   });
 
-  await t.test('shows errors of Traffic Ops, also if it answers', async () => {
+  await t.test('shows Traffic Ops errors even if it is reachable', async () => {
     const { page } = await open();
     await cdn.trafficOps.setMode('error');
     const notice = page.locator('#notice-traffic-ops');
@@ -373,10 +375,10 @@ test('the page', { skip: missingBrowser ?? false }, async (t) => {
     await folder.untilOpen(next);
     await page.locator('#notice-silent').waitFor({ state: 'hidden' });
     await page.locator('#live[data-live="true"]').waitFor();
-    // It was started without Traffic Ops, so it works from its copies.
+    // It started without Traffic Ops, so it uses its backup files.
     await page.locator('#notice-disk').waitFor();
-    assert.match((await page.locator('#notice-disk').textContent()) ?? '', /copies on disk: .*ECONNREFUSED/);
-    assert.match((await page.locator('#tile-snapshot').textContent()) ?? '', /copies on disk/);
+    assert.match((await page.locator('#notice-disk').textContent()) ?? '', /backup files: .*ECONNREFUSED/);
+    assert.match((await page.locator('#tile-snapshot').textContent()) ?? '', /backup files/);
     await page.close();
   });
 });

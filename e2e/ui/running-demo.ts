@@ -27,7 +27,7 @@ export class RunningDemo {
     });
   }
 
-  /** Resolves when the monitors know all caches; otherwise it ends everything and rejects. */
+  /** Resolves when the monitors have a state for every cache. Otherwise it stops the demo and rejects. */
   static async start(args: readonly string[]): Promise<RunningDemo> {
     const demo = new RunningDemo(args);
     const deadline = performance.now() + READY_WITHIN_MS;
@@ -41,13 +41,13 @@ export class RunningDemo {
     return demo;
   }
 
-  /** Pages of the monitors by group. */
+  /** The web UI URLs, keyed by group. */
   get pages(): ReadonlyMap<string, readonly string[]> {
     const lines = this.output.matchAll(/^ +(\w+) +(http:\S+\/) {2}(http:\S+\/)$/gm);
     return new Map([...lines].map(([, group = '', ...urls]) => [group, urls]));
   }
 
-  /** Kills a group, or starts all again. Returns the answer. */
+  /** Kills a group or restarts all groups, and returns the response. */
   async ask(what: 'kill' | 'back'): Promise<string> {
     const url = /curl (http:\S+)\/kill/.exec(this.output)?.[1];
     const answer = await fetch(`${url}/${what}`, { signal: AbortSignal.timeout(60_000) });

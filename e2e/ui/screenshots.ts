@@ -1,5 +1,5 @@
 /**
- * Makes the pictures in docs/screenshots: `npm run screenshots`. Needs Chromium, fonts-inter and pngquant.
+ * Creates the images in docs/screenshots: `npm run screenshots`. Needs Chromium, fonts-inter and pngquant.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ const FOLDER = join(import.meta.dirname, '..', '..', 'docs', 'screenshots');
 const wide: Screen = { width: 1360, height: 800 };
 const phone: Screen = { width: 390, height: 760 };
 
-/** With the pictures before it, this fills the shortest time axis. */
+/** Together with the earlier screenshots, this wait fills the shortest time axis. */
 const TRENDS_MS = 210_000;
 
 interface Picture {
@@ -25,7 +25,7 @@ interface Picture {
   readonly ready: string;
 }
 
-async function take(browser: Browser, url: string, { name, hash, screen, ready }: Picture): Promise<void> {
+async function capture(browser: Browser, url: string, { name, hash, screen, ready }: Picture): Promise<void> {
   const { page } = await openPage(browser, `${url}${hash}`, screen, ready);
   await page.locator('#live[data-live="true"]').waitFor();
   // Wait for some data in the traffic graph and the history.
@@ -49,7 +49,7 @@ async function main(): Promise<void> {
   try {
     const [url = ''] = demo.pages.get('amer') ?? [];
     const rows = '#caches-grid .rows .row[data-condition="down"]';
-    await take(browser, url, { name: 'caches', hash: '', screen: wide, ready: rows });
+    await capture(browser, url, { name: 'caches', hash: '', screen: wide, ready: rows });
     const page = await openPage(browser, url, { ...wide, colorScheme: 'dark' }, rows);
     // A cache in a cachegroup that fails in the scenario, and that this monitor polls itself.
     await page.page.locator('#search').fill('edge-denver-02');
@@ -62,16 +62,16 @@ async function main(): Promise<void> {
     await sleep(4000);
     await save(page.page, 'details');
     await page.page.close();
-    await take(browser, url, { name: 'phone', hash: '', screen: phone, ready: rows });
+    await capture(browser, url, { name: 'phone', hash: '', screen: phone, ready: rows });
     const { page: events } = await openPage(browser, `${url}#events?only=down`, wide, '#events-all .event');
     await events.locator('#events-all [aria-expanded]', { hasText: '5 caches' }).first().click();
     await sleep(2000);
     await save(events, 'events');
     await events.close();
     await sleep(TRENDS_MS);
-    await take(browser, url, { name: 'trends', hash: '#trends', screen: wide, ready: '.chart' });
+    await capture(browser, url, { name: 'trends', hash: '#trends', screen: wide, ready: '.chart' });
     await demo.ask('kill');
-    await take(browser, url, {
+    await capture(browser, url, {
       name: 'groups',
       hash: '#groups',
       screen: { ...wide, colorScheme: 'dark' },

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 
 /**
- * Reduces the colours of a picture: it gets four times smaller without a visible difference. Needs pngquant.
+ * Reduces an image's palette with pngquant, which cuts its size to a quarter without a visible difference.
  */
 export function shrink(file: string): void {
   const { status, error } = spawnSync('pngquant', [
@@ -12,7 +12,7 @@ export function shrink(file: string): void {
     '64',
     file,
   ]);
-  // 98: the result would be larger.
+  // Status 98 means that the result would be larger.
   if (error !== undefined || (status !== 0 && status !== 98))
     throw new Error(
       `pngquant failed for ${file}: ${error?.message ?? `status ${status}`}; on Debian: apt-get install pngquant`,

@@ -7,12 +7,12 @@ import { desktop, launchBrowser, missingBrowser, openPage, phone } from './brows
 import { rows } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';
 
-if (missingBrowser !== null) console.log(`SKIPPED: the page on small screens: ${missingBrowser}`);
+if (missingBrowser !== null) console.log(`SKIPPED: the web UI on small screens: ${missingBrowser}`);
 
 const scrollsSideways = (page: Page): Promise<boolean> =>
   page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 
-test('the page on small screens', { skip: missingBrowser ?? false }, async (t) => {
+test('the web UI on small screens', { skip: missingBrowser ?? false }, async (t) => {
   const { url } = await watchCdn(t, {
     world: { edges: 24, mids: 3, cachegroups: 6, intervals: { health: 2000 } },
   });
@@ -63,7 +63,7 @@ test('the page on small screens', { skip: missingBrowser ?? false }, async (t) =
     await page.keyboard.press('d');
     await page.keyboard.press('Escape');
     await drawer.waitFor({ state: 'hidden' });
-    // The new selection stays, and the details are no longer a step in the history.
+    // The new filter stays, and closing the details has removed their history entry.
     await shows('#caches?state=down');
     await page.goBack();
     await shows('#events');

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheTableFields } from '../serve/page/cache-table.ts';
-import { CacheIndex } from './page/cache-index.js';
-import { CacheTable, conditionOf, pick, tally } from './page/cache-table.js';
+import { CacheIndex, CacheTable, conditionOf, countCaches, pick } from './page/cache-table.js';
 import { initialState } from './page/page-state.js';
 import type { CacheFilter, CacheTableDocument, Condition } from './types.ts';
 
@@ -102,7 +101,7 @@ describe('caches are picked', () => {
     ['by type', { type: 'MID' }, ['mid-1']],
     ['by condition', { condition: 'waiting' }, ['edge-2']],
     ['by all of these', { text: 'edge', cachegroup: 'london', condition: 'available' }, ['edge-1']],
-    ['none, if none is like that', { text: 'nobody' }, []],
+    ['none, if nothing matches', { text: 'nobody' }, []],
     ['in order of names', { sort: 'name' }, ['edge-1', 'edge-2', 'edge-4', 'mid-1']],
     ['in order of traffic, the unknown last', { sort: 'kbps' }, ['edge-2', 'mid-1', 'edge-1', 'edge-4']],
     [
@@ -170,22 +169,22 @@ describe('an update of the table', () => {
     );
   });
 
-  it('forgets caches that are gone, and calls new ones unchanged', () => {
+  it('forgets caches that are gone, and treats new ones as unchanged', () => {
     const table = tableOf({ name: 'edge-1' });
     table.update(document({ name: 'edge-2' }), 2000);
     assert.deepEqual([table.get('edge-1'), table.get('edge-2')?.changedMs], [undefined, 0]);
   });
 
-  it('tells when this monitor and its peers differ', () => {
+  it('shows when this monitor and its peers differ', () => {
     const table = tableOf({ name: 'edge-1' }, { name: 'edge-2', own: false }, { name: 'edge-3', own: null });
     assert.deepEqual(names(table, { text: 'disputed' }), ['edge-2']);
     assert.deepEqual(names(table, { condition: 'disputed' }), ['edge-2']);
     assert.deepEqual(names(table, {}), ['edge-2', 'edge-1', 'edge-3'], 'before all others that are up');
-    assert.equal(tally(table.all).numbers.disputed, 1);
+    assert.equal(countCaches(table.all).numbers.disputed, 1);
     assert.equal(table.get('edge-2')?.condition, 'available');
   });
 
-  it('tells which caches only another group reaches, unless they are down', () => {
+  it('shows which caches only another group reaches, unless they are down', () => {
     const table = tableOf(
       { name: 'edge-1' },
       { name: 'edge-2', upFrom: 'amer' },
@@ -194,7 +193,7 @@ describe('an update of the table', () => {
     assert.deepEqual(names(table, { condition: 'path-lost' }), ['edge-2']);
     assert.deepEqual(names(table, { text: 'path lost' }), ['edge-2']);
     assert.deepEqual(names(table, {}), ['edge-3', 'edge-2', 'edge-1'], 'before all others that are up');
-    assert.equal(tally(table.all).numbers['path-lost'], 1);
+    assert.equal(countCaches(table.all).numbers['path-lost'], 1);
     table.update(document({ name: 'edge-2' }), 2000);
     assert.deepEqual(names(table, { condition: 'path-lost' }), []);
     assert.deepEqual(names(table, { text: 'path lost' }), []);
@@ -208,8 +207,8 @@ describe('an update of the table', () => {
   });
 });
 
-it('the tally counts conditions, and what each cachegroup has', () => {
-  const { all, numbers, cachegroups: groups, types } = tally(four.all);
+it('caches are counted by condition and by cachegroup', () => {
+  const { all, numbers, cachegroups: groups, types } = countCaches(four.all);
   assert.equal(all, 4);
   assert.deepEqual(numbers, { down: 1, waiting: 1, out: 1, available: 1, disputed: 0, 'path-lost': 0 });
   assert.deepEqual(groups.get('london'), { all: 3, available: 1, down: 0 });

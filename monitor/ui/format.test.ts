@@ -98,7 +98,7 @@ table('a reason without its status', format.shortReason, [
   [[''], ''],
 ]);
 
-table('what an event says', format.eventReason, [
+table('the reason of an event', format.eventReason, [
   [
     ['Protocol (IPv4) REPORTED - loadavg too high (30.50 > 25.00) (health) '],
     'loadavg too high (30.50 > 25.00)',
@@ -119,7 +119,7 @@ table('the sign of an event', format.eventSign, [
   ],
 ]);
 
-it('a share of no capacity is not known', () => {
+it('the share of a zero capacity is unknown', () => {
   assert.deepEqual(
     [format.shareOf(5, 0), format.shareOf(null, 9), format.shareOf(5, 10), format.shareOf(20, 10)],
     [null, null, 0.5, 1],

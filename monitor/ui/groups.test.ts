@@ -23,7 +23,7 @@ const group = (name: string, changes: Partial<MonitorGroup> = {}): MonitorGroup 
   ...changes,
 });
 
-const told = (...groups: MonitorGroup[]): MonitorGroups => ({
+const documentOf = (...groups: MonitorGroup[]): MonitorGroups => ({
   cdn: 'cdn',
   mode: 'distributed',
   group: 'emea',
@@ -38,7 +38,7 @@ const told = (...groups: MonitorGroup[]): MonitorGroups => ({
 describe('who polls a cachegroup', () => {
   it('is its group, and both groups while it is handed over', () => {
     const pollers = pollersOf(
-      told(
+      documentOf(
         group('apac', { cachegroups: ['tokyo', 'paris'] }),
         group('emea', { cachegroups: ['london', 'paris'] }),
       ),
@@ -50,15 +50,15 @@ describe('who polls a cachegroup', () => {
   });
 
   it('is not known to a monitor without groups', () => {
-    const alone = told(group('london', { cachegroups: ['london'] }));
+    const alone = documentOf(group('london', { cachegroups: ['london'] }));
     assert.equal(pollersOf({ ...alone, mode: 'legacy' }).size, 0);
     assert.equal(pollersOf(null).size, 0);
   });
 });
 
-it('a group that stands in for others is shown with their names', () => {
+it('a group that has taken over cachegroups is shown with their home groups', () => {
   const document = {
-    ...told(group('emea', { cachegroups: ['london', 'tokyo'] })),
+    ...documentOf(group('emea', { cachegroups: ['london', 'tokyo'] })),
     failovers: [{ cachegroup: 'tokyo', home: 'apac', standIn: 'emea' }],
   };
   assert.deepEqual([...homesOf(document, 'emea')], [['tokyo', 'apac']]);
@@ -70,19 +70,19 @@ describe('a group', () => {
     ['all of whose members are live', {}, 'live'],
     ['one of whose members is not', { members: [member('a'), member('b', { live: false })] }, 'partly'],
     [
-      'one of whose members was not asked yet',
+      'one of whose members was not polled yet',
       { members: [member('a'), member('b', { live: false, lastSeenMs: null })] },
       'live',
     ],
     [
-      'of this monitor, one of whose members was never heard',
+      'of this monitor, one of whose members never responded',
       { own: true, members: [member('a', { self: true }), member('b', { live: false, lastSeenMs: null })] },
       'partly',
     ],
     ['none of whose members is', { members: [member('a', { live: false })] }, 'dead'],
     ['that cannot be reached', { reachable: false }, 'dead'],
     [
-      'of this monitor, which never hears itself',
+      'of this monitor, which never polls itself',
       { members: [member('a', { live: false, self: true })] },
       'live',
     ],
@@ -98,11 +98,11 @@ describe('the page of a member', () => {
     assert.equal(pageOf({ host: '2001:db8::1', port: 443 }, 'https:'), 'https://[2001:db8::1]:443/'));
 });
 
-it('other monitors to ask are live ones, the nearest first', () => {
+it('the suggested other monitors are live ones, the nearest first', () => {
   const own = group('emea', { own: true, members: [member('emea-0', { self: true }), member('emea-1')] });
   const half = group('apac', { members: [member('apac-0', { live: false }), member('apac-1')] });
   assert.deepEqual(
-    othersOf(told(half, own)).map(({ name }) => name),
+    othersOf(documentOf(half, own)).map(({ name }) => name),
     ['emea-1', 'apac-1'],
   );
   assert.deepEqual(othersOf(null), []);
@@ -111,7 +111,7 @@ it('other monitors to ask are live ones, the nearest first', () => {
 describe('the state of a member', () => {
   const since = { timeMs: 0, isLonger: false };
   const cases: [changes: Partial<GroupMember>, state: string][] = [
-    [{ since: null, error: null }, 'not asked yet'],
+    [{ since: null, error: null }, 'not polled yet'],
     [{ since, error: null }, 'live'],
     [{ since, error: null, live: false }, 'recovering'],
     [{ since, error: 'fetch error: refused', live: false, lastSeenMs: null }, 'lost'],

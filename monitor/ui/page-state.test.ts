@@ -46,6 +46,6 @@ describe('the fragment of the URL', () => {
   });
 
   for (const fragment of ['', '#', '#nonsense', '#caches?state=upside&sort=colour&order=', '#?%zz']) {
-    it(`"${fragment}" is as at the start`, () => assert.deepEqual(readState(fragment), initialState));
+    it(`"${fragment}" gives the initial state`, () => assert.deepEqual(readState(fragment), initialState));
   }
 });

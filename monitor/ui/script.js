@@ -5,42 +5,44 @@
  */
 import { CacheDrawer } from './page/cache-drawer.js';
 import { CachesPanel } from './page/caches-panel.js';
-import { monitorNow } from './page/clock.js';
-import { fillOptions, listenToControls, showControls } from './page/controls.js';
-import { startCopyButtons } from './page/copy-link.js';
-import { csvText, saveCsv } from './page/csv.js';
+import {
+  fillOptions,
+  listenToControls,
+  listenToKeys,
+  nextTheme,
+  showControls,
+  startCopyButtons,
+  startTheme,
+} from './page/controls.js';
 import {
   cacheColumns,
   changeColumns,
+  csvText,
   memberColumns,
+  saveCsv,
   serviceColumns,
   trendColumns,
-} from './page/csv-columns.js';
+} from './page/csv.js';
 import { byId, setText } from './page/dom.js';
 import { EventsView } from './page/events-view.js';
 import { timeOfDay } from './page/format.js';
 import { membersOf, othersOf, pollersOf, sortedGroups } from './page/groups.js';
 import { showGroups } from './page/groups-view.js';
-import { listenToKeys } from './page/keyboard.js';
-import { LiveEvents } from './page/live-events.js';
-import { Navigation } from './page/navigation.js';
-import { writeState } from './page/page-state.js';
-import { Failures, Reader } from './page/reader.js';
-import { countServices } from './page/service-table.js';
-import { ServicesView } from './page/services-view.js';
+import { pointsIn, showRecentTraffic, showTrends } from './page/history-charts.js';
+import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.js';
+import { Navigation, writeState } from './page/page-state.js';
+import { countServices, ServicesView } from './page/services-view.js';
 import { setAlertmanager } from './page/silence.js';
-import { StatusSigns } from './page/status-signs.js';
+import { StatusSigns } from './page/status.js';
 import { Summary } from './page/summary.js';
-import { nextTheme, startTheme } from './page/theme.js';
-import { pointsIn, showRecentTraffic, showTrends } from './page/trends-view.js';
 
-/** After an event the tables are read soon, but only once for a burst of events. */
-const HURRY_MS = 400;
+/** Tables are refreshed this long after an event, once per burst. */
+const REFRESH_DELAY_MS = 400;
 
-/** While events keep coming, the regular requests are enough. */
-const HURRY_PAUSE_MS = 5000;
+/** While events are closer together than this, the regular polls are enough. */
+const BURST_GAP_MS = 5000;
 
-/** How often a background tab reads what its title and icon need. */
+/** The interval at which a background tab fetches the data for its title and icon. */
 const HIDDEN_MS = 30_000;
 
 const SUGGESTED_CACHES = 20;
@@ -56,16 +58,16 @@ let trend = { stepMs: 0, points: [] };
 let pollers = pollersOf(null);
 const pollerOf = (/** @type {string} */ cachegroup) => pollers.get(cachegroup) ?? '';
 
-/** For these columns, the largest values are mostly the interesting ones. */
+/** These columns sort in descending order first, because their largest values matter most. */
 const largestFirst = ['loadAverage', 'kbps', 'use', 'connections', 'healthMs', 'tps'];
 
-/** @param {SortKey} sort the one in use: reverses the order */
+/** @param {SortKey} sort the current key reverses the order */
 function sortBy(sort) {
   const { state } = navigation;
   navigate({ sort, descending: state.sort === sort ? !state.descending : largestFirst.includes(sort) });
 }
 
-/** @param {ServiceSortKey} sort the one in use: reverses the order */
+/** @param {ServiceSortKey} sort the current key reverses the order */
 function sortServicesBy(sort) {
   const { serviceSort, serviceDescending } = navigation.state;
   navigate({
@@ -105,7 +107,7 @@ const drawer = new CacheDrawer({
 });
 const help = /** @type {HTMLDialogElement} */ (byId('help'));
 
-/** Shows the state: which view, which filters, which details. */
+/** Renders the page state: the view, the filters and the open details. */
 function show() {
   const { state } = navigation;
   showLists();
@@ -116,14 +118,17 @@ function show() {
   services.filter(state);
   events.filter(state);
   drawGroups();
-  if (state.view === 'trends') trendsReader.hurry();
+  if (state.view === 'trends') trendsReader.refreshIfRunning();
   drawTrends();
   drawer.show(state.cache);
   if (state.help && !help.open) help.showModal();
   else if (!state.help) help.close();
 }
 
-/** The filters, with the names that the CDN has now. A chosen name stays, even if the CDN does not have it. */
+/**
+ * Fills the filter lists with the CDN's current names. A selected name stays even if the CDN does not have
+ * it.
+ */
 function showLists() {
   const { state } = navigation;
   /** @type {(names: Iterable<string>, chosen: string) => string[]} */
@@ -153,7 +158,7 @@ function drawTrends() {
 
 const failures = new Failures((routes, sinceMs) => {
   summary.showFailures(routes, sinceMs, othersOf(groups));
-  signs.takeFailures(routes);
+  signs.setFailures(routes);
 });
 
 const cachesReader = new Reader({
@@ -161,7 +166,7 @@ const cachesReader = new Reader({
   everyMs: 3000,
   failures,
   show: (document) => {
-    caches.take(document);
+    caches.update(document);
     showLists();
     drawGroups();
   },
@@ -174,8 +179,8 @@ const overviewReader = new Reader({
   show: (overview) => {
     summary.show(overview);
     setAlertmanager(overview);
-    signs.take({ overview });
-    // Times in a state grow, even if no table changes.
+    signs.update({ overview });
+    // State ages grow even if no table changes.
     caches.view.list.refresh();
     services.filter(navigation.state);
     drawTrends();
@@ -190,7 +195,7 @@ const servicesReader = new Reader({
     services.show(document);
     const counts = countServices(services.all);
     summary.showServices(counts);
-    signs.take({ servicesDown: counts.down });
+    signs.update({ servicesDown: counts.down });
     if (navigation.state.ds !== '') caches.draw();
   },
 });
@@ -203,7 +208,7 @@ const groupsReader = new Reader({
     groups = document;
     pollers = pollersOf(groups);
     summary.showGroups(groups);
-    signs.take({ groups: document });
+    signs.update({ groups: document });
     drawGroups();
     if (JSON.stringify([...pollers]) !== before) caches.draw();
   },
@@ -220,22 +225,22 @@ const trendsReader = new Reader({
 
 let lastEventMs = Number.NEGATIVE_INFINITY;
 const live = new LiveEvents({
-  // The monitor may have ended or come back. The next answer shows which.
-  onState: () => overviewReader.hurry(),
-  onEvents: (news, isOtherProcess) => {
-    events.add(news, isOtherProcess);
-    const wasQuiet = performance.now() - lastEventMs > HURRY_PAUSE_MS;
+  // The monitor may have stopped or come back; the next response shows which.
+  onState: () => overviewReader.refreshIfRunning(),
+  onEvents: (incoming, isOtherProcess) => {
+    events.add(incoming, isOtherProcess);
+    const wasQuiet = performance.now() - lastEventMs > BURST_GAP_MS;
     lastEventMs = performance.now();
     if (!wasQuiet) return;
     setTimeout(() => {
-      for (const reader of [cachesReader, overviewReader, servicesReader]) reader.hurry();
+      for (const reader of [cachesReader, overviewReader, servicesReader]) reader.refreshIfRunning();
       events.refresh();
       drawer.refresh();
-    }, HURRY_MS);
+    }, REFRESH_DELAY_MS);
   },
 });
 
-/** The CSV text of each table: all rows that pass its filters, in its order. */
+/** Builds the CSV text of each table, with its current filters and order. */
 const tables = {
   caches: () => csvText(cacheColumns(pollerOf), caches.view.list.items),
   services: () => csvText(serviceColumns, services.picked),
@@ -256,7 +261,7 @@ for (const [name, textOf] of Object.entries(tables)) {
       saveCsv(name, await textOf());
       setText(button, 'CSV');
     } catch {
-      setText(button, 'No answer; try CSV again');
+      setText(button, 'No response; try CSV again');
     }
   });
 }
@@ -308,7 +313,7 @@ listenToKeys({
     field.focus();
     field.select();
   },
-  troubled: () => {
+  toggleDown: () => {
     const { view, only, condition } = navigation.state;
     if (view === 'events') navigate({ only: only === 'down' ? '' : 'down' });
     else navigate({ view: 'caches', condition: condition === 'down' ? '' : 'down' });

@@ -1,4 +1,4 @@
-/** What the page's modules pass to each other; nothing of this reaches the browser. */
+/** Types for the web UI's JSDoc comments. This file is not sent to the browser. */
 
 import type { CachePoint } from '../history/trends.ts';
 
@@ -6,7 +6,10 @@ export type { Change, ChangeKind, SubjectKind } from '../history/change.ts';
 export type { Incident } from '../history/incidents.ts';
 export type { CachePoint, CdnPoint } from '../history/trends.ts';
 
-/** `available`, `down`: as routers see it; `waiting`: not polled yet; `out`: not in use, by its status. */
+/**
+ * `available` and `down` are as routers see them, `waiting` is not polled yet, and `out` is out of service by
+ * status.
+ */
 export type Condition = 'available' | 'down' | 'waiting' | 'out';
 
 /**
@@ -15,7 +18,7 @@ export type Condition = 'available' | 'down' | 'waiting' | 'out';
  */
 export type Pickable = Condition | 'disputed' | 'path-lost';
 
-/** Since when something has been in its state. `isLonger`: it already was when the monitor first saw it. */
+/** The start of a state. `isLonger` means that it began before the monitor first saw it. */
 export interface Since {
   timeMs: number;
   isLonger: boolean;
@@ -28,17 +31,17 @@ export interface Cache {
   type: string;
   status: string;
   condition: Condition;
-  /** The verdict of this monitor alone; null: it has none. */
+  /** This monitor's own verdict, or null if it has none. */
   own: boolean | null;
   /** This monitor and its peers do not all have the same verdict. */
   isDisputed: boolean;
-  /** The group that reaches this available cache while its own group cannot; null: its own group can. */
+  /** The group that reaches this available cache when its own group cannot, otherwise null. */
   upFrom: string | null;
-  /** Since when routers get this verdict: ms since the epoch; null: there is none yet. */
+  /** The time since which routers get this verdict, in ms since 1970, or null if there is none yet. */
   sinceMs: number | null;
-  /** It was already in this state when this monitor first heard of it. */
+  /** True if it was already in this state when this monitor first saw it. */
   isLonger: boolean;
-  /** null: it has no such address. */
+  /** Null if the cache has no address in that family. */
   ipv4: boolean | null;
   ipv6: boolean | null;
   loadAverage: number | null;
@@ -50,7 +53,7 @@ export interface Cache {
   reason: string;
   /** All text that the filter searches, in lower case. */
   searched: string;
-  /** When the page last saw its condition change; 0: not since it was opened. */
+  /** The time at which the page last saw its condition change, or 0 if it has not. */
   changedMs: number;
 }
 
@@ -86,20 +89,20 @@ export type ViewName = 'caches' | 'services' | 'groups' | 'events' | 'trends' | 
 
 export type ServiceSortKey = 'condition' | 'since' | 'name' | 'type' | 'caches' | 'kbps' | 'tps';
 
-/** `since`: the latest change first. `longest`: the other way round. */
+/** `since` sorts the latest change first, and `longest` the oldest. */
 export type GroupSortKey = 'name' | 'condition' | 'since' | 'longest';
 
-/** Which events are shown. Empty: all changes except disputes. `log`: this monitor's own event log. */
+/** The event filter. Empty means all changes except disputes; `log` is this monitor's own event log. */
 export type EventChoice = '' | 'down' | 'disputes' | 'log';
 
 export type TrendRange = '15m' | '1h' | '6h';
 
-/** Which part of the caches is shown, and in which order. */
+/** The filters and sort order of the table of caches. */
 export interface CacheFilter {
   text: string;
   cachegroup: string;
   type: string;
-  /** Only the caches of this delivery service; empty: all. */
+  /** Shows only the caches of this delivery service, unless empty. */
   ds: string;
   condition: Pickable | '';
   sort: SortKey;
@@ -109,21 +112,21 @@ export interface CacheFilter {
 /** The content of the URL's fragment, so that a link can show the same to a colleague. */
 export interface PageState extends CacheFilter {
   view: ViewName;
-  /** What is searched for among delivery services. */
+  /** The search text for delivery services. */
   service: string;
   serviceSort: ServiceSortKey;
   serviceDescending: boolean;
   groupSort: GroupSortKey;
-  /** What is searched for among events. */
+  /** The search text for events. */
   event: string;
   only: EventChoice;
-  /** Only the events of this cache; empty: all. */
+  /** Shows only the events of this cache, unless empty. */
   eventCache: string;
-  /** Id of the incident that is open; empty: none. */
+  /** The id of the expanded incident, or empty. */
   incident: string;
   range: TrendRange;
   help: boolean;
-  /** Name of the cache whose details are open; empty: none. */
+  /** The name of the cache whose details are open, or empty. */
   cache: string;
 }
 
@@ -145,7 +148,7 @@ export interface Overview {
   snapshot: { source: string; dateMs: number | null; acceptedMs: number | null } | null;
   caches: { all: number; available: number; down: number; outOfService: number; unpolled: number };
   disputed: number;
-  /** How long ago the latest poll ended or verdict arrived; null: there was none. */
+  /** The age of the latest poll result or verdict, or null if there was none. */
   lastResultAgeMs: number | null;
   pollTimeoutMs: number;
   alertmanagerUrl: string | null;
@@ -170,7 +173,7 @@ export interface DeliveryService {
   cachegroupsDown: string[];
 }
 
-/** An event, of `/api/events`. */
+/** An event from `/api/events`. */
 export interface MonitorEvent {
   time: number;
   index: number;
@@ -271,9 +274,9 @@ export interface GroupMember {
   self: boolean;
   live: boolean;
   lastSeenMs: number | null;
-  /** null: it was not asked yet. */
+  /** Null if the member has not been polled yet. */
   since?: Since | null;
-  /** Why its last answer does not count. */
+  /** The reason why its last response was unusable. */
   error?: string | null;
 }
 

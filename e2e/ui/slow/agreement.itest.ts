@@ -22,7 +22,7 @@ const statesOf = (verdicts: Record<string, boolean>): string =>
   });
 
 test('the web UI shows whether the monitors agree', { skip: missingBrowser ?? false }, async (t) => {
-  /** null: the peer closes the connection. */
+  /** The peer's response, or null to close the connection. */
   let answer: string | null = null;
   const peer = await httpServer(t, (request, response) => {
     if (answer === null) request.socket.destroy();

@@ -5,9 +5,9 @@ import { views } from '../../../monitor/ui/page/page-state.js';
 import { desktop, launchBrowser, missingBrowser, openPage } from '../browser.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 
-if (missingBrowser !== null) console.log(`SKIPPED: the page by keys: ${missingBrowser}`);
+if (missingBrowser !== null) console.log(`SKIPPED: the web UI by keyboard: ${missingBrowser}`);
 
-test('the page with the keyboard', { skip: missingBrowser ?? false }, async (t) => {
+test('the web UI with the keyboard', { skip: missingBrowser ?? false }, async (t) => {
   const { cdn, url } = await watchCdn(t, {
     world: { edges: 24, mids: 3, cachegroups: 6, intervals: { health: 2000 } },
   });
@@ -37,7 +37,7 @@ test('the page with the keyboard', { skip: missingBrowser ?? false }, async (t) 
     );
     await page.keyboard.press('k');
     await until(
-      'the arrows lead on',
+      'the details follow the selection',
       async () => (await page.locator('#drawer-title').textContent()) === names.at(-2),
     );
     await page.keyboard.press('Escape');
@@ -53,7 +53,7 @@ test('the page with the keyboard', { skip: missingBrowser ?? false }, async (t) 
     await page.close();
   });
 
-  await t.test('tells screen readers which cache is selected', async () => {
+  await t.test('announces the selected cache to screen readers', async () => {
     const { page } = await open('#caches?sort=name');
     const active = () =>
       page.evaluate(() => {
@@ -72,7 +72,7 @@ test('the page with the keyboard', { skip: missingBrowser ?? false }, async (t) 
     await page.keyboard.press('Enter');
     await page.locator('#drawer-close').focus();
     await page.keyboard.press('Escape');
-    await until('one is back at the caches', async () => (await active()) === name);
+    await until('the focus is back in the table', async () => (await active()) === name);
     await page.close();
   });
 

@@ -8,22 +8,20 @@ import { watchCdn } from '../testing/watched-cdn.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: thousands of caches in a browser: ${missingBrowser}`);
 
-/** Only then, long measurements decide whether the page is quick enough. The machine must not be busy. */
+/** Only a full run asserts on the measured times. It needs an idle machine. */
 const isFull = process.env['FULL'] === 'yes';
 const CACHES = isFull ? 5000 : 2000;
 const FAILING = CACHES / 5;
 
-/**
- * Far above the values on an idle machine, and far below what people notice as a stuck page.
- */
-const LONGEST_TASK_MS = 400;
+/** Far above the values on an idle machine, and far below what feels like a frozen page. */
+const MAX_TASK_MS = 400;
 
 interface Measured {
   readonly frames: readonly number[];
   readonly tasks: readonly number[];
 }
 
-const told = ({ frames, tasks }: Measured): string => {
+const summaryOf = ({ frames, tasks }: Measured): string => {
   const sorted = frames.toSorted((a, b) => a - b);
   const at = (share: number): string => (sorted[Math.floor(share * (sorted.length - 1))] ?? 0).toFixed(0);
   const longest = tasks.length === 0 ? 'none' : `${tasks.length}, the longest ${Math.max(...tasks)} ms`;
@@ -42,7 +40,7 @@ test(`${CACHES} caches do not make the page stutter`, { skip: missingBrowser ?? 
     async () => (await page.locator('#caches-count').textContent()) === `${CACHES} caches`,
   );
 
-  /** Frames and long tasks while `act`, run once a frame with its number, is at work. */
+  /** Measures frames and long tasks while running `act` once per frame, with the frame number. */
   const measure = (name: string, ms: number, act: string): Promise<Measured> =>
     page
       .evaluate(
@@ -67,24 +65,24 @@ test(`${CACHES} caches do not make the page stutter`, { skip: missingBrowser ?? 
         [isFull ? ms : ms / 8, act] as const,
       )
       .then((measured) => {
-        console.log(`${CACHES} caches, ${name}: ${told(measured)}`);
+        console.log(`${CACHES} caches, ${name}: ${summaryOf(measured)}`);
         reportTime(`the page with ${CACHES} caches, longest task, ${name}`, Math.max(0, ...measured.tasks));
         return measured;
       });
 
-  /** Another program can delay the browser once, but not each time: the best of three counts. */
+  /** Takes the best of three runs, because another program may delay the browser once. */
   const check = async (measured: () => Promise<Measured>): Promise<void> => {
     if (!isFull) {
       assert.ok((await measured()).frames.length > 0);
       return;
     }
     const longest: number[] = [];
-    while (longest.length < 3 && !longest.some((ms) => ms < LONGEST_TASK_MS)) {
+    while (longest.length < 3 && !longest.some((ms) => ms < MAX_TASK_MS)) {
       const { frames, tasks } = await measured();
       longest.push(frames.length > 20 ? Math.max(0, ...tasks) : Number.POSITIVE_INFINITY);
     }
     assert.ok(
-      Math.min(...longest) < LONGEST_TASK_MS,
+      Math.min(...longest) < MAX_TASK_MS,
       `the longest task, in ms, each time (Infinity: hardly a frame was drawn): ${longest.join(', ')}`,
     );
   };
@@ -94,7 +92,7 @@ test(`${CACHES} caches do not make the page stutter`, { skip: missingBrowser ?? 
     assert.ok((await page.evaluate(() => document.querySelectorAll('*').length)) < 3000);
   });
 
-  await t.test('at rest, while figures change', async () => {
+  await t.test('at rest, while values change', async () => {
     await check(() => measure('at rest', 8000, ''));
   });
 

@@ -65,42 +65,48 @@ test('the web UI never looks better than the CDN is', { skip }, async (t) => {
       await page.close();
     });
 
-    await t.test(`${device}: "live" turns off when the monitor answers but no longer polls`, async () => {
-      const { page } = await openPage(browser, url, screen);
-      const overview = JSON.parse((await folder.get('/api/overview')).text);
-      const json = { ...overview, lastResultAgeMs: 60_000 };
-      await page.route('**/api/overview', (route) => route.fulfill({ json }));
-      await shows(page, '#notice-stalled', 'no poll result');
-      await page.locator('#live[data-live="false"]').waitFor();
-      await tabShows(page, 'unknown', /^no new polls/);
-      await page.close();
-    });
+    await t.test(
+      `${device}: "live" turns off when the monitor responds but has stopped polling`,
+      async () => {
+        const { page } = await openPage(browser, url, screen);
+        const overview = JSON.parse((await folder.get('/api/overview')).text);
+        const json = { ...overview, lastResultAgeMs: 60_000 };
+        await page.route('**/api/overview', (route) => route.fulfill({ json }));
+        await shows(page, '#notice-stalled', 'no poll result');
+        await page.locator('#live[data-live="false"]').waitFor();
+        await tabShows(page, 'unknown', /^no new polls/);
+        await page.close();
+      },
+    );
 
-    await t.test(`${device}: a background tab keeps its title and icon true, with few requests`, async () => {
-      const { page } = await openPage(browser, url, screen);
-      await page.clock.install();
-      await page.reload();
-      await tabShows(page, 'good', /^demo-cdn/);
-      await page.evaluate(() => {
-        Object.defineProperty(document, 'hidden', { value: true });
-        document.dispatchEvent(new Event('visibilitychange'));
-      });
-      const requested = new Set<string>();
-      page.on('request', (request) => requested.add(new URL(request.url()).pathname));
-      await cdn.farm.update(name, { loadAverage: 40 });
-      await until('the monitor knows', async () => (await folder.states())[name]?.isAvailable === false);
-      await until('the title shows it', async () => {
-        await page.clock.fastForward(30_000);
-        return (await page.title()).startsWith('1 down');
-      });
-      await tabShows(page, 'bad', /^1 down · demo-cdn/);
-      assert.deepEqual([...requested].sort(), [
-        '/api/delivery-services',
-        '/api/monitor-groups',
-        '/api/overview',
-      ]);
-      await cdn.farm.update(name, { loadAverage: 0.2 });
-      await page.close();
-    });
+    await t.test(
+      `${device}: a background tab keeps its title and icon current, with few requests`,
+      async () => {
+        const { page } = await openPage(browser, url, screen);
+        await page.clock.install();
+        await page.reload();
+        await tabShows(page, 'good', /^demo-cdn/);
+        await page.evaluate(() => {
+          Object.defineProperty(document, 'hidden', { value: true });
+          document.dispatchEvent(new Event('visibilitychange'));
+        });
+        const requested = new Set<string>();
+        page.on('request', (request) => requested.add(new URL(request.url()).pathname));
+        await cdn.farm.update(name, { loadAverage: 40 });
+        await until('the monitor knows', async () => (await folder.states())[name]?.isAvailable === false);
+        await until('the title shows it', async () => {
+          await page.clock.fastForward(30_000);
+          return (await page.title()).startsWith('1 down');
+        });
+        await tabShows(page, 'bad', /^1 down · demo-cdn/);
+        assert.deepEqual([...requested].sort(), [
+          '/api/delivery-services',
+          '/api/monitor-groups',
+          '/api/overview',
+        ]);
+        await cdn.farm.update(name, { loadAverage: 0.2 });
+        await page.close();
+      },
+    );
   }
 });

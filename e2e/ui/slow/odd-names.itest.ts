@@ -11,7 +11,7 @@ const names = ['constructor', '__proto__', '=1+1'];
 const LONG_CACHEGROUP = 'a-cachegroup-with-a-very-long-name-in-the-north-east-of-the-united-states';
 
 test('the web UI works with any name', { skip: missingBrowser ?? false }, async (t) => {
-  // It knows none of the caches, so its answer has only the members that every object inherits.
+  // The peer reports none of the caches, so a lookup only finds the members that every object inherits.
   const peer = await httpServer(t, (_, response) => response.end('{"caches":{},"deliveryServices":{}}'));
   const monitors = withPeerAt(peer.port);
   const { cdn, url } = await watchCdn(t, {
@@ -33,7 +33,7 @@ test('the web UI works with any name', { skip: missingBrowser ?? false }, async 
       for (const name of names) {
         await rows(page).filter({ hasText: name }).click();
         await shows(page, '#drawer-title', name);
-        await shows(page, '#drawer-body .opinions tr', /peer tm-02nothing/);
+        await shows(page, '#drawer-body .opinions tr', /peer tm-02no data/);
         await page.goBack();
       }
       const saved = (await savedCsv(page, 'caches')).map((line) => line.split(',')[0]);

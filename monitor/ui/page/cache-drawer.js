@@ -1,9 +1,8 @@
 /**
- * All that is known of one cache, beside the table.
+ * The side panel with the details of one cache.
  * @import { Cache, CacheDetail, CacheHistory, Change, GroupMember, HistoryPoll, PeerStates } from '../types.ts'
  */
 import { wordsOf } from './caches-view.js';
-import { monitorNow } from './clock.js';
 import { byId, element, replaceChanged, setText } from './dom.js';
 import {
   ago,
@@ -19,15 +18,14 @@ import {
   shortReason,
 } from './format.js';
 import { pageOf } from './groups.js';
-import { historyOf, trendOf } from './history.js';
+import { historyOf, trendOf } from './history-charts.js';
 import { changeWords, incidentOf, incidentTexts } from './incidents.js';
-import { opinionsOf, opinionTable } from './opinions.js';
+import { monitorNow, Reader, read } from './monitor-api.js';
 import { writeState } from './page-state.js';
-import { Reader, read } from './reader.js';
 import { silenceLinks } from './silence.js';
 
-/** A link leads to the others. */
-const MOST_EVENTS = 12;
+/** A link leads to the remaining events. */
+const MAX_EVENTS = 12;
 
 export class CacheDrawer {
   #drawer = byId('drawer');
@@ -39,10 +37,10 @@ export class CacheDrawer {
    * @param {object} options
    * @param {(name: string) => Cache | undefined} options.cacheOf
    * @param {(cachegroup: string) => string} options.pollerOf
-   * @param {(cachegroup: string) => readonly GroupMember[]} options.membersOf live ones that poll a cachegroup
-   * @param {() => readonly string[]} options.peerRoutes where to ask for opinions of others, for `name`
+   * @param {(cachegroup: string) => readonly GroupMember[]} options.membersOf its live pollers
+   * @param {() => readonly string[]} options.peerRoutes the routes with the verdicts of other monitors
    * @param {() => void} options.onClose
-   * @param {() => void} options.onLeave closed while the focus was in it
+   * @param {() => void} options.onLeave called if the panel closes while it has the focus
    */
   constructor(options) {
     this.#options = options;
@@ -55,16 +53,16 @@ export class CacheDrawer {
     byId('drawer-close').addEventListener('click', () => options.onClose());
   }
 
-  /** Name of the cache that is shown; empty: none. */
+  /** The name of the cache shown, or empty if the panel is closed. */
   get name() {
     return this.#name;
   }
 
-  /** @param {string} name empty: closes it */
+  /** @param {string} name empty to close the panel */
   show(name) {
     if (name === this.#name) return;
     this.#name = name;
-    // The focus must go from the details back to the caches, not to the top of the page.
+    // Return the focus to the table of caches, not to the top of the page.
     if (name === '' && this.#drawer.contains(document.activeElement)) this.#options.onLeave();
     this.#drawer.hidden = name === '';
     document.body.classList.toggle('with-drawer', name !== '');
@@ -73,23 +71,19 @@ export class CacheDrawer {
       return;
     }
     setText(byId('drawer-title'), name);
-    byId('drawer-body').replaceChildren(element('p', { class: 'quiet' }, 'Asking the monitor…'));
+    byId('drawer-body').replaceChildren(element('p', { class: 'quiet' }, 'Loading…'));
     this.#drawer.scrollTop = 0;
     this.#reader.follow(true, true);
   }
 
   refresh() {
-    this.#reader.hurry();
+    this.#reader.refreshIfRunning();
   }
 
   #fail() {
     if (this.#name === '' || byId('drawer-body').childElementCount > 1) return;
     byId('drawer-body').replaceChildren(
-      element(
-        'p',
-        { class: 'quiet' },
-        `This monitor has sent nothing about "${this.#name}": there may be no such cache.`,
-      ),
+      element('p', { class: 'quiet' }, `No data for "${this.#name}". The cache may not exist.`),
     );
   }
 
@@ -101,7 +95,7 @@ export class CacheDrawer {
         ({ document }) => /** @type {CacheHistory} */ (document),
         () => null,
       ),
-      read(`api/changes?only=all&limit=${MOST_EVENTS}&cache=${encodeURIComponent(name)}`).then(
+      read(`api/changes?only=all&limit=${MAX_EVENTS}&cache=${encodeURIComponent(name)}`).then(
         ({ document }) => /** @type {Change[]} */ (document.changes),
         () => null,
       ),
@@ -116,21 +110,23 @@ export class CacheDrawer {
     if (name !== this.#name) return;
     const poller = this.#options.pollerOf(detail.cachegroup);
     const kinds = ['peer', 'group'];
-    const asked = opinions.map((states, index) => ({ kind: kinds[index] ?? '', states }));
+    const reports = opinions.map((states, index) => ({ kind: kinds[index] ?? '', states }));
     replaceChanged(byId('drawer-body'), [
       ...summaryOf(detail, this.#options.cacheOf(name)),
-      section('Recent polls', ...(history === null ? unanswered() : this.#historyOf(detail, history.polls))),
-      section('Who says what', opinionTable(opinionsOf(detail, asked))),
-      section('Events', ...(changes === null ? unanswered() : eventsOf(name, changes))),
-      section('Last hours', ...(history === null ? unanswered() : trendOf(history.trend))),
+      section('Recent polls', ...(history === null ? noResponse() : this.#historyOf(detail, history.polls))),
+      section('Verdicts', opinionTable(opinionsOf(detail, reports))),
+      section('Events', ...(changes === null ? noResponse() : eventsOf(name, changes))),
+      section('History', ...(history === null ? noResponse() : trendOf(history.trend))),
       section('Interfaces', ...interfacesOf(detail)),
-      section('Facts', factsOf(detail, poller)),
+      section('Configuration', factsOf(detail, poller)),
       section('Polls', pollsOf(detail)),
     ]);
   }
 
-  /** If others poll the cache, only they have its history. Then this links to them.
-   * @param {CacheDetail} detail @param {readonly HistoryPoll[]} polls */
+  /**
+   * A cache's history exists only on the monitors that poll it. If those are others, this links to them.
+   * @param {CacheDetail} detail @param {readonly HistoryPoll[]} polls
+   */
   #historyOf({ name, status, cachegroup, isPolledHere }, polls) {
     if (isPolledHere) return historyOf(polls);
     if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') {
@@ -159,7 +155,7 @@ export class CacheDrawer {
 /** @param {string} title @param {Node[]} content */
 const section = (title, ...content) => element('section', {}, element('h3', {}, title), ...content);
 
-const unanswered = () => [element('p', { class: 'quiet' }, 'The monitor did not answer.')];
+const noResponse = () => [element('p', { class: 'quiet' }, 'The monitor did not respond.')];
 
 /** @param {CacheDetail} detail @param {Cache | undefined} row */
 function summaryOf(detail, row) {
@@ -195,7 +191,7 @@ function summaryOf(detail, row) {
 
 /** @param {string} upFrom */
 const pathLostText = (upFrom) =>
-  `The cache stays in service while group ${upFrom} reaches it. The network path from its own group has to be fixed.`;
+  `The cache stays in service while group ${upFrom} reaches it. Fix the network path from its own group.`;
 
 /** @param {CacheDetail} detail */
 function sinceText({ since }) {
@@ -213,8 +209,8 @@ const pair = (name, value) => [element('div', {}, element('dt', {}, name), eleme
 function interfacesOf({ isPolledHere, interfaces }) {
   return interfaces.map((each) => {
     const { name, isMonitored, status, isAvailable, kbps, speedKbps, maxBandwidthKbps, addresses } = each;
-    // After a semicolon comes the reason why the poll failed, which is already shown at the top.
-    const says = isPolledHere ? status : '';
+    // The part after a semicolon is the poll error, which is already shown at the top.
+    const statusText = isPolledHere ? status : '';
     const limit = maxBandwidthKbps === null ? '' : ` · limit ${bitRate(maxBandwidthKbps)}`;
     const speed = speedKbps === null ? '' : ` of ${bitRate(speedKbps)}`;
     const condition = !isMonitored || !isPolledHere ? 'out' : isAvailable ? 'available' : 'down';
@@ -222,7 +218,7 @@ function interfacesOf({ isPolledHere, interfaces }) {
       'div',
       { class: 'interface', 'data-condition': condition },
       element('b', {}, name),
-      element('span', { class: 'says', title: says }, ...says.split('; ', 1)),
+      element('span', { class: 'says', title: statusText }, ...statusText.split('; ', 1)),
       element('span', {}, isMonitored && isPolledHere ? `${bitRate(kbps)}${speed}${limit}` : ''),
       element('span', { class: 'quiet' }, addresses.map(({ address }) => address).join(' · ')),
     );
@@ -257,7 +253,7 @@ function pollsOf({ health, stat }) {
 
 /** @param {CacheDetail['health']} poller @param {number} nowMs */
 function pollText({ lastMs, error, spanMs, goodDurationMs }, nowMs) {
-  if (lastMs === null) return 'none by this monitor';
+  if (lastMs === null) return 'not polled by this monitor';
   const every = spanMs === 0 ? '' : `, every ${interval(spanMs)}`;
   return `${ago(lastMs, nowMs)}${every}: ${error ?? `answered in ${interval(goodDurationMs)}`}`;
 }
@@ -265,7 +261,7 @@ function pollText({ lastMs, error, spanMs, goodDurationMs }, nowMs) {
 /** @param {string} name @param {readonly Change[]} changes newest first */
 function eventsOf(name, changes) {
   if (changes.length === 0)
-    return [element('p', { class: 'quiet' }, 'It has not changed since this monitor started.')];
+    return [element('p', { class: 'quiet' }, 'No changes since this monitor started.')];
   const lines = changes.map((change) => {
     const { sign, condition } = changeWords[change.kind];
     return element(
@@ -281,3 +277,71 @@ function eventsOf(name, changes) {
     element('a', { href: writeState({ view: 'events', eventCache: name }) }, 'All events of this cache'),
   ];
 }
+
+/**
+ * @typedef {object} OpinionRow
+ * @property {string} who
+ * @property {boolean | null} isAvailable null without a verdict
+ * @property {boolean} ipv4
+ * @property {boolean} ipv6
+ */
+
+/**
+ * Lists all verdicts on one cache: what routers get, then this monitor's, then peers and groups by name.
+ * @param {CacheDetail} cache @param {readonly { kind: string, states: PeerStates }[]} reports
+ * @returns {OpinionRow[]}
+ */
+export function opinionsOf({ name, isAvailable, own }, reports) {
+  /** @type {OpinionRow[]} */
+  const opinions = [
+    {
+      who: own?.from == null ? 'This monitor' : `This monitor, as reported by ${own.from}`,
+      isAvailable: own?.isAvailable ?? null,
+      ipv4: own?.ipv4Available ?? false,
+      ipv6: own?.ipv6Available ?? false,
+    },
+  ];
+  for (const { kind, states } of reports) {
+    for (const [peer, caches] of Object.entries(states.peers).sort(([a], [b]) => (a < b ? -1 : 1))) {
+      // Every object inherits members such as `constructor`, and a cache may have that name.
+      const verdict = Object.hasOwn(caches, name) ? caches[name]?.[0] : undefined;
+      opinions.push({
+        who: `${kind} ${peer}`,
+        isAvailable: verdict?.value ?? null,
+        ipv4: verdict?.ipv4Available ?? false,
+        ipv6: verdict?.ipv6Available ?? false,
+      });
+    }
+  }
+  return [{ who: 'Reported to routers', isAvailable, ipv4: false, ipv6: false }, ...opinions];
+}
+
+/** @param {readonly OpinionRow[]} opinions */
+function opinionTable(opinions) {
+  const reported = opinions[0]?.isAvailable ?? null;
+  const rows = opinions.map(({ who, isAvailable, ipv4, ipv6 }, index) => {
+    const differs = index > 0 && isAvailable !== null && reported !== null && isAvailable !== reported;
+    const state = isAvailable === null ? 'none' : isAvailable ? 'up' : 'down';
+    return element(
+      'tr',
+      differs ? { class: 'differs' } : {},
+      element('th', { scope: 'row' }, who),
+      element(
+        'td',
+        { class: `says ${state}` },
+        isAvailable === null ? 'no data' : isAvailable ? '✓ available' : '✕ down',
+      ),
+      element('td', {}, index === 0 || isAvailable === null ? '' : families(ipv4, ipv6)),
+      element('td', {}, differs ? 'differs' : ''),
+    );
+  });
+  return element(
+    'table',
+    { class: 'opinions' },
+    element('caption', { class: 'unseen' }, 'Verdicts on this cache'),
+    element('tbody', {}, ...rows),
+  );
+}
+
+/** @param {boolean} ipv4 @param {boolean} ipv6 */
+const families = (ipv4, ipv6) => [ipv4 ? 'IPv4' : '', ipv6 ? 'IPv6' : ''].filter(Boolean).join(', ');

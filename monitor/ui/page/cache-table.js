@@ -1,9 +1,8 @@
 /**
- * The caches that the page knows. Reads the table, keeps one object for each cache, and picks and sorts those
- * to show. Pure, except that it changes these objects in place, so that 5,000 caches cost a few milliseconds.
- * @import { Cache, CacheFilter, CacheTableDocument, Condition, Pickable, SortKey } from '../types.ts'
+ * The data behind the table of caches: parsing, filtering, sorting and counting. Each cache has one object
+ * that is updated in place, so that 5,000 caches cost only a few milliseconds.
+ * @import { Cache, CacheFilter, CacheIndexDocument, CacheTableDocument, Condition, Pickable, SortKey } from '../types.ts'
  */
-import { CacheIndex } from './cache-index.js';
 import { shareOf, wordsIn } from './format.js';
 import { ageRank, sortedBy } from './sorting.js';
 
@@ -31,8 +30,10 @@ export class CacheTable {
     return this.#caches.get(name);
   }
 
-  /** Takes over a table; caches that stay keep their object.
-   * @param {CacheTableDocument} document @param {number} nowMs */
+  /**
+   * Loads a new table. Caches that are still there keep their object.
+   * @param {CacheTableDocument} document @param {number} nowMs
+   */
   update({ fields, cachegroups, rows, disputed = [] }, nowMs) {
     const disputes = new Set(disputed);
     const at = Object.fromEntries(fields.map((field, index) => [field, index]));
@@ -110,22 +111,24 @@ function newCache(name) {
 }
 
 /** @param {Cache} cache @param {Pickable} picked */
-function isLike({ condition, isDisputed, upFrom }, picked) {
+function matchesState({ condition, isDisputed, upFrom }, picked) {
   if (picked === 'disputed') return isDisputed;
   return picked === 'path-lost' ? upFrom !== null : condition === picked;
 }
 
-/** The caches that pass the filter, in its order.
+/**
+ * Returns the caches that pass the filter, sorted as it specifies.
  * @param {readonly Cache[]} caches @param {CacheFilter} filter
  * @param {(cachegroup: string) => string} [pollerOf] group that polls a cachegroup
  * @param {CacheIndex} [index]
- * @returns {Cache[]} */
+ * @returns {Cache[]}
+ */
 export function pick(caches, filter, pollerOf = () => '', index = new CacheIndex()) {
   const searches = wordsIn(filter.text).map((word) => searchFor(word, caches, index));
   const ofService = filter.ds ? index.ofService(filter.ds) : null;
   const passing = caches.filter(
     (cache) =>
-      (filter.condition === '' || isLike(cache, filter.condition)) &&
+      (filter.condition === '' || matchesState(cache, filter.condition)) &&
       (filter.cachegroup === '' || cache.cachegroup === filter.cachegroup) &&
       (filter.type === '' || cache.type === filter.type) &&
       (ofService?.has(cache.name) ?? true) &&
@@ -134,10 +137,12 @@ export function pick(caches, filter, pollerOf = () => '', index = new CacheIndex
   return sortedBy(passing, sortValue(filter.sort, pollerOf), filter.descending, ({ name }) => name);
 }
 
-/** A part of the name of a delivery service counts only if the word finds nothing else. Otherwise a search for
+/**
+ * A partial delivery service name only counts if the word matches nothing else. Otherwise a search for
  * `london` would find every cache that serves `london-news`.
  * @param {string} word @param {readonly Cache[]} caches @param {CacheIndex} index
- * @returns {(cache: Cache) => boolean} */
+ * @returns {(cache: Cache) => boolean}
+ */
 function searchFor(word, caches, index) {
   const known = index.matching(word);
   const hasWord = (/** @type {Cache} */ { searched }) => searched.includes(word);
@@ -153,7 +158,7 @@ export const sinceOf = ({ sinceMs, isLonger }) => (sinceMs === null ? null : { t
 function sortValue(key, pollerOf) {
   switch (key) {
     case 'condition':
-      // Among caches that are up, those that not everybody sees up come first.
+      // Disputed and path-lost caches sort before other available ones.
       return ({ condition, isDisputed, upFrom }) =>
         RANK[condition] - (isDisputed ? 0.5 : upFrom !== null ? 0.25 : 0);
     case 'since':
@@ -169,7 +174,7 @@ function sortValue(key, pollerOf) {
 
 /** Counts the caches, for the filters and the strip of cachegroups.
  * @param {readonly Cache[]} caches */
-export function tally(caches) {
+export function countCaches(caches) {
   /** @type {Record<Pickable, number>} */
   const numbers = { down: 0, waiting: 0, out: 0, available: 0, disputed: 0, 'path-lost': 0 };
   /** @type {Map<string, { all: number, available: number, down: number }>} */
@@ -187,4 +192,44 @@ export function tally(caches) {
     else if (condition === 'down') group.down++;
   }
   return { all: caches.length, numbers, cachegroups, types: [...types].sort() };
+}
+
+export class CacheIndex {
+  #document;
+
+  /** @param {CacheIndexDocument} document */
+  constructor(document = { caches: [], serviceLists: [] }) {
+    this.#document = document;
+  }
+
+  /** The caches of a delivery service. @param {string} xmlId */
+  ofService(xmlId) {
+    return this.#serving((id) => id === xmlId);
+  }
+
+  /**
+   * Returns the caches with this word in an address or their full host name, or as a delivery service.
+   * @param {string} word in lower case
+   */
+  matching(word) {
+    const names = this.#serving((id) => id.toLowerCase() === word);
+    // A word without a dot or colon would match every cache by its domain or by digits of its address.
+    if (!/[.:]/.test(word)) return names;
+    for (const { name, fqdn, addresses } of this.#document.caches) {
+      if ([fqdn, ...addresses].some((text) => text.toLowerCase().includes(word))) names.add(name);
+    }
+    return names;
+  }
+
+  /** Returns the caches of all delivery services whose name contains this word. @param {string} word */
+  ofServicesLike(word) {
+    return this.#serving((id) => id.toLowerCase().includes(word));
+  }
+
+  /** @param {(xmlId: string) => boolean} isWanted */
+  #serving(isWanted) {
+    const { caches, serviceLists } = this.#document;
+    const wanted = serviceLists.map((list) => list.some(isWanted));
+    return new Set(caches.filter(({ services }) => wanted[services]).map(({ name }) => name));
+  }
 }

@@ -1,26 +1,22 @@
 /**
- * The view of caches: applies the filters to the table, and shows what they have selected.
- * @import { CacheTableDocument, DeliveryService, PageState, SortKey } from '../types.ts'
+ * The Caches view: applies the filters to the table and shows the result.
+ * @import { Cache, CacheTableDocument, DeliveryService, PageState, SortKey } from '../types.ts'
  */
-import { CacheIndex } from './cache-index.js';
-import { CacheTable, pick, tally } from './cache-table.js';
+import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.js';
 import { CachesView, conditionWords } from './caches-view.js';
-import { monitorNow } from './clock.js';
-import { byId, element, replaceChanged, setText } from './dom.js';
+import { byId, element, placeInOrder, replaceChanged, setAttribute, setText } from './dom.js';
 import { count, lastingText } from './format.js';
-import { lostPathText } from './lost-paths.js';
+import { monitorNow, Reader } from './monitor-api.js';
 import { initialState, writeState } from './page-state.js';
-import { Reader } from './reader.js';
-import { conditionOfService } from './service-table.js';
+import { conditionOfService } from './services-view.js';
 import { silenceLinks } from './silence.js';
-import { TroubledGroups } from './troubled-groups.js';
 
 export class CachesPanel {
   table = new CacheTable();
-  counts = tally([]);
+  counts = countCaches([]);
   view;
   #state = initialState;
-  /** null: no search has needed it yet, or the monitor has not answered. @type {CacheIndex | null} */
+  /** Null until a search needs it and the monitor has responded. @type {CacheIndex | null} */
   #index = null;
   #indexReader = new Reader({
     route: 'api/cache-index',
@@ -55,9 +51,9 @@ export class CachesPanel {
   }
 
   /** @param {CacheTableDocument} document */
-  take(document) {
+  update(document) {
     this.table.update(document, Date.now());
-    this.counts = tally(this.table.all);
+    this.counts = countCaches(this.table.all);
     this.draw();
   }
 
@@ -85,30 +81,30 @@ export class CachesPanel {
     byId('clear-filters').hidden = !isFiltered;
     const isSearching = this.#index === null && (state.text !== '' || state.ds !== '');
     const none = isSearching ? 'Searching…' : 'No cache matches. Clear the filters to see all.';
-    setText(byId('caches-empty'), counts.all === 0 ? 'This monitor knows no caches.' : none);
+    setText(byId('caches-empty'), counts.all === 0 ? 'This monitor has no caches.' : none);
     this.#drawCounts();
     this.#drawScope();
     this.#troubledGroups.show(
-      state.ds === '' ? counts.cachegroups : this.#tallyOfService().cachegroups,
+      state.ds === '' ? counts.cachegroups : this.#countsOfService().cachegroups,
       state.cachegroup,
     );
     byId('notice-path-lost').hidden = counts.numbers['path-lost'] === 0;
     setText(byId('lost-paths'), lostPathText(this.table.all, pollerOf));
   }
 
-  #tallyOfService() {
+  #countsOfService() {
     const names = this.#index?.ofService(this.#state.ds);
-    return tally(this.table.all.filter(({ name }) => names?.has(name)));
+    return countCaches(this.table.all.filter(({ name }) => names?.has(name)));
   }
 
   #drawCounts() {
-    const { numbers } = this.#state.ds === '' ? this.counts : this.#tallyOfService();
+    const { numbers } = this.#state.ds === '' ? this.counts : this.#countsOfService();
     for (const [picked, number] of Object.entries(numbers)) setText(byId(`count-${picked}`), String(number));
-    // It is rare, so its filter takes no room until there is such a cache.
+    // Lost paths are rare, so their filter stays hidden until there is one.
     byId('show-path-lost').hidden = numbers['path-lost'] === 0 && this.#state.condition !== 'path-lost';
   }
 
-  /** A line about the chosen delivery service, and one about the chosen cachegroup. */
+  /** Shows one line each for the selected delivery service and cachegroup. */
   #drawScope() {
     const { ds, cachegroup } = this.#state;
     const lines = [
@@ -152,4 +148,111 @@ function cachegroupLine(cachegroup, { all, available, down } = { all: 0, availab
     element('a', { href: writeState({ view: 'events', cachegroup }) }, 'Events'),
     ...(down > 0 ? silenceLinks('cachegroup', cachegroup) : []),
   );
+}
+
+/** The search finds the remaining cachegroups. */
+const MAX_CHIPS = 40;
+
+/** The strip of cachegroups that have caches down, worst first. A click filters by that cachegroup. */
+class TroubledGroups {
+  #strip = byId('troubled-groups');
+  #title = element('span', { class: 'strip-title' }, 'Cachegroups with caches down');
+  #more = element('span');
+  /**
+   * Keyed by cachegroup. Each keeps its element, because a click must end on the element on which it began.
+   * @type {Map<string, { node: HTMLElement, downCount: HTMLElement }>}
+   */
+  #chips = new Map();
+  #isPointedAt = false;
+  #chosen = '';
+  #onChoose;
+
+  /** @param {(cachegroup: string) => void} onChoose gets an empty name for all */
+  constructor(onChoose) {
+    this.#onChoose = onChoose;
+    this.#strip.append(this.#title, this.#more);
+    // Unlike :hover, this ends when a finger is lifted.
+    this.#strip.addEventListener('pointerenter', () => {
+      this.#isPointedAt = true;
+    });
+    this.#strip.addEventListener('pointerleave', () => {
+      this.#isPointedAt = false;
+    });
+  }
+
+  /** @param {Map<string, { all: number, available: number, down: number }>} cachegroups @param {string} chosen */
+  show(cachegroups, chosen) {
+    this.#chosen = chosen;
+    const troubled = [...cachegroups]
+      .filter(([, { down }]) => down > 0)
+      .sort(([a, x], [b, y]) => y.down / y.all - x.down / x.all || (a < b ? -1 : 1))
+      .map(([name]) => name);
+    const worst = troubled.slice(0, MAX_CHIPS);
+    // Chips do not move or disappear while the pointer or the keyboard focus is here. New ones are appended.
+    const isInUse = this.#isPointedAt || this.#strip.querySelector(':focus-visible') !== null;
+    this.#place(isInUse ? [...new Set([...this.#chips.keys(), ...worst])] : worst);
+    for (const [name, { node, downCount }] of this.#chips) {
+      const { all, down } = cachegroups.get(name) ?? { all: 0, down: 0 };
+      setText(downCount, `${down} of ${all}`);
+      setAttribute(node, 'data-level', down === 0 ? 'none' : down === all ? 'all' : 'some');
+      setAttribute(node, 'aria-pressed', String(name === chosen));
+    }
+    const left = troubled.filter((name) => !this.#chips.has(name)).length;
+    setText(this.#more, left === 0 ? '' : `and ${left} more`);
+    this.#strip.hidden = this.#chips.size === 0;
+  }
+
+  /**
+   * Shows chips for these names in this order, moving as few as possible.
+   * @param {readonly string[]} names
+   */
+  #place(names) {
+    const before = this.#chips;
+    this.#chips = new Map(names.map((name) => [name, before.get(name) ?? this.#makeChip(name)]));
+    const chips = [...this.#chips.values()].map(({ node }) => node);
+    placeInOrder(this.#strip, [this.#title, ...chips, this.#more]);
+  }
+
+  /** @param {string} name */
+  #makeChip(name) {
+    const downCount = element('span');
+    const node = element('button', { type: 'button', class: 'chip' }, element('b', {}, name), ' ', downCount);
+    node.addEventListener('click', () => this.#onChoose(name === this.#chosen ? '' : name));
+    return { node, downCount };
+  }
+}
+
+/** The notice names only this many cachegroups. */
+const MAX_NAMES = 5;
+
+/**
+ * Returns the notice about caches that only another group reaches: one sentence per pair of groups.
+ * @param {readonly Cache[]} caches @param {(cachegroup: string) => string} pollerOf
+ * @returns {string}
+ */
+export function lostPathText(caches, pollerOf) {
+  /** @type {Map<string, { caches: number, cachegroups: Set<string> }>} */
+  const paths = new Map();
+  for (const { upFrom, cachegroup } of caches) {
+    if (upFrom === null) continue;
+    const between = `Down from ${pollerOf(cachegroup) || 'their own group'}, up from ${upFrom}`;
+    const path = paths.get(between) ?? { caches: 0, cachegroups: new Set() };
+    paths.set(between, path);
+    path.caches++;
+    path.cachegroups.add(cachegroup);
+  }
+  return [...paths]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([between, path]) => {
+      const number = path.caches === 1 ? '1 cache' : `${count(path.caches)} caches`;
+      return `${between}: ${number} of ${listOf([...path.cachegroups].sort())}.`;
+    })
+    .join(' ');
+}
+
+/** @param {readonly string[]} names */
+function listOf(names) {
+  const left = names.length - MAX_NAMES;
+  const first = names.slice(0, MAX_NAMES).join(', ');
+  return left > 0 ? `${first} and ${left} more` : first;
 }

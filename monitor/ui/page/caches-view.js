@@ -1,9 +1,8 @@
 /**
- * The table of caches: its head and its rows.
+ * Renders the header and rows of the table of caches.
  * @import { Cache, Condition, Since, SortKey } from '../types.ts'
  */
 import { sinceOf } from './cache-table.js';
-import { monitorNow } from './clock.js';
 import { byId, element, meter, setAttribute, setMeter, setText } from './dom.js';
 import {
   bitRate,
@@ -15,9 +14,13 @@ import {
   shareOf,
   shortReason,
 } from './format.js';
+import { monitorNow } from './monitor-api.js';
 import { VirtualList } from './virtual-list.js';
 
-/** A sign besides the colour, and a word. @type {Record<Condition, { sign: string, word: string }>} */
+/**
+ * Each condition has a symbol and a label, so that it does not depend on colour.
+ * @type {Record<Condition, { sign: string, word: string }>}
+ */
 export const conditionWords = {
   down: { sign: '✕', word: 'Down' },
   waiting: { sign: '…', word: 'Waiting' },
@@ -31,27 +34,32 @@ export const wordsOf = ({ condition, upFrom }) =>
 
 /** @type {readonly { key: SortKey | '', name: string, title: string, className: string }[]} */
 const columns = [
-  { key: 'condition', name: 'State', title: 'what routers are told', className: 'c-state' },
+  { key: 'condition', name: 'State', title: 'state reported to routers', className: 'c-state' },
   { key: 'since', name: 'For', title: 'time in this state', className: 'c-since' },
   { key: 'name', name: 'Cache', title: 'host name', className: 'c-name' },
   { key: 'cachegroup', name: 'Cachegroup', title: 'location of the cache', className: 'c-group' },
   { key: 'polledBy', name: 'Polled by', title: 'group of monitors that polls it', className: 'c-poller' },
   { key: 'type', name: 'Type', title: 'edge or mid', className: 'c-type' },
-  { key: 'reason', name: 'Status and reason', title: 'what the last poll found', className: 'c-reason' },
+  { key: 'reason', name: 'Status and reason', title: 'result of the last poll', className: 'c-reason' },
   { key: 'loadAverage', name: 'Load', title: 'one-minute load average', className: 'c-load num' },
-  { key: 'kbps', name: 'Sending', title: 'by all monitored interfaces', className: 'c-kbps num' },
-  { key: 'use', name: 'Use', title: 'of its fastest interface', className: 'c-use num' },
-  { key: 'connections', name: 'Conns', title: 'clients connected', className: 'c-conns num' },
+  {
+    key: 'kbps',
+    name: 'Sending',
+    title: 'outgoing bandwidth of all monitored interfaces',
+    className: 'c-kbps num',
+  },
+  { key: 'use', name: 'Use', title: 'utilization of the fastest interface', className: 'c-use num' },
+  { key: 'connections', name: 'Conns', title: 'connected clients', className: 'c-conns num' },
   { key: '', name: 'v4 v6', title: 'available over IPv4 and IPv6', className: 'c-families' },
   {
     key: 'healthMs',
     name: 'Poll',
-    title: 'time that the last good health poll took',
+    title: 'duration of the last successful health poll',
     className: 'c-poll num',
   },
 ];
 
-/** How long a changed row is highlighted. */
+/** The time for which a changed row is highlighted. */
 const FLASH_MS = 6000;
 
 export class CachesView {
@@ -166,7 +174,7 @@ export class CachesView {
   }
 }
 
-/** Writes into a cell how long a state has lasted. @param {HTMLElement} target @param {Since | null} since */
+/** Writes the age of a state into a cell. @param {HTMLElement} target @param {Since | null} since */
 export function showSince(target, since) {
   setText(target, since === null ? '' : lastingText(since, monitorNow()));
   const before = since?.isLonger ? 'before ' : '';
@@ -186,12 +194,12 @@ function reasonOf({ condition, status, reason, isDisputed, own }) {
   return status === 'REPORTED' ? short : `${status} · ${short}`;
 }
 
-/** @param {HTMLElement} target @param {string} family @param {boolean | null} isUp null: it has no such address */
+/** @param {HTMLElement} target @param {string} family @param {boolean | null} isUp null without an address */
 function showFamily(target, family, isUp) {
   setAttribute(target, 'class', isUp === null ? 'family none' : isUp ? 'family up' : 'family down');
   setText(target, isUp === null ? '–' : isUp ? '✓' : '✕');
-  const says = isUp === null ? `no ${family} address` : `${family} ${isUp ? 'available' : 'not available'}`;
-  setAttribute(target, 'title', says);
-  setAttribute(target, 'aria-label', says);
+  const label = isUp === null ? `no ${family} address` : `${family} ${isUp ? 'available' : 'not available'}`;
+  setAttribute(target, 'title', label);
+  setAttribute(target, 'aria-label', label);
   setAttribute(target, 'role', 'img');
 }

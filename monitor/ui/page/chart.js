@@ -1,7 +1,6 @@
-/** Charts with a time axis. They take the width that they get, and their labels keep their size. */
+/** Charts with a time axis. They scale to the available width, but their labels keep their size. */
 import { element, svg } from './dom.js';
 import { timeOfDay } from './format.js';
-import { sparkline } from './sparkline.js';
 
 /** @typedef {{ fromMs: number, toMs: number }} Span */
 /** @typedef {{ timeMs: number, value: number | null }} Point */
@@ -9,28 +8,30 @@ import { sparkline } from './sparkline.js';
 const MINUTE_MS = 60_000;
 const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120];
 
-/** Few enough for a phone. */
-const MOST_TICKS = 6;
-const SHORTEST_SPAN_MS = 5 * MINUTE_MS;
+/** Few enough to fit on a phone. */
+const MAX_TICKS = 6;
+const MIN_SPAN_MS = 5 * MINUTE_MS;
 const TOOLTIPS = 60;
 
-/** The time that a chart covers: from the first point until now, but `rangeMs` at most.
- * @param {readonly { timeMs: number }[]} points oldest first @param {number} rangeMs @param {number} nowMs */
+/**
+ * Returns the time range of a chart: from the first point until now, limited to `rangeMs`.
+ * @param {readonly { timeMs: number }[]} points oldest first @param {number} rangeMs @param {number} nowMs
+ */
 export function spanOf(points, rangeMs, nowMs) {
   const fromMs = Math.max(nowMs - rangeMs, points[0]?.timeMs ?? nowMs);
-  return { fromMs: Math.min(fromMs, nowMs - SHORTEST_SPAN_MS), toMs: nowMs };
+  return { fromMs: Math.min(fromMs, nowMs - MIN_SPAN_MS), toMs: nowMs };
 }
 
-/** Round times within the span. @param {Span} span */
+/** Returns the round times within the span. @param {Span} span */
 export function ticksOf({ fromMs, toMs }) {
   const stepMs =
-    (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MOST_TICKS) ?? 240) * MINUTE_MS;
+    (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MAX_TICKS) ?? 240) * MINUTE_MS;
   const ticks = [];
   for (let ms = Math.ceil(fromMs / stepMs) * stepMs; ms <= toMs; ms += stepMs) ticks.push(ms);
   return ticks;
 }
 
-/** A round number that is not less than `value`. @param {number} value */
+/** Rounds up to a round number. @param {number} value */
 export function roundTop(value) {
   if (value <= 0) return 1;
   const unit = 10 ** Math.floor(Math.log10(value));
@@ -46,7 +47,7 @@ export const withGaps = (points, stepMs) =>
       : point,
   );
 
-/** Where a time lies in the span, from 0 to 100. @param {number} ms @param {Span} span */
+/** Returns the position of a time in the span, from 0 to 100. @param {number} ms @param {Span} span */
 const percentAt = (ms, { fromMs, toMs }) => Math.max(0, ((ms - fromMs) / (toMs - fromMs)) * 100);
 
 /** A rectangle over the full height, between two times.
@@ -70,11 +71,11 @@ function axisOf(span) {
 }
 
 /**
- * A line with its name, its latest, lowest and highest value, and a time axis.
+ * Draws a line chart with its name, its latest, lowest and highest value, and a time axis.
  * @param {string} name @param {readonly Point[]} all oldest first
- * @param {{ span: Span, stepMs: number, say: (value: number) => string, kind?: string }} options
+ * @param {{ span: Span, stepMs: number, format: (value: number) => string, kind?: string }} options
  */
-export function chart(name, all, { span, stepMs, say, kind = 'plain' }) {
+export function chart(name, all, { span, stepMs, format, kind = 'plain' }) {
   const points = all.filter(({ timeMs }) => timeMs >= span.fromMs);
   const values = points.map(({ value }) => value).filter((value) => value !== null);
   const last = points.at(-1);
@@ -82,7 +83,7 @@ export function chart(name, all, { span, stepMs, say, kind = 'plain' }) {
   const text =
     values.length === 0
       ? 'no values'
-      : `${isCurrent ? say(last.value ?? 0) : 'no current value'} · min ${say(Math.min(...values))} · max ${say(Math.max(...values))}`;
+      : `${isCurrent ? format(last.value ?? 0) : 'no current value'} · min ${format(Math.min(...values))} · max ${format(Math.max(...values))}`;
   const top = roundTop(Math.max(0, ...values));
   const every = Math.ceil(points.length / TOOLTIPS);
   const tooltips = points.flatMap(({ timeMs, value }, index) => {
@@ -93,7 +94,7 @@ export function chart(name, all, { span, stepMs, say, kind = 'plain' }) {
       timeMs + halfMs,
       span,
       'tooltip',
-      `${timeOfDay(timeMs)} UTC: ${say(value)}`,
+      `${timeOfDay(timeMs)} UTC: ${format(value)}`,
     );
   });
   return element(
@@ -105,15 +106,18 @@ export function chart(name, all, { span, stepMs, say, kind = 'plain' }) {
       'div',
       { class: 'plot' },
       sparkline(withGaps(points, stepMs), { label: `${name}: ${text}`, span, top }),
-      element('span', { class: 'plot-top' }, say(top)),
+      element('span', { class: 'plot-top' }, format(top)),
       svg('svg', { class: 'tooltips', 'aria-hidden': 'true' }, ...tooltips),
     ),
     axisOf(span),
   );
 }
 
-/** When a cache was available. Each point stands for the step before it.
- * @param {readonly { timeMs: number, isAvailable: boolean }[]} points @param {{ span: Span, stepMs: number }} options */
+/**
+ * Draws a cache's availability over time. Each point stands for the step before it.
+ * @param {readonly { timeMs: number, isAvailable: boolean }[]} points @param {{ span: Span, stepMs: number }}
+ * options
+ */
 export function availabilityChart(points, { span, stepMs }) {
   const down = points.filter(({ isAvailable }) => !isAvailable).length;
   const text = down === 0 ? 'available all the time' : `unavailable in ${down} of ${points.length} intervals`;
@@ -129,5 +133,79 @@ export function availabilityChart(points, { span, stepMs }) {
     element('span', { class: 'figure-now' }, text),
     svg('svg', { class: 'states', role: 'img', 'aria-label': `State: ${text}` }, ...columns),
     axisOf(span),
+  );
+}
+
+const WIDTH = 300;
+const HEIGHT = 44;
+
+/**
+ * Draws a line with the area under it, and gaps where there is no value. The scale ends at `top`, or fits the
+ * values and is at least `from`. `span` defaults to the time range of the points.
+ * @param {readonly { timeMs: number, value: number | null }[]} points oldest first
+ * @param {{ label: string, from?: number, top?: number, span?: Span }} options
+ */
+export function sparkline(points, { label, from = 0, top, span }) {
+  const picture = svg('svg', {
+    class: 'spark',
+    viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
+    preserveAspectRatio: 'none',
+    role: 'img',
+    'aria-label': label,
+  });
+  const values = points.map(({ value }) => value).filter((value) => value !== null);
+  const [first, last] = [points[0], points.at(-1)];
+  if (first === undefined || last === undefined || values.length === 0) return picture;
+  const max = top ?? (Math.max(from, ...values) * 1.1 || 1);
+  const { fromMs, toMs } = span ?? { fromMs: first.timeMs, toMs: last.timeMs };
+  const x = (/** @type {number} */ timeMs) =>
+    (((timeMs - fromMs) / Math.max(1, toMs - fromMs)) * WIDTH).toFixed(1);
+  const y = (/** @type {number} */ value) => (HEIGHT - (value / max) * (HEIGHT - 2) - 1).toFixed(1);
+  let line = '';
+  let area = '';
+  for (const run of runs(points)) {
+    const path = run.map(({ timeMs, value }) => `${x(timeMs)},${y(value)}`).join('L');
+    // `h0` makes a single point a dot.
+    line += `M${path}h0`;
+    area += `M${x(run[0]?.timeMs ?? 0)},${HEIGHT}L${path}L${x(run.at(-1)?.timeMs ?? 0)},${HEIGHT}Z`;
+  }
+  picture.append(
+    svg('path', { class: 'spark-area', d: area }),
+    svg('path', { class: 'spark-line', d: line }),
+  );
+  return picture;
+}
+
+/**
+ * Splits the points into runs without gaps.
+ * @param {readonly { timeMs: number, value: number | null }[]} points
+ */
+function runs(points) {
+  /** @type {{ timeMs: number, value: number }[][]} */
+  const found = [];
+  /** @type {{ timeMs: number, value: number }[]} */
+  let run = [];
+  for (const { timeMs, value } of points) {
+    if (value === null) {
+      if (run.length > 0) found.push(run);
+      run = [];
+    } else run.push({ timeMs, value });
+  }
+  if (run.length > 0) found.push(run);
+  return found;
+}
+
+/**
+ * Draws one block per poll: up, down or no response.
+ * @param {readonly { timeMs: number, isAvailable: boolean, isAnswered: boolean }[]} polls oldest first
+ * @param {string} label
+ */
+export function verdictBand(polls, label) {
+  return element(
+    'div',
+    { class: 'band', role: 'img', 'aria-label': label },
+    ...polls.map(({ isAvailable, isAnswered }) =>
+      element('i', { class: !isAnswered ? 'silent' : isAvailable ? 'up' : 'down' }),
+    ),
   );
 }

@@ -1,19 +1,24 @@
-/** Saves a table as a CSV file (RFC 4180). */
-import { monitorNow } from './clock.js';
+/**
+ * Exports tables as CSV files (RFC 4180).
+ * @import { Cache, CdnPoint, Change, DeliveryService, GroupMember, MonitorGroup } from '../types.ts'
+ */
 import { element } from './dom.js';
+import { healthOf, stateOf } from './groups.js';
+import { monitorNow } from './monitor-api.js';
+import { conditionOfService } from './services-view.js';
 
 /** @typedef {string | number | boolean | null | undefined} Cell */
 
 /**
- * The columns of a table by their titles.
+ * The columns of a table, keyed by title.
  * @template T @typedef {Readonly<Record<string, (item: T) => Cell>>} Columns
  */
 
 /** @param {Cell} cell */
 function cellText(cell) {
   if (typeof cell !== 'string') return String(cell ?? '');
-  // Spreadsheets run text that starts with one of these signs, also after spaces. Some split cells at a
-  // semicolon or a tab, whatever the quotes say. An apostrophe makes it text.
+  // Spreadsheets run a cell as a formula if it starts with one of these characters, even after spaces. Some
+  // also split cells at a semicolon or tab, regardless of quotes. An apostrophe prevents both.
   const text = cell.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'");
   return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
@@ -24,8 +29,8 @@ export function csvText(columns, items) {
   return [Object.keys(columns), ...rows].map((row) => `${row.map(cellText).join(',')}\r\n`).join('');
 }
 
-/** A time as spreadsheets read it, in UTC. @param {number | null | undefined} ms */
-export const csvTime = (ms) => (ms == null ? '' : new Date(ms).toISOString().slice(0, 19).replace('T', ' '));
+/** Formats a UTC time for spreadsheets. @param {number | null | undefined} ms */
+const csvTime = (ms) => (ms == null ? '' : new Date(ms).toISOString().slice(0, 19).replace('T', ' '));
 
 /** @param {string} name of the table @param {string} text */
 export function saveCsv(name, text) {
@@ -35,3 +40,74 @@ export function saveCsv(name, text) {
   element('a', { href: url, download: `${name}-${time}.csv` }).click();
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
+
+/** @param {(cachegroup: string) => string} pollerOf @returns {Columns<Cache>} */
+export const cacheColumns = (pollerOf) => ({
+  cache: ({ name }) => name,
+  state: ({ condition }) => condition,
+  'since (UTC)': ({ sinceMs }) => csvTime(sinceMs),
+  'or longer': ({ isLonger }) => isLonger,
+  disputed: ({ isDisputed }) => isDisputed,
+  cachegroup: ({ cachegroup }) => cachegroup,
+  'polled by': ({ cachegroup }) => pollerOf(cachegroup),
+  type: ({ type }) => type,
+  status: ({ status }) => status,
+  reason: ({ reason }) => reason,
+  'load average': ({ loadAverage }) => loadAverage,
+  kbps: ({ kbps }) => kbps,
+  'capacity (kbps)': ({ capacityKbps }) => capacityKbps,
+  connections: ({ connections }) => connections,
+  IPv4: ({ ipv4 }) => ipv4,
+  IPv6: ({ ipv6 }) => ipv6,
+  'poll (ms)': ({ healthMs }) => healthMs,
+});
+
+/** @type {Columns<DeliveryService>} */
+export const serviceColumns = {
+  'delivery service': ({ xmlId }) => xmlId,
+  state: conditionOfService,
+  'since (UTC)': ({ since }) => csvTime(since?.timeMs),
+  'or longer': ({ since }) => since?.isLonger,
+  type: ({ type }) => type,
+  caches: ({ caches }) => caches,
+  'caches available': ({ cachesAvailable }) => cachesAvailable,
+  'caches down': ({ cachesDown }) => cachesDown.count,
+  kbps: ({ kbps }) => kbps,
+  'requests per second': ({ tps }) => tps,
+  reason: ({ reason }) => reason,
+  'cachegroups without a cache': ({ cachegroupsDown }) => cachegroupsDown.join(' '),
+};
+
+/** @type {Columns<{ group: MonitorGroup, member: GroupMember }>} */
+export const memberColumns = {
+  monitor: ({ member }) => member.name,
+  state: ({ group, member }) => stateOf(member, group.own),
+  'since (UTC)': ({ member }) => csvTime(member.since?.timeMs),
+  'or longer': ({ member }) => member.since?.isLonger,
+  error: ({ member }) => member.error,
+  host: ({ member }) => member.host,
+  port: ({ member }) => member.port,
+  group: ({ group }) => group.name,
+  'group state': ({ group }) => healthOf(group),
+  'group since (UTC)': ({ group }) => csvTime(group.since?.timeMs),
+};
+
+/** @type {Columns<Change>} */
+export const changeColumns = {
+  'time (UTC)': ({ timeMs }) => csvTime(timeMs),
+  kind: ({ subject }) => subject,
+  name: ({ name }) => name,
+  cachegroup: ({ cachegroup }) => cachegroup,
+  change: ({ kind }) => kind,
+  reason: ({ reason }) => reason,
+  incident: ({ incident }) => incident,
+};
+
+/** @type {Columns<CdnPoint>} */
+export const trendColumns = {
+  'time (UTC)': ({ timeMs }) => csvTime(timeMs),
+  kbps: ({ kbps }) => kbps,
+  'capacity (kbps)': ({ capacityKbps }) => capacityKbps,
+  'caches available': ({ available }) => available,
+  'caches down': ({ down }) => down,
+};

@@ -1,7 +1,6 @@
-/** Makes and changes elements of the page. Text is always text, never markup. */
+/** Helpers to create and update DOM elements. Strings are always inserted as text, never as markup. */
 
-/** An element of the page that must exist.
- * @param {string} id */
+/** Returns an element that must exist. @param {string} id */
 export function byId(id) {
   const found = document.getElementById(id);
   if (found === null) throw new Error(`the page has no element "${id}"`);
@@ -9,38 +8,43 @@ export function byId(id) {
 }
 
 /**
- * A new element.
+ * Creates an HTML element.
  * @template {keyof HTMLElementTagNameMap} T
- * @param {T} tag @param {Record<string, string | number | boolean>} [attributes] true: present without a value
+ * @param {T} tag @param {Record<string, string | number | boolean>} [attributes] true sets an empty attribute
  * @param {(Node | string)[]} children
  * @returns {HTMLElementTagNameMap[T]}
  */
 export function element(tag, attributes = {}, ...children) {
-  const made = document.createElement(tag);
-  setAttributes(made, attributes);
-  made.append(...children);
-  return made;
+  const created = document.createElement(tag);
+  setAttributes(created, attributes);
+  created.append(...children);
+  return created;
 }
 
-/** A new element of SVG.
- * @param {string} tag @param {Record<string, string | number | boolean>} [attributes] @param {Node[]} children */
+/**
+ * Creates an SVG element.
+ * @param {string} tag @param {Record<string, string | number | boolean>} [attributes] @param {Node[]}
+ * children
+ */
 export function svg(tag, attributes = {}, ...children) {
-  const made = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  setAttributes(made, attributes);
-  made.append(...children);
-  return made;
+  const created = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  setAttributes(created, attributes);
+  created.append(...children);
+  return created;
 }
 
-/** @param {Element} made @param {Record<string, string | number | boolean>} attributes */
-function setAttributes(made, attributes) {
+/** @param {Element} created @param {Record<string, string | number | boolean>} attributes */
+function setAttributes(created, attributes) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false) continue;
-    made.setAttribute(name, value === true ? '' : String(value));
+    created.setAttribute(name, value === true ? '' : String(value));
   }
 }
 
-/** Changes a text only if it differs: each change costs the browser a new layout.
- * @param {Element} target @param {string} text */
+/**
+ * Sets the text only if it differs, because every change forces a new layout.
+ * @param {Element} target @param {string} text
+ */
 export function setText(target, text) {
   if (target.textContent !== text) target.textContent = text;
 }
@@ -59,8 +63,11 @@ export function replaceChanged(target, children) {
   while (target.childNodes.length > children.length) target.lastChild?.remove();
 }
 
-/** Makes `children` the children of `target`. It moves only those that are out of place, because an element
- * that moves loses the focus. @param {Element} target @param {readonly Element[]} children */
+/**
+ * Makes `children` the children of `target`. Only misplaced ones are moved, because a moved element loses the
+ * focus.
+ * @param {Element} target @param {readonly Element[]} children
+ */
 export function placeInOrder(target, children) {
   const wanted = new Set(children);
   for (const old of [...target.children]) if (!wanted.has(old)) old.remove();
@@ -76,8 +83,10 @@ export function setAttribute(target, name, value) {
   if (target.getAttribute(name) !== value) target.setAttribute(name, value);
 }
 
-/** A bar from 0 to 1 beside the same figure. `use`: a high value is bad. `health`: a low value is bad.
- * @param {number | null} share @param {'use' | 'health'} kind */
+/**
+ * Creates a bar from 0 to 1. With `use` a high value is bad, with `health` a low one.
+ * @param {number | null} share @param {'use' | 'health'} kind
+ */
 export function meter(share, kind) {
   const fill = element('span', { class: 'meter-fill' });
   const bar = element('span', { class: `meter ${kind}`, 'aria-hidden': 'true' }, fill);

@@ -1,41 +1,44 @@
 /**
- * What changed in the CDN, newest first: beside the caches, and as a view of its own.
+ * The CDN's events, newest first: in the sidebar and in the Events view.
  * @import { Change, Incident, MonitorEvent, PageState } from '../types.ts'
- * @import { OpenIncident } from './incident-list.js'
+ * @import { OpenIncident } from './incidents.js'
  */
-import { monitorNow } from './clock.js';
 import { byId, setText } from './dom.js';
 import { count, dayAndTime, moment } from './format.js';
-import { IncidentList } from './incident-list.js';
-import { incidentOf, loggedChanges, queryOf } from './incidents.js';
+import { IncidentList, incidentOf, loggedChanges, queryOf } from './incidents.js';
+import { monitorNow, Reader, read } from './monitor-api.js';
 import { initialState } from './page-state.js';
-import { Reader, read } from './reader.js';
 
-/** How many lines are shown: beside the caches, in the view at first, and of an opened incident. */
+/** The number of lines in the sidebar, initially in the view, and in an expanded incident. */
 const LINES = { beside: 30, view: 200, opened: 500 };
 
-/** A page that stays open for days must not grow. */
-const KEPT = 2000;
+/** Limits memory use in a page that stays open for days. */
+const MAX_EVENTS = 2000;
 
-/** Joins known and new events, newest first. After a restart, or if another monitor answers at the same
- * address, the new events are all that it has. They replace the known ones since the first of them.
- * @template {{ time: number }} T @param {readonly T[]} known newest first @param {readonly T[]} news oldest first
- * @param {boolean} isOtherProcess */
-export function joined(known, news, isOtherProcess) {
-  const beganAt = (isOtherProcess ? news[0]?.time : undefined) ?? Number.POSITIVE_INFINITY;
-  return [...news.toReversed(), ...known.filter(({ time }) => time < beganAt)];
+/**
+ * Merges known and new events, newest first. After a restart, or if another monitor responds at the same
+ * address, the new events are its whole log, and replace the known ones from their start time on.
+ * @template {{ time: number }} T @param {readonly T[]} known newest first @param {readonly T[]} incoming oldest
+ * first
+ * @param {boolean} isOtherProcess
+ */
+export function joined(known, incoming, isOtherProcess) {
+  const beganAt = (isOtherProcess ? incoming[0]?.time : undefined) ?? Number.POSITIVE_INFINITY;
+  return [...incoming.toReversed(), ...known.filter(({ time }) => time < beganAt)];
 }
 
 /** @typedef {Incident & { time: number }} TimedIncident */
 
-/** The monitor's incidents, and the older ones that the page still has from before a restart of the monitor.
- * @param {readonly TimedIncident[]} known @param {readonly Incident[]} answered @param {number} limit */
-function withEarlier(known, answered, limit) {
-  const ids = new Set(answered.map(({ id }) => id));
-  const news = answered.map((incident) => ({ ...incident, time: incident.timeMs })).reverse();
+/**
+ * Returns the monitor's incidents plus the older ones that the page kept from before a monitor restart.
+ * @param {readonly TimedIncident[]} known @param {readonly Incident[]} fetched @param {number} limit
+ */
+function withEarlier(known, fetched, limit) {
+  const ids = new Set(fetched.map(({ id }) => id));
+  const incoming = fetched.map((incident) => ({ ...incident, time: incident.timeMs })).reverse();
   return joined(
     known.filter(({ id }) => !ids.has(id)),
-    news,
+    incoming,
     true,
   ).slice(0, limit);
 }
@@ -47,7 +50,10 @@ export class EventsView {
   #log = [];
   /** @type {TimedIncident[]} */
   #latest = [];
-  /** Those that pass the filters; null: the monitor has not answered yet. @type {TimedIncident[] | null} */
+  /**
+   * The incidents that pass the filters, or null until the monitor responds.
+   * @type {TimedIncident[] | null}
+   */
   #found = null;
   #foundCount = 0;
   /** @type {OpenIncident | null} */
@@ -79,7 +85,7 @@ export class EventsView {
     };
     this.#readers = this.#makeReaders();
     byId('events-older').addEventListener('click', () => {
-      this.#limit = Math.min(KEPT, this.#limit + LINES.view);
+      this.#limit = Math.min(MAX_EVENTS, this.#limit + LINES.view);
       this.filter(this.#state);
       this.refresh();
     });
@@ -96,25 +102,27 @@ export class EventsView {
     this.#state = state;
     if (isOtherQuery) [this.#found, this.#limit] = [null, LINES.view];
     if (isOtherIncident) this.#open = null;
-    const isAsked = state.view === 'events' && state.only !== 'log';
-    this.#readers.view.follow(isAsked, isOtherQuery);
-    this.#readers.opened.follow(isAsked && state.incident !== '', isOtherIncident);
+    const isNeeded = state.view === 'events' && state.only !== 'log';
+    this.#readers.view.follow(isNeeded, isOtherQuery);
+    this.#readers.opened.follow(isNeeded && state.incident !== '', isOtherIncident);
     this.#draw();
   }
 
-  /** Takes in events of this monitor's own log.
-   * @param {readonly MonitorEvent[]} events oldest first @param {boolean} isOtherProcess than before */
+  /**
+   * Adds events from this monitor's own log.
+   * @param {readonly MonitorEvent[]} events oldest first @param {boolean} isOtherProcess
+   */
   add(events, isOtherProcess) {
-    this.#log = joined(this.#log, events, isOtherProcess).slice(0, KEPT);
+    this.#log = joined(this.#log, events, isOtherProcess).slice(0, MAX_EVENTS);
     if (this.#state.only === 'log') this.#draw();
   }
 
-  /** Reads again now. */
+  /** Fetches the events again now. */
   refresh() {
-    for (const reader of Object.values(this.#readers)) reader.hurry();
+    for (const reader of Object.values(this.#readers)) reader.refreshIfRunning();
   }
 
-  /** All single changes that pass the filters. @returns {Promise<readonly Change[]>} */
+  /** Returns all individual changes that pass the filters. @returns {Promise<readonly Change[]>} */
   async changes() {
     if (this.#state.only === 'log') return loggedChanges(this.#log, this.#state, this.#cachegroupOf);
     return (await read(`api/changes?${queryOf(this.#state)}`)).document.changes;
@@ -160,16 +168,16 @@ export class EventsView {
     const logged = state.only === 'log' ? loggedChanges(this.#log, state, this.#cachegroupOf) : null;
     const shown = logged?.slice(0, this.#limit).map(incidentOf) ?? this.#found;
     const all = logged?.length ?? this.#foundCount;
-    // Until the monitor answers, or if it no longer has them, an opened incident shows its first changes.
+    // An expanded incident shows its first changes until the monitor responds, or if it has dropped the rest.
     const chosen = shown?.find(({ id }) => id === state.incident);
     const first = chosen === undefined ? null : { id: chosen.id, count: chosen.count, changes: chosen.first };
     this.#lists.view.show(shown ?? [], this.#open ?? first);
     setText(byId('events-count'), shown === null ? '' : `${count(shown.length)} of ${count(all)}`);
-    byId('events-older').hidden = shown === null || shown.length >= Math.min(all, KEPT);
+    byId('events-older').hidden = shown === null || shown.length >= Math.min(all, MAX_EVENTS);
     const empty = byId('events-empty');
     empty.hidden = shown !== null && shown.length > 0;
     const none =
       queryOf(state) === '' ? 'Nothing has changed since this monitor started.' : 'No event matches.';
-    setText(empty, shown === null ? 'Asking the monitor…' : none);
+    setText(empty, shown === null ? 'Loading…' : none);
   }
 }

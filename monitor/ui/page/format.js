@@ -1,10 +1,9 @@
 /**
- * Figures and times as people read them.
+ * Formats numbers, times and reasons for display.
  * @import { Since } from '../types.ts'
  */
 
-/** Bit rates, from kbps: three digits and a unit. null: unknown.
- * @param {number | null} kbps */
+/** Formats a bit rate with three digits and a unit. @param {number | null} kbps */
 export function bitRate(kbps) {
   if (kbps === null) return '–';
   if (kbps < 1000) return `${Math.round(kbps)} kbps`;
@@ -32,14 +31,19 @@ const whole = new Intl.NumberFormat('en-US');
 /** @param {number | null} value */
 export const count = (value) => (value === null ? '–' : whole.format(value));
 
-/** `1 cache`, `1,200 caches`. @param {number} value @param {string} noun */
+/**
+ * Formats a count with its noun: `1 cache`, `1,200 caches`.
+ * @param {number} value @param {string} noun
+ */
 export const plural = (value, noun) => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 
 /** The words of a search, in lower case. @param {string} text */
 export const wordsIn = (text) => text.toLowerCase().split(/\s+/).filter(Boolean);
 
-/** Share of a capacity from 0 to 1; null: it is not known.
- * @param {number | null} value @param {number} capacity */
+/**
+ * Returns the share of a capacity from 0 to 1, or null if unknown.
+ * @param {number | null} value @param {number} capacity
+ */
 export const shareOf = (value, capacity) =>
   value === null || capacity <= 0 ? null : Math.min(1, Math.max(0, value / capacity));
 
@@ -50,8 +54,7 @@ export function percent(share) {
   return `${value > 0 && value < 10 ? value.toFixed(1) : value.toFixed(0)} %`;
 }
 
-/** How long something took or lasts: the two largest units.
- * @param {number} ms */
+/** Formats a duration with its two largest units. @param {number} ms */
 export function duration(ms) {
   if (ms < 1000) return `${Math.max(0, Math.round(ms))} ms`;
   const seconds = Math.floor(ms / 1000);
@@ -68,12 +71,14 @@ export function ago(thenMs, nowMs) {
   return nowMs - thenMs < 1000 ? 'now' : `${duration(nowMs - thenMs)} ago`;
 }
 
-/** How long something lasts, in one unit: for columns.
- * @param {number} ms */
+/** Formats a duration with one unit, for table columns. @param {number} ms */
 export const roughly = (ms) => duration(Math.max(1000, ms)).split(' ', 2).join(' ');
 
-/** How long a state has lasted: `40 s`, `12 min`, `3 h 12 min`. `>`: it began before the monitor saw it.
- * @param {Since} since @param {number} nowMs */
+/**
+ * Formats the age of a state: `40 s`, `12 min`, `3 h 12 min`. `>` means that it began before the monitor saw
+ * it.
+ * @param {Since} since @param {number} nowMs
+ */
 export function lastingText({ timeMs, isLonger }, nowMs) {
   const ms = nowMs - timeMs;
   return `${isLonger ? '> ' : ''}${ms < 3_600_000 ? roughly(ms) : duration(ms)}`;
@@ -102,34 +107,40 @@ export const moment = (ms, nowMs) =>
  * @param {number} ms */
 export const dateAndTime = (ms) => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
-/** The reason without what is shown beside it: `REPORTED - loadavg too high` → `loadavg too high`.
- * @param {string} text */
+/**
+ * Strips what the UI shows elsewhere: `REPORTED - loadavg too high` → `loadavg too high`.
+ * @param {string} text
+ */
 export function shortReason(text) {
   const dash = text.indexOf(' - ');
   const reason = /^[A-Z_]+$/.test(text.slice(0, Math.max(0, dash))) ? text.slice(dash + 3) : text;
   return (
     reason
-      // The name of the cache and the URL are shown beside it, or among its details.
+      // The cache's name and URL are shown next to the reason or in its details.
       .replace(
         /^(down from .+?: )?id \S+ url \S+ fetch error: (?:Get "[^"]*": )?(?:dial tcp \S+: )?(?:connect: )?/,
         '$1',
       )
       .replace(/^id \S+ url \S+ (?=its answer cannot be read)/, '')
-      // If nothing could be read, all interfaces are missing: that is no news.
+      // After a failed poll all interfaces are missing, which adds no information.
       .replace(/(?<=.)(?:; \S+: not found in polled data)+$/, '')
   );
 }
 
-/** The description of an event without its frame: `Protocol (IPv4) REPORTED - x (health) ` → `x`.
- * @param {string} description */
+/**
+ * Extracts the reason from an event description: `Protocol (IPv4) REPORTED - x (health) ` → `x`.
+ * @param {string} description
+ */
 export function eventReason(description) {
   const [, inner] = /^Protocol \(IPv[46]\) (.*?) ?(?:\((?:health|stat)\) ?)?$/.exec(description) ?? [];
   return shortReason(inner ?? description);
 }
 
-/** `!`: the cache stays up, but only another group reaches it.
+/**
+ * Returns an event's symbol. `!` means that the cache stays up, but only another group reaches it.
  * @param {{ isAvailable: boolean, description: string }} event
- * @returns {'▲' | '▼' | '!'} */
+ * @returns {'▲' | '▼' | '!'}
+ */
 export function eventSign({ isAvailable, description }) {
   if (!isAvailable) return '▼';
   return /^down from .+?, up from /.test(eventReason(description)) ? '!' : '▲';

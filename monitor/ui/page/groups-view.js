@@ -1,16 +1,16 @@
 /**
- * The groups of monitors: which monitors are alive, which group polls what, and what is being handed over.
+ * The Groups view: which monitors are live, which group polls what, and which handovers are in progress.
  * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts'
  */
-import { monitorNow } from './clock.js';
 import { byId, element, replaceChanged } from './dom.js';
 import { duration, lastingText, shortReason } from './format.js';
 import { healthOf, homesOf, pageOf, signOf, sortedGroups, stateOf } from './groups.js';
+import { monitorNow } from './monitor-api.js';
 
-/** When the data of a group is old, in ms. */
-const OLD_MS = 5000;
+/** A group's data counts as stale after this long. */
+const STALE_MS = 5000;
 
-/** @param {MonitorGroups | null} document null: not known
+/** @param {MonitorGroups | null} document null if not loaded yet
  * @param {Map<string, { all: number, available: number, down: number }>} cachegroups
  * @param {GroupSortKey} [sort] */
 export function showGroups(document, cachegroups, sort = 'name') {
@@ -18,7 +18,7 @@ export function showGroups(document, cachegroups, sort = 'name') {
   byId('groups-legacy').hidden = !legacy;
   byId('groups-head').hidden = legacy;
   if (document === null || legacy) {
-    // In legacy mode all monitors are equal, so the name of a group would mean nothing.
+    // All monitors are equal in legacy mode, so a group name would mean nothing.
     const peers = sortedGroups(document?.groups ?? [], sort).map((group) => ({
       ...group,
       name: 'This monitor and its peers',
@@ -31,9 +31,9 @@ export function showGroups(document, cachegroups, sort = 'name') {
     return;
   }
   const { group, revision, source, groups, handovers } = document;
-  const told = revision === null ? '' : ` · revision ${revision}`;
+  const revisionText = revision === null ? '' : ` · revision ${revision}`;
   byId('groups-head').textContent =
-    `This monitor belongs to group ${group}${told} · assigned by ${sourceWords(source)}`;
+    `This monitor belongs to group ${group}${revisionText} · assigned by ${sourceLabel(source)}`;
   replaceChanged(
     byId('groups-list'),
     sortedGroups(groups, sort).map((each) =>
@@ -44,7 +44,7 @@ export function showGroups(document, cachegroups, sort = 'name') {
     ...(handovers.length === 0
       ? []
       : [
-          element('h3', {}, 'Being handed over'),
+          element('h3', {}, 'Handovers in progress'),
           element(
             'ul',
             {},
@@ -57,14 +57,14 @@ export function showGroups(document, cachegroups, sort = 'name') {
 }
 
 /** @param {string} source */
-function sourceWords(source) {
-  if (source === 'snapshot') return 'the snapshot of Traffic Ops';
+function sourceLabel(source) {
+  if (source === 'snapshot') return 'the Traffic Ops snapshot';
   return source === 'file' ? 'the assignment file' : 'the operator';
 }
 
-/** @param {MonitorGroup} group @param {string} note beside its name; empty: none
+/** @param {MonitorGroup} group @param {string} note shown next to its name
  * @param {Map<string, { all: number, available: number, down: number }>} counts
- * @param {ReadonlyMap<string, string>} homes groups for which it stands in, by cachegroup */
+ * @param {ReadonlyMap<string, string>} homes the home group of each cachegroup that it has taken over */
 function cardOf(group, note, counts, homes) {
   const health = healthOf(group);
   const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
@@ -83,9 +83,9 @@ function cardOf(group, note, counts, homes) {
     all += counts.get(cachegroup)?.all ?? 0;
     available += counts.get(cachegroup)?.available ?? 0;
   }
-  // A small age is normal, and would only change all the time.
+  // A small age is normal, and showing it would make the text flicker.
   const age =
-    group.own || !group.ageMs || group.ageMs < OLD_MS ? '' : `last report ${duration(group.ageMs)} ago`;
+    group.own || !group.ageMs || group.ageMs < STALE_MS ? '' : `last report ${duration(group.ageMs)} ago`;
   return element(
     'article',
     { class: 'card', 'data-health': health },
@@ -123,7 +123,7 @@ function cardOf(group, note, counts, homes) {
   );
 }
 
-/** @param {GroupMember} member @param {boolean} own whether it is of this monitor's group */
+/** @param {GroupMember} member @param {boolean} own true in this monitor's group */
 function memberOf(member, own) {
   const { name, host, port, self, since, error } = member;
   const sign = signOf(member, own);

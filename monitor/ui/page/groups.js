@@ -1,11 +1,13 @@
 /**
- * Which group polls what, from `/api/monitor-groups`. Pure.
+ * Interprets `/api/monitor-groups`: which group polls what, and which members are live.
  * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts'
  */
 import { ageRank, sortedBy } from './sorting.js';
 
-/** Cachegroup → the groups that poll it: two during a handover. Empty if there are no groups.
- * @param {MonitorGroups | null} document @returns {ReadonlyMap<string, string>} */
+/**
+ * Maps each cachegroup to the group that polls it, or to both during a handover. Empty in legacy mode.
+ * @param {MonitorGroups | null} document @returns {ReadonlyMap<string, string>}
+ */
 export function pollersOf(document) {
   const pollers = new Map();
   if (document?.mode !== 'distributed') return pollers;
@@ -18,11 +20,13 @@ export function pollersOf(document) {
   return pollers;
 }
 
-/** This monitor asks one member of another group at a time, so it may know nothing about the rest. It asks
- * all members of its own group. A member whose last answer does not count is silent, even if it still counts as
- * alive for the sharing of polls.
- * @param {GroupMember} member @param {boolean} own whether it is of this monitor's group
- * @returns {'live' | 'silent' | 'unknown'} */
+/**
+ * Returns a member's liveness. This monitor polls all members of its own group but only one member of another
+ * group at a time, so the rest may be unknown. A member whose last response was unusable is silent, even if
+ * it still has its share of the polls.
+ * @param {GroupMember} member @param {boolean} own true in this monitor's group
+ * @returns {'live' | 'silent' | 'unknown'}
+ */
 export function signOf({ self, live, lastSeenMs, since, error }, own) {
   if (self) return 'live';
   if (error) return 'silent';
@@ -34,22 +38,26 @@ export function signOf({ self, live, lastSeenMs, since, error }, own) {
 /** The state of a member in words. @param {GroupMember} member @param {boolean} own */
 export function stateOf(member, own) {
   const sign = signOf(member, own);
-  if (sign !== 'silent') return sign === 'live' ? 'live' : 'not asked yet';
+  if (sign !== 'silent') return sign === 'live' ? 'live' : 'not polled yet';
   if (member.error?.includes('its answer cannot be read')) return 'unreadable';
-  // It answers, but has not yet done so often enough to get its share of the polls back.
+  // It responds, but not yet for long enough to get its share of the polls back.
   return member.error === null ? 'recovering' : 'lost';
 }
 
-/** The other monitors of the own group: those whose verdicts this monitor combines with its own.
- * @param {MonitorGroups | null} document */
+/**
+ * Returns the other monitors in this monitor's group, whose verdicts it combines with its own.
+ * @param {MonitorGroups | null} document
+ */
 export const peersOf = (document) =>
   (document?.groups.find(({ own }) => own)?.members ?? []).filter(({ self }) => !self);
 
 /** Peers whose verdicts are missing. @param {MonitorGroups | null} document */
 export const lostPeersOf = (document) => peersOf(document).filter(({ error }) => error);
 
-/** The groups, and the members of each, in this order.
- * @param {readonly MonitorGroup[]} groups @param {GroupSortKey} key @returns {MonitorGroup[]} */
+/**
+ * Sorts the groups and the members of each.
+ * @param {readonly MonitorGroup[]} groups @param {GroupSortKey} key @returns {MonitorGroup[]}
+ */
 export function sortedGroups(groups, key) {
   const ranks = { dead: 0, silent: 0, partly: 1, unknown: 1, live: 2 };
   /** @template {{ name: string, since?: Since | null }} T
@@ -68,16 +76,22 @@ export function sortedGroups(groups, key) {
   }));
 }
 
-/** `live`: no member is silent; `partly`; `dead`: no member is live, or the group cannot be reached.
- * @param {MonitorGroup} group @returns {'live' | 'partly' | 'dead'} */
+/**
+ * Returns `dead` if no member is live or the group is unreachable, `partly` if a member is silent, else
+ * `live`.
+ * @param {MonitorGroup} group @returns {'live' | 'partly' | 'dead'}
+ */
 export function healthOf({ members, reachable, own }) {
   const signs = members.map((member) => signOf(member, own));
   if (!reachable || !signs.includes('live')) return 'dead';
   return signs.includes('silent') ? 'partly' : 'live';
 }
 
-/** URL of a member's own page. Monitors of one CDN mostly use the same scheme.
- * @param {Pick<GroupMember, 'host' | 'port'>} member @param {string} protocol of this page, `http:` or `https:` */
+/**
+ * Returns the URL of a member's web UI. Monitors of one CDN usually use the same scheme.
+ * @param {Pick<GroupMember, 'host' | 'port'>} member @param {string} protocol of this page, `http:` or
+ * `https:`
+ */
 export function pageOf({ host, port }, protocol) {
   const name = host.includes(':') ? `[${host}]` : host;
   return `${protocol}//${name}:${port}/`;
@@ -90,16 +104,20 @@ export const membersOf = (document, cachegroup) =>
     .filter(({ cachegroups }) => cachegroups.includes(cachegroup))
     .flatMap(({ members }) => members.filter(({ live }) => live));
 
-/** A few other monitors that were alive at the last report, those of the own group first.
- * @param {MonitorGroups | null} document */
+/**
+ * Returns a few other monitors that were live at the last report, this monitor's group first.
+ * @param {MonitorGroups | null} document
+ */
 export const othersOf = (document) =>
   [...(document?.groups ?? [])]
     .sort((a, b) => Number(b.own) - Number(a.own))
     .flatMap(({ members }) => members.filter(({ self, live, error }) => live && !self && !error))
     .slice(0, 6);
 
-/** Cachegroup → the group that is down, if `group` stands in for it.
- * @param {MonitorGroups} document @param {string} group @returns {ReadonlyMap<string, string>} */
+/**
+ * Maps each cachegroup that `group` has taken over to its home group.
+ * @param {MonitorGroups} document @param {string} group @returns {ReadonlyMap<string, string>}
+ */
 export const homesOf = ({ failovers }, group) =>
   new Map(
     failovers.filter(({ standIn }) => standIn === group).map(({ cachegroup, home }) => [cachegroup, home]),

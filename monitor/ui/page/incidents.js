@@ -1,8 +1,98 @@
 /**
- * Texts and queries for incidents. Pure.
+ * A list of incidents, one line each, with its texts and queries. A line with several changes can be
+ * expanded.
  * @import { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts'
  */
-import { count, eventReason, eventSign, shortReason, wordsIn } from './format.js';
+import { element, placeInOrder, replaceChanged, setAttribute } from './dom.js';
+import { count, dateAndTime, eventReason, eventSign, shortReason, wordsIn } from './format.js';
+
+/** @typedef {{ id: string, count: number, changes: readonly Change[] }} OpenIncident */
+
+export class IncidentList {
+  #list;
+  #options;
+  /**
+   * Keyed by id. Each incident keeps its elements, so that it keeps the focus when newer ones arrive.
+   * @type {Map<string, { node: HTMLElement, line: HTMLElement, members: HTMLElement, incident: Incident }>}
+   */
+  #items = new Map();
+  /** @type {readonly Change[]} */
+  #opened = [];
+
+  /**
+   * @param {HTMLElement} list
+   * @param {object} options
+   * @param {(ms: number) => string} options.timeText
+   * @param {(change: Change) => void} options.onChange a click on a single change
+   * @param {(incident: Incident) => void} options.onIncident a click on a line with several
+   */
+  constructor(list, options) {
+    this.#list = list;
+    this.#options = options;
+  }
+
+  /** @param {readonly Incident[]} incidents @param {OpenIncident | null} [open] */
+  show(incidents, open = null) {
+    const before = this.#items;
+    this.#items = new Map();
+    this.#opened = open?.changes ?? [];
+    for (const incident of incidents) {
+      const item = Object.assign(before.get(incident.id) ?? this.#makeItem(incident), { incident });
+      this.#items.set(incident.id, item);
+      const isOpen = incident.count > 1 && open?.id === incident.id;
+      setAttribute(item.line, 'data-condition', changeWords[incident.kind].condition);
+      if (incident.count > 1) setAttribute(item.line, 'aria-expanded', String(isOpen));
+      replaceChanged(item.line, this.#cellsOf(incident));
+      item.members.hidden = !isOpen;
+      replaceChanged(item.members, isOpen ? this.#membersOf(open) : []);
+    }
+    placeInOrder(
+      this.#list,
+      [...this.#items.values()].map(({ node }) => node),
+    );
+  }
+
+  /** @param {Incident} incident */
+  #makeItem(incident) {
+    const line = element('button', { type: 'button', class: 'event' });
+    const members = element('ul', { class: 'incident-members', hidden: true });
+    const item = { node: element('li', {}, line, members), line, members, incident };
+    line.addEventListener('click', () => {
+      const [only] = item.incident.first;
+      if (item.incident.count > 1 || only === undefined) this.#options.onIncident(item.incident);
+      else this.#options.onChange(only);
+    });
+    members.addEventListener('click', ({ target }) => {
+      const index = target instanceof Element ? target.closest('button')?.dataset['index'] : undefined;
+      const change = this.#opened[Number(index)];
+      if (change !== undefined) this.#options.onChange(change);
+    });
+    return item;
+  }
+
+  /** @param {OpenIncident} open */
+  #membersOf({ count: all, changes }) {
+    const lines = changes.map((change, index) => {
+      const { condition } = changeWords[change.kind];
+      const attributes = { type: 'button', class: 'event', 'data-condition': condition, 'data-index': index };
+      return element('li', {}, element('button', attributes, ...this.#cellsOf(incidentOf(change))));
+    });
+    const rest = `${count(all - changes.length)} more are not shown. Narrow the filters, or save the CSV file.`;
+    return all > changes.length ? [...lines, element('li', { class: 'quiet rest' }, rest)] : lines;
+  }
+
+  /** @param {Incident} incident */
+  #cellsOf(incident) {
+    const { who, where, what } = incidentTexts(incident);
+    return [
+      element('time', { title: dateAndTime(incident.timeMs) }, this.#options.timeText(incident.timeMs)),
+      element('span', { class: 'event-sign', 'aria-hidden': 'true' }, changeWords[incident.kind].sign),
+      element('b', {}, who),
+      element('span', { class: 'event-type', title: where }, where),
+      element('span', { class: 'event-what', title: what }, what),
+    ];
+  }
+}
 
 /** @type {Record<ChangeKind, { sign: string, word: string, condition: string }>} */
 export const changeWords = {
@@ -22,7 +112,7 @@ const nouns = { cache: 'cache', service: 'delivery service', peer: 'peer', group
 const listOf = (first, all) =>
   first.join(', ') + (all > first.length ? ` and ${count(all - first.length)} more` : '');
 
-/** The texts of the line of an incident. @param {Incident} incident */
+/** Returns the texts for an incident's line. @param {Incident} incident */
 export function incidentTexts({ subject, kind, count: all, cachegroups, first }) {
   const names = first.map(({ name }) => name);
   const reasons = new Set(first.map(({ reason }) => shortReason(reason)));
@@ -34,7 +124,7 @@ export function incidentTexts({ subject, kind, count: all, cachegroups, first })
       reason === 'available' ? word : reason.startsWith(`${word} from `) ? reason : `${word}: ${reason}`;
     return { who: names.join(), where, what };
   }
-  // Only the first changes are known here, so their reason may not be that of all.
+  // Only the first changes are known here, and the others may have different reasons.
   const why =
     reason === 'available' ? '' : ` · ${reasons.size > 1 || all > first.length ? 'first: ' : ''}${reason}`;
   return {
@@ -44,7 +134,7 @@ export function incidentTexts({ subject, kind, count: all, cachegroups, first })
   };
 }
 
-/** A change as an incident of its own. @param {Change} change @returns {Incident} */
+/** Wraps a single change as an incident. @param {Change} change @returns {Incident} */
 export function incidentOf(change) {
   const { incident: id, subject, kind, timeMs, cachegroup } = change;
   const names = cachegroup === null ? [] : [cachegroup];
@@ -52,7 +142,10 @@ export function incidentOf(change) {
   return { id, subject, kind, timeMs, lastMs: timeMs, count: 1, cachegroups, first: [change] };
 }
 
-/** The parameters of `/api/incidents` and `/api/changes` for the filters of the view. @param {PageState} state */
+/**
+ * Returns the query for `/api/incidents` and `/api/changes` that matches the view's filters.
+ * @param {PageState} state
+ */
 export function queryOf({ only, eventCache, cachegroup, event }) {
   const given = { only, cache: eventCache.trim(), cachegroup, q: wordsIn(event).slice(0, 20).join(' ') };
   return new URLSearchParams(Object.entries(given).filter(([, value]) => value !== '')).toString();
@@ -65,9 +158,11 @@ const subjects = new Map([
   ['DISTRIBUTED_PEER', 'group'],
 ]);
 
-/** The events of this monitor's own event log that pass the filters, as changes.
+/**
+ * Converts this monitor's own event log to changes and applies the filters.
  * @param {readonly MonitorEvent[]} events @param {PageState} state
- * @param {(cache: string) => string | null} cachegroupOf @returns {Change[]} */
+ * @param {(cache: string) => string | null} cachegroupOf @returns {Change[]}
+ */
 export function loggedChanges(events, { eventCache, cachegroup, event: text }, cachegroupOf) {
   const words = wordsIn(text);
   return events

@@ -1,5 +1,5 @@
 /**
- * What the page shows, as the fragment of the URL: `#caches?state=down&q=london`.
+ * The page state, and its form as a URL fragment: `#caches?state=down&q=london`.
  * @import { EventChoice, GroupSortKey, PageState, Pickable, ServiceSortKey, SortKey, TrendRange, ViewName } from '../types.ts'
  */
 
@@ -61,8 +61,10 @@ export const initialState = {
 };
 
 /**
- * The parameter of each part of the state. `values`: it must be one of them. `flag`: this value means true.
- * @type {readonly [key: keyof PageState, name: string, rule?: { values?: readonly string[], flag?: string }][]}
+ * The URL parameter for each part of the state. `values` lists the allowed values; `flag` is the value for
+ * true.
+ * @type {readonly [key: keyof PageState, name: string, rule?: { values?: readonly string[], flag?: string
+ * }][]}
  */
 const parameters = [
   ['text', 'q'],
@@ -98,8 +100,10 @@ export function readState(fragment) {
   return { ...Object.fromEntries(parts), view: views.find((view) => view === name) ?? initialState.view };
 }
 
-/** The shortest fragment with the same meaning. Missing parts have their initial values.
- * @param {Partial<PageState>} state */
+/**
+ * Returns the shortest fragment for a state. Missing parts have their initial values.
+ * @param {Partial<PageState>} state
+ */
 export function writeState(state) {
   const query = new URLSearchParams();
   for (const [key, parameter, { flag } = {}] of parameters) {
@@ -108,4 +112,50 @@ export function writeState(state) {
   }
   const text = query.toString();
   return `#${state.view ?? initialState.view}${text === '' ? '' : `?${text}`}`;
+}
+
+/** The parts of the state that open a panel. Opening adds a history entry, so Back closes it. */
+const openers = /** @type {const} */ (['help', 'cache', 'incident', 'ds']);
+
+/** Keeps the page state in the URL and in the browser's history. */
+export class Navigation {
+  #state = readState(location.hash);
+  #isUndoing = false;
+  #onChange;
+
+  /** @param {() => void} onChange */
+  constructor(onChange) {
+    this.#onChange = onChange;
+    addEventListener('popstate', () => {
+      if (this.#isUndoing) {
+        this.#isUndoing = false;
+        // Filters may have changed while it was open.
+        history.replaceState(history.state, '', writeState(this.#state));
+        return;
+      }
+      this.#state = readState(location.hash);
+      onChange();
+    });
+  }
+
+  get state() {
+    return this.#state;
+  }
+
+  /** Back undoes a change of the view, and closes what was opened. It does not undo filters or typing.
+   * @param {Partial<PageState>} change */
+  change(change) {
+    const before = this.#state;
+    const state = { ...before, ...change };
+    this.#state = state;
+    const opened = openers.find((key) => !before[key] && state[key]);
+    const closed = openers.find((key) => before[key] && !state[key] && history.state === key);
+    if (state.view !== before.view) history.pushState(null, '', writeState(state));
+    else if (opened !== undefined) history.pushState(opened, '', writeState(state));
+    else if (closed !== undefined && !this.#isUndoing) {
+      this.#isUndoing = true;
+      history.back();
+    } else history.replaceState(history.state, '', writeState(state));
+    this.#onChange();
+  }
 }

@@ -1,16 +1,16 @@
 /**
- * The table of delivery services. A click on one lists its caches.
- * @import { DeliveryService, PageState, ServiceSortKey } from '../types.ts'
+ * The table of delivery services. Clicking one lists its caches.
+ * @import { Condition, DeliveryService, PageState, ServiceSortKey } from '../types.ts'
  */
 import { conditionWords, showSince } from './caches-view.js';
 import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.js';
-import { bitRate, count } from './format.js';
+import { bitRate, count, wordsIn } from './format.js';
 import { initialState, serviceSortKeys, writeState } from './page-state.js';
-import { availableShare, conditionOfService, pickServices } from './service-table.js';
 import { silenceLinks } from './silence.js';
+import { ageRank, sortedBy } from './sorting.js';
 
-/** The search and the CSV file have the others. */
-const MOST_ROWS = 500;
+/** Further rows are available through the search and the CSV file. */
+const MAX_ROWS = 500;
 
 export class ServicesView {
   /** @type {readonly DeliveryService[]} */
@@ -22,7 +22,7 @@ export class ServicesView {
   constructor(onSort) {
     for (const { key, head } of this.#heads) head.addEventListener('click', () => onSort(key));
     byId('services-rows').addEventListener('click', ({ target }) => {
-      // A drag selects text, and links do their own work.
+      // Ignore clicks that select text or hit a link.
       if (!(target instanceof Element) || target.closest('a') !== null || String(getSelection()) !== '')
         return;
       const link = target.closest('tr')?.querySelector('th a');
@@ -46,7 +46,7 @@ export class ServicesView {
     return this.#services;
   }
 
-  /** Those that pass the filter, in its order. */
+  /** The services that pass the filter, sorted. */
   get picked() {
     return pickServices(this.#services, this.#filter);
   }
@@ -60,11 +60,11 @@ export class ServicesView {
       setAttribute(head, 'aria-sort', key === serviceSort ? order : 'none');
     }
     const shown = this.picked;
-    replaceChanged(byId('services-rows'), shown.slice(0, MOST_ROWS).map(rowOf));
+    replaceChanged(byId('services-rows'), shown.slice(0, MAX_ROWS).map(rowOf));
     setText(
       byId('services-count'),
-      shown.length > MOST_ROWS
-        ? `the first ${MOST_ROWS} of ${shown.length}: search for the others`
+      shown.length > MAX_ROWS
+        ? `the first ${MAX_ROWS} of ${shown.length}: search for the others`
         : `${shown.length} of ${this.#services.length}`,
     );
   }
@@ -100,15 +100,17 @@ function rowOf(service) {
     element(
       'td',
       { class: 'why' },
-      ...whyOf(service),
+      ...problemOf(service),
       ...(condition === 'down' ? [' ', ...silenceLinks('delivery_service', xmlId)] : []),
     ),
   );
 }
 
-/** What is wrong, with links to the caches and cachegroups concerned.
- * @param {DeliveryService} service */
-function whyOf({ isAvailable, reason, caches, cachesDown: { count: down, first }, cachegroupsDown }) {
+/**
+ * Describes the problem, with links to the affected caches and cachegroups.
+ * @param {DeliveryService} service
+ */
+function problemOf({ isAvailable, reason, caches, cachesDown: { count: down, first }, cachegroupsDown }) {
   const why =
     reason || (isAvailable ? '' : caches === 0 ? 'no caches are assigned' : 'no cache is available');
   const more = down > first.length ? ` and ${down - first.length} more` : '';
@@ -127,3 +129,49 @@ const linksTo = (kind, names) =>
     index === 0 ? '' : ', ',
     element('a', { href: writeState({ [kind]: name }) }, name),
   ]);
+
+/**
+ * Steering services have no caches, so they are never available but not down either.
+ * @param {DeliveryService} service @returns {Condition}
+ */
+export const conditionOfService = ({ isAvailable, caches }) =>
+  isAvailable ? 'available' : caches > 0 ? 'down' : 'out';
+
+/**
+ * Returns the share of its caches that are available, or null if it has none.
+ * @param {DeliveryService} service
+ */
+const availableShare = ({ caches, cachesAvailable }) => (caches === 0 ? null : cachesAvailable / caches);
+
+/** @type {Record<ServiceSortKey, (service: DeliveryService) => string | number | null>} */
+const sortValues = {
+  // Services that are down come first, then those that have lost the most caches.
+  condition: (service) => (availableShare(service) ?? 1) - (conditionOfService(service) === 'down' ? 2 : 0),
+  since: ({ since }) => ageRank(since),
+  name: ({ xmlId }) => xmlId,
+  type: ({ type }) => type,
+  caches: availableShare,
+  kbps: ({ kbps }) => kbps,
+  tps: ({ tps }) => tps,
+};
+
+/**
+ * Returns the services that match all search words, sorted as selected.
+ * @param {readonly DeliveryService[]} services
+ * @param {Pick<PageState, 'service' | 'serviceSort' | 'serviceDescending'>} filter
+ */
+function pickServices(services, { service: text, serviceSort, serviceDescending }) {
+  const words = wordsIn(text);
+  const passing = services.filter((service) => {
+    const searched = `${service.xmlId} ${service.type ?? ''} ${service.reason}`.toLowerCase();
+    return words.every((word) => searched.includes(word));
+  });
+  return sortedBy(passing, sortValues[serviceSort], serviceDescending, ({ xmlId }) => xmlId);
+}
+
+/** @param {readonly DeliveryService[]} services */
+export const countServices = (services) => ({
+  count: services.length,
+  available: services.filter(({ isAvailable }) => isAvailable).length,
+  down: services.filter((service) => conditionOfService(service) === 'down').length,
+});

@@ -9,8 +9,10 @@ import { element } from './dom.js';
 /** @param {string} value */
 const quoted = (value) => `"${value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
 
-/** The form for a new silence, filled in. The labels are those of the chart's alerts.
- * @param {string} alertmanagerUrl @param {string} cdn @param {SilencedLabel} label @param {string} name */
+/**
+ * Returns the URL of a prefilled silence form. The labels match the chart's alerts.
+ * @param {string} alertmanagerUrl @param {string} cdn @param {SilencedLabel} label @param {string} name
+ */
 export function silenceUrl(alertmanagerUrl, cdn, label, name) {
   const filter = `{cdn=${quoted(cdn)}, ${label}=${quoted(name)}}`;
   const comment = `Working on ${label.replace('_', ' ')} ${name} of CDN ${cdn}`;
@@ -26,8 +28,10 @@ export function setAlertmanager({ alertmanagerUrl, cdn }) {
   target = { alertmanagerUrl, cdn };
 }
 
-/** One link; none if the monitor has no `alertmanager_url`.
- * @param {SilencedLabel} label @param {string} name */
+/**
+ * Returns one link, or none if the monitor has no `alertmanager_url`.
+ * @param {SilencedLabel} label @param {string} name
+ */
 export function silenceLinks(label, name) {
   if (!target.alertmanagerUrl) return [];
   const href = silenceUrl(target.alertmanagerUrl, target.cdn, label, name);

@@ -1,14 +1,16 @@
 /**
- * Sorts the rows of a table. Pure.
+ * Sorts the rows of a table.
  * @import { Since } from '../types.ts'
  */
 
 /** @param {string | number} a @param {string | number} b */
 const compare = (a, b) => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Equal values are in the order of their names. Unknown values come last, in both orders.
+/**
+ * Ties are sorted by name. Unknown values come last in both directions.
  * @template T @param {readonly T[]} items @param {(item: T) => string | number | null} valueFor
- * @param {boolean} descending @param {(item: T) => string} nameOf */
+ * @param {boolean} descending @param {(item: T) => string} nameOf
+ */
 export function sortedBy(items, valueFor, descending, nameOf) {
   const sign = descending ? -1 : 1;
   return items.toSorted((a, b) => {

@@ -1,21 +1,74 @@
 /**
- * The state of the CDN in a few words, for the title, the icon and the "live" sign. Pure.
+ * The browser tab's title and icon, and the "live" indicator. They must never look healthier than the CDN is.
  * @import { MonitorGroups, Overview } from '../types.ts'
  */
+import { byId, setAttribute, setText } from './dom.js';
 import { count, plural } from './format.js';
 import { healthOf, lostPeersOf } from './groups.js';
 
+/** The page is not live after this long without a response, which is two missed requests. */
+const LIVE_MS = 6000;
+
+export class StatusSigns {
+  /** @type {{ overview: Overview | null, servicesDown: number, groups: MonitorGroups | null }} */
+  #known = { overview: null, servicesDown: 0, groups: null };
+  /** @type {readonly string[]} */
+  #failing = [];
+  #answeredMs = 0;
+  #isPaused = false;
+
+  constructor() {
+    setInterval(() => this.#show(), 1000);
+    // A browser may freeze a background tab, and its title then goes stale.
+    document.addEventListener('freeze', () => {
+      this.#isPaused = true;
+      this.#show();
+    });
+    this.#show();
+  }
+
+  /** @param {{ overview?: Overview, servicesDown?: number, groups?: MonitorGroups }} changes */
+  update(changes) {
+    this.#known = { ...this.#known, ...changes };
+    if (changes.overview !== undefined) [this.#answeredMs, this.#isPaused] = [Date.now(), false];
+    this.#show();
+  }
+
+  /** @param {readonly string[]} routes the failing ones */
+  setFailures(routes) {
+    this.#failing = routes;
+    this.#show();
+  }
+
+  #show() {
+    const { overview } = this.#known;
+    // A hidden page does not request all routes, so failures of the others may be outdated.
+    const isSilent = this.#failing.includes('api/overview');
+    const silence = isSilent ? 'not answering' : this.#isPaused ? 'paused' : null;
+    const { level, title } = statusOf({ ...this.#known, silence });
+    if (document.title !== title) document.title = title;
+    setAttribute(byId('icon'), 'href', iconOf(level));
+    setAttribute(byId('icon'), 'data-level', level);
+    const isAnswering = this.#failing.length === 0 && Date.now() - this.#answeredMs < LIVE_MS;
+    const isLive = isAnswering && overview?.snapshot != null && !hasNoResults(overview);
+    setAttribute(byId('live'), 'data-live', String(isLive));
+    setText(byId('live'), isLive ? 'live' : 'not live');
+  }
+}
+
 /** @typedef {'good' | 'warn' | 'bad' | 'unknown'} Level */
 
-/** Whether the monitor answers, but no poll has ended and no verdict has arrived for three intervals.
- * @param {Overview} overview */
+/**
+ * Returns true if the monitor responds but has had no poll result or verdict for three intervals.
+ * @param {Overview} overview
+ */
 export const hasNoResults = ({ lastResultAgeMs, healthIntervalMs, pollTimeoutMs }) =>
   (lastResultAgeMs ?? 0) > 3 * healthIntervalMs + pollTimeoutMs + 5000;
 
 /**
  * @param {object} known
- * @param {Overview | null} known.overview null: the monitor has never answered
- * @param {string | null} known.silence why the page gets no data; null: it does
+ * @param {Overview | null} known.overview null until the monitor has responded
+ * @param {string | null} known.silence the reason if the page gets no data
  * @param {number} known.servicesDown
  * @param {MonitorGroups | null} known.groups
  * @returns {{ level: Level, title: string }}
@@ -49,7 +102,7 @@ export function statusOf({ overview, silence, servicesDown, groups }) {
   return status(bad.length > 0 ? 'bad' : warnings.length > 0 ? 'warn' : 'good', [...bad, ...warnings]);
 }
 
-/** Each level has its own shape too, for people who cannot tell the colours apart. */
+/** Each level also has its own shape, for colour-blind users. */
 const icons = {
   good: ['#17743a', 'M2 9h3l1.5-5 3 8L11 9h3'],
   warn: ['#b07500', 'M8 3v6M8 12.5v.1'],
@@ -58,7 +111,7 @@ const icons = {
 };
 
 /** The icon of the browser's tab, as a URL. @param {Level} level */
-export function iconOf(level) {
+function iconOf(level) {
   const [colour, path] = icons[level];
   const picture = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" fill="${colour}"/><path d="${path}" fill="none" stroke="#fff" stroke-width="2" stroke-linecap="round" stroke-linejoin="round"/></svg>`;
   return `data:image/svg+xml,${encodeURIComponent(picture)}`;

@@ -1,11 +1,11 @@
 /**
- * The top of the page: which monitor this is, the state of the CDN, and problems with the data shown.
+ * The top of the page: the monitor's identity, the state of the CDN, and warnings about the data shown.
  * @import { GroupMember, MonitorGroups, Overview } from '../types.ts'
  */
-import { setMonitorClock } from './clock.js';
 import { byId, element, setAttribute, setMeter, setText } from './dom.js';
 import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.js';
 import { healthOf, lostPeersOf, pageOf, peersOf, stateOf } from './groups.js';
+import { setMonitorClock } from './monitor-api.js';
 import { hasNoResults } from './status.js';
 
 const NO_CONFIGURATION = 'no configuration';
@@ -22,7 +22,7 @@ export class Summary {
   show(overview) {
     const { caches, bandwidthKbps, capacityKbps, snapshot, nowMs } = overview;
     this.#overview = overview;
-    // Without a snapshot nothing is known. Zeros would look like a healthy CDN.
+    // Nothing is known without a snapshot, and zeros would look like a healthy CDN.
     const known = (/** @type {number} */ value) => (snapshot === null ? null : value);
     setMonitorClock(nowMs);
     setText(byId('monitor'), overview.monitor);
@@ -58,7 +58,7 @@ export class Summary {
     setText(byId('capacity'), snapshot === null ? '' : `of ${bitRate(capacityKbps)} · ${percent(share)}`);
     setMeter(byId('bandwidth-meter'), share);
 
-    setText(byId('snapshot-source'), snapshot === null ? 'none yet' : sourceWords(snapshot.source));
+    setText(byId('snapshot-source'), snapshot === null ? 'none yet' : sourceLabel(snapshot.source));
     setText(byId('snapshot-age'), snapshot === null ? '' : `confirmed ${ago(snapshot.acceptedMs, nowMs)}`);
     const date = snapshot?.dateMs ?? null;
     setAttribute(byId('tile-snapshot'), 'title', date === null ? '' : `snapshot of ${dateAndTime(date)}`);
@@ -75,7 +75,10 @@ export class Summary {
     this.#drawServices();
   }
 
-  /** A tile is green only while the monitor knows the CDN. @param {string} id @param {'good' | 'warn' | 'bad'} level */
+  /**
+   * A tile is green only while the monitor's data is current.
+   * @param {string} id @param {'good' | 'warn' | 'bad'} level
+   */
   #setLevel(id, level) {
     const overview = this.#overview;
     const isSure = overview !== null && overview.closedBecause === null && !hasNoResults(overview);
@@ -96,12 +99,12 @@ export class Summary {
     this.#setLevel('tile-services', down === 0 ? 'good' : 'bad');
   }
 
-  /** How many caches are disputed, and whether all peers have a say. */
+  /** Shows the number of disputed caches and of lost peers. */
   #drawAgreement() {
     if (this.#overview === null) return;
     const { disputed, snapshot, statPolling } = this.#overview;
     const [peers, lost] = [peersOf(this.#groups), lostPeersOf(this.#groups)];
-    const asked =
+    const peersText =
       lost.length > 0
         ? `${lost.length} of ${plural(peers.length, 'peer')} lost`
         : `with ${plural(peers.length, 'peer')}`;
@@ -114,12 +117,12 @@ export class Summary {
           ? ''
           : peers.length === 0
             ? 'no peers'
-            : asked,
+            : peersText,
     );
     this.#setLevel('tile-disputed', disputed > 0 || lost.length > 0 ? 'warn' : 'good');
     byId('notice-peers').hidden = lost.length === 0;
     setText(byId('lost-peers'), lost.map((peer) => `${peer.name} is ${stateOf(peer, true)}`).join(', '));
-    // Without statistics, monitors do not report their traffic to each other.
+    // Monitors only report their traffic to each other if stat polling is on.
     const isPartial = this.#groups?.mode === 'distributed' && !statPolling;
     setText(byId('bandwidth-name'), isPartial ? 'Sending (polled here)' : 'Sending');
     byId('trends-partial').hidden = !isPartial;
@@ -133,7 +136,7 @@ export class Summary {
     byId('notice-assignment').hidden = refused === null;
     setText(
       byId('notice-assignment'),
-      `An assignment document is refused, revision ${groups?.revision ?? '–'} stays in force: ${refused?.reason ?? ''}`,
+      `An assignment document was rejected, and revision ${groups?.revision ?? '–'} stays in force: ${refused?.reason ?? ''}`,
     );
     const isDistributed = groups !== null && groups.mode === 'distributed';
     byId('tile-groups').hidden = !isDistributed;
@@ -165,8 +168,8 @@ export class Summary {
     notice.hidden = routes.length === 0;
     document.body.classList.toggle('silent', routes.length > 0);
     notice.replaceChildren(
-      `This monitor has not answered since ${timeOfDay(sinceMs)} UTC: this page shows what it knew then. (${routes.join(', ')})`,
-      ...(others.length === 0 ? [] : [' Ask another: ']),
+      `This monitor has not answered since ${timeOfDay(sinceMs)} UTC: this page shows its last known state. (${routes.join(', ')})`,
+      ...(others.length === 0 ? [] : [' Try another monitor: ']),
       ...others.flatMap((member) => [
         element('a', { href: pageOf(member, location.protocol) + location.hash }, member.name),
         ' ',
@@ -178,21 +181,21 @@ export class Summary {
   #showNotices(overview) {
     const { snapshot, closedBecause, quorumProblem, usingDummyTO, isTrafficOpsReachable, trafficOpsError } =
       overview;
-    const silentBecause = closedBecause ?? quorumProblem;
+    const notServingReason = closedBecause ?? quorumProblem;
     byId('notice-unconfigured').hidden = snapshot !== null;
     setText(
       byId('notice-unconfigured'),
       `This monitor has no configuration, so it polls nothing and routers get no answer from it: ${trafficOpsError ?? closedBecause}.`,
     );
-    byId('notice-starting').hidden = snapshot === null || silentBecause === null;
-    setText(byId('notice-starting'), `Routers get no answer from this monitor: ${silentBecause ?? ''}.`);
+    byId('notice-starting').hidden = snapshot === null || notServingReason === null;
+    setText(byId('notice-starting'), `Routers get no answer from this monitor: ${notServingReason ?? ''}.`);
     byId('notice-stalled').hidden = !hasNoResults(overview);
-    // Traffic Ops may answer, but refuse, for example a wrong password. The reason says so.
+    // Traffic Ops may be reachable and still reject the monitor, for example for a wrong password.
     const reason = snapshot === null ? '' : (trafficOpsError ?? '');
     byId('notice-disk').hidden = snapshot === null || !usingDummyTO;
     setText(
       byId('notice-disk'),
-      `This monitor gets no data from Traffic Ops, and uses its copies on disk: ${reason}.`,
+      `This monitor gets no data from Traffic Ops, and uses its backup files: ${reason}.`,
     );
     byId('notice-traffic-ops').hidden = usingDummyTO || isTrafficOpsReachable || reason === '';
     setText(
@@ -202,11 +205,11 @@ export class Summary {
     byId('notice-snapshot').hidden = usingDummyTO || !isTrafficOpsReachable || reason === '';
     setText(
       byId('notice-snapshot'),
-      `This monitor refuses the new data from Traffic Ops, and the last good snapshot stays in force: ${reason}.`,
+      `This monitor rejected the new data from Traffic Ops, and the last good snapshot stays in force: ${reason}.`,
     );
   }
 }
 
 /** @param {string} source */
-const sourceWords = (source) =>
-  source === 'traffic-ops' ? 'Traffic Ops' : source === 'backup' ? 'copies on disk' : source;
+const sourceLabel = (source) =>
+  source === 'traffic-ops' ? 'Traffic Ops' : source === 'backup' ? 'backup files' : source;

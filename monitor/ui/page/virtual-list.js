@@ -1,5 +1,4 @@
 /** Shows thousands of rows with the few elements that fit on the screen. */
-
 import { setAttribute } from './dom.js';
 
 /** Extra rows above and below the visible ones, so that fast scrolling shows no gap. */
@@ -14,8 +13,8 @@ const OVERSCAN = 10;
  */
 
 /**
- * All rows have the same height, given by `--row` of the scroller. Elements are reused when rows scroll by.
- * Each row compares what it shows with what it has shown before.
+ * All rows have the same height, set by the scroller's `--row`. Elements are reused as rows scroll by, and
+ * each row updates only what has changed.
  * @template T
  */
 export class VirtualList {
@@ -24,7 +23,7 @@ export class VirtualList {
   /** @type {{ row: RowParts<T>, index: number }[]} */
   #pool = [];
   #rowHeight = 30;
-  #framed = false;
+  #isFrameRequested = false;
   #selected = -1;
   #scroller;
   #makeRow;
@@ -34,7 +33,7 @@ export class VirtualList {
   /**
    * @param {HTMLElement} scroller its last child gets the rows
    * @param {() => RowParts<T>} makeRow
-   * @param {number} [ariaOffset] rows of the head
+   * @param {number} [ariaOffset] the number of header rows
    */
   constructor(scroller, makeRow, ariaOffset = 0) {
     this.#scroller = scroller;
@@ -68,25 +67,25 @@ export class VirtualList {
     return this.#selected;
   }
 
-  /** Draws the visible rows again, with the next frame. */
+  /** Redraws the visible rows in the next frame. */
   refresh() {
-    if (this.#framed) return;
-    this.#framed = true;
+    if (this.#isFrameRequested) return;
+    this.#isFrameRequested = true;
     requestAnimationFrame(() => {
-      this.#framed = false;
-      for (const place of this.#pool) place.index = -1;
+      this.#isFrameRequested = false;
+      for (const slot of this.#pool) slot.index = -1;
       this.#render();
     });
   }
 
-  /** @param {number} index -1: none @param {{ scroll: boolean }} options */
+  /** @param {number} index -1 for none @param {{ scroll: boolean }} options */
   select(index, { scroll }) {
     this.#selected = index;
     if (scroll && index >= 0) this.#reveal(index);
     this.refresh();
   }
 
-  /** How many rows a screen has. */
+  /** The number of rows that fit on screen. */
   get page() {
     return Math.max(1, Math.floor(this.#viewHeight() / this.#rowHeight) - 1);
   }
@@ -123,17 +122,17 @@ export class VirtualList {
     const last = Math.min(this.#items.length, first + fits);
     while (this.#pool.length < fits) this.#grow();
     for (let index = first; index < last; index++) this.#show(index);
-    // The other elements show rows that are no longer visible.
-    for (const place of this.#pool) {
-      if (place.index >= first && place.index < last) continue;
-      place.index = -1;
-      if (!place.row.node.hidden) place.row.node.hidden = true;
+    // Hide the elements whose rows have scrolled out of view.
+    for (const slot of this.#pool) {
+      if (slot.index >= first && slot.index < last) continue;
+      slot.index = -1;
+      if (!slot.row.node.hidden) slot.row.node.hidden = true;
     }
-    if (this.#ariaOffset > 0) this.#tellSelected();
+    if (this.#ariaOffset > 0) this.#announceSelected();
   }
 
-  /** For screen readers: whenever rows move, the selected row has another element. */
-  #tellSelected() {
+  /** Points screen readers at the selected row, which gets a different element whenever rows move. */
+  #announceSelected() {
     const selected = this.#pool.find(({ index }) => index >= 0 && index === this.#selected);
     if (selected === undefined) this.#scroller.removeAttribute('aria-activedescendant');
     else setAttribute(this.#scroller, 'aria-activedescendant', selected.row.node.id);
@@ -143,24 +142,24 @@ export class VirtualList {
     const row = this.#makeRow();
     row.node.hidden = true;
     this.#spacer.append(row.node);
-    // With another pool size each row has another place.
-    for (const place of this.#pool) place.index = -1;
+    // A new pool size changes the slot of every row.
+    for (const slot of this.#pool) slot.index = -1;
     this.#pool.push({ row, index: -1 });
   }
 
   /** @param {number} index */
   #show(index) {
-    const place = this.#pool[index % this.#pool.length];
+    const slot = this.#pool[index % this.#pool.length];
     const item = this.#items[index];
-    if (place === undefined || item === undefined || place.index === index) return;
-    place.index = index;
-    const { node } = place.row;
+    if (slot === undefined || item === undefined || slot.index === index) return;
+    slot.index = index;
+    const { node } = slot.row;
     node.hidden = false;
     node.style.transform = `translateY(${index * this.#rowHeight}px)`;
     if (this.#ariaOffset > 0) node.setAttribute('aria-rowindex', String(index + 1 + this.#ariaOffset));
     const isSelected = String(index === this.#selected);
     if (node.getAttribute('aria-selected') !== isSelected && this.#ariaOffset > 0)
       node.setAttribute('aria-selected', isSelected);
-    place.row.show(item, index);
+    slot.row.show(item, index);
   }
 }

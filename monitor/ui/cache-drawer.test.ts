@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { opinionsOf } from './page/opinions.js';
+import { opinionsOf } from './page/cache-drawer.js';
 import type { CacheDetail } from './types.ts';
 
 const own = {
@@ -18,16 +18,17 @@ const cache = (changes: Partial<CacheDetail> = {}): CacheDetail =>
   ({ name: 'edge-1', isAvailable: true, own, ...changes }) as CacheDetail;
 
 const up = { value: true, ipv4Available: true, ipv6Available: false };
-const told = (says: ReturnType<typeof opinionsOf>) => says.map(({ who, isAvailable }) => [who, isAvailable]);
+const verdicts = (opinions: ReturnType<typeof opinionsOf>) =>
+  opinions.map(({ who, isAvailable }) => [who, isAvailable]);
 
 describe('opinions on a cache', () => {
-  it('are what routers are told, what this monitor sees, then peers and groups by name', () => {
-    const says = opinionsOf(cache(), [
+  it('are what routers get, what this monitor sees, then peers and groups by name', () => {
+    const opinions = opinionsOf(cache(), [
       { kind: 'peer', states: { peers: { 'tm-3': { 'edge-1': [up] }, 'tm-2': { 'edge-2': [up] } } } },
       { kind: 'group', states: { peers: { apac: { 'edge-1': [up] } } } },
     ]);
-    assert.deepEqual(told(says), [
-      ['Routers are told', true],
+    assert.deepEqual(verdicts(opinions), [
+      ['Reported to routers', true],
       ['This monitor', false],
       ['peer tm-2', null],
       ['peer tm-3', true],
@@ -38,8 +39,8 @@ describe('opinions on a cache', () => {
   it('work for a cache whose name every object has as a member', () => {
     for (const name of ['constructor', '__proto__']) {
       const peers = JSON.parse(`{"tm-2":{},"tm-3":{"${name}":[${JSON.stringify(up)}]}}`);
-      const says = opinionsOf(cache({ name }), [{ kind: 'peer', states: { peers } }]);
-      assert.deepEqual(told(says).slice(2), [
+      const opinions = opinionsOf(cache({ name }), [{ kind: 'peer', states: { peers } }]);
+      assert.deepEqual(verdicts(opinions).slice(2), [
         ['peer tm-2', null],
         ['peer tm-3', true],
       ]);
@@ -47,13 +48,13 @@ describe('opinions on a cache', () => {
   });
 
   it('name the monitor whose verdict this one passes on', () => {
-    const says = opinionsOf(cache({ own: { ...own, from: 'apac-0' } }), []);
-    assert.equal(says[1]?.who, 'This monitor, as reported by apac-0');
+    const opinions = opinionsOf(cache({ own: { ...own, from: 'apac-0' } }), []);
+    assert.equal(opinions[1]?.who, 'This monitor, as reported by apac-0');
   });
 
-  it('of a cache that nobody has polled are none', () => {
-    assert.deepEqual(told(opinionsOf(cache({ isAvailable: null, own: null }), [])), [
-      ['Routers are told', null],
+  it('are all null if nobody has polled it', () => {
+    assert.deepEqual(verdicts(opinionsOf(cache({ isAvailable: null, own: null }), [])), [
+      ['Reported to routers', null],
       ['This monitor', null],
     ]);
   });

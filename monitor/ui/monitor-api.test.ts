@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { Reader } from './page/reader.js';
+import { monitorNow, Reader, setMonitorClock } from './page/monitor-api.js';
 
 describe('a reader that is refreshed while a request runs', () => {
   for (const [what, isStopped, requests] of [
@@ -22,4 +22,10 @@ describe('a reader that is refreshed while a request runs', () => {
       assert.equal(fetch.mock.callCount(), requests);
     });
   }
+});
+
+it('durations use the clock of the monitor, even if the browser clock is wrong', () => {
+  const hourAheadMs = Date.now() + 3_600_000;
+  setMonitorClock(hourAheadMs);
+  assert.ok(Math.abs(monitorNow() - hourAheadMs) < 5000);
 });

@@ -1,0 +1,204 @@
+/**
+ * Gets data from the monitor: polled routes, the event stream and the monitor's clock.
+ * @import { MonitorEvent } from '../types.ts'
+ */
+
+const TIMEOUT_MS = 8000;
+
+/** Reads a route once. Paths are relative, so that the page also works behind a proxy's prefix.
+ * @param {string} route */
+export async function read(route) {
+  const response = await fetch(route, { cache: 'no-cache', signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (response.status !== 200) throw new Error(`${route} returned status ${response.status}`);
+  return { document: await response.json(), etag: response.headers.get('etag') };
+}
+
+/** Tracks the routes that are failing. */
+export class Failures {
+  #failing = new Set();
+  #sinceMs = 0;
+  #onChange;
+
+  /** @param {(routes: readonly string[], sinceMs: number) => void} onChange */
+  constructor(onChange) {
+    this.#onChange = onChange;
+  }
+
+  /** @param {string} route @param {boolean} failed */
+  report(route, failed) {
+    if (failed === this.#failing.has(route)) return;
+    if (failed && this.#failing.size === 0) this.#sinceMs = monitorNow();
+    if (failed) this.#failing.add(route);
+    else this.#failing.delete(route);
+    this.#onChange([...this.#failing], this.#sinceMs);
+  }
+}
+
+/** Polls one route, without overlapping requests. A hidden page polls slowly or not at all. */
+export class Reader {
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  /** @type {string | null} */
+  #etag = null;
+  #busy = false;
+  #again = false;
+  #readMs = Number.NEGATIVE_INFINITY;
+  #options;
+
+  /**
+   * @param {object} options
+   * @param {string | (() => string)} options.route
+   * @param {number} options.everyMs
+   * @param {number} [options.hiddenMs] the interval while the page is hidden; by default it pauses
+   * @param {(document: any) => void} options.show called when the response has changed
+   * @param {Failures} [options.failures] for routes that must answer
+   * @param {() => void} [options.onFailure]
+   */
+  constructor(options) {
+    this.#options = options;
+    document.addEventListener('visibilitychange', () => {
+      if (!document.hidden) this.refreshIfRunning();
+    });
+  }
+
+  start() {
+    if (this.#timer === undefined) this.refresh();
+  }
+
+  stop() {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#again = false;
+  }
+
+  /**
+   * Starts or stops polling.
+   * @param {boolean} isNeeded @param {boolean} [isOtherRoute] reads the new route now
+   */
+  follow(isNeeded, isOtherRoute = false) {
+    if (isOtherRoute) this.forget();
+    if (!isNeeded || isOtherRoute) this.stop();
+    if (isNeeded) this.start();
+  }
+
+  /** Makes the next response show even if it is unchanged. */
+  forget() {
+    this.#etag = null;
+  }
+
+  /** Reads now, unless stopped. */
+  refreshIfRunning() {
+    if (this.#timer !== undefined) this.refresh();
+  }
+
+  /** Reads now. If a request is already running, reads once more after it. */
+  refresh() {
+    const { everyMs, hiddenMs = Number.POSITIVE_INFINITY } = this.#options;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.refresh(), everyMs);
+    const isDue = Number.isFinite(hiddenMs) && Math.abs(Date.now() - this.#readMs) >= hiddenMs;
+    if (document.hidden && !isDue) return;
+    if (this.#busy) this.#again = true;
+    else this.#read();
+  }
+
+  get #route() {
+    const { route } = this.#options;
+    return typeof route === 'string' ? route : route();
+  }
+
+  async #read() {
+    const { show, failures, onFailure } = this.#options;
+    const route = this.#route;
+    this.#busy = true;
+    this.#readMs = Date.now();
+    const answer = await read(route).catch(() => null);
+    this.#busy = false;
+    failures?.report(route, answer === null);
+    const isWanted = route === this.#route;
+    if (this.#again) {
+      this.#again = false;
+      this.#read();
+    }
+    if (!isWanted) return;
+    if (answer === null) onFailure?.();
+    else if (answer.etag === null || answer.etag !== this.#etag) show(answer.document);
+    this.#etag = answer?.etag ?? null;
+  }
+}
+
+/** Events are batched for this long, so that a burst causes one redraw. */
+const BATCH_MS = 50;
+
+/**
+ * The event stream. A browser opens at most six connections to a server, and every listening page holds one.
+ * So a hidden page closes its stream, and requests the missed events when it is visible again.
+ */
+export class LiveEvents {
+  /** @type {EventSource | null} */
+  #source = null;
+  /** @type {string} */
+  #lastId = '';
+  /** The process name that prefixes event ids, or empty before the first event. */
+  #process = '';
+  /** @type {MonitorEvent[]} */
+  #batch = [];
+  #options;
+
+  /**
+   * @param {object} options
+   * @param {(events: MonitorEvent[], isOtherProcess: boolean) => void} options.onEvents oldest first
+   * @param {(isLive: boolean) => void} options.onState
+   */
+  constructor(options) {
+    this.#options = options;
+    document.addEventListener('visibilitychange', () => (document.hidden ? this.#close() : this.open()));
+  }
+
+  open() {
+    if (this.#source !== null || document.hidden) return;
+    const after = this.#lastId === '' ? '' : `?after=${encodeURIComponent(this.#lastId)}`;
+    const source = new EventSource(`api/events${after}`);
+    source.onopen = () => this.#options.onState(true);
+    source.onmessage = ({ data, lastEventId }) => {
+      this.#lastId = lastEventId;
+      if (this.#batch.length === 0) setTimeout(() => this.#flush(), BATCH_MS);
+      this.#batch.push(JSON.parse(data));
+    };
+    source.onerror = () => {
+      this.#options.onState(false);
+      // The browser reconnects by itself after a broken connection, but not after an error response.
+      if (source.readyState !== EventSource.CLOSED) return;
+      this.#close();
+      setTimeout(() => this.open(), 5000);
+    };
+    this.#source = source;
+  }
+
+  #close() {
+    this.#source?.close();
+    this.#source = null;
+  }
+
+  #flush() {
+    const events = this.#batch;
+    this.#batch = [];
+    const [process = ''] = this.#lastId.split('-');
+    const isOther = this.#process !== '' && process !== this.#process;
+    this.#process = process;
+    this.#options.onEvents(events, isOther);
+  }
+}
+
+let aheadMs = 0;
+
+/**
+ * Sets the monitor's time. The UI compares timestamps with it, because the browser's clock may be wrong.
+ * @param {number} nowMs since 1970
+ */
+export function setMonitorClock(nowMs) {
+  aheadMs = nowMs - Date.now();
+}
+
+/** Returns the monitor's time in ms since 1970. */
+export const monitorNow = () => Date.now() + aheadMs;
