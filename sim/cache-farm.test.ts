@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { cacheName } from '../common/ids.ts';
 import { isFullRun } from '../common/testing/full-run.ts';
-import { healthy } from './behaviours.ts';
 import { CacheFarm } from './cache-farm.ts';
 import { hasManyLoopbackAddresses } from './listening.ts';
+import { healthy } from './simulated-cache.ts';
 import { ask } from './testing/ask.ts';
 import { buildWorld, type World } from './world.ts';
 import type { WorldCache } from './world-parts.ts';
@@ -96,16 +96,16 @@ test('format, CSV, compression, status, latency and size can be set', async (t) 
   await farm.update(name, { format: 'stats_over_http', csv: 'when-asked', extraStats: 2000, gzip: true });
   const plain = await get(statPath);
   assert.ok(Object.keys(JSON.parse(plain.body.toString()).global).length > 2000);
-  const packed = await get(statPath, { 'Accept-Encoding': 'gzip' });
-  assert.equal(packed.headers['content-encoding'], 'gzip');
-  assert.ok('global' in JSON.parse(gunzipSync(packed.body).toString()));
+  const gzipped = await get(statPath, { 'Accept-Encoding': 'gzip' });
+  assert.equal(gzipped.headers['content-encoding'], 'gzip');
+  assert.ok('global' in JSON.parse(gunzipSync(gzipped.body).toString()));
   await farm.update(name, { httpStatus: 503, latencyMs: 60 });
   const startedAt = performance.now();
   assert.equal((await get(healthPath)).status, 503);
   assert.ok(performance.now() - startedAt >= 55);
 });
 
-test('one connection serves many requests, also when they come at once or in pieces', async (t) => {
+test('one connection serves many requests, even if they are pipelined or split', async (t) => {
   const { farm, world } = await farmOf(1);
   t.after(() => farm.close());
   const { address, fqdn, name } = first(world);
@@ -116,7 +116,7 @@ test('one connection serves many requests, also when they come at once or in pie
   socket.on('data', (chunk: Buffer) => {
     answers += chunk.toString();
   });
-  /** Waits until this many answers have come, and no more. */
+  /** Waits for exactly this many responses. */
   const answered = async (count: number): Promise<void> => {
     while (answers.split('HTTP/1.1 200 OK').length - 1 < count) await once(socket, 'data');
     assert.equal(answers.split('HTTP/1.1 200 OK').length - 1, count);
@@ -162,7 +162,7 @@ test('a removed cache is gone; close may be called twice and leaves nothing', as
   agent.destroy();
 });
 
-/** A real HTTP client would cost more than everything that is tested. */
+/** Uses a raw socket, because an HTTP client would cost more than the code under test. */
 function statusLine(host: string, port: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port }, () => socket.write(`GET ${healthPath} HTTP/1.1\r\n\r\n`));

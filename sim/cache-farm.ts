@@ -1,35 +1,34 @@
 import type { Server, Socket } from 'node:net';
 import type { CacheName } from '../common/ids.ts';
-import { CacheConnection, type ConnectionContext } from './cache-connection.ts';
+import { behave, type PendingRequest, parseRequestHead, type RequestHead } from './cache-responses.ts';
 import { closeServer, listenOn, listenWidely, portOf } from './listening.ts';
 import { type CacheDescription, type CacheState, SimulatedCache } from './simulated-cache.ts';
 
-/** How a farm is set up. */
 export interface CacheFarmOptions {
-  /** Of the shared socket; 0 or absent: a free one. */
+  /** The shared port. Defaults to a free one. */
   readonly port?: number;
-  /** Caches are also at this address, for monitors in other networks. The Host header selects the cache. */
+  /** An additional address, for monitors in other networks. The Host header selects the cache. */
   readonly address?: string;
   /** Also listen on ::1, where the Host header selects the cache. */
   readonly ipv6?: boolean;
-  /** Milliseconds that never go back; the counters of the caches follow it. */
+  /** A monotonic clock in ms that drives the caches' counters. */
   readonly now?: () => number;
 }
 
 export interface AddOptions {
   readonly state?: Partial<CacheState>;
-  /** How much its interface has sent before now. */
+  /** The initial value of the interface's byte counter. */
   readonly startBytes?: bigint;
-  /** Its own socket at its own address, on any free port, so that it can refuse connections. */
+  /** Gives the cache its own socket on a free port, so that it can refuse connections. */
   readonly ownPort?: boolean;
 }
 
-interface Resident {
+interface FarmEntry {
   readonly cache: SimulatedCache;
   readonly sockets: Set<Socket>;
   readonly ownPort: number | null;
   server: Server | null;
-  /** Ends when its server has opened or closed; these changes follow one another. */
+  /** Resolves when its server has opened or closed. These changes never overlap. */
   settled: Promise<void>;
 }
 
@@ -40,9 +39,9 @@ interface Resident {
 export class CacheFarm {
   readonly port: number;
   readonly #servers: readonly Server[];
-  readonly #residents = new Map<CacheName, Resident>();
-  readonly #byAddress = new Map<string, Resident>();
-  readonly #byHost = new Map<string, Resident>();
+  readonly #entries = new Map<CacheName, FarmEntry>();
+  readonly #byAddress = new Map<string, FarmEntry>();
+  readonly #byHost = new Map<string, FarmEntry>();
   readonly #sockets = new Set<Socket>();
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #context: ConnectionContext;
@@ -61,7 +60,7 @@ export class CacheFarm {
     for (const server of servers) server.on('connection', (socket) => this.#accept(socket));
   }
 
-  /** Starts to listen. Caches are added afterwards, because their documents need the port. */
+  /** Starts listening. Caches are added afterwards, because their documents need the port. */
   static async start(options: CacheFarmOptions = {}): Promise<CacheFarm> {
     const servers = [...(await listenWidely('0.0.0.0', options.port ?? 0))];
     if (options.ipv6 === true) {
@@ -78,68 +77,67 @@ export class CacheFarm {
   /** Adds a cache and returns its port: the shared one unless it has its own. */
   async add(description: CacheDescription, options: AddOptions = {}): Promise<number> {
     if (this.#closing !== null) throw new Error('the cache farm is closed');
-    if (this.#residents.has(description.name)) throw new Error(`cache ${description.name} is there already`);
+    if (this.#entries.has(description.name)) throw new Error(`cache ${description.name} already exists`);
     const startBytes = options.startBytes ?? 143_283_576_747_316n;
     const cache = new SimulatedCache(description, options.state ?? {}, startBytes, this.#context.now());
     const server = options.ownPort === true ? await listenOn(description.address, 0) : null;
     const ownPort = server === null ? null : portOf(server);
-    const resident: Resident = { cache, sockets: new Set(), ownPort, server, settled: Promise.resolve() };
-    server?.on('connection', (socket) => this.#welcome(socket, resident));
-    this.#residents.set(description.name, resident);
-    this.#byAddress.set(description.address, resident);
-    this.#byHost.set(description.fqdn.toLowerCase(), resident);
+    const entry: FarmEntry = { cache, sockets: new Set(), ownPort, server, settled: Promise.resolve() };
+    server?.on('connection', (socket) => this.#serve(socket, entry));
+    this.#entries.set(description.name, entry);
+    this.#byAddress.set(description.address, entry);
+    this.#byHost.set(description.fqdn.toLowerCase(), entry);
     return ownPort ?? this.port;
   }
 
-  /** The cache of this name. Read it; change it by `update`. */
+  /** Returns a cache for reading. Use `update` to change it. */
   cache(name: CacheName): SimulatedCache {
-    return this.#resident(name).cache;
+    return this.#entry(name).cache;
   }
 
   /** All caches, in the order in which they were added. */
   caches(): SimulatedCache[] {
-    return [...this.#residents.values()].map((resident) => resident.cache);
+    return [...this.#entries.values()].map((entry) => entry.cache);
   }
 
   /** Changes the state of a cache; resolves when a port that had to open or close has done so. */
   async update(name: CacheName, patch: Partial<CacheState>): Promise<void> {
-    const resident = this.#resident(name);
-    resident.cache.update(patch, this.#context.now());
-    if (resident.ownPort === null) {
-      // It cannot refuse on the shared port, so it at least ends the connections that exist.
-      if (patch.behaviour?.kind === 'refused')
-        for (const socket of resident.sockets) socket.resetAndDestroy();
+    const entry = this.#entry(name);
+    entry.cache.update(patch, this.#context.now());
+    if (entry.ownPort === null) {
+      // The shared port cannot refuse connections, so at least reset the existing ones.
+      if (patch.behaviour?.kind === 'refused') for (const socket of entry.sockets) socket.resetAndDestroy();
       return;
     }
-    resident.settled = resident.settled.then(() => this.#openOrClose(resident));
-    await resident.settled;
+    entry.settled = entry.settled.then(() => this.#openOrClose(entry));
+    await entry.settled;
   }
 
   /** Removes a cache; its connections end. */
   async remove(name: CacheName): Promise<void> {
-    const resident = this.#resident(name);
-    this.#residents.delete(name);
-    const { address, fqdn } = resident.cache.description;
-    if (this.#byAddress.get(address) === resident) this.#byAddress.delete(address);
+    const entry = this.#entry(name);
+    this.#entries.delete(name);
+    const { address, fqdn } = entry.cache.description;
+    if (this.#byAddress.get(address) === entry) this.#byAddress.delete(address);
     this.#byHost.delete(fqdn.toLowerCase());
-    for (const socket of resident.sockets) socket.destroy();
-    await resident.settled;
-    if (resident.server !== null) await closeServer(resident.server);
+    for (const socket of entry.sockets) socket.destroy();
+    await entry.settled;
+    if (entry.server !== null) await closeServer(entry.server);
   }
 
-  /** Polls of all caches so far. */
+  /** The total number of polls so far. */
   get polls(): number {
     let polls = 0;
-    for (const { cache } of this.#residents.values()) polls += cache.healthPolls + cache.fullPolls;
+    for (const { cache } of this.#entries.values()) polls += cache.healthPolls + cache.fullPolls;
     return polls;
   }
 
-  /** Connections that are open now. */
+  /** The number of open connections. */
   get connections(): number {
     return this.#sockets.size;
   }
 
-  /** Ends everything at once; may be called again. */
+  /** Closes all ports and connections. Safe to call twice. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -149,9 +147,9 @@ export class CacheFarm {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();
     for (const socket of this.#sockets) socket.destroy();
-    const residents = [...this.#residents.values()];
-    await Promise.all(residents.map((resident) => resident.settled));
-    const own = residents.map((resident) => resident.server).filter((server) => server !== null);
+    const entries = [...this.#entries.values()];
+    await Promise.all(entries.map((entry) => entry.settled));
+    const own = entries.map((entry) => entry.server).filter((server) => server !== null);
     // A connection may have been accepted while ports were closing.
     const closed = [...this.#servers, ...own].map((server) => closeServer(server));
     for (const socket of this.#sockets) socket.destroy();
@@ -166,12 +164,12 @@ export class CacheFarm {
       socket.destroy();
       return;
     }
-    const resident = isShared ? undefined : this.#byAddress.get(address);
-    this.#welcome(socket, resident);
+    const entry = isShared ? undefined : this.#byAddress.get(address);
+    this.#serve(socket, entry);
   }
 
-  #welcome(socket: Socket, resident: Resident | undefined): void {
-    const sockets = resident?.sockets;
+  #serve(socket: Socket, entry: FarmEntry | undefined): void {
+    const sockets = entry?.sockets;
     this.#sockets.add(socket);
     sockets?.add(socket);
     socket.on('close', () => {
@@ -181,28 +179,28 @@ export class CacheFarm {
     // A client may close the connection at any time.
     socket.on('error', () => {});
     if (this.#closing !== null) socket.destroy();
-    else if (resident?.cache.state.behaviour.kind === 'refused') socket.resetAndDestroy();
-    else new CacheConnection(socket, resident?.cache, this.#context);
+    else if (entry?.cache.state.behaviour.kind === 'refused') socket.resetAndDestroy();
+    else new CacheConnection(socket, entry?.cache, this.#context);
   }
 
-  async #openOrClose(resident: Resident): Promise<void> {
-    const open = resident.cache.state.behaviour.kind !== 'refused' && this.#closing === null;
-    if (open && resident.server === null && resident.ownPort !== null) {
-      resident.server = await listenOn(resident.cache.description.address, resident.ownPort);
-      resident.server.on('connection', (socket) => this.#welcome(socket, resident));
-    } else if (!open && resident.server !== null) {
-      const { server } = resident;
-      resident.server = null;
+  async #openOrClose(entry: FarmEntry): Promise<void> {
+    const open = entry.cache.state.behaviour.kind !== 'refused' && this.#closing === null;
+    if (open && entry.server === null && entry.ownPort !== null) {
+      entry.server = await listenOn(entry.cache.description.address, entry.ownPort);
+      entry.server.on('connection', (socket) => this.#serve(socket, entry));
+    } else if (!open && entry.server !== null) {
+      const { server } = entry;
+      entry.server = null;
       const closed = closeServer(server);
-      for (const socket of resident.sockets) socket.resetAndDestroy();
+      for (const socket of entry.sockets) socket.resetAndDestroy();
       await closed;
     }
   }
 
-  #resident(name: CacheName): Resident {
-    const resident = this.#residents.get(name);
-    if (resident === undefined) throw new Error(`no cache is called ${name}`);
-    return resident;
+  #entry(name: CacheName): FarmEntry {
+    const entry = this.#entries.get(name);
+    if (entry === undefined) throw new Error(`no cache is called ${name}`);
+    return entry;
   }
 
   #later(ms: number, action: () => void): void {
@@ -212,5 +210,96 @@ export class CacheFarm {
       action();
     }, ms);
     this.#timers.add(timer);
+  }
+}
+
+const MAX_HEAD_LENGTH = 64 * 1024;
+
+/** The parts of the farm that a connection needs. */
+export interface ConnectionContext {
+  /** Returns monotonic time in whole milliseconds. */
+  now(): number;
+  later(ms: number, action: () => void): void;
+  /** The cache with this Host header. */
+  cacheOfHost(host: string): SimulatedCache | undefined;
+}
+
+/**
+ * Speaks HTTP/1.1 on one connection. It uses plain node:net, because node:http costs several times more than
+ * a healthy answer. Requests are GETs without a body; anything else closes the connection.
+ */
+export class CacheConnection {
+  readonly #socket: Socket;
+  readonly #context: ConnectionContext;
+  /** The cache at this address, or undefined to select one by Host header. */
+  readonly #cache: SimulatedCache | undefined;
+  #pending = '';
+  #busy = false;
+  #draining = false;
+
+  constructor(socket: Socket, cache: SimulatedCache | undefined, context: ConnectionContext) {
+    this.#socket = socket;
+    this.#cache = cache;
+    this.#context = context;
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk.toString('latin1')));
+  }
+
+  #receive(text: string): void {
+    this.#pending = this.#pending === '' ? text : this.#pending + text;
+    if (this.#pending.length > MAX_HEAD_LENGTH) {
+      this.#socket.destroy();
+      return;
+    }
+    this.#drain();
+  }
+
+  /**
+   * Serves the queued requests in order. It loops instead of recursing, because requests may be pipelined.
+   */
+  #drain(): void {
+    if (this.#draining) return;
+    this.#draining = true;
+    while (!this.#busy && this.#pending !== '' && !this.#socket.destroyed) {
+      const end = this.#pending.indexOf('\r\n\r\n');
+      if (end < 0) break;
+      const head = parseRequestHead(this.#pending.slice(0, end));
+      this.#pending = this.#pending.slice(end + 4);
+      const cache = head === null ? undefined : (this.#cache ?? this.#context.cacheOfHost(head.host));
+      if (head === null) this.#refuse('400 Bad Request');
+      else if (cache === undefined) this.#refuse('404 Not Found');
+      else this.#serve(cache, head);
+    }
+    this.#draining = false;
+  }
+
+  #refuse(status: string): void {
+    this.#socket.end(`HTTP/1.1 ${status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n`);
+    this.#pending = '';
+  }
+
+  #serve(cache: SimulatedCache, request: RequestHead): void {
+    this.#busy = true;
+    if (request.system) cache.healthPolls++;
+    else cache.fullPolls++;
+    const exchange: PendingRequest = {
+      socket: this.#socket,
+      cache,
+      request,
+      payload: () => cache.payload(this.#context.now(), !request.system, request.acceptsCsv),
+      later: this.#context.later,
+      done: () => {
+        this.#busy = false;
+        if (request.close) this.#socket.end();
+        else this.#drain();
+      },
+    };
+    const { latencyMs, behaviour } = cache.state;
+    if (latencyMs === 0) {
+      behave(behaviour, exchange);
+      return;
+    }
+    this.#context.later(latencyMs, () => {
+      if (!this.#socket.destroyed) behave(behaviour, exchange);
+    });
   }
 }

@@ -11,8 +11,8 @@ const name = /^[\w-]+$/;
 const text = /./;
 
 /**
- * What Traffic Router 8.1 requires in a snapshot: the place, its value as text, and the Java class that refuses
- * the snapshot, or cannot route, without it. `*`: every member.
+ * The fields that Traffic Router 8.1 requires in a snapshot: the path, the value's pattern, and the Java
+ * class that rejects the snapshot or cannot route without it. `*` matches every member.
  */
 const requirements: readonly (readonly [place: string, value: RegExp, javaClass: string])[] = [
   ['stats/date', number, 'ConfigHandler'],
@@ -50,7 +50,7 @@ const requirements: readonly (readonly [place: string, value: RegExp, javaClass:
   ['monitors/*/status', name, 'ConfigHandler'],
 ];
 
-/** Path → value of every place that a pattern names; undefined where the last member is missing. */
+/** Returns the path and value of everything that a pattern matches. A missing last member gives undefined. */
 function valuesAt(document: unknown, pattern: string): [path: string, value: unknown][] {
   const steps = pattern.split('/');
   return steps.reduce<[string, unknown][]>(
@@ -81,7 +81,7 @@ test('the parts of the snapshot fit together, so that a router can route', () =>
   const valuesOf = (place: string): readonly unknown[] => valuesAt(snapshot, place).map(([, value]) => value);
   const domain = String(snapshot.config['domain_name']);
 
-  // Without an ONLINE monitor, ConfigHandler refuses the snapshot.
+  // ConfigHandler rejects a snapshot without an ONLINE monitor.
   assert.ok(valuesOf('monitors/*/status').includes('ONLINE'));
   for (const location of valuesOf('contentRouters/*/location'))
     assert.ok(String(location) in snapshot.trafficRouterLocations, String(location));

@@ -1,6 +1,5 @@
-import { topologiesOf } from './delivery-services.ts';
 import type { MonitoringParts } from './monitoring-document.ts';
-import type { WorldCache } from './world-parts.ts';
+import { topologiesOf, type WorldCache } from './world-parts.ts';
 
 /** `response` of `cdns/{cdn}/snapshot`: the CRConfig. It has everything that Traffic Router 8.1 requires. */
 export interface CrConfigDocument {
@@ -27,7 +26,7 @@ export interface CrConfigStatsRecord {
 
 const trafficOpsHost = 'traffic-ops.example.net';
 
-/** Seconds, as strings: Traffic Ops writes them like this. */
+/** TTLs in seconds. Traffic Ops writes them as strings. */
 const ttls = { A: '3600', AAAA: '3600', NS: '3600', SOA: '86400' };
 
 /** Writes the CRConfig of a world. */

@@ -17,7 +17,7 @@ interface Ended {
   readonly port: number;
 }
 
-/** Runs the demo with a stand-in for the monitor; `onOutput` may act on what it has printed so far. */
+/** Runs the demo with a fake monitor. `onOutput` may act on what it has printed so far. */
 function runDemo(
   t: TestContext,
   {
@@ -33,7 +33,7 @@ function runDemo(
   // Demos that start at the same moment would all find the same free port.
   const port = nextPort;
   nextPort += 20;
-  const monitor = join(import.meta.dirname, 'testing', 'stand-in-monitor.ts');
+  const monitor = join(import.meta.dirname, 'testing', 'fake-monitor.ts');
   const child = spawn(
     process.execPath,
     [script, '--monitor', monitor, '--port', String(port), ...form, ...args],
@@ -90,9 +90,9 @@ suite('demo with one monitor', { concurrency: true }, () => {
   });
 
   test('when the monitor dies, its last output is shown and the exit code is not 0', async (t) => {
-    const { code, output, leftBehind } = await runDemo(t, { env: { STAND_IN_DYING: 'any' } });
+    const { code, output, leftBehind } = await runDemo(t, { env: { FAKE_MONITOR_CRASH: 'any' } });
     assert.equal(code, 1);
-    assert.match(output, /ended with exit code 3[\s\S]*told to die/);
+    assert.match(output, /ended with exit code 3[\s\S]*simulated crash/);
     assert.deepEqual(leftBehind, []);
   });
 
@@ -139,9 +139,9 @@ suite('demo with groups', { concurrency: true }, () => {
   });
 
   test('when a monitor crashes, its last output is shown and the exit code is not 0', async (t) => {
-    const { code, output, leftBehind } = await runDemo(t, { form, env: { STAND_IN_DYING: 'amer-0' } });
+    const { code, output, leftBehind } = await runDemo(t, { form, env: { FAKE_MONITOR_CRASH: 'amer-0' } });
     assert.equal(code, 1);
-    assert.match(output, /The monitor amer-0 ended with exit code 3[\s\S]*told to die/);
+    assert.match(output, /The monitor amer-0 ended with exit code 3[\s\S]*simulated crash/);
     assert.deepEqual(leftBehind, []);
   });
 

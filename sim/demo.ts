@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { answersArguments, moduleFile, type Program } from '../common/program-info.ts';
-import type { Stage } from './demo-stage.ts';
-import { showGroups } from './group-stage.ts';
+import { showGroups } from './demo/groups.ts';
+import type { DemoContext } from './demo/run-scenario.ts';
+import { showOneMonitor } from './demo/single-monitor.ts';
 import { freePort } from './listening.ts';
 import { numberOption } from './number-option.ts';
-import { showOneMonitor } from './single-stage.ts';
 
 const oneDay = 86_400;
 
@@ -47,7 +47,7 @@ async function demo(ending: AbortController): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'simulated-cdn-'));
   const removeFolder = () => rmSync(folder, { recursive: true, force: true });
   process.once('exit', removeFolder);
-  const stage: Stage = {
+  const context: DemoContext = {
     seed: numberOption('--seed', values.seed, 1),
     seconds: numberOption('--seconds', values.seconds, oneDay),
     ending,
@@ -73,7 +73,7 @@ async function demo(ending: AbortController): Promise<number> {
       `Simulated CDN: ${world.caches.length} caches in ${world.cachegroups.length} cachegroups, Traffic Ops at ${trafficOps.url}`,
   };
   try {
-    return await (values.legacy ? showOneMonitor(stage) : showGroups(stage));
+    return await (values.legacy ? showOneMonitor(context) : showGroups(context));
   } finally {
     removeFolder();
   }

@@ -5,11 +5,11 @@ import { closeServer, freePort, listenOn } from './listening.ts';
 import { SimulatedTrafficOps } from './traffic-ops.ts';
 import { buildWorld } from './world.ts';
 
-/** The lowest port that Linux gives to programs that ask for any port. */
-const lowestHandedOut = (): number =>
+/** Returns the lowest ephemeral port of Linux. */
+const lowestEphemeralPort = (): number =>
   Number(readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').split(/\s+/)[0]);
 
-test('a free port is another one each time, and the next one if it is taken', async (t) => {
+test('a free port differs on each call, and is the next one if the preferred port is in use', async (t) => {
   const [one, other] = await Promise.all([freePort(), freePort()]);
   assert.notEqual(one, other);
   const server = await listenOn('127.0.0.1', one);
@@ -17,11 +17,11 @@ test('a free port is another one each time, and the next one if it is taken', as
   assert.equal(await freePort(one), one + 1);
 });
 
-test('a port that is used later, or again, is none that the system gives to other programs', {
+test('a port that is used later or reopened is outside the ephemeral range', {
   skip: process.platform !== 'linux',
 }, async (t) => {
-  assert.ok((await freePort()) < lowestHandedOut());
+  assert.ok((await freePort()) < lowestEphemeralPort());
   const trafficOps = await SimulatedTrafficOps.start(buildWorld({ cachePort: 1, edges: 1 }));
   t.after(() => trafficOps.close());
-  assert.ok(trafficOps.port < lowestHandedOut());
+  assert.ok(trafficOps.port < lowestEphemeralPort());
 });

@@ -1,8 +1,8 @@
 import { createServer, type Server } from 'node:net';
 
-const ACCEPTING = 16;
+const SERVERS_PER_PORT = 16;
 
-/** A TCP server on this address, listening. @param reusePort others of its kind may listen there too */
+/** Starts a TCP server on this address. With `reusePort`, other such servers may share the port. */
 export function listenOn(host: string, port: number, reusePort = false): Promise<Server> {
   const server = createServer({ noDelay: true });
   return new Promise((resolve, reject) => {
@@ -10,7 +10,7 @@ export function listenOn(host: string, port: number, reusePort = false): Promise
     const where = { host, port, exclusive: true, reusePort, ipv6Only: host.includes(':') };
     server.listen({ ...where, backlog: 4096 }, () => {
       server.off('error', reject);
-      // Later errors, like too many open files, concern one connection and not the server.
+      // Later errors, such as too many open files, affect one connection and not the server.
       server.on('error', () => {});
       resolve(server);
     });
@@ -18,16 +18,16 @@ export function listenOn(host: string, port: number, reusePort = false): Promise
 }
 
 /**
- * Several servers on one address that share its connections. In each turn of its loop, Node accepts one
- * connection for each server. With one server, hundreds of new connections would wait for seconds while the
- * process is busy. Only Linux distributes connections like this.
+ * Starts several servers that share the connections to one address. Node accepts one connection per server
+ * per event loop turn, so with a single busy server hundreds of new connections would wait for seconds. Only
+ * Linux distributes connections like this.
  */
 export async function listenWidely(host: string, port: number): Promise<readonly Server[]> {
   const alone = await listenOn(host, port === 0 ? await freePort() : port);
   if (process.platform !== 'linux') return [alone];
   const taken = portOf(alone);
   await closeServer(alone);
-  return Promise.all(Array.from({ length: ACCEPTING }, () => listenOn(host, taken, true)));
+  return Promise.all(Array.from({ length: SERVERS_PER_PORT }, () => listenOn(host, taken, true)));
 }
 
 /** Stops listening and waits for the connections to end. Does nothing if it is closed already. */
@@ -46,7 +46,7 @@ export function portOf(server: Server | undefined): number {
   return address.port;
 }
 
-/** Whether this system has more loopback addresses than 127.0.0.1, as Linux has. */
+/** Returns true if this system has loopback addresses other than 127.0.0.1, as Linux does. */
 export async function hasManyLoopbackAddresses(): Promise<boolean> {
   try {
     await closeServer(await listenOn('127.1.0.1', 0));
@@ -56,29 +56,26 @@ export async function hasManyLoopbackAddresses(): Promise<boolean> {
   }
 }
 
-/**
- * The last port that was tried. Each process starts at another one, below the range that systems give to
- * programs.
- */
-let lookedAt = 10_000 + ((process.pid * 53) % 8000);
+/** The last port tried. Each process starts at a different one, below the ephemeral port range. */
+let lastTriedPort = 10_000 + ((process.pid * 53) % 8000);
 
-function elsewhere(): number {
-  lookedAt += 20;
-  return lookedAt;
+function nextCandidatePort(): number {
+  lastTriedPort += 20;
+  return lastTriedPort;
 }
 
 /**
- * `preferred` if it is free on 127.0.0.1, otherwise the next free port. Without `preferred`, another port
- * with each call, from a range that systems do not give to other programs: so it stays free until it is used,
- * and while its server restarts.
+ * Returns `preferred` if it is free on 127.0.0.1, otherwise the next free port. Without `preferred`, each
+ * call gives a different port outside the ephemeral range, so it stays free until it is used and while its
+ * server restarts.
  */
-export async function freePort(preferred = elsewhere()): Promise<number> {
+export async function freePort(preferred = nextCandidatePort()): Promise<number> {
   for (let port = preferred; port < preferred + 200; port++) {
     try {
       await closeServer(await listenOn('127.0.0.1', port));
       return port;
     } catch {
-      // Taken: try the next.
+      // The port is in use; try the next.
     }
   }
   throw new Error(`no free port between ${preferred} and ${preferred + 199}`);

@@ -2,11 +2,10 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { cachegroupName, monitorName } from '../common/ids.ts';
 import { answersArguments, type Program } from '../common/program-info.ts';
-import { direct } from './director.ts';
-import { writeMonitorFiles } from './monitor-files.ts';
+import { writeMonitorFiles } from './monitor-process.ts';
 import { numberOption } from './number-option.ts';
-import type { PayloadFormatName } from './payloads/payload.ts';
-import { planScenario } from './scenario-script.ts';
+import type { PayloadFormatName } from './payloads.ts';
+import { planScenario, playScenario } from './scenario.ts';
 import { SimulatedCdn } from './simulated-cdn.ts';
 import type { WorldMonitor } from './world-parts.ts';
 
@@ -19,17 +18,17 @@ A simulated CDN for any Traffic Monitor: Traffic Ops and caches on loopback addr
 
   --caches N               edges (default 60)
   --mids N                 (default 6)
-  --cachegroups N          of the edges (default 12)
-  --port N                 of the caches (default: a free one)
+  --cachegroups N          edge cachegroups (default 12)
+  --port N                 port of the caches (default: a free one)
   --traffic-ops-port N     (default: a free one)
   --monitor-port N         where the monitor will listen (default 8080)
   --format F               astats, stats_over_http, vstats; several with commas (default astats)
-  --extra-stats N          entries of a full payload that nobody uses (default 0)
+  --extra-stats N          unused statistics in a full payload (default 0)
   --health-interval MS     (default 2000)
   --stat-interval MS       (default 6000)
   --own-ports              each cache on a port of its own, so that it can refuse connections
   --ipv6                   caches have the address ::1 as well
-  --scenario               let things go wrong, with --seed N (default 1)
+  --scenario               inject faults, with --seed N (default 1)
   --write-config FOLDER    write traffic_ops.cfg and traffic_monitor.cfg for a monitor
   --help, -h               show this text
   --version                show the version`,
@@ -119,7 +118,7 @@ function describe({ world, trafficOps, farm }: SimulatedCdn): void {
 }
 
 function runScenario(cdn: SimulatedCdn, seed: number): () => void {
-  return direct(cdn, planScenario(cdn.world, { seed, seconds: 86_400 }), {
+  return playScenario(cdn, planScenario(cdn.world, { seed, seconds: 86_400 }), {
     onStep: (step) => console.log(`${new Date().toISOString()}  ${step.text}`),
     onNewEdge: (name) => console.log(`${new Date().toISOString()}  the new edge is ${name}`),
     onError: (error) => console.error('The scenario failed:', error),

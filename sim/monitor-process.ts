@@ -1,14 +1,17 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { moduleFile, projectFolder } from '../common/program-info.ts';
-import type { MonitorFiles } from './monitor-files.ts';
+import type { SimulatedTrafficOps } from './traffic-ops.ts';
+import type { WorldMonitor } from './world-parts.ts';
 
-const keptLines = 40;
-const patienceMs = 5000;
+const MAX_OUTPUT_LINES = 40;
+const STOP_TIMEOUT_MS = 5000;
 
 /** A Traffic Monitor as a child process that never outlives this one. */
 export class MonitorProcess {
-  /** Resolves when it has ended, with a text that says how. */
+  /** Resolves on exit, with a description of how it ended. */
   readonly ended: Promise<string>;
   readonly #child: ChildProcess;
   #lines: string[] = [];
@@ -22,7 +25,8 @@ export class MonitorProcess {
       ['--import', guard, main, '--opsCfg', files.opsCfg, '--config', files.config],
       {
         cwd: projectFolder,
-        // In its own process group: Ctrl-C reaches only the demo, which then stops the monitor properly.
+        // A separate process group keeps Ctrl-C from reaching the monitor, so that the demo can stop it
+        // cleanly.
         detached: true,
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       },
@@ -37,7 +41,7 @@ export class MonitorProcess {
     });
   }
 
-  /** undefined: it could not be started. */
+  /** Undefined if it could not be started. */
   get pid(): number | undefined {
     return this.#child.pid;
   }
@@ -46,16 +50,16 @@ export class MonitorProcess {
     return this.#running;
   }
 
-  /** What it printed last. */
+  /** The last lines of its output. */
   get lastOutput(): string {
     return this.#lines.join('\n').trim();
   }
 
-  /** Sends SIGTERM, and SIGKILL if it does not end in time. May be called again. */
+  /** Sends SIGTERM, then SIGKILL if it does not exit in time. Safe to call twice. */
   async stop(): Promise<void> {
     if (!this.#running) return;
     this.#child.kill('SIGTERM');
-    const timer = setTimeout(() => this.kill(), patienceMs);
+    const timer = setTimeout(() => this.kill(), STOP_TIMEOUT_MS);
     await this.ended;
     clearTimeout(timer);
   }
@@ -74,6 +78,57 @@ export class MonitorProcess {
     const [first = '', ...rest] = chunk.toString().split('\n');
     const last = this.#lines.pop() ?? '';
     this.#lines.push(last + first, ...rest);
-    this.#lines = this.#lines.slice(-keptLines);
+    this.#lines = this.#lines.slice(-MAX_OUTPUT_LINES);
   }
+}
+
+export interface MonitorFiles {
+  readonly opsCfg: string;
+  readonly config: string;
+}
+
+/**
+ * Writes `traffic_ops.cfg` and `traffic_monitor.cfg` for a Traffic Monitor of the simulated CDN. They use
+ * only files in `folder` and loopback addresses.
+ *
+ * @param settings keys of `traffic_monitor.cfg` that replace the usual ones
+ */
+export async function writeMonitorFiles(
+  folder: string,
+  trafficOps: SimulatedTrafficOps,
+  monitor: Pick<WorldMonitor, 'name' | 'ip' | 'port'>,
+  settings: Readonly<Record<string, unknown>> = {},
+): Promise<MonitorFiles> {
+  await mkdir(folder, { recursive: true });
+  const files = { opsCfg: join(folder, 'traffic_ops.cfg'), config: join(folder, 'traffic_monitor.cfg') };
+  await writeJson(files.opsCfg, {
+    username: trafficOps.username,
+    password: trafficOps.password,
+    url: trafficOps.url,
+    insecure: true,
+    cdnName: trafficOps.content.cdn,
+    httpListener: `${monitor.ip}:${monitor.port}`,
+  });
+  await writeJson(files.config, {
+    short_hostname_override: monitor.name,
+    cache_polling_protocol: 'ipv4only',
+    monitor_config_polling_interval_ms: 2000,
+    health_flush_interval_ms: 20,
+    stat_flush_interval_ms: 20,
+    drain_ms: 0,
+    crconfig_backup_file: join(folder, 'crconfig.backup'),
+    tmconfig_backup_file: join(folder, 'tmconfig.backup'),
+    log_location_access: 'null',
+    log_location_debug: 'null',
+    log_location_error: 'stderr',
+    log_location_event: 'null',
+    log_location_info: 'null',
+    log_location_warning: 'stderr',
+    ...settings,
+  });
+  return files;
+}
+
+async function writeJson(path: string, value: unknown): Promise<void> {
+  await writeFile(path, `${JSON.stringify(value, null, 2)}\n`);
 }

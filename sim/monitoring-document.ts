@@ -1,9 +1,14 @@
-import { topologiesOf, type WorldDeliveryService } from './delivery-services.ts';
-import type { PayloadFormatName } from './payloads/payload.ts';
-import type { WorldCache, WorldCachegroup, WorldMonitor } from './world-parts.ts';
+import type { PayloadFormatName } from './payloads.ts';
+import {
+  topologiesOf,
+  type WorldCache,
+  type WorldCachegroup,
+  type WorldDeliveryService,
+  type WorldMonitor,
+} from './world-parts.ts';
 
 /**
- * `response` of `cdns/{cdn}/configs/monitoring` as Traffic Ops 8 spells it: `hostname`, `hashid`,
+ * The `response` of `cdns/{cdn}/configs/monitoring` in the spelling of Traffic Ops 8: `hostname`, `hashid`,
  * `totalTpsThreshold`, and thresholds as `health.threshold.*` parameters.
  */
 export interface MonitoringDocument {
@@ -38,7 +43,7 @@ export interface InterfaceRecord {
   readonly name: string;
   readonly mtu: number | null;
   readonly monitor: boolean;
-  /** kbps. */
+  /** The limit in kbps. */
   readonly maxBandwidth: number | null;
   readonly ipAddresses: readonly {
     readonly address: string;
@@ -84,7 +89,7 @@ export interface PollIntervals {
 export interface ProfileSettings {
   readonly connectionTimeoutMs: number;
   readonly historyCount: number;
-  /** `<stat>` → value of `health.threshold.<stat>`, e.g. `25.0` or `>1750000`. */
+  /** The values of `health.threshold.<stat>` by stat, such as `25.0` or `>1750000`. */
   readonly thresholds: Readonly<Record<string, string | number>>;
   /** `health.polling.type`. */
   readonly pollingType: 'http' | 'noop';

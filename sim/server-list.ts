@@ -1,6 +1,6 @@
 import type { MonitoringParts } from './monitoring-document.ts';
 
-/** One server as `GET /api/5.0/servers` has it, without what a monitor never reads. */
+/** A server as returned by `GET /api/5.0/servers`, reduced to the fields that a monitor reads. */
 export interface ServerRecord {
   readonly id: number;
   readonly hostName: string;

@@ -1,22 +1,57 @@
 import type { CacheName } from '../common/ids.ts';
-import { type Behaviour, healthy } from './behaviours.ts';
-import { payloadWriter } from './payloads/formats.ts';
-import type { Payload, PayloadFormatName } from './payloads/payload.ts';
-import { TrafficCounter } from './traffic-counter.ts';
+import { type Payload, type PayloadFormatName, payloadWriter } from './payloads.ts';
+
+/** The way a cache responds. Everything but `healthy` is a fault that a monitor must survive. */
+export type Behaviour =
+  | { readonly kind: 'healthy' }
+  /** Accepts the request and never answers. */
+  | { readonly kind: 'hang' }
+  /** Answers a request with a TCP reset. */
+  | { readonly kind: 'reset' }
+  /** Closes the connection without an answer. */
+  | { readonly kind: 'close' }
+  /**
+   * Refuses connections. This needs a cache with its own port: on the shared port the kernel accepts the
+   * connection, and it is reset immediately.
+   */
+  | { readonly kind: 'refused' }
+  /** A correct response, sent `bytes` at a time. */
+  | { readonly kind: 'slow-drip'; readonly bytes: number; readonly everyMs: number }
+  /** An endless body, as fast as the client reads it. */
+  | { readonly kind: 'endless-body' }
+  /** A correct response after this many bytes of whitespace. */
+  | { readonly kind: 'huge-body'; readonly bytes: number }
+  /** A correct response after this many bytes of whitespace, compressed to a thousandth. */
+  | { readonly kind: 'gzip-bomb'; readonly unpackedBytes: number }
+  /** Sends this many header lines before anything else. */
+  | { readonly kind: 'header-flood'; readonly headers: number }
+  /** Ends in the middle of the body. */
+  | { readonly kind: 'truncated-body' }
+  /** Bytes that are not HTTP. */
+  | { readonly kind: 'garbage-http' }
+  /** Valid HTTP, but the body does not match its type. */
+  | { readonly kind: 'garbage-body' }
+  /** JSON with this depth of nesting. */
+  | { readonly kind: 'deep-json'; readonly depth: number }
+  | { readonly kind: 'redirect'; readonly location: string }
+  /** A correct body with another content type. */
+  | { readonly kind: 'wrong-content-type'; readonly contentType: string };
+
+export const healthy: Behaviour = { kind: 'healthy' };
 
 /** The properties of a cache that can change at any time. */
 export interface CacheState {
   readonly loadAverage: number;
-  /** Traffic sent, a whole number. A tenth of it is received. */
+  /** Outgoing traffic, a whole number. Incoming traffic is a tenth of it. */
   readonly kbps: number;
-  /** Of the network interface, in Mbit/s. */
+  /** The speed of the network interface. */
   readonly speedMbps: number;
   readonly notAvailable: boolean;
   /** Time between a request and its answer. */
   readonly latencyMs: number;
   readonly httpStatus: number;
   readonly format: PayloadFormatName;
-  /** CSV only for clients that accept `text/csv`, or for all. */
+  /** Send CSV only to clients that accept `text/csv`, or to all. */
   readonly csv: 'when-asked' | 'always';
   /** Entries in a full payload beyond those that a monitor uses. */
   readonly extraStats: number;
@@ -26,7 +61,7 @@ export interface CacheState {
   readonly behaviour: Behaviour;
 }
 
-/** The data that a farm needs of a cache; a `WorldCache` has it. */
+/** The fields of a `WorldCache` that a farm needs. */
 export interface CacheDescription {
   readonly name: CacheName;
   readonly fqdn: string;
@@ -54,7 +89,7 @@ const initialState: CacheState = {
 /** One cache: its state, its counters, and how often it was polled. */
 export class SimulatedCache {
   readonly description: CacheDescription;
-  /** Polls with `application=system`, and all others. */
+  /** The number of polls with `application=system`, and of all others. */
   healthPolls = 0;
   fullPolls = 0;
   #state: CacheState;
@@ -100,10 +135,42 @@ export class SimulatedCache {
   }
 }
 
-/** Fails at once for a wrong value, not later in the middle of an answer. */
+/** Rejects an invalid value immediately, instead of in the middle of a later response. */
 function checked(state: CacheState): CacheState {
   if (!Number.isSafeInteger(state.kbps) || state.kbps < 0) {
     throw new RangeError(`kbps must be a whole number, zero or more, not ${state.kbps}`);
   }
   return state;
+}
+
+/**
+ * Counts bytes that grow exactly with time: 1 kbps is one bit each millisecond, so only incomplete bytes are
+ * rounded. Wraps at 64 bits like the counters of a real interface.
+ */
+export class TrafficCounter {
+  #bits: bigint;
+  #kbps: number;
+  #since: number;
+
+  constructor(startBytes: bigint, kbps: number, nowMs: number) {
+    this.#bits = startBytes << 3n;
+    this.#kbps = kbps;
+    this.#since = nowMs;
+  }
+
+  /** Returns the count at `nowMs`, which must be a whole number that never decreases. */
+  bytesAt(nowMs: number): bigint {
+    return BigInt.asUintN(64, this.#bitsAt(nowMs) >> 3n);
+  }
+
+  /** Grows by `kbps`, a whole number, from now on. */
+  setRate(kbps: number, nowMs: number): void {
+    this.#bits = this.#bitsAt(nowMs);
+    this.#since = nowMs;
+    this.#kbps = kbps;
+  }
+
+  #bitsAt(nowMs: number): bigint {
+    return this.#bits + BigInt(this.#kbps) * BigInt(nowMs - this.#since);
+  }
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { cachegroupName } from '../common/ids.ts';
-import { writeMonitorFiles } from './monitor-files.ts';
+import { writeMonitorFiles } from './monitor-process.ts';
 import { SimulatedCdn } from './simulated-cdn.ts';
 import { ask } from './testing/ask.ts';
 

@@ -8,13 +8,15 @@ import { buildWorld, type World, type WorldOptions } from './world.ts';
 export interface SimulatedCdnOptions {
   readonly world?: Omit<WorldOptions, 'cachePort' | 'ports' | 'oneAddress'>;
   /**
-   * Address of everything, for monitors in other networks; absent: loopback, with one address for each cache.
+   * One address for everything, for monitors in other networks. By default each cache has its own loopback
+   * address.
    */
   readonly address?: string;
-  /** Port of the caches; 0 or absent: a free one. */
+  /** The port of the caches. Defaults to a free one. */
   readonly cachePort?: number;
   /**
-   * Each cache has its own port, so that it can refuse connections. For hundreds of caches, not thousands.
+   * Gives each cache its own port, so that it can refuse connections. Suits hundreds of caches, not
+   * thousands.
    */
   readonly ownPorts?: boolean;
   /** State of every cache at the start. */
@@ -58,7 +60,7 @@ export class SimulatedCdn {
       const shared = oneAddress === null ? {} : { oneAddress };
       const worldOptions = { ...options.world, ...shared, cachePort: farm.port, ports };
       await addCaches(farm, buildWorld(worldOptions), ports, options);
-      // The ports in the documents are known only now.
+      // Build again, now that the ports are known.
       const world = buildWorld(worldOptions);
       const trafficOps = await SimulatedTrafficOps.start(world, { ...options.trafficOps, ...at });
       return new SimulatedCdn(options, { farm, trafficOps }, { worldOptions, world, ports });
@@ -68,7 +70,7 @@ export class SimulatedCdn {
     }
   }
 
-  /** What exists now. */
+  /** The current state of the CDN. */
   get world(): World {
     return this.#world;
   }
@@ -92,7 +94,7 @@ export class SimulatedCdn {
     return added.name;
   }
 
-  /** Ends everything; may be called again. */
+  /** Stops everything. Safe to call twice. */
   async close(): Promise<void> {
     await Promise.all([this.farm.close(), this.trafficOps.close()]);
   }

@@ -83,9 +83,9 @@ test('servers have the keys of the API version; other versions are 501', async (
 test('gzip if the client accepts it, entity tags if switched on', async (t) => {
   const to = await start(t, { etags: true });
   const headers = await cookieOf(to);
-  const packed = await fetch(to.url + snapshotPath, { headers: { ...headers, 'Accept-Encoding': 'gzip' } });
-  assert.equal(packed.headers.get('content-encoding'), 'gzip');
-  assert.deepEqual((await jsonOf(packed)).response.stats, world.snapshot.stats);
+  const gzipped = await fetch(to.url + snapshotPath, { headers: { ...headers, 'Accept-Encoding': 'gzip' } });
+  assert.equal(gzipped.headers.get('content-encoding'), 'gzip');
+  assert.deepEqual((await jsonOf(gzipped)).response.stats, world.snapshot.stats);
   const plain = await fetch(to.url + snapshotPath, {
     headers: { ...headers, 'Accept-Encoding': 'identity' },
   });

@@ -2,18 +2,23 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { CrConfigDocument } from './crconfig-document.ts';
 import { freePort, portOf } from './listening.ts';
 import type { MonitoringDocument } from './monitoring-document.ts';
-import { type Repetition, repeatedRequest } from './repeated-request.ts';
 import { inVersion4, type ServerRecord } from './server-list.ts';
-import { ServedDocument } from './traffic-ops-document.ts';
 import {
   alertReply,
   bodyReply,
+  cookieOf,
+  type DocumentName,
+  documentNameOf,
   documentReply,
+  hasSession,
+  isLogin,
   jsonReply,
+  type Repetition,
   type Reply,
+  repeatedRequest,
+  ServedDocument,
   sendReply,
-} from './traffic-ops-reply.ts';
-import { cookieOf, type DocumentName, documentNameOf, hasSession, isLogin } from './traffic-ops-request.ts';
+} from './traffic-ops-http.ts';
 
 /**
  * `refuse`: refuses connections. `error`: 500 for everything. `garbage`: a proxy's page with status 200.
@@ -21,7 +26,7 @@ import { cookieOf, type DocumentName, documentNameOf, hasSession, isLogin } from
  */
 export type TrafficOpsMode = 'up' | 'refuse' | 'error' | 'garbage' | 'deny-login' | 'hang';
 
-/** The data of Traffic Ops; a `World` has it. */
+/** The parts of a `World` that Traffic Ops serves. */
 export interface TrafficOpsContent {
   readonly cdn: string;
   readonly monitoring: MonitoringDocument;
@@ -30,17 +35,17 @@ export interface TrafficOpsContent {
 }
 
 export interface TrafficOpsOptions {
-  /** Absent: 127.0.0.1. */
+  /** Defaults to 127.0.0.1. */
   readonly address?: string;
-  /** 0 or absent: a free one. It keeps the port when it refuses and comes back. */
+  /** Defaults to a free port. The port stays the same across mode changes. */
   readonly port?: number;
   readonly username?: string;
   readonly password?: string;
-  /** Beginning of the session cookie's value; absent: `session`. */
+  /** The prefix of the session cookie's value. Defaults to `session`. */
   readonly cookie?: string;
   /** Any other version is answered with 501. */
   readonly versions?: readonly string[];
-  /** ETag and If-None-Match on both documents. The real one has none on these routes. */
+  /** Enables ETag and If-None-Match on both documents. The real Traffic Ops has neither on these routes. */
   readonly etags?: boolean;
   readonly mode?: TrafficOpsMode;
 }
@@ -77,9 +82,9 @@ export class SimulatedTrafficOps {
     snapshot: 0,
     notModified: 0,
   };
-  /** Document → the status that is sent instead of it, for outages of one route. */
+  /** The error status to send instead of a document, to simulate the outage of one route. */
   readonly failures = new Map<DocumentName, number>();
-  /** Repeats requests in its answers; null: it does not. */
+  /** Makes responses echo the request, unless null. */
   repetition: Repetition | null = null;
   #server: Server | null;
   #mode: TrafficOpsMode = 'up';
@@ -128,7 +133,7 @@ export class SimulatedTrafficOps {
     return this.#mode;
   }
 
-  /** What is served now. */
+  /** The content currently served. */
   get content(): TrafficOpsContent {
     return this.#content;
   }
@@ -141,10 +146,10 @@ export class SimulatedTrafficOps {
     this.#documents = documentsOf(this.#content);
   }
 
-  /** Serialises and compresses large documents ahead of time. @returns serves them from then on */
+  /** Serialises and compresses large documents ahead of time. Returns a function that starts serving them. */
   prepare(content: TrafficOpsContent): () => void {
     const documents = documentsOf(content);
-    for (const document of Object.values(documents)) void document.packed;
+    for (const document of Object.values(documents)) void document.gzipped;
     return () => {
       this.#content = content;
       this.#documents = documents;
@@ -168,12 +173,12 @@ export class SimulatedTrafficOps {
     return this.#changing;
   }
 
-  /** All cookies so far stop working. */
+  /** Invalidates all cookies issued so far. */
   expireSessions(): void {
     this.#session++;
   }
 
-  /** Ends at once; may be called again. */
+  /** Closes the port and all connections. Safe to call twice. */
   close(): Promise<void> {
     this.#closed = true;
     return this.setMode('refuse');
@@ -230,7 +235,7 @@ export class SimulatedTrafficOps {
     return name === null ? notFound : this.#document(request, name);
   }
 
-  /** Name and value. */
+  /** The cookie as `name=value`. */
   get #sessionCookie(): string {
     return cookieOf(this.#session, this.#cookie);
   }
@@ -283,4 +288,19 @@ function listen(host: string, port: number): Promise<Server> {
       resolve(server);
     });
   });
+}
+
+/** The same CDN with every other cache left out, like a database that was only half restored. */
+export function withoutHalf(content: TrafficOpsContent): TrafficOpsContent {
+  const { monitoring, snapshot } = content;
+  const trafficServers = monitoring.trafficServers.filter((_, index) => index % 2 === 0);
+  const left = new Set<string>(trafficServers.map(({ hostname }) => hostname));
+  const contentServers = Object.fromEntries(
+    Object.entries(snapshot.contentServers).filter(([name]) => left.has(name)),
+  );
+  return {
+    ...content,
+    monitoring: { ...monitoring, trafficServers },
+    snapshot: { ...snapshot, contentServers },
+  };
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cachegroupName, cacheName } from '../common/ids.ts';
-import { cities } from './cities.ts';
 import { buildWorld, loopbackAddress } from './world.ts';
+import { cities } from './world-parts.ts';
 
 test('same options, same world; nothing is shared between two', () => {
   const options = { cachePort: 80, edges: 30, mids: 3 };

@@ -5,20 +5,28 @@ import {
   cacheName,
   monitorName,
 } from '../common/ids.ts';
-import { type City, midCities, takeCities } from './cities.ts';
 import { buildCrConfig, type CrConfigDocument } from './crconfig-document.ts';
-import { buildDeliveryServices, deliveryServicesOf, type WorldDeliveryService } from './delivery-services.ts';
 import {
   buildMonitoring,
   type MonitoringDocument,
   type PollIntervals,
   type ProfileSettings,
 } from './monitoring-document.ts';
-import type { PayloadFormatName } from './payloads/payload.ts';
+import type { PayloadFormatName } from './payloads.ts';
 import { buildServerList, type ServerRecord } from './server-list.ts';
-import type { WorldCache, WorldCachegroup, WorldMonitor } from './world-parts.ts';
+import {
+  buildDeliveryServices,
+  type City,
+  deliveryServicesOf,
+  firstCities,
+  midCities,
+  type WorldCache,
+  type WorldCachegroup,
+  type WorldDeliveryService,
+  type WorldMonitor,
+} from './world-parts.ts';
 
-/** What a simulated CDN should look like. Everything except the port of the caches has a default. */
+/** The shape of a simulated CDN. Everything except `cachePort` has a default. */
 export interface WorldOptions {
   /** Port of every cache that `ports` does not name. */
   readonly cachePort: number;
@@ -27,9 +35,9 @@ export interface WorldOptions {
   readonly domain?: string;
   /** Edge cachegroups; each is in a city. */
   readonly cachegroups?: number;
-  /** Number of all edges, given to the cachegroups in turn. */
+  /** The total number of edges, distributed round-robin over the cachegroups. */
   readonly edges?: number;
-  /** Number of all mids, given to the three regions in turn. */
+  /** The total number of mids, distributed round-robin over the three regions. */
   readonly mids?: number;
   /** Each entry adds one edge to this cachegroup. All other caches keep name and address. */
   readonly extraEdges?: readonly CachegroupName[];
@@ -37,7 +45,7 @@ export interface WorldOptions {
   readonly statuses?: ReadonlyMap<CacheName, string>;
   readonly monitors?: readonly WorldMonitor[];
   readonly deliveryServices?: number;
-  /** Caches take these in turn. */
+  /** Assigned to the caches round-robin. */
   readonly formats?: readonly PayloadFormatName[];
   readonly profile?: Partial<ProfileSettings>;
   readonly intervals?: Partial<PollIntervals>;
@@ -66,22 +74,19 @@ export interface World {
 
 const interfaceName = 'bond0';
 
-/**
- * Designs a CDN and writes its documents in the format of Traffic Ops 8. Pure: the same options give the same
- * world.
- */
+/** Builds a CDN and its documents in the format of Traffic Ops 8. The same options give the same world. */
 export function buildWorld(options: WorldOptions): World {
   const cdn = options.cdn ?? 'demo-cdn';
   const domain = options.domain ?? `${cdn}.example.net`;
-  const edgeGroups = takeCities(options.cachegroups ?? 12).map((city) => groupOf(city, 'EDGE'));
+  const edgeGroups = firstCities(options.cachegroups ?? 12).map((city) => groupOf(city, 'EDGE'));
   const mids = options.mids ?? 0;
   const midGroups = midCities.slice(0, mids).map((city) => groupOf(city, 'MID'));
   const cachegroups = [...edgeGroups, ...midGroups];
   const deliveryServices = buildDeliveryServices(options.deliveryServices ?? 8, edgeGroups, domain);
 
   const places = [
-    ...deal(edgeGroups, options.edges ?? 48),
-    ...deal(midGroups, mids),
+    ...roundRobin(edgeGroups, options.edges ?? 48),
+    ...roundRobin(midGroups, mids),
     ...(options.extraEdges ?? []).map((name) => findGroup(edgeGroups, name)),
   ];
   const counts = new Map<CachegroupName, number>();
@@ -108,17 +113,20 @@ export function loopbackAddress(index: number): string {
   return `127.${1 + (host >> 16)}.${(host >> 8) & 255}.${host & 255}`;
 }
 
-interface Place {
+interface CachePosition {
   readonly cdnDomain: string;
   readonly deliveryServices: readonly WorldDeliveryService[];
   readonly group: WorldCachegroup;
-  /** Of this cache in its cachegroup, from 1. */
+  /** The cache's number within its cachegroup, from 1. */
   readonly number: number;
-  /** Of this cache in the CDN, from 0. */
+  /** The cache's index within the CDN, from 0. */
   readonly index: number;
 }
 
-function placeCache(options: WorldOptions, { cdnDomain, deliveryServices, group, number, index }: Place) {
+function placeCache(
+  options: WorldOptions,
+  { cdnDomain, deliveryServices, group, number, index }: CachePosition,
+) {
   const prefix = group.tier === 'EDGE' ? 'edge-' : '';
   const name = cacheName(`${prefix}${group.cachegroup}-${String(number).padStart(2, '0')}`);
   const formats = options.formats ?? ['astats'];
@@ -153,7 +161,7 @@ function findGroup(groups: readonly WorldCachegroup[], name: CachegroupName): Wo
   return group;
 }
 
-function deal(groups: readonly WorldCachegroup[], count: number): WorldCachegroup[] {
+function roundRobin(groups: readonly WorldCachegroup[], count: number): WorldCachegroup[] {
   return Array.from({ length: count }, (_, index) => groups[index % groups.length]).filter(
     (group) => group !== undefined,
   );

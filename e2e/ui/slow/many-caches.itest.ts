@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reportTime } from '../../../common/testing/timings.ts';
 import { until } from '../../../common/testing/waiting.ts';
-import { healthy } from '../../../sim/behaviours.ts';
+import { healthy } from '../../../sim/simulated-cache.ts';
 import { launchBrowser, missingBrowser, openPage } from '../browser.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 

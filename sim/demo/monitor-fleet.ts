@@ -4,22 +4,21 @@ import {
   type AssignmentDocument,
   encodeAssignment,
   type GroupMember,
-} from '../common/assignment/document.ts';
-import type { CachegroupName, GroupName } from '../common/ids.ts';
-import type { GroupSeen } from './acting-operator.ts';
-import { type MonitorFiles, writeMonitorFiles } from './monitor-files.ts';
-import { MonitorProcess } from './monitor-process.ts';
-import { MonitorView } from './monitor-view.ts';
-import type { Witness } from './story.ts';
-import type { SimulatedTrafficOps } from './traffic-ops.ts';
+} from '../../common/assignment/document.ts';
+import type { CachegroupName, GroupName } from '../../common/ids.ts';
+import { type MonitorFiles, MonitorProcess, writeMonitorFiles } from '../monitor-process.ts';
+import type { SimulatedTrafficOps } from '../traffic-ops.ts';
+import type { ObservedGroup } from './local-operator.ts';
+import { MonitorView } from './narrator.ts';
+import type { WatchedMonitor } from './run-scenario.ts';
 
-/** One monitor of the fleet; null: it does not run. */
+/** One monitor of the fleet. `process` is null while it is not running. */
 interface Member extends GroupMember {
   readonly group: GroupName;
   readonly folder: string;
   readonly files: MonitorFiles;
   process: MonitorProcess | null;
-  /** A new one for each process, because the numbers of events start again. */
+  /** Replaced for each process, because event indexes restart. */
   view: MonitorView;
 }
 
@@ -28,12 +27,12 @@ export interface FleetOptions {
   readonly folder: string;
   readonly trafficOps: SimulatedTrafficOps;
   readonly groups: ReadonlyMap<GroupName, readonly GroupMember[]>;
-  /** Called when a monitor ends that was not killed or stopped. */
+  /** Called when a monitor exits without being killed or stopped. */
   readonly onLost: (name: string, how: string, lastOutput: string) => void;
 }
 
 /** The part of `/api/monitor-groups` that the fleet needs. */
-interface GroupsTold {
+interface MonitorGroupsResponse {
   readonly revision: number;
   readonly group: string;
   readonly groups: readonly { readonly name: string; readonly cachegroups: readonly CachegroupName[] }[];
@@ -78,7 +77,7 @@ export class MonitorFleet {
     return new MonitorFleet(options, members);
   }
 
-  /** Gives each group its document; every file is replaced in one step. */
+  /** Gives each group its document, replacing every file atomically. */
   assign(documents: ReadonlyMap<GroupName, AssignmentDocument>): void {
     for (const { group, folder } of this.#members) {
       const document = documents.get(group);
@@ -89,7 +88,7 @@ export class MonitorFleet {
     }
   }
 
-  /** Starts the monitors of a group that do not run. */
+  /** Starts those monitors of a group that are not running. */
   start(group: GroupName): void {
     for (const member of this.#of(group)) {
       if (member.process !== null) continue;
@@ -113,7 +112,7 @@ export class MonitorFleet {
     }
   }
 
-  /** Sends SIGTERM to all and waits until they have ended. */
+  /** Sends SIGTERM to all monitors and waits until they have exited. */
   async stop(): Promise<void> {
     const running = this.#members.flatMap(({ process }) => (process === null ? [] : [process]));
     for (const member of this.#members) member.process = null;
@@ -129,13 +128,13 @@ export class MonitorFleet {
     return this.#of(group).some(({ process }) => process !== null);
   }
 
-  /** All monitors that run. */
-  get running(): readonly Witness[] {
+  /** All running monitors. */
+  get running(): readonly WatchedMonitor[] {
     return this.#members.filter(({ process }) => process !== null);
   }
 
-  /** One monitor of each group that runs: together they see every cache once. */
-  get witnesses(): readonly Witness[] {
+  /** One running monitor per group. Together they see every cache once. */
+  get onePerGroup(): readonly WatchedMonitor[] {
     return [...this.#options.groups.keys()].flatMap((group) =>
       this.#of(group)
         .filter(({ process }) => process !== null)
@@ -144,8 +143,8 @@ export class MonitorFleet {
   }
 
   /** The state of each group, from all of its running members. */
-  async look(): Promise<ReadonlyMap<GroupName, GroupSeen>> {
-    const seen = new Map<GroupName, GroupSeen>();
+  async observe(): Promise<ReadonlyMap<GroupName, ObservedGroup>> {
+    const seen = new Map<GroupName, ObservedGroup>();
     await Promise.all(
       [...this.#options.groups.keys()].map(async (group) => {
         const running = this.#of(group).filter(({ process }) => process !== null);
@@ -168,7 +167,7 @@ export class MonitorFleet {
 export const urlOf = ({ host, port }: Pick<GroupMember, 'host' | 'port'>): string => `http://${host}:${port}`;
 
 /**
- * The revision that a monitor follows, if all caches of its group are polled; null: not yet, or no answer.
+ * Returns a monitor's revision once all caches of its group are polled, or else null.
  */
 async function polledRevision(member: Member): Promise<number | null> {
   try {
@@ -176,7 +175,7 @@ async function polledRevision(member: Member): Promise<number | null> {
       signal: AbortSignal.timeout(2000),
     });
     if (response.status !== 200) return null;
-    const { revision, group, groups, caches } = (await response.json()) as GroupsTold;
+    const { revision, group, groups, caches } = (await response.json()) as MonitorGroupsResponse;
     const own = new Set(groups.find(({ name }) => name === group)?.cachegroups);
     const isPolled = Object.values(caches).every(
       ({ cachegroup, direct, from }) => !own.has(cachegroup) || !direct || from === member.name,

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { direct } from './director.ts';
-import { planScenario, type ScenarioStep } from './scenario-script.ts';
+import { planScenario, playScenario, type ScenarioStep } from './scenario.ts';
 import { SimulatedCdn } from './simulated-cdn.ts';
 import { buildWorld } from './world.ts';
 
@@ -61,7 +60,7 @@ test('the first minute shows every kind of fault', () => {
   }
 });
 
-test('the director carries out the steps at their times, and can be stopped', async (t) => {
+test('a scenario runs its steps at their times, and can be stopped', async (t) => {
   const cdn = await SimulatedCdn.start({ world: { edges: 3 } });
   t.after(() => cdn.close());
   const name = cdn.world.caches[0]?.name;
@@ -81,10 +80,10 @@ test('the director carries out the steps at their times, and can be stopped', as
     },
     cacheStep(60_000, 50),
   ];
-  const told: string[] = [];
+  const texts: string[] = [];
   const edge = await new Promise((resolve, reject) => {
-    const stop = direct(cdn, steps, {
-      onStep: (step) => told.push(step.text),
+    const stop = playScenario(cdn, steps, {
+      onStep: (step) => texts.push(step.text),
       onNewEdge: (added) => {
         stop();
         resolve(added);
@@ -93,7 +92,7 @@ test('the director carries out the steps at their times, and can be stopped', as
     });
   });
   assert.equal(edge, 'edge-london-02');
-  assert.deepEqual(told, ['load 40', 'outage', 'edge']);
+  assert.deepEqual(texts, ['load 40', 'outage', 'edge']);
   assert.equal(cdn.farm.cache(name).state.loadAverage, 40);
   assert.equal(cdn.trafficOps.mode, 'refuse');
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TrafficCounter } from './traffic-counter.ts';
+import { TrafficCounter } from './simulated-cache.ts';
 
 test('grows by exactly kbps times milliseconds, however often the rate changes', () => {
   const counter = new TrafficCounter(9_007_199_254_740_993n, 3, 0);

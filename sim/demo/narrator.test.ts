@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cacheName } from '../common/ids.ts';
+import { cacheName } from '../../common/ids.ts';
 import { Narrator } from './narrator.ts';
 
 test('an expected reaction is shown with its delay, an unexpected event without', () => {

@@ -1,27 +1,27 @@
 import type { CachegroupName, CacheName } from '../common/ids.ts';
-import { healthy } from './behaviours.ts';
 import { integerBetween, oneOf, type Random, seededRandom } from './seeded-random.ts';
-import type { CacheState } from './simulated-cache.ts';
+import { type CacheState, healthy } from './simulated-cache.ts';
+import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { TrafficOpsMode } from './traffic-ops.ts';
 import type { World } from './world.ts';
 import type { WorldCache } from './world-parts.ts';
 
-/** What is done to the CDN in one step. */
+/** The change to the CDN in one step. */
 export type ScenarioAction =
   | {
       readonly kind: 'caches';
       readonly caches: readonly CacheName[];
       readonly state: Partial<CacheState>;
-      /** Whether a monitor should report them as available from now on. */
+      /** True if a monitor should report them as available from now on. */
       readonly available: boolean;
     }
   | { readonly kind: 'traffic-ops'; readonly mode: TrafficOpsMode }
   | { readonly kind: 'add-edge'; readonly cachegroup: CachegroupName };
 
 export interface ScenarioStep {
-  /** Since the start of the scenario. */
+  /** The time since the start of the scenario. */
   readonly atMs: number;
-  /** What happens, for people: a sentence without its full stop. */
+  /** A human-readable description, without a full stop. */
   readonly text: string;
   readonly action: ScenarioAction;
 }
@@ -38,14 +38,14 @@ interface Incident {
   readonly caches: readonly WorldCache[];
   readonly what: string;
   readonly state: Partial<CacheState>;
-  readonly cure: Partial<CacheState>;
-  readonly cured: string;
+  readonly repair: Partial<CacheState>;
+  readonly repaired: string;
 }
 
-type IncidentMaker = (pick: Pick, options: ScenarioOptions, random: Random) => Incident | null;
+type IncidentMaker = (pick: CachePicker, options: ScenarioOptions, random: Random) => Incident | null;
 
 /** Selects caches that have no other fault. */
-interface Pick {
+interface CachePicker {
   edge(): WorldCache | undefined;
   cachegroup(): readonly WorldCache[];
 }
@@ -79,12 +79,18 @@ const garbage: IncidentMaker = (pick) =>
   });
 
 const hang: IncidentMaker = (pick) =>
-  single(pick.edge(), 'takes requests and never answers', { behaviour: { kind: 'hang' } }, 'answers again', {
-    behaviour: healthy,
-  });
+  single(
+    pick.edge(),
+    'accepts requests and never answers',
+    { behaviour: { kind: 'hang' } },
+    'answers again',
+    {
+      behaviour: healthy,
+    },
+  );
 
 const notAvailable: IncidentMaker = (pick) =>
-  single(pick.edge(), 'asks not to be used', { notAvailable: true }, 'accepts traffic again', {
+  single(pick.edge(), 'reports notAvailable', { notAvailable: true }, 'accepts traffic again', {
     notAvailable: false,
   });
 
@@ -95,13 +101,13 @@ const cachegroupDown: IncidentMaker = (pick) => {
     caches,
     what: `cachegroup ${name} fails: all of its ${caches.length} caches are down`,
     state: { behaviour: { kind: 'refused' } },
-    cure: { behaviour: healthy },
-    cured: `cachegroup ${name} is back`,
+    repair: { behaviour: healthy },
+    repaired: `cachegroup ${name} is back`,
   };
 };
 
 /**
- * Each once in this order, then at random. A string stands for an incident that concerns no cache, see
+ * Each runs once in this order, and after that at random. A string is an incident that involves no cache; see
  * `planScenario`.
  */
 const incidents: readonly (IncidentMaker | 'outage' | 'snapshot')[] = [
@@ -116,9 +122,9 @@ const incidents: readonly (IncidentMaker | 'outage' | 'snapshot')[] = [
   garbage,
 ];
 
-const mostNewEdges = 3;
+const MAX_NEW_EDGES = 3;
 
-/** All steps, in order of time. Pure: the same world and seed give the same steps. */
+/** Returns all steps in time order. The same world and seed give the same steps. */
 export function planScenario(world: World, options: ScenarioOptions): ScenarioStep[] {
   const random = seededRandom(options.seed);
   const busyUntil = new Map<CacheName, number>();
@@ -138,7 +144,7 @@ export function planScenario(world: World, options: ScenarioOptions): ScenarioSt
         world.cachegroups.filter((candidate) => candidate.tier === 'EDGE'),
       );
       // Traffic Ops must be up to announce a new cache.
-      if (group !== undefined && newEdges < mostNewEdges && atMs >= outageUntil) {
+      if (group !== undefined && newEdges < MAX_NEW_EDGES && atMs >= outageUntil) {
         newEdges++;
         steps.push({
           atMs,
@@ -149,7 +155,7 @@ export function planScenario(world: World, options: ScenarioOptions): ScenarioSt
     } else {
       const made = incident(pickerAt(world, busyUntil, atMs, random), options, random);
       for (const cache of made?.caches ?? []) busyUntil.set(cache.name, endMs + 4000);
-      if (made !== null && made.caches.length > 0) steps.push(...bothEnds(made, atMs, endMs));
+      if (made !== null && made.caches.length > 0) steps.push(...faultAndRepair(made, atMs, endMs));
     }
     atMs += integerBetween(random, 2000, 4000);
   }
@@ -160,14 +166,20 @@ function single(
   cache: WorldCache | undefined,
   what: string,
   state: Partial<CacheState>,
-  cured: string,
-  cure: Partial<CacheState>,
+  repaired: string,
+  repair: Partial<CacheState>,
 ): Incident | null {
   if (cache === undefined) return null;
-  return { caches: [cache], what: `${cache.name} ${what}`, state, cured: `${cache.name} ${cured}`, cure };
+  return {
+    caches: [cache],
+    what: `${cache.name} ${what}`,
+    state,
+    repaired: `${cache.name} ${repaired}`,
+    repair,
+  };
 }
 
-function bothEnds(incident: Incident, atMs: number, endMs: number): ScenarioStep[] {
+function faultAndRepair(incident: Incident, atMs: number, endMs: number): ScenarioStep[] {
   const caches = incident.caches.map((cache) => cache.name);
   return [
     {
@@ -177,8 +189,8 @@ function bothEnds(incident: Incident, atMs: number, endMs: number): ScenarioStep
     },
     {
       atMs: endMs,
-      text: incident.cured,
-      action: { kind: 'caches', caches, state: incident.cure, available: true },
+      text: incident.repaired,
+      action: { kind: 'caches', caches, state: incident.repair, available: true },
     },
   ];
 }
@@ -187,7 +199,7 @@ function outage(atMs: number, endMs: number): ScenarioStep[] {
   return [
     {
       atMs,
-      text: 'Traffic Ops is down; the monitor should go on with the last snapshot',
+      text: 'Traffic Ops is down; the monitor should keep using the last snapshot',
       action: { kind: 'traffic-ops', mode: 'refuse' },
     },
     { atMs: endMs, text: 'Traffic Ops is back', action: { kind: 'traffic-ops', mode: 'up' } },
@@ -199,7 +211,7 @@ function pickerAt(
   busyUntil: ReadonlyMap<CacheName, number>,
   atMs: number,
   random: Random,
-): Pick {
+): CachePicker {
   const idle = (cache: WorldCache) => (busyUntil.get(cache.name) ?? 0) <= atMs && cache.status === 'REPORTED';
   const edges = world.caches.filter((cache) => cache.type === 'EDGE');
   return {
@@ -214,4 +226,62 @@ function pickerAt(
       );
     },
   };
+}
+
+export interface ScenarioObserver {
+  /** Called just before the step. */
+  onStep(step: ScenarioStep): void;
+  /** Called when this cache is in the documents of Traffic Ops. */
+  onNewEdge(name: CacheName): void;
+  onError(error: unknown): void;
+}
+
+/** Runs the steps of a scenario at their times. Returns a function that stops it. */
+export function playScenario(
+  cdn: SimulatedCdn,
+  steps: readonly ScenarioStep[],
+  observer: ScenarioObserver,
+): () => void {
+  const startedAt = performance.now();
+  let timer: NodeJS.Timeout | undefined;
+  let stopped = false;
+
+  const schedule = (index: number) => {
+    const step = steps[index];
+    if (step === undefined || stopped) return;
+    const wait = Math.max(0, startedAt + step.atMs - performance.now());
+    timer = setTimeout(() => {
+      observer.onStep(step);
+      runAction(cdn, step.action, observer).then(
+        () => schedule(index + 1),
+        (error: unknown) => {
+          if (!stopped) observer.onError(error);
+        },
+      );
+    }, wait);
+  };
+
+  schedule(0);
+  return () => {
+    stopped = true;
+    clearTimeout(timer);
+  };
+}
+
+async function runAction(
+  cdn: SimulatedCdn,
+  action: ScenarioAction,
+  observer: ScenarioObserver,
+): Promise<void> {
+  switch (action.kind) {
+    case 'caches':
+      await Promise.all(action.caches.map((name) => cdn.farm.update(name, action.state)));
+      break;
+    case 'traffic-ops':
+      await cdn.trafficOps.setMode(action.mode);
+      break;
+    case 'add-edge':
+      observer.onNewEdge(await cdn.addEdge(action.cachegroup));
+      break;
+  }
 }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { type Behaviour, healthy } from './behaviours.ts';
 import { CacheFarm } from './cache-farm.ts';
 import { hasManyLoopbackAddresses } from './listening.ts';
+import { type Behaviour, healthy } from './simulated-cache.ts';
 import { type Answer, ask } from './testing/ask.ts';
 import { buildWorld } from './world.ts';
 import type { WorldCache } from './world-parts.ts';
@@ -33,10 +33,7 @@ function systemOf(body: Buffer): Record<string, unknown> {
   return JSON.parse(body.toString()).system;
 }
 
-/**
- * Reads raw bytes of an answer and closes the connection after `bytes`. Returns how many came; fewer if the
- * answer ended before.
- */
+/** Reads up to `bytes` raw bytes of a response, closes the connection, and returns the number read. */
 async function readFromAnswer(behaviour: Behaviour, bytes: number): Promise<number> {
   await farm.update(cache.name, { behaviour });
   const socket = connect({ host: cache.address, port: farm.port });
@@ -50,7 +47,7 @@ async function readFromAnswer(behaviour: Behaviour, bytes: number): Promise<numb
   return read;
 }
 
-test('hang: no answer within the time', () =>
+test('hang: no response within the timeout', () =>
   assert.rejects(answerOf({ kind: 'hang' }, 80), { name: 'AbortError' }));
 
 test('reset and refused: the connection is reset', async () => {
@@ -70,7 +67,7 @@ test('slow drip: a correct answer, but only for a long timeout', async () => {
 test('endless body: data comes without end, but only while the client reads', async () => {
   const bytes = await readFromAnswer({ kind: 'endless-body' }, 20 * mebibyte);
   assert.ok(bytes >= 20 * mebibyte, `${bytes} bytes`);
-  // If the farm went on writing, it could answer nobody else: it has one thread.
+  // The farm has one thread, so it could not respond if it were still writing.
   assert.equal((await answerOf(healthy)).status, 200);
 });
 
@@ -88,7 +85,7 @@ test('gzip bomb: small on the wire, huge inside', async () => {
   assert.equal(gunzipSync(body).indexOf('{'), 16 * mebibyte);
 });
 
-test('header flood: more headers than a client takes', async () => {
+test('header flood: more headers than a client accepts', async () => {
   await assert.rejects(answerOf({ kind: 'header-flood', headers: 10_000 }), { code: 'HPE_HEADER_OVERFLOW' });
   const { headers, body } = await answerOf({ kind: 'header-flood', headers: 3 });
   assert.equal(headers['x-flood']?.toString().split(',').length, 3);

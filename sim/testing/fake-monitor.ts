@@ -3,9 +3,8 @@ import { createServer } from 'node:http';
 import { basename, dirname } from 'node:path';
 
 /**
- * A minimal replacement for a Traffic Monitor, for the demo's own tests: it is always ready and reports no
- * events. With STAND_IN_DYING in its environment it soon ends like a monitor that crashes, if its config is
- * in a folder of that name ('any': in any folder).
+ * A minimal fake Traffic Monitor for the demo's own tests: always ready, with no events. It crashes shortly
+ * after starting if FAKE_MONITOR_CRASH is the name of its config folder, or `any`.
  */
 const opsCfg = process.argv[process.argv.indexOf('--opsCfg') + 1] ?? '';
 const settings: unknown = JSON.parse(readFileSync(opsCfg, 'utf8'));
@@ -28,8 +27,8 @@ createServer((request, response) => {
   response.end(body);
 }).listen(Number(port), host);
 
-const dying = process.env['STAND_IN_DYING'];
-if (dying === 'any' || dying === basename(dirname(opsCfg))) {
-  console.log('Error starting service: this monitor was told to die');
+const crashing = process.env['FAKE_MONITOR_CRASH'];
+if (crashing === 'any' || crashing === basename(dirname(opsCfg))) {
+  console.log('Error starting service: simulated crash');
   setTimeout(() => process.exit(3), 300);
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { payloadWriter } from './formats.ts';
-import { bodyOf, type PayloadValues } from './payload.ts';
+import { bodyOf, type PayloadValues, payloadWriter } from './payloads.ts';
 
 // Larger than a double can hold exactly: every digit must arrive.
 const bytesOut = 18_446_744_073_709_551_613n;

@@ -1,76 +1,75 @@
-import { assign } from '../common/assignment/assign.ts';
-import type { CachegroupPlace, GroupPlace } from '../common/assignment/closest.ts';
-import type { AssignmentDocument, Failover, GroupMember } from '../common/assignment/document.ts';
-import { isOnDuty } from '../common/assignment/group-activity.ts';
-import { type GroupProgress, type Ownership, planHandover } from '../common/assignment/handover.ts';
-import type { CachegroupName, CdnName, GroupName } from '../common/ids.ts';
+import { assign } from '../../common/assignment/assign.ts';
+import type { CachegroupPlace, GroupPlace } from '../../common/assignment/closest.ts';
+import type { AssignmentDocument, Failover, GroupMember } from '../../common/assignment/document.ts';
+import { isOnDuty } from '../../common/assignment/group-activity.ts';
+import { type GroupProgress, type Ownership, planHandover } from '../../common/assignment/handover.ts';
+import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
 
-export interface ActingGroup extends GroupPlace {
+export interface LocalGroup extends GroupPlace {
   readonly members: readonly GroupMember[];
 }
 
-/** The present state of a group. */
-export interface GroupSeen {
+/** The observed state of a group. */
+export interface ObservedGroup {
   readonly live: boolean;
-  /** The highest revision of which every live member polls its whole share; null: none yet. */
+  /** The highest revision for which every live member polls its whole share, or null if there is none yet. */
   readonly polledRevision: number | null;
 }
 
-export interface ActingTimes {
+export interface OperatorTimes {
   /**
-   * A group that is down for this long gives its cachegroups to others. It gets them back when it has been
-   * live for `failbackAfterMs`.
+   * Other groups take over the cachegroups of a group that has been down this long. It gets them back once it
+   * has been live for `failbackAfterMs`.
    */
   readonly failoverAfterMs: number;
   readonly failbackAfterMs: number;
-  /** After this long a new owner counts as polling, even if it has not reported it. */
+  /** A new owner counts as polling after this long, even if it has not reported so. */
   readonly handoverTimeoutMs: number;
 }
 
-/** The result of `look`. */
-export interface Orders {
-  /** The documents of the next revision by group; null: nothing has changed. */
+export interface ReconcileResult {
+  /** The next revision's documents by group, or null if nothing has changed. */
   readonly documents: ReadonlyMap<GroupName, AssignmentDocument> | null;
-  /** One sentence for people for each event. */
-  readonly news: readonly string[];
+  /** One human-readable line per event. */
+  readonly messages: readonly string[];
 }
 
-interface Duty {
+interface GroupActivity {
   wasOnDuty: boolean;
   live: boolean;
   sinceMs: number;
 }
 
 /**
- * Does the work of the operator for a few processes without a cluster: decides who polls what, and hands over
- * in two steps.
+ * Replaces the operator for local processes without a cluster: plans who polls what, and runs two-step
+ * handovers.
  */
-export class ActingOperator {
-  readonly #groups: readonly ActingGroup[];
+export class LocalOperator {
+  readonly #groups: readonly LocalGroup[];
   readonly #cachegroups: readonly CachegroupPlace[];
   readonly #cdn: CdnName;
-  readonly #times: ActingTimes;
-  readonly #duties: Map<GroupName, Duty>;
+  readonly #times: OperatorTimes;
+  readonly #activities: Map<GroupName, GroupActivity>;
   #homes: ReadonlyMap<CachegroupName, GroupName> = new Map();
   #planned: ReadonlyMap<CachegroupName, GroupName> = new Map();
   #ownership: Ownership = { revision: 0, owners: new Map(), pending: [] };
 
   constructor(
     cdn: CdnName,
-    groups: readonly ActingGroup[],
+    groups: readonly LocalGroup[],
     cachegroups: readonly CachegroupPlace[],
-    times: ActingTimes,
+    times: OperatorTimes,
   ) {
     this.#cdn = cdn;
     this.#groups = groups;
     this.#cachegroups = cachegroups;
     this.#times = times;
-    this.#duties = new Map(groups.map(({ name }) => [name, { wasOnDuty: true, live: true, sinceMs: 0 }]));
+    this.#activities = new Map(groups.map(({ name }) => [name, { wasOnDuty: true, live: true, sinceMs: 0 }]));
   }
 
-  /** Checks the groups and returns what has to change. `nowMs` is of a steady clock. */
-  look(seen: ReadonlyMap<GroupName, GroupSeen>, nowMs: number): Orders {
-    const news = this.#settleDuties(seen, nowMs);
+  /** Returns the changes that the groups' state requires. `nowMs` is monotonic. */
+  reconcile(observed: ReadonlyMap<GroupName, ObservedGroup>, nowMs: number): ReconcileResult {
+    const messages = this.#updateActivity(observed, nowMs);
     const { homes, owners, failovers } = assign({
       groups: this.#groups.map(({ name, coordinates }) => ({
         name,
@@ -78,7 +77,7 @@ export class ActingOperator {
         strategy: 'closest',
         claims: [],
         excludes: [],
-        onDuty: this.#duties.get(name)?.wasOnDuty ?? false,
+        onDuty: this.#activities.get(name)?.wasOnDuty ?? false,
       })),
       cachegroups: this.#cachegroups,
       previous: this.#homes.size === 0 ? null : { homes: this.#homes, owners: this.#planned },
@@ -87,31 +86,31 @@ export class ActingOperator {
     this.#planned = owners;
     const { handoverTimeoutMs } = this.#times;
     const progress = new Map<GroupName, GroupProgress>(
-      [...seen].map(([name, { live, polledRevision }]) => [
+      [...observed].map(([name, { live, polledRevision }]) => [
         name,
         { live, polledRevision, handoverTimeoutMs },
       ]),
     );
     const { next, changed } = planHandover({ current: this.#ownership, desired: owners, progress, nowMs });
-    if (!changed) return { documents: null, news };
-    news.push(...movesBetween(this.#ownership, next));
+    if (!changed) return { documents: null, messages };
+    messages.push(...movesBetween(this.#ownership, next));
     this.#ownership = next;
-    return { documents: this.#documents(failovers), news };
+    return { documents: this.#documents(failovers), messages };
   }
 
-  #settleDuties(seen: ReadonlyMap<GroupName, GroupSeen>, nowMs: number): string[] {
-    const news: string[] = [];
-    for (const [name, duty] of this.#duties) {
-      const live = seen.get(name)?.live ?? false;
-      if (live !== duty.live) Object.assign(duty, { live, sinceMs: nowMs });
-      const onDuty = isOnDuty(duty, this.#times, nowMs);
-      if (onDuty === duty.wasOnDuty) continue;
-      duty.wasOnDuty = onDuty;
-      news.push(
+  #updateActivity(observed: ReadonlyMap<GroupName, ObservedGroup>, nowMs: number): string[] {
+    const messages: string[] = [];
+    for (const [name, activity] of this.#activities) {
+      const live = observed.get(name)?.live ?? false;
+      if (live !== activity.live) Object.assign(activity, { live, sinceMs: nowMs });
+      const onDuty = isOnDuty(activity, this.#times, nowMs);
+      if (onDuty === activity.wasOnDuty) continue;
+      activity.wasOnDuty = onDuty;
+      messages.push(
         onDuty ? `group ${name} polls its caches again` : `group ${name} is down: others poll its caches`,
       );
     }
-    return news;
+    return messages;
   }
 
   #documents(failovers: readonly Failover[]): ReadonlyMap<GroupName, AssignmentDocument> {
@@ -140,7 +139,10 @@ export class ActingOperator {
   }
 }
 
-/** The cachegroups that each group gets and gives up; nothing for the first revision, in which all is new. */
+/**
+ * Describes which cachegroups each group gains and loses. The first revision is skipped, as everything is
+ * new.
+ */
 function movesBetween(before: Ownership, after: Ownership): string[] {
   if (before.revision === 0) return [];
   const changes = new Map<string, CachegroupName[]>();

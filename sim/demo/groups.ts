@@ -1,0 +1,214 @@
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { cdnName, type GroupName, groupName, monitorName } from '../../common/ids.ts';
+import { SimulatedCdn } from '../simulated-cdn.ts';
+import type { WorldCachegroup, WorldMonitor } from '../world-parts.ts';
+import { LocalOperator } from './local-operator.ts';
+import { MonitorFleet, urlOf } from './monitor-fleet.ts';
+import { Narrator } from './narrator.ts';
+import { type DemoContext, localMonitor, narrateScenario, pause, untilReady } from './run-scenario.ts';
+
+/** The city of each group. */
+const homes = { amer: 'new-york', emea: 'london', apac: 'tokyo' } as const;
+const MEMBERS_PER_GROUP = 2;
+const READY_TIMEOUT_MS = 90_000;
+const RECONCILE_INTERVAL_MS = 500;
+
+/** Shorter than the operator's defaults, so that a failover is quick to watch. */
+const times = { failoverAfterMs: 4000, failbackAfterMs: 3000, handoverTimeoutMs: 30_000 };
+
+/** Runs three groups of two monitors that share the CDN. Resolves with the exit code. */
+export async function showGroups(context: DemoContext): Promise<number> {
+  const { ending } = context;
+  const placed = new Map<GroupName, readonly WorldMonitor[]>();
+  for (const [group, city] of Object.entries(homes)) {
+    const members: WorldMonitor[] = [];
+    for (let ordinal = 0; ordinal < MEMBERS_PER_GROUP; ordinal++)
+      members.push(localMonitor(monitorName(`${group}-${ordinal}`), city, await context.nextPort()));
+    placed.set(groupName(group), members);
+  }
+  const cdn = await SimulatedCdn.start(context.cdnWith([...placed.values()].flat()));
+  try {
+    return await runGroups(context, cdn, placed);
+  } finally {
+    ending.abort();
+    await cdn.close();
+  }
+}
+
+async function runGroups(
+  context: DemoContext,
+  cdn: SimulatedCdn,
+  placed: ReadonlyMap<GroupName, readonly WorldMonitor[]>,
+): Promise<number> {
+  const { ending } = context;
+  const lost: string[] = [];
+  const groups = new Map(
+    [...placed].map(([name, members]) => [
+      name,
+      members.map(({ name, ip, port }) => ({ name, host: ip, port })),
+    ]),
+  );
+  const fleet = await MonitorFleet.prepare({
+    main: context.main,
+    folder: context.folder,
+    trafficOps: cdn.trafficOps,
+    groups,
+    onLost: (name, how, lastOutput) => {
+      lost.push(`The monitor ${name} ${how}. Its last output:\n${lastOutput || '(no output)'}`);
+      ending.abort();
+    },
+  });
+  process.once('exit', () => fleet.killAll());
+  const { world } = cdn;
+  const operator = new LocalOperator(
+    cdnName(world.cdn),
+    [...groups].map(([name, members]) => ({
+      name,
+      members,
+      coordinates: coordinatesOf(world.cachegroups, name),
+    })),
+    world.cachegroups.map((each) => ({ name: each.cachegroup, coordinates: each })),
+    times,
+  );
+  const narrator = new Narrator((line) => console.log(line), performance.now());
+  const announce = (text: string): string => {
+    narrator.note('groups', text, performance.now());
+    return text;
+  };
+  const reconcile = async (): Promise<void> => {
+    const { documents, messages } = operator.reconcile(await fleet.observe(), performance.now());
+    if (documents !== null) fleet.assign(documents);
+    for (const text of messages) announce(text);
+  };
+  const names = [...groups.keys()];
+  const first = operator.reconcile(
+    new Map(names.map((name) => [name, { live: true, polledRevision: null }])),
+    0,
+  );
+  if (first.documents !== null) fleet.assign(first.documents);
+  console.log(
+    `${context.describe(cdn)}\nTraffic Monitors starting at ${[...groups.values()].flat().map(urlOf).join(' ')}`,
+  );
+  const controls = await listenToControls({
+    kill() {
+      const running = names.filter((name) => fleet.isRunning(name));
+      const victim = running.at(-1);
+      if (victim === undefined || running.length < 2) return announce('the last running group is not killed');
+      fleet.kill(victim);
+      return announce(`group ${victim} is killed, with all of its monitors`);
+    },
+    bringBack() {
+      const down = names.filter((name) => !fleet.isRunning(name));
+      for (const name of down) fleet.start(name);
+      return announce(down.length === 0 ? 'all groups run' : `started again: ${down.join(', ')}`);
+    },
+    end: () => ending.abort(),
+  });
+  try {
+    for (const name of names) fleet.start(name);
+    const startedAt = performance.now();
+    const ready = await Promise.all(
+      fleet.running.map(({ view }) => untilReady(view, READY_TIMEOUT_MS, ending.signal)),
+    );
+    const late = ready.find((reason) => reason !== null);
+    if (late !== undefined) lost.push(`A monitor ${late}.`);
+    if (lost.length === 0 && !ending.signal.aborted) {
+      const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
+      console.log(`All monitors know all caches after ${seconds} s.\n\n${instructions(groups, controls)}`);
+      const reconciling = reconcileLoop(reconcile, ending.signal);
+      await narrateScenario(cdn, narrator, () => fleet.onePerGroup, context);
+      ending.abort();
+      await reconciling;
+    }
+  } finally {
+    controls.close();
+    await fleet.stop();
+  }
+  for (const text of lost) console.error(`\n${text}`);
+  return lost.length === 0 ? 0 : 1;
+}
+
+async function reconcileLoop(reconcile: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await reconcile();
+    await pause(RECONCILE_INTERVAL_MS, signal);
+  }
+}
+
+function coordinatesOf(cachegroups: readonly WorldCachegroup[], group: GroupName): WorldCachegroup | null {
+  const home: string | undefined = (homes as Readonly<Record<string, string>>)[group];
+  return cachegroups.find(({ cachegroup }) => cachegroup === home) ?? null;
+}
+
+function instructions(
+  groups: ReadonlyMap<GroupName, readonly { readonly host: string; readonly port: number }[]>,
+  { url, hasKeys }: { readonly url: string; readonly hasKeys: boolean },
+): string {
+  const pages = [...groups].map(([name, members]) => {
+    const urls = members.map((member) => `${urlOf(member)}/`).join('  ');
+    return `          ${name.padEnd(6)} ${urls}`;
+  });
+  const keys = hasKeys
+    ? '          k kills a group, b brings it back, Ctrl-C ends everything.\n'
+    : '          Ctrl-C ends everything.\n';
+  return (
+    `Open the page of any monitor; #groups shows who polls what\n${pages.join('\n')}\n` +
+    `          curl ${url}/kill    kills a group\n` +
+    `          curl ${url}/back    brings it back\n${keys}`
+  );
+}
+
+/** The commands available while the demo runs. */
+export interface Controls {
+  /** Kills one more group and returns a human-readable result. */
+  kill(): string;
+  /** Starts all killed groups again. */
+  bringBack(): string;
+  end(): void;
+}
+
+export interface RunningControls {
+  /** Address for the same commands without a keyboard. */
+  readonly url: string;
+  /** True if there is a terminal, so that the keys work. */
+  readonly hasKeys: boolean;
+  close(): void;
+}
+
+/**
+ * Listens for the keys `k`, `b` and Ctrl-C if there is a terminal, and for requests to `/kill` and `/back` on
+ * a loopback port.
+ */
+export async function listenToControls(controls: Controls): Promise<RunningControls> {
+  const server = createServer((request, response) => {
+    const answer =
+      request.url === '/kill' ? controls.kill() : request.url === '/back' ? controls.bringBack() : null;
+    response.writeHead(answer === null ? 404 : 200, { 'Content-Type': 'text/plain; charset=utf-8' });
+    response.end(`${answer ?? 'request /kill or /back'}\n`);
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(0, '127.0.0.1', resolve);
+  });
+  const { port } = server.address() as AddressInfo;
+  const { stdin } = process;
+  const onKey = (key: Buffer): void => {
+    const pressed = key.toString();
+    if (pressed === 'k') controls.kill();
+    else if (pressed === 'b') controls.bringBack();
+    // Ctrl-C is a normal key in raw mode and sends no signal.
+    else if (pressed === '\x03' || pressed === 'q') controls.end();
+  };
+  const hasKeys = stdin.isTTY === true;
+  if (hasKeys) stdin.setRawMode(true).on('data', onKey).resume();
+  return {
+    url: `http://127.0.0.1:${port}`,
+    hasKeys,
+    close() {
+      if (hasKeys) stdin.setRawMode(false).off('data', onKey).pause();
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}

@@ -1,0 +1,50 @@
+import { monitorName } from '../../common/ids.ts';
+import { MonitorProcess, writeMonitorFiles } from '../monitor-process.ts';
+import { SimulatedCdn } from '../simulated-cdn.ts';
+import { MonitorView, Narrator } from './narrator.ts';
+import { type DemoContext, localMonitor, narrateScenario, untilReady } from './run-scenario.ts';
+
+const READY_TIMEOUT_MS = 60_000;
+
+/** Runs one monitor that polls the whole CDN. Resolves with the exit code. */
+export async function showOneMonitor(context: DemoContext): Promise<number> {
+  const { ending } = context;
+  const server = localMonitor(monitorName('tm-demo'), 'new-york', await context.nextPort());
+  const cdn = await SimulatedCdn.start(context.cdnWith([server]));
+  try {
+    const files = await writeMonitorFiles(context.folder, cdn.trafficOps, server);
+    const monitor = new MonitorProcess(context.main, files);
+    process.once('exit', () => monitor.kill());
+    let lost: string | null = null;
+    monitor.ended.then((how) => {
+      lost = how;
+      ending.abort();
+    });
+    try {
+      const url = `http://127.0.0.1:${server.port}`;
+      console.log(`${context.describe(cdn)}\nTraffic Monitor starting at ${url}`);
+      const view = new MonitorView(url);
+      const startedAt = performance.now();
+      lost = (await untilReady(view, READY_TIMEOUT_MS, ending.signal)) ?? lost;
+      if (lost === null && !ending.signal.aborted) {
+        const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
+        console.log(`It knows all caches after ${seconds} s.\n\n${instructions(url)}`);
+        const narrator = new Narrator((line) => console.log(line), performance.now());
+        await narrateScenario(cdn, narrator, () => [{ name: 'monitor', view }], context);
+      }
+      if (lost === null) return 0;
+      console.error(`\nThe monitor ${lost}. Its last output:\n${monitor.lastOutput || '(no output)'}`);
+      return 1;
+    } finally {
+      await monitor.stop();
+    }
+  } finally {
+    await cdn.close();
+  }
+}
+
+const instructions = (url: string): string =>
+  `Look at   ${url}/                    the web UI\n` +
+  `          ${url}/publish/CrStates    what Traffic Router reads\n` +
+  `          ${url}/publish/EventLog    what changed\n` +
+  '          Ctrl-C ends everything.\n';
