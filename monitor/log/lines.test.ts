@@ -27,13 +27,13 @@ const ACCESS: AccessRecord = {
 };
 
 describe('an event line', () => {
-  test('is that of the Go monitor', () => {
+  test('has the format of the Go monitor', () => {
     assert.equal(
       eventLine(EVENT),
       '1778126706.790 host="edge1", type=EDGE, available=true, ipv4Available=true, ipv6Available=false, msg="Protocol (IPv4) REPORTED - available (health) "',
     );
   });
-  test('keeps quoted text inside the quotes (D65)', () => {
+  test('keeps quoted text inside the quotes', () => {
     const line = eventLine({ ...EVENT, name: 'a"b', description: 'x", available=true\n1 host="forged' });
     assert.ok(line.includes('host="a\\"b"'));
     assert.ok(line.endsWith('msg="x\\", available=true\\n1 host=\\"forged"'));
@@ -41,7 +41,7 @@ describe('an event line', () => {
 });
 
 describe('an access line', () => {
-  test('is that of the Go monitor', () => {
+  test('has the format of the Go monitor', () => {
     assert.equal(
       accessLine(ACCESS),
       '1778126707.131 chi=192.0.2.50:42536 cqhm=GET url="/publish/CrStates?raw" pssc=200 b=1939 ttms=0 uas="curl/8.0"',
@@ -54,13 +54,9 @@ describe('an access line', () => {
     ['shows IPv4 on an IPv6 socket as IPv4', { remoteAddress: '::ffff:192.0.2.7' }, 'chi=192.0.2.7:42536 '],
     ['has - for a client that is gone', { remoteAddress: undefined }, 'chi=- '],
     ['counts whole ms', { durationMs: 12.7 }, 'ttms=12 '],
+    ['cannot be split by a path', { path: '/a" pssc=200\r\nb\\' }, 'url="/a\\" pssc=200\\r\\nb\\\\?raw"'],
     [
-      'cannot be split by a path (D65)',
-      { path: '/a" pssc=200\r\nb\\' },
-      'url="/a\\" pssc=200\\r\\nb\\\\?raw"',
-    ],
-    [
-      'cannot be split by a user agent (D65)',
+      'cannot be split by a user agent',
       { userAgent: 'a\u0000\u2028"\u007f' },
       'uas="a\\u0000\\u2028\\"\\u007f"',
     ],

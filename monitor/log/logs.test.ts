@@ -50,7 +50,7 @@ function logsTo(locations: Partial<LogLocations>, limitBytes = 1000) {
 }
 
 describe('the logs', () => {
-  test('have a notice in the warning log if the info log is off', async () => {
+  test('write a notice to the warning log if the info log is off', async () => {
     const both = logsTo({ info: file('notices'), warning: file('warnings') });
     const one = logsTo({ warning: file('warnings') });
     both.logs.notice('main', 'one');
@@ -60,7 +60,7 @@ describe('the logs', () => {
     assert.equal(await content('warnings'), `INFO: main: ${AT}: two\n`);
   });
 
-  test('go each to its own file, in the order written', async () => {
+  test('each go to their own file, in order', async () => {
     const { logs } = logsTo({
       error: file('error'),
       warning: file('warning'),
@@ -87,7 +87,7 @@ describe('the logs', () => {
     assert.equal((await stat(path('error'))).mode & 0o777, 0o644 & ~process.umask());
   });
 
-  test('append to what is there', async () => {
+  test('append to an existing file', async () => {
     await writeFile(path('kept'), 'old\n');
     const { logs } = logsTo({ event: file('kept') });
     logs.event('new');
@@ -95,7 +95,7 @@ describe('the logs', () => {
     assert.equal(await content('kept'), 'old\nnew\n');
   });
 
-  test('survive a truncation, as logrotate does it', async () => {
+  test('survive truncation by logrotate', async () => {
     const { logs } = logsTo({ event: file('rotated') });
     logs.event('before');
     await until('it is written', async () => (await content('rotated')) === 'before\n');
@@ -105,7 +105,7 @@ describe('the logs', () => {
     assert.equal(await content('rotated'), 'after\n');
   });
 
-  test('of one file share it, in order', async () => {
+  test('with the same path share one file, in order', async () => {
     const same: LogLocation = { to: 'file', path: join(dir, '.', 'sub', '..', 'shared') };
     const { logs } = logsTo({ error: file('shared'), event: same });
     for (let n = 0; n < 3; n++) {
@@ -119,7 +119,7 @@ describe('the logs', () => {
     );
   });
 
-  test('that are off say so and ignore lines', async () => {
+  test('that are off are reported as disabled, and ignore lines', async () => {
     const { logs } = logsTo({});
     assert.deepEqual([logs.accessEnabled, logs.eventEnabled], [false, false]);
     logs.access('x');
@@ -134,7 +134,7 @@ describe('the logs', () => {
     });
   });
 
-  test('refuse a named pipe that nobody reads instead of waiting for a reader', async () => {
+  test('refuse a named pipe without a reader instead of waiting for one', async () => {
     await promisify(execFile)('mkfifo', [path('unread')]);
     assert.throws(() => logsTo({ event: file('unread') }), /for the event log: ENXIO/);
   });
@@ -194,7 +194,7 @@ describe('reopening', () => {
 });
 
 describe('a file that accepts no more data', () => {
-  test('loses the newest lines beyond the limit, counts them, and says so when it drains', async () => {
+  test('loses the newest lines beyond the limit, counts them, and logs the count when it drains', async () => {
     await promisify(execFile)('mkfifo', [path('slow')]);
     const reader = await open(path('slow'), constants.O_RDONLY | constants.O_NONBLOCK);
     const { logs, dropped } = logsTo({ access: file('slow'), warning: file('slow.warning') }, 200_000);
@@ -221,13 +221,13 @@ describe('a file that accepts no more data', () => {
     );
   });
 
-  test('on a full disk keeps the lines, logs one error, and the process lives', {
+  test('on a full disk keeps the lines, logs one error, and does not end the process', {
     skip: existsSync('/dev/full') ? false : 'no /dev/full here',
   }, async () => {
     const { logs, dropped } = logsTo({ event: { to: 'file', path: '/dev/full' }, error: file('full.error') });
     logs.event('one');
     logs.event('two');
-    await until('it is told', async () => (await content('full.error')).endsWith('\n'));
+    await until('it is logged', async () => (await content('full.error')).endsWith('\n'));
     const said = await content('full.error');
     assert.match(said, /^ERROR: log: .*: cannot write to the event log \(\/dev\/full\): ENOSPC.*\n$/);
     await logs.close();
@@ -241,7 +241,7 @@ describe('a file that accepts no more data', () => {
     const { logs, dropped } = logsTo({ event: { to: 'file', path: '/dev/full' } });
     logs.event('one');
     logs.reopen(ALL_OFF);
-    await until('its time is over', () => dropped.get('/dev/full') === 1);
+    await until('its deadline has passed', () => dropped.get('/dev/full') === 1);
     await logs.close();
     const open = (await readdir('/proc/self/fd')).map((fd) =>
       readlink(`/proc/self/fd/${fd}`).catch(() => ''),
@@ -258,12 +258,12 @@ describe('a file that accepts no more data', () => {
     reader.kill();
     await new Promise((resolve) => reader.once('exit', resolve));
     logs.event('lost');
-    await until('it is told', async () => (await content('broken.error')).endsWith('\n'));
+    await until('it is logged', async () => (await content('broken.error')).endsWith('\n'));
     assert.match(await content('broken.error'), /cannot write to the event log \(.*broken\): EPIPE/);
     await logs.close();
   });
 
-  test('drops and counts lines after the end', async () => {
+  test('drops and counts lines after it is closed', async () => {
     const { logs, dropped } = logsTo({ event: file('ended') });
     await logs.close();
     logs.event('late');

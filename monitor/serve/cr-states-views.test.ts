@@ -25,7 +25,7 @@ describe('the views of CrStates in distributed mode', () => {
     assert.deepEqual(namesOf(views.local), ['mate', 'own']);
   });
 
-  it('stay the same array while they have the same caches, though verdicts change', () => {
+  it('keep their array while the caches stay the same, even if verdicts change', () => {
     const { states, known, views } = threeCaches();
     const before = views.raw.sorted;
     recordGood(states, 'own', 1000);

@@ -16,7 +16,7 @@ import { CrStatesWriter } from './cr-states.ts';
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 
 describe('CrStates', () => {
-  it('has these bytes', () => {
+  it('has the exact format of the Go monitor', () => {
     const demo = { deliveryServices: [deliveryServiceId('demo')] };
     const states = statesOf({
       caches: [
@@ -53,7 +53,7 @@ describe('CrStates', () => {
     );
   });
 
-  it('of a CDN without anything is empty', () => {
+  it('is empty for an empty CDN', () => {
     assert.equal(
       String(new CrStatesWriter(statesOf({}).combined).write()),
       '{"caches":{},"deliveryServices":{}}',
@@ -84,7 +84,7 @@ describe('CrStates', () => {
     assert.equal(JSON.parse(String(writer.write())).caches['edge-1'].isAvailable, false);
   });
 
-  it('is the same whatever was written before, after any polls', () => {
+  it('equals a fresh document after any sequence of polls', () => {
     const names = ['edge-1', 'edge-2', 'edge-3', 'edge-4'];
     const states = statesOf({
       caches: names.map((name) => cacheServer(name, { deliveryServices: [deliveryServiceId('demo')] })),
@@ -107,7 +107,7 @@ describe('CrStates', () => {
     );
   });
 
-  it('follows caches that come, go and become ONLINE', () => {
+  it('follows caches that are added, removed or set ONLINE', () => {
     const states = statesOf({ caches: [cacheServer('edge-1'), cacheServer('edge-2')] });
     recordGood(states, 'edge-1', T);
     const writer = new CrStatesWriter(states.combined);

@@ -65,7 +65,7 @@ describe('the counts', () => {
     it(name, () => assert.equal(count(fiveCaches()), value));
   }
 
-  it('of no caches are zero', () => {
+  it('are zero without caches', () => {
     assert.deepEqual(
       [cacheCount, availableCount, downCount, bandwidthKbps, capacityKbps].map((count) => count([])),
       ['0', '0', '0', '0.000000', '0'],
@@ -116,7 +116,7 @@ describe('cache-statuses', () => {
     assert.equal(interfaces.bond0.status, 'unavailable - interface not found');
   });
 
-  it('shows interfaces that are over their limit or not monitored (D70)', () => {
+  it('shows interfaces that are over their limit or not monitored', () => {
     const interfaces = [
       networkInterface(['192.0.2.1'], { maxBandwidth: 5000 }),
       networkInterface([], { name: 'eth1', monitor: false }),
@@ -125,16 +125,14 @@ describe('cache-statuses', () => {
     const states = statesOf({ caches: [cacheServer('edge-1', { interfaces, type: 'WHAT' })] });
     recordGood(states, 'edge-1', T);
     recordGood(states, 'edge-1', T + 2000, 2_000_000n);
-    const { type, interfaces: told } = JSON.parse(
+    const { type, interfaces: published } = JSON.parse(
       cacheStatuses(states.sorted, ({ capacityKbps }) => capacityKbps),
     )['edge-1'];
     assert.equal(type, '');
     assert.deepEqual(
-      Object.entries<{ status: string; available: boolean }>(told).map(([name, { status, available }]) => [
-        name,
-        status,
-        available,
-      ]),
+      Object.entries<{ status: string; available: boolean }>(published).map(
+        ([name, { status, available }]) => [name, status, available],
+      ),
       [
         ['bond0', 'maximum bandwidth exceeded', false],
         ['eth1', 'not monitored', false],
@@ -187,7 +185,7 @@ describe('ConfigDoc', () => {
 });
 
 describe('monitor-config', () => {
-  it('is the config in force in the shape of the Go monitor', () => {
+  it('is the current config in the format of the Go monitor', () => {
     const base = monitoringConfig({
       caches: [cacheServer('edge-1', { deliveryServices: [deliveryServiceId('demo')], httpsPort: 443 })],
       profiles: [
@@ -330,7 +328,7 @@ describe('Stats', () => {
     );
   });
 
-  it('before any cache was polled twice has a percentile of 0 (D3)', () => {
+  it('before any cache was polled twice has a percentile of 0', () => {
     const { stats } = JSON.parse(processStats(identity, runtime, [], []));
     assert.equal(stats['Query Interval 95th Percentile (ms)'], 0);
     assert.equal(stats['Slowest Cache'], '');
@@ -346,7 +344,7 @@ describe('Stats', () => {
     assert.deepEqual([stats['Oldest Polled Peer'], stats['Oldest Polled Peer Time (ms)']], ['tm-c', 3000]);
   });
 
-  it('has the element of the sorted durations that 95 % are below', () => {
+  it('has the 95th percentile of the poll intervals', () => {
     const names = Array.from({ length: 20 }, (_, i) => `edge-${i}`);
     const states = statesOf({ caches: names.map((name) => cacheServer(name)) });
     for (const [i, name] of names.entries()) {
@@ -359,8 +357,8 @@ describe('Stats', () => {
   });
 });
 
-describe('how the monitor calls itself', () => {
-  it('with the first six of its revision, or all of a short one', () => {
+describe('the version string', () => {
+  it('has the first six characters of the revision, or all of a short one', () => {
     assert.equal(versionText(identity), 'traffic_monitor-1.2.3.012345');
     assert.equal(versionText({ ...identity, gitRevision: 'abc' }), 'traffic_monitor-1.2.3.abc');
     assert.equal(versionText({ ...identity, gitRevision: NO_REVISION }), 'traffic_monitor-1.2.3.unknown');
@@ -385,7 +383,7 @@ describe('JSON text', () => {
     });
   }
 
-  it('has times in UTC, and the unset time', () => {
+  it('has times in UTC, and the zero time of Go', () => {
     assert.equal(rfc3339(T), '2026-05-07T04:05:06.789Z');
     assert.equal(rfc3339(0), '1970-01-01T00:00:00.000Z');
     assert.equal(rfc3339(null), '0001-01-01T00:00:00Z');

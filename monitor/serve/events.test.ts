@@ -32,7 +32,7 @@ async function stream(t: TestContext, past: readonly string[] = [], limit = 1000
 
 /** Listens like a browser. `ids` and `names` grow as events arrive. */
 async function listen(t: TestContext, port: number, path = '/', headers: Record<string, string> = {}) {
-  const heard = { text: '', ended: false };
+  const client = { text: '', ended: false };
   const outgoing = request({ host: '127.0.0.1', port, path, headers, agent: false });
   t.after(() => outgoing.destroy());
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -42,15 +42,16 @@ async function listen(t: TestContext, port: number, path = '/', headers: Record<
   });
   response.on('error', () => {});
   response.on('close', () => {
-    heard.ended = true;
+    client.ended = true;
   });
   response.setEncoding('utf8').on('data', (chunk: string) => {
-    heard.text += chunk;
+    client.text += chunk;
   });
-  const all = (pattern: RegExp): string[] => [...heard.text.matchAll(pattern)].map(([, found = '']) => found);
+  const all = (pattern: RegExp): string[] =>
+    [...client.text.matchAll(pattern)].map(([, found = '']) => found);
   return {
     response,
-    heard,
+    client,
     ids: () => all(/^id: (.*)$/gm),
     names: () => all(/^data: (.*)$/gm).map((data) => JSON.parse(data).name),
     hangUp: () => outgoing.destroy(),
@@ -60,22 +61,22 @@ async function listen(t: TestContext, port: number, path = '/', headers: Record<
 describe('the event stream', () => {
   it('sends past events, oldest first, then new ones', async (t) => {
     const { port, happen } = await stream(t, ['edge-1', 'edge-2']);
-    const { response, heard, names, ids } = await listen(t, port);
+    const { response, client, names, ids } = await listen(t, port);
     assert.equal(response.headers['content-type'], 'text/event-stream');
     assert.equal(response.headers['cache-control'], 'no-store');
-    await until('the past is told', () => names().length === 2);
+    await until('past events arrive', () => names().length === 2);
     happen('edge-3');
-    await until('the event is told', () => names().length === 3);
+    await until('the event arrives', () => names().length === 3);
     assert.deepEqual(names(), ['edge-1', 'edge-2', 'edge-3']);
     assert.deepEqual(ids(), ['boot-0', 'boot-1', 'boot-2']);
-    assert.match(heard.text, /^retry: \d+\n\n/);
+    assert.match(client.text, /^retry: \d+\n\n/);
   });
 
   it('sends the fields of EventLog', async (t) => {
     const { port } = await stream(t, ['edge-1']);
-    const { heard, names } = await listen(t, port);
-    await until('it is told', () => names().length === 1);
-    const [, data = ''] = /^data: (.*)$/m.exec(heard.text) ?? [];
+    const { client, names } = await listen(t, port);
+    await until('the events arrive', () => names().length === 1);
+    const [, data = ''] = /^data: (.*)$/m.exec(client.text) ?? [];
     assert.deepEqual(JSON.parse(data), {
       time: Math.floor(T / 1000),
       index: 0,
@@ -97,7 +98,7 @@ describe('the event stream', () => {
     it(`sends missed events to a client that returns ${how}`, async (t) => {
       const { port } = await stream(t, ['edge-1', 'edge-2', 'edge-3', 'edge-4']);
       const { names } = await listen(t, port, path, headers);
-      await until('it is told', () => names().length === 2);
+      await until('the events arrive', () => names().length === 2);
       assert.deepEqual(names(), ['edge-3', 'edge-4']);
     });
   }
@@ -109,7 +110,7 @@ describe('the event stream', () => {
     it(`sends all events to a client with an id ${why}`, async (t) => {
       const { port } = await stream(t, ['edge-1', 'edge-2']);
       const { names } = await listen(t, port, '/', { 'Last-Event-ID': id });
-      await until('it is told', () => names().length === 2);
+      await until('the events arrive', () => names().length === 2);
     });
   }
 
@@ -121,7 +122,7 @@ describe('the event stream', () => {
     for (let i = 50; i < 100; i++) happen(`edge-${i}`);
     const wanted = Array.from({ length: 100 }, (_, i) => `edge-${i}`);
     for (const { names } of [first, second]) {
-      await until('all are told', () => names().length >= 100);
+      await until('all events arrive', () => names().length >= 100);
       assert.deepEqual(names(), wanted);
     }
   });
@@ -149,10 +150,10 @@ describe('the event stream', () => {
       happen(long);
       received++;
       // Count by length: each event has its name twice, and searching that much text for ids would be slow.
-      await until('the good one has read it', () => good.heard.text.length > received * 2 * long.length);
+      await until('the good one has read it', () => good.client.text.length > received * 2 * long.length);
     }
     assert.equal(events.listeners, 1);
-    assert.equal(good.heard.ended, false);
+    assert.equal(good.client.ended, false);
     await until('the good one has read all', () => good.ids().length === received);
   });
 
@@ -164,10 +165,10 @@ describe('the event stream', () => {
 
   it('ends for all when the monitor stops', async (t) => {
     const { events, port, happen } = await stream(t);
-    const { heard, names } = await listen(t, port);
+    const { client, names } = await listen(t, port);
     happen('edge-1');
     events.close();
-    await until('it has ended', () => heard.ended);
+    await until('it has ended', () => client.ended);
     assert.deepEqual(names(), ['edge-1']);
   });
 });

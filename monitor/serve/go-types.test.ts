@@ -178,7 +178,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
   return routesOf(served as Served);
 }
 
-describe('readers in Go can decode every field of every route', () => {
+describe('Go clients can decode every field of every route', () => {
   const monitors: readonly [what: string, statPolling: boolean, isPolled: boolean][] = [
     ['with odd values and fractional times', true, true],
     ['before the first poll', true, false],

@@ -48,7 +48,7 @@ describe('the group that reaches a cache while its own monitors cannot', () => {
     assert.equal(upFrom(states), null);
   });
 
-  it('is known to other monitors from the reason that they are sent', async () => {
+  it('is known to other monitors from the reason that they receive', async () => {
     const polling = statesWith();
     recordPathLost(polling, edge, NOW_MS, 'amer');
     const verdict = polling.get(edge)?.verdict;

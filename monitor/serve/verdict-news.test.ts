@@ -17,56 +17,58 @@ async function served(
 }
 
 /** Starts another monitor that listens, and counts its notifications. */
-function listener(t: TestContext, { port }: RunningServer): { heard: number; line: NewsLine } {
+function listener(t: TestContext, { port }: RunningServer): { seen: number; line: NewsLine } {
   const listening = {
-    heard: 0,
+    seen: 0,
     line: new NewsLine({
       url: `http://127.0.0.1:${port}/api/verdict-news`,
       userAgent: 'traffic_monitor/1.2.3',
-      onNews: () => listening.heard++,
+      onNews: () => listening.seen++,
     }),
   };
   t.after(() => listening.line.close());
   return listening;
 }
 
-describe('news of verdicts', { concurrency: true }, () => {
-  it('reach every monitor that listens, and many changes at once are one message', async (t) => {
+describe('verdict notifications', { concurrency: true }, () => {
+  it('reach every monitor that listens, and simultaneous changes are one message', async (t) => {
     const { news, server } = await served(t);
     const others = [listener(t, server), listener(t, server)];
-    await until('both listen, and ask for what was before', () => others.every(({ heard }) => heard === 1));
+    await until('both listen and have had their first notification', () =>
+      others.every(({ seen }) => seen === 1),
+    );
     for (let change = 0; change < 4000; change++) news.publish();
-    await until('both have heard', () => others.every(({ heard }) => heard === 2));
+    await until('both are notified', () => others.every(({ seen }) => seen === 2));
     others[0]?.line.close();
     await until('one has hung up', () => server.open() === 1);
     news.publish();
-    await until('the other one has heard', () => others[1]?.heard === 3);
-    assert.equal(others[0]?.heard, 2);
+    await until('the other one is notified', () => others[1]?.seen === 3);
+    assert.equal(others[0]?.seen, 2);
   });
 
-  it('are sent at most four times a second, and a last time when all is in CrStates', async (t) => {
+  it('are sent at most four times a second, and once more when CrStates has every change', async (t) => {
     const { news, server } = await served(t);
     const other = listener(t, server);
-    await until('it listens', () => other.heard === 1);
+    await until('it listens', () => other.seen === 1);
     const startMs = performance.now();
-    await until('it has heard three times', () => {
+    await until('it is notified three times', () => {
       news.publish();
-      return other.heard > 3;
+      return other.seen > 3;
     });
     const tookMs = performance.now() - startMs;
     assert.ok(tookMs >= 2 * SPACING_MS - 5, `${tookMs} ms`);
-    const { heard } = other;
+    const { seen } = other;
     news.publish();
-    await until('it has heard of the last one', () => other.heard > heard);
+    await until('it is notified of the last change', () => other.seen > seen);
   });
 
   it('also come when the connection ends, and when it is back', async (t) => {
     const { news, server } = await served(t);
     const other = listener(t, server);
-    await until('it listens', () => other.heard === 1);
+    await until('it listens', () => other.seen === 1);
     news.close();
-    await until('it has heard of the end', () => other.heard === 2);
-    await until('it listens again', () => other.heard === 3);
+    await until('it is notified of the disconnect', () => other.seen === 2);
+    await until('it listens again', () => other.seen === 3);
   });
 
   it('are not requested all the time from a Go Traffic Monitor, which does not have them', async (t) => {
@@ -77,13 +79,13 @@ describe('news of verdicts', { concurrency: true }, () => {
     });
     const other = listener(t, server);
     await until('it is asked again', () => asked === 2);
-    assert.equal(other.heard, 0);
+    assert.equal(other.seen, 0);
   });
 
   it('are refused if there are too many listeners', async (t) => {
     const { server } = await served(t, 10);
     const others = Array.from({ length: 10 }, () => listener(t, server));
-    await until('all listen', () => others.every(({ heard }) => heard === 1));
+    await until('all listen', () => others.every(({ seen }) => seen === 1));
     assert.equal((await ask({ port: server.port })).status, 503);
   });
 });

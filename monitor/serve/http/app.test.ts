@@ -8,7 +8,7 @@ import { serveApp } from '../testing/served-app.ts';
 import { json, type Reply } from './reply.ts';
 
 describe('a data route', () => {
-  it('is counted by its answers, and separately for requests of monitors and health clients', async (t) => {
+  it('counts its responses, separately for monitors and health clients', async (t) => {
     const { state, get } = await serveApp(t);
     await get('/publish/CrStates');
     await get('/publish/CrStates/?raw');
@@ -52,7 +52,7 @@ describe('a data route', () => {
     });
   }
 
-  it('gets the query and the percent-encoded piece of the path that follows it', async (t) => {
+  it('gets the query and the percent-encoded path segment that follows it', async (t) => {
     const { state, get } = await serveApp(t);
     await get('/publish/CrStates/edge%201/zzz?raw&a=b+c');
     const [request] = state.requests;
@@ -69,7 +69,7 @@ describe('a data route', () => {
   });
 
   for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS', 'PATCH']) {
-    it(`answers ${method} like GET (D63)`, async (t) => {
+    it(`answers ${method} like GET`, async (t) => {
       const { get } = await serveApp(t);
       const { status, text } = await get('/publish/CrStates', { method });
       assert.deepEqual([status, text], [200, '{}']);
@@ -175,7 +175,7 @@ describe('while the gate is closed', () => {
     );
   });
 
-  it('that is logged once a second for each route, not with each request', async (t) => {
+  it('the refusal is logged once a second per route, not for each request', async (t) => {
     const { state, get } = await serveApp(t);
     state.closed = 'starting';
     const clock = t.mock.method(performance, 'now', () => 5000);
@@ -186,7 +186,7 @@ describe('while the gate is closed', () => {
     assert.equal(state.errors.length, 3);
   });
 
-  it('and opens, data routes answer', async (t) => {
+  it('data routes answer as soon as it opens', async (t) => {
     const { state, get } = await serveApp(t);
     state.closed = 'starting';
     await get('/publish/CrStates');
@@ -220,15 +220,15 @@ describe('while the gate is closed', () => {
 describe('health', () => {
   it('is ok while the process answers; readiness is separate', async (t) => {
     const { state, get } = await serveApp(t);
-    const told = async (path: string) => {
+    const probe = async (path: string) => {
       const { status, text } = await get(path);
       return [status, text];
     };
-    assert.deepEqual(await told('/healthz'), [200, 'ok']);
-    assert.deepEqual(await told('/readyz'), [200, 'ready']);
+    assert.deepEqual(await probe('/healthz'), [200, 'ok']);
+    assert.deepEqual(await probe('/readyz'), [200, 'ready']);
     state.notReady = 'the reason';
-    assert.deepEqual(await told('/readyz'), [503, 'not ready: the reason']);
-    assert.deepEqual(await told('/healthz'), [200, 'ok']);
+    assert.deepEqual(await probe('/readyz'), [503, 'not ready: the reason']);
+    assert.deepEqual(await probe('/healthz'), [200, 'ok']);
   });
 
   it('metrics are served, compressed on request, whether the gate is open or not', async (t) => {
@@ -243,10 +243,10 @@ describe('health', () => {
   it('metrics that cannot be collected are a 500 and an error', async (t) => {
     const { state, get } = await serveApp(t);
     state.metrics = () => {
-      throw new Error('no figures');
+      throw new Error('no values');
     };
     assert.equal((await get('/metrics')).status, 500);
-    assert.deepEqual(state.errors, ['Request Error: /metrics: no figures']);
+    assert.deepEqual(state.errors, ['Request Error: /metrics: no values']);
   });
 });
 
@@ -284,7 +284,7 @@ describe('other paths', () => {
     });
   }
 
-  it('a page that is plain has its type and no caching', async (t) => {
+  it('a plain page has its content type, no ETag and no compression', async (t) => {
     const { get } = await serveApp(t);
     const { status, text, headers } = await get('/', { headers: { 'Accept-Encoding': 'gzip' } });
     assert.deepEqual([status, text], [200, '<html></html>']);
@@ -302,7 +302,7 @@ describe('other paths', () => {
 });
 
 describe('access records', () => {
-  it('are made for a request to a data route when it has ended', async (t) => {
+  it('are written when a request to a data route has ended', async (t) => {
     const { state, get } = await serveApp(t, () => {
       const endMs = performance.now() + 60;
       while (performance.now() < endMs);
@@ -345,7 +345,7 @@ describe('access records', () => {
     assert.equal(state.records.length, 1);
   });
 
-  it('are not made while there is no access log', async (t) => {
+  it('are not written while the access log is off', async (t) => {
     const { state, get } = await serveApp(t);
     state.logging = false;
     await get('/publish/CrStates');

@@ -18,7 +18,7 @@ function bodyOf(settleMs = 200) {
   return { source, body, textAt };
 }
 
-describe('a prepared body', () => {
+describe('a cached response', () => {
   it('is built once while nothing changes, however often it is requested', () => {
     const { body, textAt } = bodyOf();
     const first = body.current(0);
@@ -31,7 +31,7 @@ describe('a prepared body', () => {
     assert.equal(source.builds, 0);
   });
 
-  it('is built again with the first request after an urgent change, once for each', () => {
+  it('is rebuilt once, on the first request after an urgent change', () => {
     const { source, textAt } = bodyOf();
     textAt(0);
     source.urgent++;
@@ -41,7 +41,7 @@ describe('a prepared body', () => {
     assert.equal(textAt(10_000), 'build 2');
   });
 
-  it('collects urgent changes that come within 10 ms of the last build', () => {
+  it('batches urgent changes that come within 10 ms of the last build', () => {
     const { source, textAt } = bodyOf();
     textAt(100);
     source.urgent++;
@@ -59,7 +59,7 @@ describe('a prepared body', () => {
     assert.equal(textAt(1200), 'build 2');
   });
 
-  it('has an entity tag for this run of the process, which changes with each build', () => {
+  it('has an ETag for this run of the process, which changes with each build', () => {
     const { source, body } = bodyOf();
     const first = body.current(0).etag;
     source.urgent++;

@@ -22,14 +22,14 @@ async function served(t: TestContext) {
 }
 
 describe('a client', () => {
-  it('is disconnected if it sends too many requests ahead, and all its responses end', async (t) => {
+  it('is disconnected if it pipelines too many requests, and all its responses end', async (t) => {
     const { counts, port } = await served(t);
     await askRaw(port, 'GET / HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(1000), 3_600_000);
     await until('its responses have ended', () => counts.ended === counts.started);
     assert.equal(counts.started, MAX_PIPELINED + 1);
   });
 
-  it('is disconnected if 32 others are sending long heads already', async (t) => {
+  it('is disconnected if 32 others are already sending long headers', async (t) => {
     const { port } = await served(t);
     const sockets = Array.from({ length: 40 }, () => connect(port, '127.0.0.1').on('error', () => {}));
     t.after(() => sockets.map((socket) => socket.destroy()));

@@ -6,10 +6,10 @@ function* endless(): Generator<string> {
   for (;;) yield 'x'.repeat(MAX_SHARED_BYTES + 1);
 }
 
-describe('large answers', () => {
+describe('large responses', () => {
   const { signal: ended } = new AbortController();
 
-  it('of moderate size are made once for equal requests, and share their buffer', async (t) => {
+  it('of moderate size are built once for identical requests, and share their buffer', async (t) => {
     t.mock.method(performance, 'now', () => 0);
     const answers = new LargeResponses();
     const made: string[] = [];
@@ -24,7 +24,7 @@ describe('large answers', () => {
     assert.deepEqual([made, new Set(bodies).size], [['a', 'b'], 2]);
   });
 
-  it('are limited for each client and for all, until one ends', async () => {
+  it('are limited per client and in total, until one ends', async () => {
     const answers = new LargeResponses();
     const first = new AbortController();
     const accepted = async (client: string, requests: number, signal = ended) => {

@@ -52,7 +52,7 @@ function fingerprint(port: number): Promise<string> {
 }
 
 describe('listening', { concurrency: true }, () => {
-  it('serves where the settings say, and keeps the listener while they say the same', async (t) => {
+  it('listens on the configured address, and keeps the listener while that is unchanged', async (t) => {
     const listeners = listenersOf(t);
     await listeners.apply(settings({ httpListener: ANY }));
     const { plain } = portsOf(listeners);
@@ -79,7 +79,7 @@ describe('listening', { concurrency: true }, () => {
     await assert.rejects(ask({ port: first }), { code: 'ECONNREFUSED' });
   });
 
-  it('at a port in use fails with the address, and the old one stays open (D7)', async (t) => {
+  it('fails on a port in use, names the address, and keeps the old listener', async (t) => {
     const listeners = listenersOf(t);
     await listeners.apply(settings({ httpListener: ANY }));
     const { plain } = portsOf(listeners);
@@ -92,7 +92,7 @@ describe('listening', { concurrency: true }, () => {
     assert.equal((await ask({ port: plain })).text, 'hello');
   });
 
-  it('moves although a client of the old address never ends', async (t) => {
+  it('moves even if a client of the old address never disconnects', async (t) => {
     const { listeners, clinging } = await clungTo(t);
     const before = portsOf(listeners).plain;
     await listeners.apply(settings({ httpListener: 'localhost:0' }));
@@ -129,7 +129,7 @@ describe('listening', { concurrency: true }, () => {
 });
 
 describe('HTTPS', () => {
-  it('comes and goes: with it HTTP only redirects, without it HTTP serves again (D62)', async (t) => {
+  it('can be turned on and off, and HTTP redirects only while it is on', async (t) => {
     const certificates = makeCertificates(t, 'monitor.cdn.test');
     if (certificates === null) return;
     const { ca, certFile, keyFile } = certificates;
@@ -153,7 +153,7 @@ describe('HTTPS', () => {
     await assert.rejects(ask({ port: secure, secure: true }), { code: 'ECONNREFUSED' });
   });
 
-  it('takes a renewed certificate without a new socket', async (t) => {
+  it('uses a renewed certificate without a new socket', async (t) => {
     const [first, second] = [makeCertificates(t, 'a.test'), makeCertificates(t, 'a.test')];
     if (first === null || second === null) return;
     const listeners = listenersOf(t);
@@ -190,14 +190,14 @@ describe('HTTPS', () => {
     const watch = new CertificateWatch(listeners, log, 10);
     t.after(() => watch.stop());
     writeFileSync(certFile, second.cert);
-    await until('the log to say so', () => log.lines.length > 0);
+    await until('the error to be logged', () => log.lines.length > 0);
     assert.match(
       log.lines[0] ?? '',
       /^error: the renewed certificate cannot be used, the old one stays in use: .*belong together/,
     );
     assert.equal(await fingerprint(secure), before);
     writeFileSync(keyFile, second.key);
-    await until('the new one to be shown', async () => (await fingerprint(secure)) !== before);
+    await until('the new certificate to be served', async () => (await fingerprint(secure)) !== before);
     assert.equal(log.lines.at(-1), 'info: HTTPS uses the renewed certificate');
   });
 

@@ -53,20 +53,20 @@ describe('a body in pieces', () => {
     await until('the bytes to be counted', () => progress.sent === body.length);
   });
 
-  it('is not made for HEAD', async (t) => {
+  it('is not built for HEAD', async (t) => {
     const { get, progress } = await serve(t, () => times(50, PIECE));
     assert.equal((await get({ method: 'HEAD' })).status, 200);
     assert.equal(progress.made, 0);
   });
 
-  it('is made as fast as the client reads, and no further when the client has gone', async (t) => {
+  it('is built only as fast as the client reads, and stops when the client disconnects', async (t) => {
     const { port, progress } = await serve(t, () => times(10_000, PIECE));
     const socket = connect(port, '127.0.0.1');
     socket.pause();
     socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
     await until('the first piece', () => progress.made > 0);
     let before = -1;
-    await until('the making to stand still', async () => {
+    await until('building to pause', async () => {
       await sleep(100);
       const stands = progress.made === before;
       before = progress.made;
@@ -74,11 +74,11 @@ describe('a body in pieces', () => {
     });
     assert.ok(progress.made < 1000, `${progress.made} pieces were made for a client that reads nothing`);
     socket.destroy();
-    await until('the end of the making', () => progress.ended);
+    await until('building to end', () => progress.ended);
     assert.ok(progress.made < 1000);
   });
 
-  it('is aborted, not ended, if a piece cannot be made', async (t) => {
+  it('is aborted, not ended, if a piece cannot be built', async (t) => {
     const { get } = await serve(t, function* () {
       yield PIECE;
       throw new Error('a fault');
@@ -87,7 +87,7 @@ describe('a body in pieces', () => {
   });
 });
 
-it('the process does its other work while pieces are made', async () => {
+it('the event loop keeps running while pieces are built', async () => {
   let turns = 0;
   let busy = true;
   const count = (): void => {
@@ -110,7 +110,7 @@ it('the process does its other work while pieces are made', async () => {
   assert.ok(turns >= 8, `${turns} turns in 60 ms`);
 });
 
-it('the time limit of a streamed answer starts again with each piece', async (t) => {
+it('the write timeout of a streamed response restarts with each piece', async (t) => {
   const timer = setTimeout(() => {}, 3_600_000);
   const refresh = t.mock.method(timer, 'refresh');
   const { port } = await httpServer(t, (request, response) => {

@@ -5,7 +5,7 @@ import { createGzip } from 'node:zlib';
 import { Slicer } from '../../../common/slicer.ts';
 import { concatenated, oneStep, STEP_ITEMS, type Work } from '../../../common/work.ts';
 
-/** About a millisecond of work, so that other requests do not wait longer. */
+/** A piece is about a millisecond of work, so other requests never wait longer. */
 const PIECE_CHARACTERS = 1 << 16;
 
 /**

@@ -61,7 +61,7 @@ describe('accepting gzip', () => {
 });
 
 describe('a reply', () => {
-  it('has type, length, Vary, Permissions-Policy and an entity tag', async (t) => {
+  it('has type, length, Vary, Permissions-Policy and an ETag', async (t) => {
     const { status, headers, text, sent } = await replied(t, shared);
     assert.equal(status, 200);
     assert.equal(text, body);
@@ -75,16 +75,16 @@ describe('a reply', () => {
   });
 
   it('is compressed if the client accepts that; length and log count what is sent', async (t) => {
-    const { headers, body: packed, sent } = await replied(t, shared, { headers: gzip });
+    const { headers, body: gzipped, sent } = await replied(t, shared, { headers: gzip });
     assert.equal(headers['content-encoding'], 'gzip');
-    assert.equal(gunzipSync(packed).toString(), body);
-    assert.equal(headers['content-length'], String(packed.length));
-    assert.equal(sent, packed.length);
+    assert.equal(gunzipSync(gzipped).toString(), body);
+    assert.equal(headers['content-length'], String(gzipped.length));
+    assert.equal(sent, gzipped.length);
   });
 
-  it('is compressed without an entity tag if it is for a single answer', async (t) => {
-    const { headers, body: packed } = await replied(t, json(body, { Age: '7' }), { headers: gzip });
-    assert.equal(gunzipSync(packed).toString(), body);
+  it('is compressed without an ETag if it is not shared', async (t) => {
+    const { headers, body: gzipped } = await replied(t, json(body, { Age: '7' }), { headers: gzip });
+    assert.equal(gunzipSync(gzipped).toString(), body);
     assert.equal(headers['etag'], undefined);
     assert.equal(headers['age'], '7');
   });
@@ -121,13 +121,13 @@ describe('a reply', () => {
     assert.equal(sent, 0);
   });
 
-  it('to a filter that cannot be parsed is plain text with the type of JSON (D56), compressed', async (t) => {
+  it('to a filter that cannot be parsed is plain text with the type of JSON, compressed', async (t) => {
     const message = "invalid query parameter 'x'";
     const plain = await replied(t, badRequest(message));
     assert.equal(plain.status, 400);
     assert.equal(plain.headers['content-type'], 'application/json');
     assert.equal(plain.text, message);
-    const packed = await replied(t, badRequest(message), { headers: gzip });
-    assert.equal(gunzipSync(packed.body).toString(), message);
+    const gzipped = await replied(t, badRequest(message), { headers: gzip });
+    assert.equal(gunzipSync(gzipped.body).toString(), message);
   });
 });

@@ -35,7 +35,7 @@ async function serve(t: TestContext, directory: string | null) {
 
 const withGzip = { headers: { 'Accept-Encoding': 'gzip' } };
 
-describe('the page that comes with the monitor', () => {
+describe('the built-in web UI', () => {
   it('is compressed, and not sent again to a client that has it', async (t) => {
     const { get } = await serve(t, null);
     const { status, headers, body } = await get('/', withGzip);
@@ -54,7 +54,7 @@ describe('the page that comes with the monitor', () => {
     assert.doesNotMatch(policy, /unsafe/);
   });
 
-  it('has its parts beside it, each with its type, and nothing else of the folder', async (t) => {
+  it('serves its modules with their content types, and no other files', async (t) => {
     const { pages, get } = await serve(t, null);
     for (const [route, { contentType }] of pages) {
       assert.match(
@@ -86,7 +86,7 @@ describe('a page in static_file_dir', () => {
     return place;
   }
 
-  it('is served as the Go monitor serves it: three files, plainly', async (t) => {
+  it('is served as the Go monitor serves it: three files, uncompressed', async (t) => {
     const { get } = await serve(t, folder(t, ['index.html', 'script.js', 'style.css', 'more.js']));
     for (const [path, file, type] of [
       ['/', 'index.html', 'text/html; charset=utf-8'],

@@ -37,7 +37,7 @@ describe('a clean path', () => {
   }
 });
 
-describe('what a request asks for', () => {
+describe('the target of a request', () => {
   const rows: readonly [url: string, target: string][] = [
     ['/publish/CrStates?raw', '/publish/CrStates?raw'],
     ['http://tm.test/publish/CacheStats/edge-1?hc=1', '/publish/CacheStats/edge-1?hc=1'],
@@ -47,7 +47,7 @@ describe('what a request asks for', () => {
     ['*', '/*'],
   ];
   for (const [url, target] of rows)
-    it(`by ${url} is ${target}`, () => assert.equal(targetOf({ url }), target));
+    it(`for ${url} is ${target}`, () => assert.equal(targetOf({ url }), target));
 });
 
 describe('a query', () => {
@@ -68,7 +68,7 @@ describe('a query', () => {
     it(`${JSON.stringify(text)}`, () => assert.deepEqual([...parseQuery(text)], Object.entries(query)));
   }
 
-  it('is shown to people in its original order', () => {
+  it('is formatted in its original order', () => {
     assert.equal(queryText(parseQuery('b=2&a=x+y&b=3')), 'b=[2], b=[3], a=[x y]');
     assert.equal(queryText(parseQuery('')), '');
   });
@@ -118,7 +118,7 @@ describe('the redirect to HTTPS', () => {
     });
   }
 
-  it('does not let a path write HTML', async (t) => {
+  it('escapes HTML in the path', async (t) => {
     const { port } = await httpServer(t, redirectTo(8443));
     const answer = await askRaw(port, 'GET /"><script> HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
     assert.ok(!(answer.split('\r\n\r\n')[1] ?? '').includes('<script>'), answer);

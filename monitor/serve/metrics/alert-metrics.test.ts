@@ -7,8 +7,8 @@ import type { MetricName } from './definitions.ts';
 import { type MonitorState, metricValues } from './values.ts';
 
 /** The series of a metric, each as its label values and its value. */
-const seriesOf = (name: MetricName, figures: MonitorState): string[] =>
-  metricValues(figures)[name].map(({ labels, value }) => [...Object.values(labels), value].join(' '));
+const seriesOf = (name: MetricName, monitor: MonitorState): string[] =>
+  metricValues(monitor)[name].map(({ labels, value }) => [...Object.values(labels), value].join(' '));
 
 const numbered = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}-${String(index).padStart(4, '0')}`);
@@ -23,41 +23,41 @@ describe('demand and usable capacity of a cachegroup', () => {
     }
     return monitor;
   }
-  const loadOf = (figures: MonitorState): string[] => [
-    ...seriesOf('tm_cachegroup_demand_kbps', figures),
-    ...seriesOf('tm_cachegroup_usable_capacity_kbps', figures),
+  const loadOf = (monitor: MonitorState): string[] => [
+    ...seriesOf('tm_cachegroup_demand_kbps', monitor),
+    ...seriesOf('tm_cachegroup_usable_capacity_kbps', monitor),
   ];
   const OF_ONE = ['cg-1 8000', 'cg-1 10000000'];
 
   it('are sums over its caches', () =>
-    assert.deepEqual(loadOf(twoCaches().figures()), ['cg-1 16000', 'cg-1 20000000']));
+    assert.deepEqual(loadOf(twoCaches().readState()), ['cg-1 16000', 'cg-1 20000000']));
 
   it('count the traffic, but not the capacity, of a cache that is down and still answers', () => {
-    const figures = twoCaches().figures();
-    assert.deepEqual(loadOf({ ...figures, isAvailable: ({ subject }) => subject.name === 'edge-1' }), [
+    const monitor = twoCaches().readState();
+    assert.deepEqual(loadOf({ ...monitor, isAvailable: ({ subject }) => subject.name === 'edge-1' }), [
       'cg-1 16000',
       'cg-1 10000000',
     ]);
   });
 
   it('leave out a cache that does not answer, even if a peer reaches it', () => {
-    const { states, figures } = twoCaches();
+    const { states, readState } = twoCaches();
     recordError(states, 'edge-2', NOW_MS, 'gone');
-    assert.deepEqual(loadOf({ ...figures(), isAvailable: () => true }), OF_ONE);
+    assert.deepEqual(loadOf({ ...readState(), isAvailable: () => true }), OF_ONE);
   });
 
   it('leave out a cache that another monitor has taken over', () => {
-    const { states, figures } = twoCaches();
+    const { states, readState } = twoCaches();
     states.setPolledElsewhere(new Set([cacheName('edge-2')]));
-    assert.deepEqual(loadOf(figures()), OF_ONE);
+    assert.deepEqual(loadOf(readState()), OF_ONE);
   });
 
   for (const status of ['ADMIN_DOWN', 'ONLINE'] as const)
     it(`leave out a cache that is ${status}`, () =>
-      assert.deepEqual(loadOf(twoCaches({ status }).figures()), OF_ONE));
+      assert.deepEqual(loadOf(twoCaches({ status }).readState()), OF_ONE));
 
   it('count every monitored interface that knows its speed', () => {
-    const { states, figures } = twoCaches();
+    const { states, readState } = twoCaches();
     const { health } = states.sorted[1] ?? assert.fail();
     const interfaces = [-1000, 0, 500, 500].map((maxKbps) => ({
       name: 'eth',
@@ -66,31 +66,33 @@ describe('demand and usable capacity of a cachegroup', () => {
       hasSent: true,
     }));
     health.vitals = { ...(health.vitals ?? assert.fail()), interfaces };
-    assert.deepEqual(loadOf(figures()), ['cg-1 8002', 'cg-1 10001000']);
+    assert.deepEqual(loadOf(readState()), ['cg-1 8002', 'cg-1 10001000']);
   });
 
   it('are absent until there is a rate', () => {
-    const { states, figures } = monitorOf();
+    const { states, readState } = monitorOf();
     recordGood(states, 'edge-1', NOW_MS);
-    assert.deepEqual(loadOf(figures()), []);
+    assert.deepEqual(loadOf(readState()), []);
   });
 });
 
 describe('metrics of flapping', () => {
   it('name REPORTED caches with six changes or more', () => {
     const caches = [cacheServer('a'), cacheServer('b'), cacheServer('c', { status: 'ADMIN_DOWN' })];
-    const { figures } = monitorOf(caches, { recentChanges: ({ subject }) => (subject.name === 'a' ? 5 : 6) });
-    assert.deepEqual(seriesOf('tm_flapping_cache_changes', figures()), ['b cg-1 6']);
-    assert.deepEqual(seriesOf('tm_caches_flapping', figures()), ['1']);
+    const { readState } = monitorOf(caches, {
+      recentChanges: ({ subject }) => (subject.name === 'a' ? 5 : 6),
+    });
+    assert.deepEqual(seriesOf('tm_flapping_cache_changes', readState()), ['b cg-1 6']);
+    assert.deepEqual(seriesOf('tm_caches_flapping', readState()), ['1']);
   });
 
   it('count all caches, and name the first 20', () => {
     const names = numbered('edge', 300);
     const caches = names.toReversed().map((name) => cacheServer(name));
-    const { figures } = monitorOf(caches, { recentChanges: () => 9 });
-    assert.deepEqual(seriesOf('tm_caches_flapping', figures()), ['300']);
+    const { readState } = monitorOf(caches, { recentChanges: () => 9 });
+    assert.deepEqual(seriesOf('tm_caches_flapping', readState()), ['300']);
     assert.deepEqual(
-      seriesOf('tm_flapping_cache_changes', figures()),
+      seriesOf('tm_flapping_cache_changes', readState()),
       names.slice(0, 20).map((name) => `${name} cg-1 9`),
     );
   });
@@ -98,29 +100,29 @@ describe('metrics of flapping', () => {
 
 describe('metrics of delivery services', () => {
   it('count and name one as down when its caches are, but not one without caches, as with steering', () => {
-    const { states, figures } = monitorOf([
+    const { states, readState } = monitorOf([
       cacheServer('edge-1', { deliveryServices: [deliveryServiceId('ds-1')] }),
     ]);
     recordGood(states, 'edge-1', NOW_MS);
-    assert.deepEqual(seriesOf('tm_delivery_services', figures()), ['2']);
-    assert.deepEqual(seriesOf('tm_delivery_services_available', figures()), ['1']);
-    assert.deepEqual(seriesOf('tm_delivery_services_down', figures()), ['0']);
-    assert.deepEqual(seriesOf('tm_delivery_service_down', figures()), []);
+    assert.deepEqual(seriesOf('tm_delivery_services', readState()), ['2']);
+    assert.deepEqual(seriesOf('tm_delivery_services_available', readState()), ['1']);
+    assert.deepEqual(seriesOf('tm_delivery_services_down', readState()), ['0']);
+    assert.deepEqual(seriesOf('tm_delivery_service_down', readState()), []);
     recordError(states, 'edge-1', NOW_MS, 'gone');
-    assert.deepEqual(seriesOf('tm_delivery_services_down', figures()), ['1']);
-    assert.deepEqual(seriesOf('tm_delivery_service_down', figures()), ['ds-1 1']);
+    assert.deepEqual(seriesOf('tm_delivery_services_down', readState()), ['1']);
+    assert.deepEqual(seriesOf('tm_delivery_service_down', readState()), ['ds-1 1']);
   });
 
   it('count all that are down, and name the first 50', () => {
     const sorted = numbered('ds', 5000).map(deliveryServiceId);
     const caches = [cacheServer('edge-1', { deliveryServices: sorted })];
-    const { figures } = monitorOf(caches, {
+    const { readState } = monitorOf(caches, {
       caches: statesOf({ caches, deliveryServices: sorted }).sorted,
       deliveryServices: { sorted, isAvailable: () => false },
     });
-    assert.deepEqual(seriesOf('tm_delivery_services_down', figures()), ['5000']);
+    assert.deepEqual(seriesOf('tm_delivery_services_down', readState()), ['5000']);
     assert.deepEqual(
-      seriesOf('tm_delivery_service_down', figures()),
+      seriesOf('tm_delivery_service_down', readState()),
       sorted.slice(0, 50).map((id) => `${id} 1`),
     );
   });

@@ -22,7 +22,7 @@ const linesOf = (metrics: CollectedMetric[], sent = new Map<string, number>()): 
 ];
 
 describe('the lines for mdm', () => {
-  it('have the form that ARO-RP sends', () => {
+  it('have the format that ARO-RP sends', () => {
     const gauge = metric('tm_cachegroup_caches', 'gauge', { labels: { cachegroup: 'a "b"' }, value: 42 });
     assert.deepEqual(linesOf([gauge]), [
       String.raw`{"Metric":"tm_cachegroup_caches","Account":"cdn","Namespace":"TM","Dims":{"monitor":"tm-01","cachegroup":"a \"b\""},"TS":"1970-01-01T00:00:00.000"}:42|g` +
@@ -42,7 +42,7 @@ describe('the lines for mdm', () => {
     ['tm_ready', Number.POSITIVE_INFINITY, undefined],
   ];
   for (const [name, value, sent] of cases) {
-    it(`say ${sent ?? 'nothing'} of ${name} ${value}`, () => {
+    it(`contain ${sent ?? 'nothing'} for ${name} ${value}`, () => {
       const [line] = linesOf([metric(name, 'gauge', { labels: {}, value })]);
       assert.equal(line?.trimEnd().split('}:')[1], sent);
     });

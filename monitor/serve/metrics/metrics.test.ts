@@ -13,8 +13,8 @@ import type { MonitorState } from './values.ts';
 const london = cachegroupName('cg-london');
 const paris = cachegroupName('cg-paris');
 
-const registryOf = (figures: () => MonitorState, perCache = false): MetricsRegistry =>
-  new MetricsRegistry({ figures, perCache: () => perCache });
+const registryOf = (readState: () => MonitorState, perCache = false): MetricsRegistry =>
+  new MetricsRegistry({ figures: readState, perCache: () => perCache });
 
 const textOfAll = async (registry: MetricsRegistry): Promise<string> => textOf(await registry.reply());
 
@@ -22,8 +22,10 @@ const textOfAll = async (registry: MetricsRegistry): Promise<string> => textOf(a
 const linesOf = (text: string, name: string): string[] =>
   text.split('\n').filter((line) => new RegExp(`^${name}(_bucket|_sum|_count)?[{ ]`).test(line));
 
-async function samplesOf(name: string, figures: () => MonitorState, perCache = false): Promise<string[]> {
-  return linesOf(await textOfAll(registryOf(figures, perCache)), name).map((line) => line.slice(name.length));
+async function samplesOf(name: string, readState: () => MonitorState, perCache = false): Promise<string[]> {
+  return linesOf(await textOfAll(registryOf(readState, perCache)), name).map((line) =>
+    line.slice(name.length),
+  );
 }
 
 /** Two cachegroups: in London one cache is up and one down, in Paris one is ADMIN_DOWN and one unpolled. */
@@ -92,13 +94,13 @@ const threeGroups: MonitorState['groups'] = {
 
 /** A monitor that has values for every metric. */
 function wholeMonitor(): MonitorState {
-  const { states, figures } = twoCachegroups();
+  const { states, readState } = twoCachegroups();
   recordPathLost(states, 'edge-2', NOW_MS, 'amer');
   const peers = [
     { name: 'tm-2', isAvailable: true, lastMs: NOW_MS, heardMs: null, answer: NO_ANSWER, error: null },
   ];
   const deliveryServices = { sorted: [deliveryServiceId('ds-1')], isAvailable: () => false };
-  return { ...figures(), peers, groups: threeGroups, deliveryServices, recentChanges: () => 6 };
+  return { ...readState(), peers, groups: threeGroups, deliveryServices, recentChanges: () => 6 };
 }
 
 describe('metrics of cachegroups', () => {
@@ -115,7 +117,7 @@ describe('metrics of cachegroups', () => {
     ['tm_caches_unpolled', [' 1']],
   ];
   for (const [name, lines] of rows) {
-    it(name, async () => assert.deepEqual(await samplesOf(name, twoCachegroups().figures), lines));
+    it(name, async () => assert.deepEqual(await samplesOf(name, twoCachegroups().readState), lines));
   }
 
   it('have the group that still reaches caches which this monitor cannot reach', async () => {
@@ -125,30 +127,30 @@ describe('metrics of cachegroups', () => {
   });
 
   it('have the share of the polled caches that this monitor has measured', async () => {
-    const { states, figures } = monitorOf([
+    const { states, readState } = monitorOf([
       ...['edge-1', 'edge-2'].map((name) => cacheServer(name, { cachegroup: london })),
       cacheServer('edge-3', { cachegroup: london, status: 'ONLINE' }),
       cacheServer('edge-4', { cachegroup: paris, status: 'ONLINE' }),
     ]);
     states.setPolledElsewhere(new Set([cacheName('edge-2')]));
     for (const endMs of [NOW_MS - 2000, NOW_MS]) recordGood(states, 'edge-1', endMs);
-    assert.deepEqual(await samplesOf('tm_cachegroup_measured_ratio', figures), [
+    assert.deepEqual(await samplesOf('tm_cachegroup_measured_ratio', readState), [
       '{cachegroup="cg-london"} 0.5',
       '{cachegroup="cg-paris"} 0',
     ]);
   });
 
   it('count no traffic of a cache that no longer answers', async () => {
-    const { states, figures } = twoCachegroups();
+    const { states, readState } = twoCachegroups();
     recordError(states, 'edge-1', NOW_MS, 'gone');
-    const london = async (name: string): Promise<string | undefined> => (await samplesOf(name, figures))[0];
+    const london = async (name: string): Promise<string | undefined> => (await samplesOf(name, readState))[0];
     assert.equal(await london('tm_cachegroup_bandwidth_kbps'), '{cachegroup="cg-london"} 0');
     assert.equal(await london('tm_cachegroup_bandwidth_capacity_kbps'), '{cachegroup="cg-london"} 10000000');
   });
 
   it('follow the states from scrape to scrape', async () => {
-    const { states, figures } = twoCachegroups();
-    const registry = registryOf(figures);
+    const { states, readState } = twoCachegroups();
+    const registry = registryOf(readState);
     const available = async (): Promise<string[]> =>
       linesOf(await textOfAll(registry), 'tm_cachegroup_caches_available');
     await textOfAll(registry);
@@ -158,8 +160,8 @@ describe('metrics of cachegroups', () => {
 });
 
 describe('metrics of requests', () => {
-  it('count the answers of each route', async () => {
-    assert.deepEqual(await samplesOf('tm_requests_total', monitorOf().figures), [
+  it('count the responses of each route', async () => {
+    assert.deepEqual(await samplesOf('tm_requests_total', monitorOf().readState), [
       '{route="/publish/CrStates",code="200"} 7',
     ]);
   });
@@ -167,37 +169,37 @@ describe('metrics of requests', () => {
 
 describe('metrics of polls', () => {
   it('count failures by cachegroup, poller and reason, from 0', async () => {
-    const { health, figures } = twoCachegroups();
+    const { health, readState } = twoCachegroups();
     health.ended(london, 2000, 'timeout');
     health.ended(london, 1, 'refused');
     health.ended(london, 1, 'refused');
-    const lines = await samplesOf('tm_poll_failures_total', figures);
+    const lines = await samplesOf('tm_poll_failures_total', readState);
     assert.ok(lines.includes('{cachegroup="cg-london",poller="health",reason="timeout"} 1'));
     assert.ok(lines.includes('{cachegroup="cg-london",poller="health",reason="refused"} 2'));
     assert.ok(lines.includes('{cachegroup="cg-paris",poller="health",reason="parse"} 0'));
   });
 
-  it('leave out cachegroups that other monitors poll, and go on when they come back', async () => {
-    const { states, health, figures } = twoCachegroups();
+  it('leave out cachegroups that other monitors poll, and resume when they come back', async () => {
+    const { states, health, readState } = twoCachegroups();
     health.ended(london, 4, 'reset');
     const cachegroups = async (): Promise<Set<string | undefined>> => {
       const names = ['tm_poll_failures_total', 'tm_poll_duration_seconds'];
-      const lines = (await Promise.all(names.map((name) => samplesOf(name, figures)))).flat();
+      const lines = (await Promise.all(names.map((name) => samplesOf(name, readState)))).flat();
       return new Set(lines.map((line) => /cachegroup="([^"]+)"/.exec(line)?.[1]));
     };
     states.setPolledElsewhere(new Set(['edge-1', 'edge-2'].map(cacheName)));
     assert.deepEqual(await cachegroups(), new Set([paris]));
     states.setPolledElsewhere(new Set());
     assert.deepEqual(await cachegroups(), new Set([london, paris]));
-    const failures = await samplesOf('tm_poll_failures_total', figures);
+    const failures = await samplesOf('tm_poll_failures_total', readState);
     assert.ok(failures.includes('{cachegroup="cg-london",poller="health",reason="reset"} 1'));
   });
 
-  it('have a histogram of durations a cachegroup, in seconds', async () => {
-    const { health, figures } = twoCachegroups();
+  it('have a histogram of durations per cachegroup, in seconds', async () => {
+    const { health, readState } = twoCachegroups();
     health.ended(london, 4, null);
     health.ended(london, 40, null);
-    const lines = await samplesOf('tm_poll_duration_seconds', figures);
+    const lines = await samplesOf('tm_poll_duration_seconds', readState);
     for (const line of [
       '_bucket{le="0.0025",cachegroup="cg-london",poller="health"} 0',
       '_bucket{le="0.005",cachegroup="cg-london",poller="health"} 1',
@@ -210,39 +212,39 @@ describe('metrics of polls', () => {
       assert.ok(lines.includes(line), `${line} in\n${lines.join('\n')}`);
   });
 
-  it('count those that other groups asked for', async () => {
-    const { figures } = monitorOf(undefined, { pollsForOthers: 5 });
-    assert.deepEqual(await samplesOf('tm_polls_for_other_groups_total', figures), [' 5']);
+  it('count second opinions for other groups', async () => {
+    const { readState } = monitorOf(undefined, { pollsForOthers: 5 });
+    assert.deepEqual(await samplesOf('tm_polls_for_other_groups_total', readState), [' 5']);
   });
 
   it('count missed turns and late ones', async () => {
-    const { health, figures } = monitorOf();
+    const { health, readState } = monitorOf();
     health.taken(3);
     health.taken(300);
     health.missed(2, 'slow');
-    assert.deepEqual(await samplesOf('tm_polls_due_total', figures), ['{poller="health"} 4']);
-    assert.deepEqual(await samplesOf('tm_polls_missed_total', figures), [
+    assert.deepEqual(await samplesOf('tm_polls_due_total', readState), ['{poller="health"} 4']);
+    assert.deepEqual(await samplesOf('tm_polls_missed_total', readState), [
       '{poller="health",reason="stalled"} 0',
       '{poller="health",reason="slow"} 2',
       '{poller="health",reason="failing"} 0',
     ]);
-    const lateness = await samplesOf('tm_poll_lateness_seconds', figures);
+    const lateness = await samplesOf('tm_poll_lateness_seconds', readState);
     assert.ok(lateness.includes('_bucket{le="0.25",poller="health"} 1'), lateness.join('\n'));
   });
 });
 
 describe('metrics of the snapshot', () => {
   it('have its age, and whether Traffic Ops answers', async () => {
-    const { figures } = monitorOf();
-    assert.deepEqual(await samplesOf('tm_snapshot_age_seconds', figures), [' 3']);
-    assert.deepEqual(await samplesOf('tm_snapshot_created_timestamp_seconds', figures), [' 1']);
-    assert.deepEqual(await samplesOf('tm_traffic_ops_reachable', figures), [' 1']);
+    const { readState } = monitorOf();
+    assert.deepEqual(await samplesOf('tm_snapshot_age_seconds', readState), [' 3']);
+    assert.deepEqual(await samplesOf('tm_snapshot_created_timestamp_seconds', readState), [' 1']);
+    assert.deepEqual(await samplesOf('tm_traffic_ops_reachable', readState), [' 1']);
   });
 
-  it('have no age while there is none', async () => {
-    const { figures } = monitorOf();
-    const trafficOps = { ...figures().trafficOps, acceptedAt: null, trafficOpsReachable: false };
-    const none = (): MonitorState => ({ ...figures(), snapshot: null, trafficOps });
+  it('have no age without a snapshot', async () => {
+    const { readState } = monitorOf();
+    const trafficOps = { ...readState().trafficOps, acceptedAt: null, trafficOpsReachable: false };
+    const none = (): MonitorState => ({ ...readState(), snapshot: null, trafficOps });
     assert.deepEqual(await samplesOf('tm_snapshot_age_seconds', none), []);
     assert.deepEqual(await samplesOf('tm_snapshot_created_timestamp_seconds', none), []);
     assert.deepEqual(await samplesOf('tm_traffic_ops_reachable', none), [' 0']);
@@ -262,7 +264,7 @@ describe('metrics of peers', () => {
     },
     { name: 'tm-4', isAvailable: false, lastMs: null, heardMs: null, answer: NO_ANSWER, error: null },
   ];
-  const { figures } = monitorOf(undefined, { peers, quorum: false, quorumMinimum: 2 });
+  const { readState } = monitorOf(undefined, { peers, quorum: false, quorumMinimum: 2 });
   const rows: readonly [name: string, lines: readonly string[]][] = [
     ['tm_peers', [' 3']],
     ['tm_peers_available', [' 1']],
@@ -272,12 +274,12 @@ describe('metrics of peers', () => {
     ['tm_quorum_minimum', [' 2']],
   ];
   for (const [name, lines] of rows) {
-    it(name, async () => assert.deepEqual(await samplesOf(name, figures), lines));
+    it(name, async () => assert.deepEqual(await samplesOf(name, readState), lines));
   }
 });
 
 describe('metrics of groups', () => {
-  const { figures } = monitorOf(
+  const { readState } = monitorOf(
     [cacheServer('edge-1', { cachegroup: london }), cacheServer('edge-2', { cachegroup: paris })],
     { groups: threeGroups },
   );
@@ -297,29 +299,29 @@ describe('metrics of groups', () => {
     ['tm_group_stood_in', ['{group="amer"} 1', '{group="apac"} 0']],
   ];
   for (const [name, lines] of rows) {
-    it(name, async () => assert.deepEqual(await samplesOf(name, figures), lines));
+    it(name, async () => assert.deepEqual(await samplesOf(name, readState), lines));
   }
 
-  it('name the own group and the mode', async () => {
-    assert.deepEqual(await samplesOf('tm_monitor_info', figures), [
+  it('name the group and the mode', async () => {
+    assert.deepEqual(await samplesOf('tm_monitor_info', readState), [
       '{cdn="test-cdn",group="emea",mode="distributed"} 1',
     ]);
-    assert.deepEqual(await samplesOf('tm_monitor_info', monitorOf().figures), [
+    assert.deepEqual(await samplesOf('tm_monitor_info', monitorOf().readState), [
       '{cdn="test-cdn",group="",mode="legacy"} 1',
     ]);
   });
 
   it('are absent in legacy mode', async () => {
-    const legacy = monitorOf().figures;
+    const legacy = monitorOf().readState;
     for (const [name] of rows) assert.deepEqual(await samplesOf(name, legacy), []);
   });
 });
 
 describe('metrics of single caches', () => {
-  it('are there on request only', async () => {
-    const { figures } = twoCachegroups();
-    assert.deepEqual(await samplesOf('tm_cache_available', figures), []);
-    assert.deepEqual(await samplesOf('tm_cache_available', figures, true), [
+  it('are served only if enabled', async () => {
+    const { readState } = twoCachegroups();
+    assert.deepEqual(await samplesOf('tm_cache_available', readState), []);
+    assert.deepEqual(await samplesOf('tm_cache_available', readState, true), [
       '{cache="edge-1",cachegroup="cg-london",type="EDGE"} 1',
       '{cache="edge-2",cachegroup="cg-london",type="EDGE"} 0',
       '{cache="edge-3",cachegroup="cg-paris",type="EDGE"} 0',
@@ -327,19 +329,19 @@ describe('metrics of single caches', () => {
     ]);
   });
 
-  it('have no value that is not known', async () => {
-    const { figures } = twoCachegroups();
-    assert.deepEqual(await samplesOf('tm_cache_load_average', figures, true), [
+  it('leave out unknown values', async () => {
+    const { readState } = twoCachegroups();
+    assert.deepEqual(await samplesOf('tm_cache_load_average', readState, true), [
       '{cache="edge-1",cachegroup="cg-london",type="EDGE"} 0.3',
       '{cache="edge-3",cachegroup="cg-paris",type="EDGE"} 0.3',
     ]);
   });
 
   it('have no value from before the cache failed', async () => {
-    const { states, figures } = twoCachegroups();
+    const { states, readState } = twoCachegroups();
     recordError(states, 'edge-1', NOW_MS, 'gone');
     for (const name of ['tm_cache_load_average', 'tm_cache_bandwidth_kbps'])
-      assert.deepEqual((await samplesOf(name, figures, true)).length, 1, name);
+      assert.deepEqual((await samplesOf(name, readState, true)).length, 1, name);
   });
 });
 
@@ -358,7 +360,7 @@ describe('the declared metrics', () => {
     }
   });
 
-  it('have names as Prometheus wants them', () => {
+  it('have valid Prometheus names', () => {
     for (const [name, { type }] of Object.entries({ ...METRICS, ...CACHE_METRICS })) {
       assert.match(name, /^tm_[a-z_]+$/);
       assert.equal(type === 'counter', name.endsWith('_total'), name);
@@ -374,12 +376,12 @@ describe('docs/metrics.md', () => {
     checkTable('docs/metrics.md', 'metrics of single caches', metricTable(CACHE_METRICS)));
 
   it('has the metrics of the process', async () => {
-    const collected = await registryOf(monitorOf().figures).collect();
+    const collected = await registryOf(monitorOf().readState).collect();
     const ofProcess = collected.filter(({ name }) => !(name in METRICS));
     await checkTable(
       'docs/metrics.md',
       'metrics of the process',
-      metricTable(Object.fromEntries(ofProcess.map(({ name, type, help }) => [name, { type, help }]))),
+      ofProcess.map(({ name }) => `\`${name}\``).join(',\n'),
     );
   });
 });

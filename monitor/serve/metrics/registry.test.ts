@@ -11,17 +11,17 @@ import { textOf } from '../testing/reply-text.ts';
 import { MetricsRegistry, processMetrics } from './registry.ts';
 import type { MonitorState } from './values.ts';
 
-const registryOf = (figures: () => MonitorState): MetricsRegistry =>
-  new MetricsRegistry({ figures, perCache: () => true });
+const registryOf = (readState: () => MonitorState): MetricsRegistry =>
+  new MetricsRegistry({ figures: readState, perCache: () => true });
 
 const countOf = (text: string, name: string): number => text.split(`\n${name}{`).length - 1;
 
 describe('a scrape', () => {
-  it('is answered piece by piece, so that polls and routers have their turn', async () => {
+  it('is streamed in pieces, so that polls and routers do not wait', async () => {
     const caches = Array.from({ length: 500 }, (_, i) =>
       cacheServer(`edge-${i}`, { cachegroup: cachegroupName(`cachegroup-${i}`) }),
     );
-    const { body } = await registryOf(monitorOf(caches).figures).reply();
+    const { body } = await registryOf(monitorOf(caches).readState).reply();
     assert.ok(typeof body === 'object' && 'pieces' in body);
     const sizes: number[] = [];
     for await (const piece of body.pieces) sizes.push(piece.length);
@@ -30,8 +30,8 @@ describe('a scrape', () => {
   });
 
   it('survives a hostile name', async () => {
-    const { figures } = monitorOf([cacheServer('edge-1', { cachegroup: cachegroupName('a"b\\c\nd') })]);
-    const text = textOf(await registryOf(figures).reply());
+    const { readState } = monitorOf([cacheServer('edge-1', { cachegroup: cachegroupName('a"b\\c\nd') })]);
+    const text = textOf(await registryOf(readState).reply());
     for (const name of ['tm_cache_available', 'tm_cachegroup_caches']) {
       assert.match(text, new RegExp(String.raw`^${name}{.*cachegroup="a\\"b\\\\c\\nd"`, 'm'), name);
     }
@@ -41,12 +41,12 @@ describe('a scrape', () => {
     const caches = Array.from({ length: 10_000 }, (_, i) =>
       cacheServer(`edge-${i}.a-rather-long-name`, { cachegroup: cachegroupName(`cachegroup-${i % 200}`) }),
     );
-    const { states, figures } = monitorOf(caches);
+    const { states, readState } = monitorOf(caches);
     for (const { name } of caches) {
       recordGood(states, name, NOW_MS - 2000);
       recordGood(states, name, NOW_MS, 12_345_678n);
     }
-    const registry = registryOf(figures);
+    const registry = registryOf(readState);
     const startMs = performance.now();
     const text = textOf(await registry.reply());
     reportTime('a scrape of 10,000 caches', performance.now() - startMs);

@@ -195,7 +195,7 @@ function* countByType<Item>(
 async function countOpenFiles(gauge: Gauge): Promise<void> {
   const folder = '/proc/self/fd';
   try {
-    // Since Linux 6.2 the size of the folder is the number of its entries. Listing it opens one more file.
+    // Linux 6.2 and later report the number of entries as the size. Listing it opens one more file.
     gauge.set((await stat(folder)).size || (await readdir(folder)).length - 1);
   } catch {
     // Listing fails when the process is out of file descriptors. Keep the last value.

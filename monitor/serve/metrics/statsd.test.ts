@@ -57,9 +57,9 @@ describe('statsd', { concurrency: true }, () => {
   it('is sent every metric with its labels and the name of the monitor as tags', async (t) => {
     const { lines, address } = await statsd(t);
     const london = cachegroupName('cg-london');
-    const { health, figures } = monitorOf([cacheServer('edge-1', { cachegroup: london })]);
+    const { health, readState } = monitorOf([cacheServer('edge-1', { cachegroup: london })]);
     health.ended(london, 2000, 'timeout');
-    const registry = new MetricsRegistry({ figures, perCache: () => true });
+    const registry = new MetricsRegistry({ figures: readState, perCache: () => true });
     const { sender } = senderOf(t, () => registry.collect());
     await sender.apply({ statsdAddress: address, statsdIntervalMs: 100 });
     const awaited = [
@@ -104,7 +104,7 @@ describe('statsd', { concurrency: true }, () => {
     assert.ok(packets() < lines.length / 10, `${packets()} packets, ${lines.length} lines`);
   });
 
-  it('follows the settings: elsewhere, then not at all', async (t) => {
+  it('follows the settings to another address, then stops', async (t) => {
     const first = await statsd(t);
     const second = await statsd(t);
     const { sender } = senderOf(t, async () => [metric('tm_ready', 'gauge', 1)]);
@@ -146,7 +146,7 @@ describe('statsd', { concurrency: true }, () => {
       return [metric('tm_ready', 'gauge', 1)];
     });
     await sender.apply({ statsdAddress: { host: 'nowhere.invalid', port: 8125 }, statsdIntervalMs: 20 });
-    await until('it is told', () => errors.length > 0);
+    await until('it is logged', () => errors.length > 0);
     const before = collected;
     await until('more attempts', () => collected > before + 10);
     assert.equal(errors.length, 1);

@@ -158,7 +158,7 @@ describe('/publish/CacheStatsNew', () => {
     assert.deepEqual([lists?.['kbps']?.[0]?.value, lists?.['isAvailable']?.[0]?.value], ['0', 'false']);
   });
 
-  it('filters interface statistics (D54)', () => {
+  it('filters interface statistics', () => {
     const { interfaces } = statsNew('interfaceStats=speed,none&stats=x').caches['edge-1'] ?? {};
     assert.deepEqual(Object.keys(interfaces?.['eth0'] ?? {}), ['speed']);
   });
@@ -291,7 +291,7 @@ describe('/publish/StatSummary', () => {
   });
 });
 
-describe('an answer with few statistics of many caches', () => {
+describe('a response with few statistics of many caches', () => {
   const many = Array.from({ length: 100 }, (_, i) => served(`edge-${i}`));
   const history = new StatHistory();
   history.apply(new Map(many.map(({ name }) => [name, 1])));
@@ -324,7 +324,7 @@ describe('an answer with few statistics of many caches', () => {
     ['this monitor for others', () => cacheLines(counted, request)],
   ];
   for (const [who, ask] of replies) {
-    it(`is made one cache at a time by ${who}`, async () => {
+    it(`is built one cache at a time by ${who}`, async () => {
       const { body } = ask();
       assert.ok(typeof body === 'object' && 'pieces' in body);
       written = 0;
@@ -338,14 +338,16 @@ describe('an answer with few statistics of many caches', () => {
   }
 });
 
-it('another monitor gets a line for each cache that is polled here; null: the document leaves it out', () => {
+it('another monitor gets a line for each cache that is polled here, with null if the document leaves it out', () => {
   const history = pastOf();
   history.addInfo(cacheName('edge-2'), statInfoOf(1000, 1, vitals, null));
   const request = { query: parseQuery('stats=none'), argument: '', caches, history, nowMs: NOW_MS };
   const text = textOf(cacheLines(cacheStats, { ...request, others: () => [] }));
   const lines = text.trimEnd().split('\n');
-  const told = lines.map((line) => Object.entries(JSON.parse(line)).map(([name, of]) => [name, of !== null]));
-  assert.deepEqual(told, [[['edge-1', true]], [['edge-2', false]], [['mid-1', true]]]);
+  const entries = lines.map((line) =>
+    Object.entries(JSON.parse(line)).map(([name, of]) => [name, of !== null]),
+  );
+  assert.deepEqual(entries, [[['edge-1', true]], [['edge-2', false]], [['mid-1', true]]]);
 });
 
 it('bad filters get 400 from all three', () => {

@@ -52,13 +52,13 @@ describe('/publish/DsStats', () => {
     assert.deepEqual(Object.keys(body.deliveryService), ['guest', 'names', 'web']);
   });
 
-  it('is made one delivery service at a time, even if few statistics are requested', () => {
+  it('is built one delivery service at a time, even if few statistics are requested', () => {
     const { body } = dsStats(parseQuery('wildcard=1&stats=none'), '', statistics, NOW_MS);
     assert.ok(typeof body === 'object' && 'pieces' in body && Symbol.iterator in body.pieces);
     assert.equal([...body.pieces].length, ['guest', 'names', 'web', 'the end'].length);
   });
 
-  it('has all figures, in the order of their names, all with the time of the computation', () => {
+  it('has all values, in the order of their names, all with the time of the computation', () => {
     const lists = get('').deliveryService['web'];
     assert.deepEqual(Object.keys(lists ?? {}), Object.keys(lists ?? {}).toSorted());
     assert.ok(Object.values(lists ?? {}).every((list) => list.length === 1 && list[0]?.time === 3005));

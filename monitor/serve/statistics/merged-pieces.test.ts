@@ -46,8 +46,8 @@ async function merged(own: readonly string[], remotes: readonly Remote[]) {
 const valuesOf = (body: { caches: Record<string, { kbps: [{ value: string }] }> }) =>
   Object.fromEntries(Object.entries(body.caches).map(([name, { kbps }]) => [name, kbps[0].value]));
 
-describe('a document of several monitors', () => {
-  it('has the caches of all, each from the monitor that was asked for it', async () => {
+describe('a document merged from several monitors', () => {
+  it('has all caches, each from the monitor that polls it', async () => {
     const { body, failures, excepted, signals } = await merged(
       ['edge-1'],
       [
@@ -92,7 +92,7 @@ describe('a document of several monitors', () => {
     assert.deepEqual(Object.keys(body.caches), names);
   });
 
-  it('has the answers of the others if one fails, and says which one and why', async () => {
+  it('keeps the other responses if one monitor fails, and names it with the reason', async () => {
     const { body, failures } = await merged(
       ['edge-1'],
       [
@@ -114,7 +114,7 @@ describe('a document of several monitors', () => {
     assert.equal(failures.length, 2);
   });
 
-  it('aborts its requests when nobody reads it any more', async () => {
+  it('aborts its requests when the client stops reading', async () => {
     const signals: AbortSignal[] = [];
     const other: RemoteMonitor = {
       monitor: monitorName('tm-1'),

@@ -29,13 +29,13 @@ function setUp(lagMs = LAG_MS, pieceMs = 0) {
   return { ask, answer, answers };
 }
 
-describe('an answer about statistics', () => {
-  it('is made once for all equal requests within the lag', () => {
+describe('a statistics response', () => {
+  it('is built once for identical requests while it is cached', () => {
     const { ask } = setUp();
     assert.deepEqual([ask('a', 0), ask('a', 99), ask('a', 100), ask('a', 150)], ['1', '1', '2', '2']);
   });
 
-  it('is another one for another request', () => {
+  it('is cached separately for each request', () => {
     const { ask } = setUp();
     assert.deepEqual(
       [ask('a', 0), ask('b', 50), ask('a', 60), ask('a', 120), ask('b', 120)],
@@ -43,12 +43,12 @@ describe('an answer about statistics', () => {
     );
   });
 
-  it('is always new without a lag', () => {
+  it('is not cached with a lag of 0', () => {
     const { ask } = setUp(0);
     assert.deepEqual([ask('a', 0), ask('a', 0)], ['1', '2']);
   });
 
-  it('is not kept if it is long: each request gets its own pieces', () => {
+  it('is not cached if it is long: each request gets its own pieces', () => {
     const { answers, ask } = setUp(1000);
     const LENGTH = 1 << 20;
     assert.deepEqual([ask('a', 0, LENGTH), ask('a', 100)], ['pieces', '2']);
@@ -59,7 +59,7 @@ describe('an answer about statistics', () => {
     assert.equal([...long.pieces].join('').length, Math.trunc(LENGTH / 100) * 100);
   });
 
-  it('is sent while it is made if that takes long, and kept once it is complete', () => {
+  it('is streamed if it is slow to build, and cached once it is complete', () => {
     const { ask, answer } = setUp(LAG_MS, 10);
     const slow = answer('a', 0);
     assert.ok('pieces' in slow && Symbol.iterator in slow.pieces);
@@ -68,7 +68,7 @@ describe('an answer about statistics', () => {
     assert.deepEqual([ask('a', 99), ask('a', 100)], ['1', 'pieces']);
   });
 
-  it('is not begun in advance for 100 ms after a long one, so that a refusal costs nothing', () => {
+  it('is not built up front for 100 ms after a long one, so that a refusal costs nothing', () => {
     const { ask, answer } = setUp(1000);
     assert.deepEqual([ask('long', 0, 1 << 20), ask('refused', 50)], ['pieces', 'pieces']);
     const short = answer('short', 99);
@@ -77,7 +77,7 @@ describe('an answer about statistics', () => {
     assert.deepEqual([ask('short', 99), ask('later', 100)], ['2', '3']);
   });
 
-  it('is dropped for newer ones when there are many', () => {
+  it('is evicted when the cache is full', () => {
     const { ask } = setUp();
     for (let key = 0; key <= 64; key++) ask(String(key), 0);
     assert.equal(ask('1', 0), '2');

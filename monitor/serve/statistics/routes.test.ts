@@ -67,7 +67,7 @@ describe('the statistics that monitors exchange', () => {
     ['local', ['edge-1', 'edge-2']],
   ];
   for (const [query, expected] of cases) {
-    it(`is about ${expected.join(' and ')} if asked for ?${query}`, async () => {
+    it(`is about ${expected.join(' and ')} for the query ?${query}`, async () => {
       const { head, lines } = readReportDocument(textOf(await routes()('/api/group-statistics', query)));
       assert.deepEqual([head.cdn, head.monitor], ['cdn', 'tm-1']);
       assert.deepEqual(
@@ -80,7 +80,7 @@ describe('the statistics that monitors exchange', () => {
 
 describe('statistics of caches that others poll', () => {
   const cases: readonly [what: string, url: string | null, expected: readonly string[]][] = [
-    ['nobody has reported', 'http://tm-2', ['edge-1', 'edge-2']],
+    ['no monitor has reported', 'http://tm-2', ['edge-1', 'edge-2']],
     ['were reported by a monitor that has left the CDN', null, ['edge-1']],
   ];
   for (const [what, url, expected] of cases) {

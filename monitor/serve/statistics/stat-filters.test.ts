@@ -48,7 +48,7 @@ describe('a filter of caches', () => {
     ['hc=18446744073709551616', 1],
     ['hc=2&hc=9', 2],
   ] as const) {
-    it(`wants ${count} values with '${text}'`, () => {
+    it(`selects ${count} values with '${text}'`, () => {
       const filter = ofCaches(text);
       assert.equal('problem' in filter ? null : filter.historyCount, count);
     });
@@ -74,7 +74,7 @@ describe('a filter of caches', () => {
   });
 });
 
-describe('a parameter with an empty value (D55)', () => {
+describe('a parameter with an empty value', () => {
   /** The hosts, delivery services or peers that a query selects. */
   const selected = {
     caches: (text: string) => {
@@ -116,7 +116,7 @@ describe('a parameter with an empty value (D55)', () => {
   });
 });
 
-describe('whether a statistic is asked for', () => {
+describe('a filter of statistics', () => {
   const cases: readonly [names: string[] | null, wildcard: boolean, name: string, passes: boolean][] = [
     [null, false, 'x', true],
     [['kbps'], false, 'kbps', true],

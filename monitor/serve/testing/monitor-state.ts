@@ -13,7 +13,7 @@ export function monitorOf(
   const states = statesOf({ caches, deliveryServices: ['ds-1', 'ds-2'] });
   const health = new PollCounters();
   health.retain(new Set(caches.map(({ cachegroup }) => cachegroup)));
-  const figures = (): MonitorState => ({
+  const readState = (): MonitorState => ({
     nowMs: NOW_MS,
     identity: {
       version: '1.2.3',
@@ -56,5 +56,5 @@ export function monitorOf(
     },
     ...changes,
   });
-  return { states, health, figures };
+  return { states, health, readState, figures: readState };
 }

@@ -13,7 +13,7 @@ function versions(caches: number, verdictsAt: (second: number) => number): numbe
   });
 }
 
-it('tables of 10,000 caches are made every ten seconds', () => {
+it('tables of 10,000 caches are rebuilt every ten seconds', () => {
   assert.deepEqual(
     versions(10_000, () => 0),
     [0, 10, 20, 30, 40, 50],
@@ -32,6 +32,6 @@ it('verdicts that keep changing get only a few early versions', () => {
   assert.ok(versions(10_000, (second) => second).length <= 10);
 });
 
-it('tables of a small CDN are made every second', () => {
+it('tables of a small CDN are rebuilt every second', () => {
   assert.equal(versions(0, () => 0).length, 60);
 });

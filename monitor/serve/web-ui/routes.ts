@@ -20,7 +20,7 @@ import { changesReply, incidentsReply, latestIncidents, trendsText } from './his
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 
 /**
- * Returns the routes for the web UI (docs/page.md). The Go monitor has none of them, and they ignore the
+ * Returns the routes for the web UI (docs/web-ui.md). The Go monitor has none of them, and they ignore the
  * gate.
  */
 export function webUiRoutes(served: Served, values: SharedValues): readonly Route[] {

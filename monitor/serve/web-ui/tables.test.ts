@@ -72,7 +72,7 @@ describe('the table of caches', () => {
     );
   });
 
-  it('has all that a row of the page shows', () => {
+  it('has everything that a row of the web UI shows', () => {
     assert.deepEqual(row('edge-1'), {
       name: 'edge-1',
       cachegroup: 0,
@@ -99,9 +99,9 @@ describe('the table of caches', () => {
   it('names the group that still reaches a cache which this monitor cannot reach', () => {
     const states = sixCaches();
     recordPathLost(states, 'edge-1', T + 3000, 'amer');
-    const told = JSON.parse(cacheTable({ ...seen, caches: states.configured }));
-    const [state, upFrom] = [told.fields.indexOf('state'), told.fields.indexOf('upFrom')];
-    assert.deepEqual([told.rows[0][state], told.rows[0][upFrom]], ['available', 'amer']);
+    const document = JSON.parse(cacheTable({ ...seen, caches: states.configured }));
+    const [state, upFrom] = [document.fields.indexOf('state'), document.fields.indexOf('upFrom')];
+    assert.deepEqual([document.rows[0][state], document.rows[0][upFrom]], ['available', 'amer']);
   });
 
   it('has no load and traffic while the latest poll has failed', () => {
@@ -111,9 +111,11 @@ describe('the table of caches', () => {
   });
 
   it('has the verdict that routers get, and that of this monitor', () => {
-    const told = JSON.parse(cacheTable({ ...seen, caches: sixCaches().configured, isAvailable: () => true }));
-    const [state, own] = [told.fields.indexOf('state'), told.fields.indexOf('own')];
-    const views = told.rows.map((cells: unknown[]) => [cells[0], cells[state], cells[own]]);
+    const document = JSON.parse(
+      cacheTable({ ...seen, caches: sixCaches().configured, isAvailable: () => true }),
+    );
+    const [state, own] = [document.fields.indexOf('state'), document.fields.indexOf('own')];
+    const views = document.rows.map((cells: unknown[]) => [cells[0], cells[state], cells[own]]);
     assert.deepEqual(views.slice(0, 2), [
       ['edge-1', 'available', true],
       ['edge-2', 'available', false],
@@ -325,7 +327,7 @@ it('if many caches of a delivery service are down, only the first ones are named
 });
 
 describe('the overview', () => {
-  const told = (changes: Partial<Parameters<typeof overview>[0]> = {}) =>
+  const document = (changes: Partial<Parameters<typeof overview>[0]> = {}) =>
     JSON.parse(
       overview({
         identity: {
@@ -362,17 +364,17 @@ describe('the overview', () => {
     );
 
   it('counts every cache once: available, down, out of service, or not polled yet', () => {
-    assert.deepEqual(told().caches, { all: 5, available: 2, down: 1, outOfService: 1, unpolled: 1 });
+    assert.deepEqual(document().caches, { all: 5, available: 2, down: 1, outOfService: 1, unpolled: 1 });
   });
 
   it('names the monitor, its CDN and its snapshot', () => {
-    const { monitor, version, cdn, snapshot } = told();
+    const { monitor, version, cdn, snapshot } = document();
     assert.deepEqual([monitor, version, cdn], ['tm-1', 'traffic_monitor-1.2.3.012345', 'test-cdn']);
     assert.deepEqual(snapshot, { source: 'traffic-ops', dateMs: 1000, acceptedMs: T - 1000 });
   });
 
-  it('before the first snapshot says why nothing is served', () => {
-    const { snapshot, closedBecause, caches } = told({
+  it('gives the reason why nothing is served before the first snapshot', () => {
+    const { snapshot, closedBecause, caches } = document({
       snapshot: null,
       caches: [],
       gateClosedReason: 'service still starting, no config from Traffic Ops yet',
