@@ -11,7 +11,7 @@ const cache = (name: string, cachegroup: string, ...services: string[]) =>
 
 const noAssignments = { topologyOf: new Map(), topologies: new Map(), explicit: new Map() };
 
-/** `cache: service service; …` */
+/** Returns the assignments as `cache: service service; …`. */
 function assigned(config: MonitoringConfig, snapshot: unknown = null): string {
   const from = snapshot === null ? noAssignments : snapshotAssignments(snapshot);
   return [...deliveryServicesByCache(config, from)]
@@ -33,14 +33,14 @@ describe('the delivery services of a cache', () => {
     assert.equal(assigned(monitoringOf({ caches, services, topologies })), 'a: x; b: x y; c: y; d: ');
   });
 
-  it('are named once, though assigned in two ways or twice', () => {
+  it('are listed once, even if assigned more than once', () => {
     const caches = [cache('a', 'cg-1', 'x', 'x')];
     const twice = { near: ['cg-1', 'cg-1'] };
     const config = monitoringOf({ caches, services: { x: { topology: 'near' } }, topologies: twice });
     assert.equal(assigned(config), 'a: x');
   });
 
-  it('are of the monitoring config only', () => {
+  it('include only those in the monitoring config', () => {
     const config = monitoringOf({ caches: [cache('a', 'cg-1', 'x', 'stranger')], services: { x: {} } });
     assert.equal(assigned(config), 'a: x');
   });
@@ -55,7 +55,7 @@ describe('the delivery services of a cache', () => {
   };
   const caches = [cache('a', 'cg-1'), cache('c', 'cg-3')];
 
-  it('are looked up in the snapshot if they have no type, each on its own', () => {
+  it('are looked up in the snapshot if they have no type, decided per delivery service', () => {
     const services = { old: { type: '' }, explicit: { type: '' }, 'no-topology': { type: '' }, typed: {} };
     assert.equal(assigned(monitoringOf({ caches, services }), snapshot), 'a: explicit; c: old');
   });
@@ -65,7 +65,7 @@ describe('the delivery services of a cache', () => {
     assert.equal(assigned(monitoringOf({ caches, services }), snapshot), 'a: ; c: ');
   });
 
-  it('are on the topology of the monitoring config, if it has one', () => {
+  it('use the topology in the monitoring config if there is one', () => {
     const services = { old: { type: '', topology: 'near' } };
     assert.equal(assigned(monitoringOf({ caches, services, topologies }), snapshot), 'a: old; c: ');
   });
@@ -78,7 +78,7 @@ describe('the snapshot', () => {
     assert.equal(needsSnapshot(monitoringOf({ services: { x: {}, y: { type: '' } } })), true);
   });
 
-  it('is read as far as it has the expected shape', () => {
+  it('is read except for malformed parts', () => {
     const { topologyOf, topologies, explicit } = snapshotAssignments({
       deliveryServices: { x: { topology: 'near' }, y: { topology: 3 }, z: null, w: 'text' },
       topologies: { near: { nodes: ['cg-1', 7, null, 'cg-2'] }, bad: { nodes: 'cg-1' }, worse: [] },
@@ -100,7 +100,7 @@ describe('the snapshot', () => {
     });
   }
 
-  it('may have names that every JavaScript object knows', () => {
+  it('may contain names of Object.prototype members', () => {
     const document = JSON.parse('{"contentServers":{"__proto__":{"deliveryServices":{"constructor":[]}}}}');
     assert.deepEqual(
       snapshotAssignments(document).explicit,

@@ -10,7 +10,7 @@ import { StringInterner } from '../../common/string-interner.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 
-/** Who serves what by the CDN snapshot: an older source, used only if the monitoring config has none. */
+/** The assignments in the CDN snapshot. They are a fallback for an older Traffic Ops. */
 export interface SnapshotAssignments {
   readonly topologyOf: ReadonlyMap<DeliveryServiceId, string>;
   readonly topologies: ReadonlyMap<string, readonly CachegroupName[]>;
@@ -18,10 +18,9 @@ export interface SnapshotAssignments {
 }
 
 /**
- * The delivery services of each cache: those assigned to it, and those on a topology with its cachegroup
- * among the nodes. A delivery service without a type comes from a Traffic Ops that keeps topologies in the
- * snapshot alone, so there the assignments of the snapshot are added. Reference 2.7, per delivery service
- * (D43); only delivery services of the monitoring config count (D45).
+ * Returns the delivery services of each cache: those assigned to it, and those whose topology includes its
+ * cachegroup. Only delivery services in the monitoring config count (D45). One that has no type comes from a
+ * Traffic Ops that keeps topologies only in the snapshot, so its assignments there are added (D43).
  */
 export function deliveryServicesByCache(
   config: MonitoringConfig,
@@ -34,7 +33,7 @@ export function* deliveryServicesInSteps(
   config: MonitoringConfig,
   snapshot: SnapshotAssignments,
 ): Work<ReadonlyMap<CacheName, readonly DeliveryServiceId[]>> {
-  const ofCachegroup = new Map<CachegroupName, DeliveryServiceId[]>();
+  const byCachegroup = new Map<CachegroupName, DeliveryServiceId[]>();
   const untyped = new Set<DeliveryServiceId>();
   for (const { xmlId, topology, type } of config.deliveryServices.values()) {
     let nodes = topology === '' ? undefined : config.topologies.get(topology);
@@ -42,39 +41,39 @@ export function* deliveryServicesInSteps(
       untyped.add(xmlId);
       nodes ??= snapshot.topologies.get(snapshot.topologyOf.get(xmlId) ?? '');
     }
-    for (const cachegroup of nodes ?? []) append(ofCachegroup, cachegroup, xmlId);
+    for (const cachegroup of nodes ?? []) append(byCachegroup, cachegroup, xmlId);
     yield;
   }
   const assigned = new Map<CacheName, readonly DeliveryServiceId[]>();
-  // Most caches have the same list as others: they share one object, to save memory.
+  // Most caches have identical lists, which share one array to save memory.
   const shared = new StringInterner();
-  // Caches of one cachegroup mostly share their own list, too. Then the result is worked out once.
+  // Caches in one cachegroup usually share their own list too, so the last result can be reused.
   const last = new Map<
     CachegroupName,
     { readonly own: readonly string[]; readonly all: readonly DeliveryServiceId[] }
   >();
   for (const { name, cachegroup, deliveryServices: own } of config.caches.values()) {
-    const older = (snapshot.explicit.get(name) ?? []).filter((xmlId) => untyped.has(xmlId));
+    const fromSnapshot = (snapshot.explicit.get(name) ?? []).filter((xmlId) => untyped.has(xmlId));
     const known = last.get(cachegroup);
-    if (known?.own === own && older.length === 0) assigned.set(name, known.all);
+    if (known?.own === own && fromSnapshot.length === 0) assigned.set(name, known.all);
     else {
       const configured = own.filter((xmlId) => config.deliveryServices.has(xmlId));
       const all = shared.list([
-        ...new Set([...configured, ...older, ...(ofCachegroup.get(cachegroup) ?? [])]),
+        ...new Set([...configured, ...fromSnapshot, ...(byCachegroup.get(cachegroup) ?? [])]),
       ]);
       assigned.set(name, all);
-      if (older.length === 0) last.set(cachegroup, { own, all });
+      if (fromSnapshot.length === 0) last.set(cachegroup, { own, all });
     }
     yield;
   }
   return assigned;
 }
 
-/** Whether the snapshot has to be read: it is large, and Traffic Ops 8 never needs it. */
+/** Returns true if the CDN snapshot must be parsed. It is large, and never needed with Traffic Ops 8. */
 export const needsSnapshot = (config: MonitoringConfig): boolean =>
   [...config.deliveryServices.values()].some((deliveryService) => deliveryService.type === '');
 
-/** Reads a parsed snapshot, and ignores what does not have the expected shape. */
+/** Reads the assignments from a parsed snapshot, ignoring parts with an unexpected shape. */
 export const snapshotAssignments = (document: unknown): SnapshotAssignments =>
   finish(snapshotAssignmentsInSteps(document));
 

@@ -1,95 +1,74 @@
+/** The data kept for each cache, and how a config change resets it. `CacheStates` owns these objects. */
 import type { CacheName, GroupName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
-import { withSign } from '../parse/number-text.ts';
-import type { ParseOutcome, Sample } from '../parse/sample.ts';
+import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
+import type { ParseOutcome } from '../parse/sample.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import type { SecondOpinion } from './second-opinion.ts';
-import type { Verdict } from './verdict.ts';
+import { onlineVerdict, type SecondOpinion, type Verdict } from './verdict.ts';
 import type { Vitals } from './vitals.ts';
 
-/** Health polls are small and frequent, stat polls bring all statistics. Each has its own base of rates. */
-export type PollerName = 'health' | 'stat';
-
-/** A poll that ended, its answer parsed. */
-export interface ParsedPoll {
-  readonly cache: CacheName;
-  readonly poller: PollerName;
-  readonly family: Family;
-  /** When the answer was complete, or the poll had failed: ms since the epoch. */
-  readonly endMs: number;
-  /** The same moment by the steady clock, which nobody can set: rates are computed with it. */
-  readonly monotonicMs: number;
-  /** This monitor could not send it because it had too many files open (D153). */
-  readonly isUnsent?: true;
-  /** From the request to `endMs`, in ms. */
-  readonly durationMs: number;
-  readonly outcome: ParseOutcome;
-  /** What monitors at other sites see of a cache that could not be reached; absent: they were not asked. */
-  readonly second?: SecondOpinion;
-  /** While others were asked, a newer poll has ended. That one stays the last poll of the cache. */
-  readonly isOvertaken?: true;
-}
-
-/** What a verdict rests on. */
-export type VerdictSource =
-  /** A poll by this monitor. */
-  | { readonly kind: 'poll' }
-  /** The config alone: ONLINE caches, and those that cannot be polled. */
-  | { readonly kind: 'config' }
-  /** The verdict of another monitor, taken over as it is; `receivedMs` since the epoch. */
-  | { readonly kind: 'received'; readonly from: string; readonly receivedMs: number };
-
-/** What is known of one cache. A poll changes this and nothing else. */
+/** Everything this monitor knows about one cache. */
 export interface CacheState {
+  /** The cache's config. */
   subject: MonitoredCache;
-  /** Whether this monitor has to poll it. Nobody polls ONLINE caches. Reference 7.5. */
+  /** True if this monitor polls the cache. ONLINE caches are never polled. */
   isDirect: boolean;
-  /** null: nothing is known yet. */
+  /** The origin of the verdict, or null if there is none yet. */
   source: VerdictSource | null;
-  /** null: not polled yet. */
+  /** The local verdict, or null if there is none yet. */
   verdict: Verdict | null;
-  /** The group that reaches the cache over each family while this monitor cannot; null: it is not needed. */
+  /** The group that reaches the cache while this monitor cannot, per family. Normally null. */
   upFrom: Readonly<Record<Family, GroupName | null>>;
-  /** When the result behind the verdict came: ms since the epoch; null: none (never polled, or ONLINE). */
+  /** The time of the poll behind the verdict, in ms since the epoch, or null if never polled or ONLINE. */
   lastPollMs: number | null;
-  /** Which poller's result the verdict rests on; null: none. */
+  /** The poller behind the verdict, or null if it does not come from a local poll. */
   judgedBy: PollerName | null;
-  /** When the poll behind the verdict over each family began, in ms by the steady clock. */
-  readonly judgedSince: Record<Family, number>;
-  /** Whether the last health poll was ignored, because a stat poll knew more. */
+  /** The start of the poll behind the verdict, per family, on the monotonic clock. */
+  readonly judgedPollStartMs: Record<Family, number>;
+  /** True if the last health poll was ignored because a newer stat poll had already finished. */
   wasOutdated: boolean;
   health: PollerState;
   stat: PollerState;
-  /** The threshold on a statistic of the payload that the last stat poll found violated (D35); null: none. */
+  /** The payload threshold that the last stat poll violated (D35), or null if there is none. */
   rawViolation: string | null;
-  /** Fastest interface of the last good answer, in kbps. */
+  /** The speed of the fastest interface in the last successful poll. */
   capacityKbps: number;
-  /** Client connections by the last good answer, 0 if it does not say. */
+  /** Client connections as last reported by the cache, or 0 if it does not report them. */
   connections: number;
-  /** This monitor has polled it often enough for a verdict of its own: reference 6.4. */
+  /** True once local polls, or the config, are enough for a verdict. Received verdicts are then ignored. */
   polled: boolean;
-  /** There is a verdict to publish, from own polls or from other monitors: the gate waits for it. */
+  /** True once there is a verdict to publish, local or received. The readiness gate waits for this. */
   isKnown: boolean;
 }
 
-/** What one of the two pollers has found. */
+export type VerdictSource =
+  /** A poll by this monitor. */
+  | { readonly kind: 'poll' }
+  /** The config alone, for caches that are ONLINE or cannot be polled. */
+  | { readonly kind: 'config' }
+  /** Another monitor's verdict. `receivedMs` is in ms since the epoch. */
+  | { readonly kind: 'received'; readonly from: string; readonly receivedMs: number };
+
+/** Health polls are small and frequent; stat polls fetch all statistics. Each poller has its own rates. */
+export type PollerName = 'health' | 'stat';
+
+/** The results of one poller for one cache. */
 export interface PollerState {
-  /** Of the last good answer; the base of the next rates. */
+  /** The vitals of the last successful poll, which the next rates build on. */
   vitals: Vitals | null;
-  /** The newest poll. */
   last: PollSummary | null;
-  /** ms between the ends of the two newest polls; 0 until there are two. */
+  /** The time between the starts of the last two polls, or 0 until there are two. */
   spanMs: number;
-  /** ms that the last good poll took; 0 until there was one. */
+  /** The duration of the last successful poll, or 0 if there was none. */
   goodDurationMs: number;
   goodPolls: number;
-  /** Failed polls since the last good one. */
+  /** Failed polls since the last successful one. */
   failures: number;
-  /** Over which family the last good answer came; null: there was none. */
+  /** The family of the last successful poll, or null if there was none. */
   answeredOver: Family | null;
   /**
-   * Whether what the cache last said still holds. It does after a poll that failed over the other family: a
-   * monitor without IPv6 learns nothing about a cache from polls over IPv6.
+   * True if `vitals` is still current. One failed poll over the other family does not change that, because a
+   * monitor without IPv6 learns nothing about a cache from polling it over IPv6.
    */
   isAnswering: boolean;
 }
@@ -97,37 +76,37 @@ export interface PollerState {
 export interface PollSummary {
   readonly endMs: number;
   readonly durationMs: number;
-  /** null: a good answer. */
+  /** The error, or null if the poll succeeded. */
   readonly error: string | null;
-  /** See `PolledCache`. */
+  /** See `ParsedPoll`. */
   readonly isUnsent?: true;
 }
 
-export function newCacheState(subject: MonitoredCache): CacheState {
-  return {
-    subject,
-    isDirect: false,
-    source: null,
-    verdict: null,
-    upFrom: REACHED,
-    lastPollMs: null,
-    judgedBy: null,
-    judgedSince: { ipv4: -Infinity, ipv6: -Infinity },
-    wasOutdated: false,
-    health: NEVER_POLLED,
-    stat: NEVER_POLLED,
-    rawViolation: null,
-    capacityKbps: 0,
-    connections: 0,
-    polled: false,
-    isKnown: false,
-  };
+/** A finished poll with its parsed response. */
+export interface ParsedPoll {
+  readonly cache: CacheName;
+  readonly poller: PollerName;
+  readonly family: Family;
+  /** The time at which the response was complete or the poll failed, in ms since the epoch. */
+  readonly endMs: number;
+  /** The same moment on the monotonic clock, for rates. */
+  readonly monotonicMs: number;
+  /** The poll failed on this monitor's side, for example because of too many open files (D153). */
+  readonly isUnsent?: true;
+  readonly durationMs: number;
+  readonly outcome: ParseOutcome;
+  /** Present if the cache was unreachable and other groups were asked about it. */
+  readonly second?: SecondOpinion;
+  /** A newer poll finished during the wait for the second opinion, and remains the cache's last poll. */
+  readonly isOvertaken?: true;
 }
 
-/** For all caches that this monitor reaches itself, or that it does not poll. */
-export const REACHED: CacheState['upFrom'] = Object.freeze({ ipv4: null, ipv6: null });
+export const FROM_CONFIG: VerdictSource = { kind: 'config' };
 
-/** The state before the first poll. All caches that are not polled here share this object, to save memory. */
+/** The usual `upFrom`, shared by all caches that this monitor reaches or does not poll. */
+export const NO_LOST_PATH: CacheState['upFrom'] = Object.freeze({ ipv4: null, ipv6: null });
+
+/** The state before the first poll, shared between caches to save memory. */
 export const NEVER_POLLED: Readonly<PollerState> = Object.freeze({
   vitals: null,
   last: null,
@@ -139,60 +118,86 @@ export const NEVER_POLLED: Readonly<PollerState> = Object.freeze({
   isAnswering: false,
 });
 
-/** The state of a poller as an object of its own, which may be changed. */
-export function ownPollerState(state: CacheState, poller: PollerName): PollerState {
-  const known = state[poller];
-  if (known !== NEVER_POLLED) return known;
-  const own = newPollerState();
-  state[poller] = own;
-  return own;
+export function newCacheState(subject: MonitoredCache): CacheState {
+  return {
+    subject,
+    isDirect: false,
+    source: null,
+    verdict: null,
+    upFrom: NO_LOST_PATH,
+    lastPollMs: null,
+    judgedBy: null,
+    judgedPollStartMs: { ipv4: -Infinity, ipv6: -Infinity },
+    wasOutdated: false,
+    health: NEVER_POLLED,
+    stat: NEVER_POLLED,
+    rawViolation: null,
+    capacityKbps: 0,
+    connections: 0,
+    polled: false,
+    isKnown: false,
+  };
 }
 
-const newPollerState = (): PollerState => ({ ...NEVER_POLLED });
-
-/** Latest time that RFC 3339 can write. */
-const LATEST_MS = Date.UTC(9999, 11, 31, 23, 59, 59, 999);
-
-/**
- * The time that a sample claims (reference 4.1), if it can be published; otherwise the end of the poll. 0
- * means none: Traffic Server reports it until it has read the clock (D149).
- */
-export function resultTimeMs(sample: Sample, endMs: number): number {
-  const claimed = sample.timestampMs;
-  return claimed !== null && claimed > 0 && claimed <= LATEST_MS ? claimed : endMs;
+/** Marks an ONLINE cache as up, regardless of polls. */
+export function setOnline(state: CacheState): void {
+  state.verdict = onlineVerdict(state.subject);
+  forgetPolls(state);
+  state.source = FROM_CONFIG;
+  // If the cache becomes REPORTED again, this verdict stays until the next poll, so the gate need not wait.
+  state.polled = true;
+  state.isKnown = true;
 }
 
-/**
- * When the counters of a sample were read, for rates (D150).
- *
- * @param monotonicMs end of the poll, by the steady clock
- */
-export const countersMsOf = (sample: Sample, monotonicMs: number): number =>
-  sample.isLive === true ? monotonicMs : resultTimeMs(sample, monotonicMs);
-
-/**
- * Current client connections, as ATS counts them. A string of digits counts too (D70), anything else is 0.
- * null: the answer does not say, as with health polls of astats.
- */
-export function clientConnections(sample: Sample): number | null {
-  const stat = sample.stats.get('proxy.process.http.current_client_connections');
-  if (stat === undefined) return null;
-  const value = typeof stat === 'string' && /^\d+$/.test(stat) ? Number(stat) : stat;
-  const count = typeof value === 'number' ? Math.trunc(withSign(value)) : 0;
-  // If a number does not fit into an int64, readers refuse the whole document with all its caches.
-  return count > 0 && count < 2 ** 63 ? count : 0;
-}
-
-/**
- * kbps of the fastest interface: reference 4.7. null: not known yet, because a Traffic Server that has just
- * started reports 0 for all speeds and counters (D142).
- */
-export function capacityKbpsOf({ interfaces }: Sample): number | null {
-  let fastest = 0;
-  let isRead = interfaces.size === 0;
-  for (const { speedMbps, bytesOut } of interfaces.values()) {
-    fastest = Math.max(fastest, speedMbps * 1000);
-    isRead ||= speedMbps !== 0 || bytesOut !== 0n;
+/** Sets who polls the cache. Handing it over drops its measurements, but keeps its verdict. */
+export function setDirect(state: CacheState, isPolledHere: boolean): void {
+  const isDirect = isPolledHere && state.subject.status !== 'ONLINE';
+  if (state.isDirect && !isDirect) {
+    const { lastPollMs } = state;
+    forgetPolls(state);
+    state.lastPollMs = lastPollMs;
+    state.polled = false;
   }
-  return isRead ? fastest : null;
+  state.isDirect = isDirect;
+}
+
+/** Clears `upFrom` for families that are not polled, because no poll would ever clear it. */
+export function forgetUnpolledPaths(state: CacheState, protocol: PollingProtocol): void {
+  const { hasIpv4, hasIpv6 } = state.subject;
+  const { only } = POLLING_PROTOCOLS[protocol];
+  const { ipv4, ipv6 } = state.upFrom;
+  state.upFrom = {
+    ipv4: hasIpv4 && only !== 'ipv6' ? ipv4 : null,
+    ipv6: hasIpv6 && only !== 'ipv4' ? ipv6 : null,
+  };
+}
+
+/** Makes the next successful poll count as the first one. */
+export function forgetRates(state: CacheState): void {
+  for (const poller of [state.health, state.stat]) {
+    if (poller === NEVER_POLLED) continue;
+    poller.vitals = null;
+    poller.goodPolls = 0;
+  }
+}
+
+export function forgetPolls(state: CacheState): void {
+  forgetRates(state);
+  for (const poller of [state.health, state.stat]) if (poller !== NEVER_POLLED) poller.last = null;
+  state.rawViolation = null;
+  state.upFrom = NO_LOST_PATH;
+  state.judgedBy = null;
+  state.capacityKbps = 0;
+  state.lastPollMs = null;
+}
+
+/** Monitors of other groups only receive the status text, so they read the group from it. */
+const UP_FROM = /^REPORTED - down from .+?, up from (.+?): /;
+
+/**
+ * Returns the group that reaches a cache while the monitors that poll it cannot, or null if there is none.
+ * Such a cache stays in use, but a network path needs fixing.
+ */
+export function upFromOf({ upFrom, verdict }: CacheState): string | null {
+  return upFrom.ipv4 ?? upFrom.ipv6 ?? UP_FROM.exec(verdict?.status ?? '')?.[1] ?? null;
 }

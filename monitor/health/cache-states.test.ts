@@ -16,19 +16,19 @@ import { WatchedStates } from './testing/watched-states.ts';
 const NOW = 50 * SECOND;
 const noUrl = 'cannot be polled: its profile "EDGE1" has no health.polling.url';
 
-/** States with a config of these subjects, without the events so far. */
+/** Returns states configured with these caches, with no pending events. */
 function statesOf(...subjects: ReturnType<typeof subject>[]): WatchedStates {
   const states = new WatchedStates();
   states.apply(configOf(subjects), NOW);
-  states.told();
+  states.drainEvents();
   return states;
 }
 
-/** With one cache that is up over its families. */
+/** Returns states with one cache that is up over both families. */
 function upStates(changes: Parameters<typeof subject>[0] = {}): WatchedStates {
   const states = statesOf(subject(changes));
   for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ family }));
-  states.told();
+  states.drainEvents();
   return states;
 }
 
@@ -56,7 +56,7 @@ describe('a new config', () => {
     assert.equal(states.of().health.vitals, vitals);
     assert.equal(states.of().lastPollMs, lastPollMs);
     assert.equal(states.of().subject.type, 'MID');
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
   });
 
   it('drops a cache that is gone, and has no verdict on it when it is back', () => {
@@ -85,10 +85,10 @@ describe('a new config', () => {
     assert.equal(states.of().lastPollMs, null);
     states.apply(configOf([subject({ status: 'ONLINE' })]), NOW);
     assert.equal(states.flags(), 'up 4 6');
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
   });
 
-  it('sets a cache up that was down and is now ONLINE', () => {
+  it('marks a down cache as up when it becomes ONLINE', () => {
     const states = statesOf(subject());
     states.record(failedPoll());
     states.apply(configOf([subject({ status: 'ONLINE' })]), NOW);
@@ -105,17 +105,17 @@ describe('a new config', () => {
     }
   });
 
-  it('keeps an ONLINE cache up that becomes REPORTED, until it is polled', () => {
+  it('keeps a cache up after a change from ONLINE to REPORTED, until it is polled', () => {
     const states = statesOf(subject({ status: 'ONLINE', hasIpv6: false }));
     states.apply(configOf([subject({ hasIpv6: false })]), NOW);
     assert.equal(states.flags(), 'up 4');
     assert.equal(states.isComplete, true);
     states.record(failedPoll());
     assert.equal(states.flags(), 'down');
-    assert.deepEqual(states.told(), ['edge-1: Protocol (IPv4) REPORTED - timed out (health) ']);
+    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv4) REPORTED - timed out (health) ']);
   });
 
-  it('takes a cache down at once that is now ADMIN_DOWN, with an event', () => {
+  it('marks a cache down as soon as it becomes ADMIN_DOWN, with an event', () => {
     const states = upStates();
     const { lastPollMs } = states.of();
     states.apply(configOf([subject({ status: 'ADMIN_DOWN' })]), NOW);
@@ -138,11 +138,11 @@ describe('a new config', () => {
     assert.equal(states.events.length, 1);
   });
 
-  it('takes an ONLINE cache down at once that is now ADMIN_DOWN', () => {
+  it('marks an ONLINE cache down as soon as it becomes ADMIN_DOWN', () => {
     const states = statesOf(subject({ status: 'ONLINE', hasIpv4: false }));
     states.apply(configOf([subject({ status: 'ADMIN_DOWN', hasIpv4: false })]), NOW);
     assert.equal(states.flags(), 'down');
-    assert.deepEqual(states.told(), ['edge-1: Protocol (IPv6) ADMIN_DOWN - unavailable (health) ']);
+    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv6) ADMIN_DOWN - unavailable (health) ']);
   });
 
   it('has no event for an ADMIN_DOWN cache that was down or is new', () => {
@@ -151,10 +151,10 @@ describe('a new config', () => {
     states.apply(configOf(['edge-1', 'new'].map((name) => subject({ name, status: 'ADMIN_DOWN' }))), NOW);
     assert.equal(states.of().verdict?.status, 'REPORTED - timed out');
     assert.equal(states.of('new').verdict, null);
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
   });
 
-  it('sets a cache up that was ADMIN_DOWN, with its next good poll', () => {
+  it('lets a cache that leaves ADMIN_DOWN come up with its next good poll', () => {
     const states = statesOf(subject({ status: 'ADMIN_DOWN' }));
     states.record(goodPoll());
     states.apply(configOf([subject()]), NOW);
@@ -163,7 +163,7 @@ describe('a new config', () => {
     assert.equal(states.flags(), 'up 4');
   });
 
-  it('takes a cache down that cannot be polled any more, with the reason and an event', () => {
+  it('marks a cache down when it becomes unpollable, with the reason and an event', () => {
     const states = upStates();
     const monitoredInterfaces = [networkInterface()];
     states.apply(configOf([subject({ monitoredInterfaces })], { unpollable: { 'edge-1': noUrl } }), NOW);
@@ -171,12 +171,12 @@ describe('a new config', () => {
     assert.equal(states.of().lastPollMs, null);
     const status = `REPORTED - ${noUrl}; eth0: not found in polled data`;
     assert.equal(states.of().verdict?.status, status);
-    assert.deepEqual(states.told(), [`edge-1: Protocol (IPv4) ${status} (health) `]);
+    assert.deepEqual(states.drainEvents(), [`edge-1: Protocol (IPv4) ${status} (health) `]);
     states.apply(configOf([subject()], { unpollable: { 'edge-1': noUrl } }), NOW);
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
   });
 
-  it('sets a cache up that can be polled again, with its next good poll', () => {
+  it('lets a cache that becomes pollable come up with its next good poll', () => {
     const states = upStates();
     states.apply(configOf([subject()], { unpollable: { 'edge-1': noUrl } }), NOW);
     states.apply(configOf([subject()]), NOW);
@@ -187,7 +187,7 @@ describe('a new config', () => {
 });
 
 describe('a poll', () => {
-  it('changes the verdict, the time and the figures of its own cache only', () => {
+  it('changes the verdict, the time and the metrics of its own cache only', () => {
     const states = statesOf(subject(), subject({ name: 'edge-2' }));
     const stats = { 'proxy.process.http.current_client_connections': '17' };
     states.record(goodPoll({ endMs: 3000, durationMs: 12.7 }, sampleOf({ sent: { eth0: 5n }, stats })));
@@ -214,7 +214,7 @@ describe('a poll', () => {
     assert.equal(states.of().health.spanMs, 499);
   });
 
-  it('that fails keeps the figures of the last good one, from which the next rate is taken', () => {
+  it('that fails keeps the metrics of the last good one as the base of the next rate', () => {
     const states = statesOf(subject({ monitoredInterfaces: [networkInterface()] }));
     states.record(goodPoll({ endMs: 1000 }, sampleOf({ sent: { eth0: 1000n } })));
     states.record(failedPoll({ endMs: 2000, durationMs: 99 }));
@@ -237,19 +237,19 @@ describe('a poll', () => {
     ['gone', [[]]],
     ['OFFLINE', [[subject({ status: 'OFFLINE' })]]],
     ['ONLINE', [[subject({ status: 'ONLINE' })]]],
-    ['not to be polled', [[subject()], { unpollable: { 'edge-1': noUrl } }]],
+    ['unpollable', [[subject()], { unpollable: { 'edge-1': noUrl } }]],
   ];
   for (const [why, config] of late) {
     it(`that ends late, for a cache that is ${why}, is ignored`, () => {
       const states = upStates();
       states.apply(configOf(...config), NOW);
-      states.told();
+      states.drainEvents();
       const { revision, polls } = states;
       const verdict = states.get(cacheName('edge-1'))?.verdict;
       states.record(goodPoll());
       states.record(failedPoll());
       assert.equal(states.get(cacheName('edge-1'))?.verdict, verdict);
-      assert.deepEqual([states.revision, states.polls, states.told()], [revision, polls, []]);
+      assert.deepEqual([states.revision, states.polls, states.drainEvents()], [revision, polls, []]);
     });
   }
 
@@ -264,23 +264,23 @@ describe('the event of a cache', () => {
   it('comes when the cache goes up or down, and not in between', () => {
     const states = statesOf(subject({ hasIpv6: false }));
     states.record(failedPoll());
-    assert.deepEqual(states.told(), [], 'it was not up before');
+    assert.deepEqual(states.drainEvents(), [], 'it was not up before');
     states.record(goodPoll());
-    assert.deepEqual(states.told(), ['edge-1: Protocol (IPv4) REPORTED - available (health) ']);
+    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv4) REPORTED - available (health) ']);
     states.record(goodPoll());
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
     states.record(failedPoll({}, 'EOF'));
-    assert.deepEqual(states.told(), ['edge-1: Protocol (IPv4) REPORTED - EOF (health) ']);
+    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv4) REPORTED - EOF (health) ']);
     states.record(failedPoll({}, 'timed out'));
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
   });
 
   it('waits for both families to fail, and names the one that was polled', () => {
     const states = upStates();
     states.record(failedPoll({ family: 'ipv4' }));
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
     states.record(failedPoll({ family: 'ipv6' }));
-    assert.deepEqual(states.told(), ['edge-1: Protocol (IPv6) REPORTED - timed out (health) ']);
+    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv6) REPORTED - timed out (health) ']);
   });
 
   it('has the flags, the type of the cache and the end of the poll', () => {
@@ -336,7 +336,7 @@ describe('a cache counts as polled', () => {
     assert.equal(states.isComplete, true);
   });
 
-  it('and does so for as long as it is configured', () => {
+  it('for as long as it stays in the config', () => {
     const states = statesOf(subject());
     states.record(failedPoll());
     states.apply(configOf([subject(), subject({ name: 'new' })]), NOW);
@@ -345,7 +345,7 @@ describe('a cache counts as polled', () => {
     assert.equal(states.isComplete, true);
   });
 
-  it('and at most `limit` of the others are named', () => {
+  it('or else is listed by `unpolled`, up to the limit', () => {
     const states = statesOf(...['c', 'a', 'b'].map((name) => subject({ name })));
     assert.deepEqual(states.unpolled(2), ['a', 'b']);
     assert.deepEqual(states.unpolled(0), []);
@@ -353,7 +353,7 @@ describe('a cache counts as polled', () => {
 });
 
 describe('revisions', () => {
-  it('change with each poll, those of verdicts only with a verdict or its reason', () => {
+  it('change with each poll; the verdict revision only with a verdict or its reason', () => {
     const states = upStates();
     const seen = (): [number, number] => [states.revision, states.verdictRevision];
     const { verdict } = states.of();
@@ -375,7 +375,7 @@ describe('revisions', () => {
     ['ipv4', 'ipv6'],
     ['ipv6', 'ipv4'],
   ] as const) {
-    it(`of verdicts change if ${then} comes up beside ${first}, for the same reason`, () => {
+    it(`of verdicts change if ${then} comes up after ${first} with the same status text`, () => {
       const states = statesOf(subject());
       states.record(goodPoll({ family: first }));
       const { verdictRevision } = states;

@@ -21,9 +21,9 @@ function served(): WatchedStates {
 const up = ({ deliveryServices }: WatchedStates): string[] =>
   deliveryServices.sorted.filter((id) => deliveryServices.isAvailable(id));
 
-/** Only events of delivery services. */
+/** Returns only the events of delivery services. */
 const changes = (states: WatchedStates): string[] =>
-  states.told().filter((text) => !text.includes('Protocol'));
+  states.drainEvents().filter((text) => !text.includes('Protocol'));
 
 describe('a delivery service', () => {
   it('is up while any of its caches is', () => {
@@ -36,7 +36,7 @@ describe('a delivery service', () => {
     states.record(failedPoll({ cache: 'edge-1' }));
     assert.deepEqual(up(states), ['shared', 'two']);
     states.record(failedPoll({ cache: 'edge-1' }));
-    assert.deepEqual(up(states), ['shared', 'two'], 'a second failure takes nothing more away');
+    assert.deepEqual(up(states), ['shared', 'two'], 'a second failure changes nothing');
     states.record(failedPoll({ cache: 'edge-2' }));
     assert.deepEqual(up(states), []);
   });
@@ -78,7 +78,7 @@ describe('a delivery service', () => {
   const bothUp = (): WatchedStates => {
     const states = served();
     for (const cache of ['edge-1', 'edge-2']) states.record(goodPoll({ cache }));
-    states.told();
+    states.drainEvents();
     return states;
   };
 
@@ -103,14 +103,14 @@ describe('a delivery service', () => {
     assert.deepEqual(up(states), []);
   });
 
-  it('is up at once with an ONLINE cache', () => {
+  it('is up immediately with an ONLINE cache', () => {
     const states = new WatchedStates();
     const online = subject({ status: 'ONLINE', deliveryServices: serviceIds('one') });
     states.apply(configOf([online], threeServices), NOW);
     assert.deepEqual(up(states), ['one']);
-    assert.deepEqual(states.told(), ['one: Available caches']);
+    assert.deepEqual(states.drainEvents(), ['one: Available caches']);
     states.apply(configOf([online], threeServices), NOW);
-    assert.deepEqual(states.told(), []);
+    assert.deepEqual(states.drainEvents(), []);
   });
 
   it('that is gone is down, without an event', () => {

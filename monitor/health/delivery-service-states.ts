@@ -3,39 +3,39 @@ import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 
-/** The caches of a config, with their availability at the moment at which each is read. */
+/** The configured caches. `isAvailable` is live, so it may change between reads. */
 export type CountedCaches = ReadonlyMap<
   CacheName,
   { readonly subject: MonitoredCache; readonly isAvailable: boolean }
 >;
 
-/** Decides which delivery services are available as caches come and go. */
+/** Tracks which delivery services are available as caches go up and down. */
 export interface DeliveryServiceAvailability {
-  /** Counts again, from all available caches. */
+  /** Recounts from the full list of available caches. */
   apply(ids: readonly DeliveryServiceId[], available: readonly MonitoredCache[], nowMs: number): void;
-  /** The same in steps. Until the last one, the delivery services and their availability stay as they were. */
+  /** Runs `apply` in steps. The published delivery services and their availability only change in the last step. */
   applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work;
-  /** A cache has become available or unavailable; called for changes only. */
+  /** Counts a cache that went up or down. Only called for actual changes. */
   cacheChanged(cache: MonitoredCache, isAvailable: boolean, timeMs: number): void;
   isAvailable(id: DeliveryServiceId): boolean;
-  /** By name. */
+  /** The delivery services, sorted by name. */
   readonly sorted: readonly DeliveryServiceId[];
 }
 
 const NONE: readonly DeliveryServiceId[] = [];
 
 /**
- * Availability of delivery services without statistics: up while any assigned cache is up. Without stat
- * polls, the Go monitor leaves them all down (D44), which sends all traffic of the CDN to its bypass.
+ * The availability of delivery services when stat polling is off: up while any assigned cache is up. The Go
+ * monitor reports them all down in that case (D44), which sends all traffic to the bypass destinations.
  */
 export class DeliveryServiceStates implements DeliveryServiceAvailability {
-  /** How many available caches have each list of delivery services. Many caches share one. */
-  readonly #users = new Map<readonly DeliveryServiceId[], number>();
-  /** In how many of those lists each delivery service is. */
-  readonly #counts = new Map<DeliveryServiceId, number>();
-  /** The available caches, and the delivery services for which they are counted. */
+  /** The number of available caches per list of delivery services. Many caches share one list. */
+  readonly #cachesPerList = new Map<readonly DeliveryServiceId[], number>();
+  /** The number of those lists that contain each delivery service. */
+  readonly #listsPerService = new Map<DeliveryServiceId, number>();
+  /** The available caches, each with the delivery services it is counted for. */
   readonly #counted = new Map<CacheName, readonly DeliveryServiceId[]>();
-  /** The configured delivery services, and whether each is available. */
+  /** The configured delivery services and their availability. */
   #published = new Map<DeliveryServiceId, boolean>();
   #isApplying = false;
   #sorted: readonly DeliveryServiceId[] = [];
@@ -80,32 +80,32 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
     return this.#sorted;
   }
 
-  /** Counts a cache for these delivery services, instead of those that it was counted for. */
+  /** Replaces the delivery services that a cache is counted for. */
   #count(name: CacheName, ids: readonly DeliveryServiceId[]): void {
     const before = this.#counted.get(name) ?? NONE;
     if (ids.length === 0) this.#counted.delete(name);
     else this.#counted.set(name, ids);
-    this.#use(ids, 1);
-    this.#use(before, -1);
+    this.#countList(ids, 1);
+    this.#countList(before, -1);
   }
 
-  #use(list: readonly DeliveryServiceId[], by: 1 | -1): void {
+  #countList(list: readonly DeliveryServiceId[], by: 1 | -1): void {
     if (list.length === 0) return;
-    const isFirstOrLast = add(this.#users, list, by) === (by === 1 ? 1 : 0);
-    if (isFirstOrLast) for (const id of list) add(this.#counts, id, by);
+    const isFirstOrLast = add(this.#cachesPerList, list, by) === (by === 1 ? 1 : 0);
+    if (isFirstOrLast) for (const id of list) add(this.#listsPerService, id, by);
   }
 
   #publish(ids: readonly DeliveryServiceId[], timeMs: number): void {
     for (const id of ids) {
-      const isAvailable = this.#counts.has(id);
+      const isAvailable = this.#listsPerService.has(id);
       if (this.#published.get(id) !== !isAvailable) continue;
       this.#published.set(id, isAvailable);
-      this.#tell(id, isAvailable, timeMs);
+      this.#emitEvent(id, isAvailable, timeMs);
     }
   }
 
-  /** Reference 8.5. */
-  #tell(id: DeliveryServiceId, isAvailable: boolean, timeMs: number): void {
+  /** The event texts are the Go monitor's. */
+  #emitEvent(id: DeliveryServiceId, isAvailable: boolean, timeMs: number): void {
     this.#onEvent({
       timeMs,
       description: isAvailable ? 'Available caches' : 'Unavailable',
@@ -118,7 +118,7 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
   }
 }
 
-/** Changes a count, and removes it at 0. @returns the new count */
+/** Changes a count, removes it at 0, and returns it. */
 function add<Key>(counts: Map<Key, number>, key: Key, by: number): number {
   const count = (counts.get(key) ?? 0) + by;
   if (count === 0) counts.delete(key);

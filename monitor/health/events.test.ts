@@ -18,30 +18,30 @@ function ringOf(limit: number, ...names: string[]): EventRing {
   return ring;
 }
 
-const told = (ring: EventRing): string =>
+const listed = (ring: EventRing): string =>
   ring.newestFirst.map(({ index, name }) => `${index}${name}`).join(' ');
 
 test('events are numbered from 0 and come newest first', () => {
   const ring = ringOf(5, 'a', 'b', 'c');
-  assert.equal(told(ring), '2c 1b 0a');
+  assert.equal(listed(ring), '2c 1b 0a');
   assert.deepEqual(ring.add(event('d')), { ...event('d'), index: 3 });
 });
 
-test('as many are kept as the limit says, not one less', () => {
-  assert.equal(told(ringOf(3, 'a', 'b', 'c')), '2c 1b 0a');
-  assert.equal(told(ringOf(3, 'a', 'b', 'c', 'd', 'e')), '4e 3d 2c');
-  assert.equal(told(ringOf(1, 'a', 'b')), '1b');
+test('exactly `limit` events are kept', () => {
+  assert.equal(listed(ringOf(3, 'a', 'b', 'c')), '2c 1b 0a');
+  assert.equal(listed(ringOf(3, 'a', 'b', 'c', 'd', 'e')), '4e 3d 2c');
+  assert.equal(listed(ringOf(1, 'a', 'b')), '1b');
 });
 
-test('the newest survive a smaller limit; numbers go on', () => {
+test('lowering the limit keeps the newest events, and numbering continues', () => {
   const ring = ringOf(4, 'a', 'b', 'c', 'd');
   ring.setLimit(2);
-  assert.equal(told(ring), '3d 2c');
+  assert.equal(listed(ring), '3d 2c');
   ring.add(event('e'));
-  assert.equal(told(ring), '4e 3d');
+  assert.equal(listed(ring), '4e 3d');
   ring.setLimit(3);
   ring.add(event('f'));
-  assert.equal(told(ring), '5f 4e 3d');
+  assert.equal(listed(ring), '5f 4e 3d');
 });
 
 test('the revision changes with each event, also when the ring is full', () => {
@@ -51,7 +51,7 @@ test('the revision changes with each event, also when the ring is full', () => {
   assert.notEqual(ring.revision, before);
 });
 
-test('a cache of unknown type has a name for that', () => {
+test('a cache of unknown type has the event type INVALIDCACHETYPE', () => {
   assert.deepEqual((['EDGE', 'MID', 'invalid'] as const).map(eventTypeOf), [
     'EDGE',
     'MID',

@@ -6,12 +6,12 @@ import type { Verdict } from './verdict.ts';
 export type EventType = CacheEventType | 'DELIVERYSERVICE' | 'PEER' | 'DISTRIBUTED_PEER';
 export type CacheEventType = 'EDGE' | 'MID' | 'INVALIDCACHETYPE';
 
-/** A change of availability, as the event log shows it: reference 5.7 and 9.12. */
+/** A change of availability, as shown in the event log. */
 export interface AvailabilityEvent {
-  /** ms since the epoch. */
+  /** The time in ms since the epoch. */
   readonly timeMs: number;
   readonly description: string;
-  /** Cache, delivery service, peer or group. */
+  /** The name of the cache, delivery service, peer or group. */
   readonly name: string;
   readonly type: EventType;
   readonly isAvailable: boolean;
@@ -20,14 +20,14 @@ export interface AvailabilityEvent {
 }
 
 export interface NumberedEvent extends AvailabilityEvent {
-  /** From 0, for the lifetime of the process. */
+  /** Counts from 0 for the lifetime of the process. */
   readonly index: number;
 }
 
 export const eventTypeOf = (type: CacheType): CacheEventType =>
   type === 'invalid' ? 'INVALIDCACHETYPE' : type;
 
-/** The latest `limit` events (D68: not one less). */
+/** Keeps the latest `limit` events. The Go monitor keeps one fewer (D68). */
 export class EventRing {
   #newestFirst: NumberedEvent[] = [];
   #next = 0;
@@ -44,7 +44,7 @@ export class EventRing {
     return numbered;
   }
 
-  /** Keeps the newest. */
+  /** Drops the oldest events if there are more than `limit`. */
   setLimit(limit: number): void {
     this.#limit = limit;
     if (this.#newestFirst.length > limit) this.#newestFirst.length = limit;
@@ -54,13 +54,13 @@ export class EventRing {
     return this.#newestFirst;
   }
 
-  /** Changes with each event. */
+  /** Increases with each event. */
   get revision(): number {
     return this.#next;
   }
 }
 
-/** The event of a poll that changes availability: reference 5.7, with the Go monitor's space at the end. */
+/** Builds the event for a poll that changed availability. The trailing space is the Go monitor's. */
 export function pollEvent(
   subject: MonitoredCache,
   { family, poller, endMs }: Pick<ParsedPoll, 'family' | 'poller' | 'endMs'>,

@@ -1,31 +1,32 @@
 import type { CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 
-export interface ContactConfig {
-  /** How many other groups there are. */
+export interface IsolationConfig {
   readonly otherGroups: number;
-  /** ms between two health polls of a cache. */
   readonly pollIntervalMs: number;
-  /** ms between two requests to another group. */
+  /** The time between two requests to another group. */
   readonly peerIntervalMs: number;
 }
 
 /** The result of a poll over the network. */
-export interface ContactPoll {
+export interface NetworkPoll {
   readonly cache: CacheName;
-  /** ms of the steady clock, which nobody can set. This file uses no other clock. */
   readonly endMs: number;
   readonly durationMs: number;
-  /** For how many of these ms this process was held up. The answer may be older by this much. */
+  /**
+   * The part of `durationMs` during which the event loop was stalled. The response may be that much older.
+   */
   readonly stalledMs: number;
-  /** No answer at all, not even an error status: timeout, refused connection, no route. */
+  /** True if there was no response, not even an error status: timeout, connection refused, no route. */
   readonly isSilent: boolean;
-  /** Other groups are asked about the cache before it gets a verdict; `decided` follows. */
+  /**
+   * True if the verdict is waiting for a second opinion. Catch-up counts only polls with a verdict.
+   */
   readonly isUndecided?: boolean;
 }
 
 /** The result of a request to another group. */
-export interface ContactQuestion {
+export interface GroupRequest {
   readonly group: string;
   readonly durationMs: number;
   readonly isAnswered: boolean;
@@ -33,205 +34,217 @@ export interface ContactQuestion {
 
 interface CatchUp {
   readonly sinceMs: number;
-  readonly unasked: Set<CacheName>;
+  readonly unpolled: Set<CacheName>;
   readonly groups: Set<string>;
 }
 
 /**
- * Share of a poll's timeout. A network cut shorter than this fails no poll, because TCP sends again in time.
- * It has to be less than half: that is the time between the two refusals that count as a failure
- * (`RepeatingConnection`), and both must not come from the same cut.
+ * A network outage shorter than this fraction of the poll timeout fails no poll, because TCP retransmits in
+ * time. It must stay below one half: a refused connection is retried after half the timeout, and one outage
+ * must not cause both refusals.
  */
-const HARMLESS = 0.4;
+const TOLERATED_TIMEOUT_FRACTION = 0.4;
 
-/** TCP waits at least this long before it sends anything again, in ms. */
-const LEAST_HARMLESS_MS = 200;
+/** TCP's minimum retransmission timeout. */
+const MIN_TOLERATED_SILENCE_MS = 200;
 
-/** How many times witnesses are asked before a silence becomes harmful: some are far away or down. */
-const LOOKS = 4;
+/** Reference caches are probed this often per tolerated silence, because some are far away or down. */
+const PROBES_PER_SILENCE = 4;
 
-/** In multiples of `limitMs`: how long failures are ignored, and how long asking everybody again may take. */
-const PATIENCE = 2;
+/** The maximum time for ignoring failures and for catching up, in multiples of `maxSilenceMs`. */
+const GRACE_FACTOR = 2;
 
-/** If no cache answers for longer than this, in ms, this monitor is cut off. */
-const limitMs = ({ pollIntervalMs, peerIntervalMs }: ContactConfig): number =>
+/** The monitor is isolated if no cache responds for longer than this. */
+const maxSilenceMs = ({ pollIntervalMs, peerIntervalMs }: IsolationConfig): number =>
   2 * pollIntervalMs + peerIntervalMs;
 
 /**
- * Tells failed caches from a failed network of this monitor. A monitor that is cut off sees every cache fail,
- * and would report them all as down. So while a poll waits and no cache answers, it asks witnesses: extra
- * polls of caches of any group. Answers of other monitors prove nothing: they may be cut off too, or be
- * reached over another path than the caches. Two rules, in distributed mode only:
+ * Distinguishes failed caches from a failure of this monitor's own network, in distributed mode only. An
+ * isolated monitor sees every poll fail and would report all caches down. So while a poll is waiting and no
+ * cache responds, reference caches of any group are probed. Responses from other monitors prove nothing: they
+ * may be isolated too, or be reached over a different path.
  *
- * - A failed poll counts only if other caches answered during all of it. Otherwise it says nothing about its
- *   cache, and is ignored.
- * - If no cache has answered for two poll intervals and one peer interval, or none since the start, this
- *   monitor answers 503. It serves again when it has asked all of its own caches and all other groups once
- *   more.
+ * - A failed poll counts only if other caches responded throughout it. Otherwise it is ignored.
+ * - If no cache has responded for two poll intervals plus one peer interval, or since startup, the monitor
+ * returns 503 until it has polled all its caches and all other groups again.
+ *
+ * All times are on the monotonic clock.
  */
 export class IsolationDetector {
-  /** Stays like this in legacy mode, where the rules do not apply. */
-  #config: ContactConfig = { otherGroups: 0, pollIntervalMs: 0, peerIntervalMs: 0 };
-  /** Steady ms. */
+  /** The zeros remain in legacy mode, where the rules do not apply. */
+  #config: IsolationConfig = { otherGroups: 0, pollIntervalMs: 0, peerIntervalMs: 0 };
   #configuredMs = 0;
-  #isFollowing = false;
+  #hasSetCaches = false;
   #caches: ReadonlySet<CacheName> = new Set();
-  /** The longest silence that costs no poll. */
-  #harmlessMs = Number.POSITIVE_INFINITY;
-  /** When any cache answered last. */
-  #heardMs = Number.NEGATIVE_INFINITY;
-  /** Since when a poll has been waiting while no cache answers; null: no such wait is known. */
+  /** The longest silence that cannot fail a poll. */
+  #toleratedSilenceMs = Number.POSITIVE_INFINITY;
+  /** The time of the last response from any cache. */
+  #lastResponseMs = Number.NEGATIVE_INFINITY;
+  /** The time since which a poll has been waiting while no cache responds, or null. */
   #waitingSinceMs: number | null = null;
-  /** End of the last silence that was long enough to make polls fail. */
+  /** The end of the last silence that was long enough to fail polls. */
   #resumedMs = Number.NEGATIVE_INFINITY;
-  /** For each cache: end of the first failed poll that was ignored since its last answer. */
-  readonly #doubtedMs = new Map<CacheName, number>();
-  /** After a cut: caches not asked again yet, and groups that were; null: there is nothing to catch up on. */
+  /** The end of each cache's first ignored failure since its last response. */
+  readonly #firstIgnoredMs = new Map<CacheName, number>();
+  /**
+   * The progress of polling everything again after an isolation, or null if there is nothing to catch up on.
+   */
   #catchUp: CatchUp | null = null;
 
-  /** @param nowMs steady */
-  configure(config: ContactConfig, nowMs: number): void {
-    const isShorter = limitMs(config) < limitMs(this.#config);
-    // With the new, shorter limit a silence that was normal until now must not count as being cut off.
-    if (isShorter && Number.isFinite(this.#heardMs) && this.lostBecause(nowMs) === null)
-      // A large answer is reported after it is parsed, so others may have come since.
-      this.#heardMs = Math.max(this.#heardMs, nowMs);
+  configure(config: IsolationConfig, nowMs: number): void {
+    const isShorter = maxSilenceMs(config) < maxSilenceMs(this.#config);
+    // A silence that was normal under the old limit must not count as isolation under the shorter one.
+    if (isShorter && Number.isFinite(this.#lastResponseMs) && this.lostBecause(nowMs) === null)
+      // Large responses are reported only after parsing, so times can arrive out of order.
+      this.#lastResponseMs = Math.max(this.#lastResponseMs, nowMs);
     this.#config = config;
     this.#configuredMs = nowMs;
   }
 
   /**
-   * These caches are polled here over the network from now on.
+   * Sets the caches that this monitor polls over the network.
    *
-   * @param timeoutMs shortest timeout of a poll in this CDN; null: no monitor polls caches over the network
+   * @param timeoutMs the shortest poll timeout in the CDN, or null if no cache is polled over the network
    */
   follow(caches: ReadonlySet<CacheName>, timeoutMs: number | null): void {
-    const hadNobody = this.#isFollowing && !this.applies;
-    this.#isFollowing = true;
+    const wasDisabled = this.#hasSetCaches && !this.applies;
+    this.#hasSetCaches = true;
     this.#caches = caches;
-    this.#harmlessMs = Math.max(LEAST_HARMLESS_MS, HARMLESS * (timeoutMs ?? Number.POSITIVE_INFINITY));
-    // Until now there was no cache to poll, so that silence does not count.
-    if (hadNobody && this.applies) this.#heardMs = this.#configuredMs;
-    keepOnly(this.#doubtedMs, caches);
-    // A monitor that was cut off polls the caches of all other groups, but only until these answer it.
-    const unasked = this.#catchUp?.unasked ?? [];
-    for (const name of unasked) if (!caches.has(name)) this.#catchUp?.unasked.delete(name);
+    this.#toleratedSilenceMs = Math.max(
+      MIN_TOLERATED_SILENCE_MS,
+      TOLERATED_TIMEOUT_FRACTION * (timeoutMs ?? Number.POSITIVE_INFINITY),
+    );
+    // There was no cache to poll until now, so the silence so far does not count.
+    if (wasDisabled && this.applies) this.#lastResponseMs = this.#configuredMs;
+    keepOnly(this.#firstIgnoredMs, caches);
+    // An isolated monitor takes over the caches of all other groups, and drops them when those respond again.
+    const unpolled = this.#catchUp?.unpolled ?? [];
+    for (const name of unpolled) if (!caches.has(name)) this.#catchUp?.unpolled.delete(name);
   }
 
-  /** Whether these rules apply: in distributed mode, with caches that are polled over the network. */
+  /** True in distributed mode if any cache is polled over the network. */
   get applies(): boolean {
-    return this.#config.pollIntervalMs > 0 && Number.isFinite(this.#harmlessMs);
+    return this.#config.pollIntervalMs > 0 && Number.isFinite(this.#toleratedSilenceMs);
   }
 
-  /** Takes in the result of a poll. @returns whether it says something about its cache */
-  polled(poll: ContactPoll): boolean {
+  /** Records a poll. Returns false if it must be ignored, because this monitor's network may be at fault. */
+  polled(poll: NetworkPoll): boolean {
     const { cache, endMs, stalledMs, isSilent, isUndecided = false } = poll;
     if (!this.applies) return true;
     if (!isSilent) {
-      this.#heard(endMs, stalledMs);
-      this.#doubtedMs.delete(cache);
-    } else if (!this.#isFailure(poll)) return false;
+      this.#recordResponse(endMs, stalledMs);
+      this.#firstIgnoredMs.delete(cache);
+    } else if (!this.#isCacheAtFault(poll)) return false;
     if (!isUndecided) this.decided(poll);
     return true;
   }
 
-  /** The cache has a verdict from this poll. */
-  decided({ cache, stalledMs }: Pick<ContactPoll, 'cache' | 'stalledMs'>): void {
-    if (stalledMs <= this.#config.pollIntervalMs) this.#catchUp?.unasked.delete(cache);
-    this.#endCatchingUp();
+  /** Records that a poll has produced a verdict. */
+  decided({ cache, stalledMs }: Pick<NetworkPoll, 'cache' | 'stalledMs'>): void {
+    if (stalledMs <= this.#config.pollIntervalMs) this.#catchUp?.unpolled.delete(cache);
+    this.#endCatchUpIfDone();
   }
 
-  /** How often to check whether a witness is needed, in ms; null: never. */
+  /** The interval for checking whether to probe a reference cache, or null if the rules do not apply. */
   get lookEveryMs(): number | null {
-    return this.applies ? this.#harmlessMs / LOOKS : null;
+    return this.applies ? this.#toleratedSilenceMs / PROBES_PER_SILENCE : null;
   }
 
-  /** Whether to ask a witness now. @param isPolling whether any poll is under way */
+  /**
+   * Returns true if a reference cache should be probed now. `isPolling` returns true while any poll is
+   * running.
+   */
   needsWitness(nowMs: number, isPolling: () => boolean): boolean {
     if (!this.applies) return false;
-    const silenceMs = nowMs - this.#heardMs;
-    // A cache has answered less than half a check interval ago.
-    if (silenceMs < this.#harmlessMs / LOOKS / 2) return false;
+    const silenceMs = nowMs - this.#lastResponseMs;
+    // A cache responded less than half a check interval ago.
+    if (silenceMs < this.#toleratedSilenceMs / PROBES_PER_SILENCE / 2) return false;
     if (isPolling()) {
       this.#waitingSinceMs ??= nowMs;
       return true;
     }
-    // A monitor that polls nothing also has to know whether it is cut off.
-    return silenceMs > this.#limitMs / 2;
+    // A monitor that polls no caches must notice isolation too.
+    return silenceMs > this.#maxSilenceMs / 2;
   }
 
-  /** Whether a poll waits while no cache answers: perhaps this monitor has just lost its network. */
+  /** True while a poll is waiting and no cache responds: the monitor may have just lost its network. */
   get isInDoubt(): boolean {
     return this.#waitingSinceMs !== null;
   }
 
-  /** A witness has answered, with any status. @param nowMs steady */
+  /** Records a response from a reference cache, with any status. */
   witnessHeard(nowMs: number): void {
-    this.#heard(nowMs, 0);
+    this.#recordResponse(nowMs, 0);
   }
 
-  /** A member of another group was asked. */
-  groupAsked({ group, durationMs, isAnswered }: ContactQuestion): void {
-    // An answer that took longer may be old: it may have waited while this process was stopped.
+  /** Records a finished request to a member of another group. */
+  groupAsked({ group, durationMs, isAnswered }: GroupRequest): void {
+    // A slower response may be stale: it may have been queued while this process was suspended.
     if (!isAnswered || durationMs <= this.#config.peerIntervalMs) this.#catchUp?.groups.add(group);
-    this.#endCatchingUp();
+    this.#endCatchUpIfDone();
   }
 
-  /** Why this monitor must not report verdicts now, for people; null: it may. @param nowMs steady */
+  /** Returns why this monitor must not serve verdicts now, or null if it may. */
   lostBecause(nowMs: number): string | null {
     if (!this.applies) return null;
-    const silenceMs = nowMs - this.#heardMs;
-    if (silenceMs > this.#limitMs) {
+    const silenceMs = nowMs - this.#lastResponseMs;
+    if (silenceMs > this.#maxSilenceMs) {
       const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
       return `this monitor is cut off from the caches: none has answered it ${since}`;
     }
     if (this.#catchUp === null) return null;
-    // By now each has had two turns. Those that were not asked do not belong to this monitor any more.
-    if (nowMs - this.#catchUp.sinceMs > PATIENCE * this.#limitMs) {
+    // Every cache has had two turns by now, so any that are left belong to other monitors.
+    if (nowMs - this.#catchUp.sinceMs > GRACE_FACTOR * this.#maxSilenceMs) {
       this.#catchUp = null;
       return null;
     }
     return 'this monitor was cut off and has not yet asked all caches and groups again';
   }
 
-  get #limitMs(): number {
-    return limitMs(this.#config);
+  get #maxSilenceMs(): number {
+    return maxSilenceMs(this.#config);
   }
 
-  /** Whether a failed poll is the fault of its cache, not of this monitor's network. */
-  #isFailure({ cache, endMs, durationMs, stalledMs }: ContactPoll): boolean {
-    const silenceMs = endMs - this.#heardMs;
-    if (silenceMs > this.#limitMs) return false;
-    // After a cut, TCP may send again too late for a slow cache to answer in time.
-    const isPaused = this.#resumedMs > endMs - durationMs + stalledMs;
-    // If the poll was shorter than a harmless silence, some cache must have answered since the poll began.
-    if (silenceMs <= Math.min(this.#harmlessMs, durationMs) && !isPaused) return true;
-    // This monitor hears little, but is not cut off: it must not ignore failures forever.
-    const doubtedMs = this.#doubtedMs.get(cache) ?? endMs;
-    this.#doubtedMs.set(cache, doubtedMs);
-    return endMs - doubtedMs > PATIENCE * this.#limitMs;
+  /** Returns true if a failed poll is the cache's fault rather than that of this monitor's network. */
+  #isCacheAtFault({ cache, endMs, durationMs, stalledMs }: NetworkPoll): boolean {
+    const silenceMs = endMs - this.#lastResponseMs;
+    if (silenceMs > this.#maxSilenceMs) return false;
+    // After an outage, TCP may retransmit too late for a slow cache to respond in time.
+    const overlapsOutage = this.#resumedMs > endMs - durationMs + stalledMs;
+    // If the poll was shorter than the tolerated silence, some cache must have responded since it started.
+    if (silenceMs <= Math.min(this.#toleratedSilenceMs, durationMs) && !overlapsOutage) return true;
+    // Responses are rare, but the monitor is not isolated, so it must not ignore failures forever.
+    const firstIgnoredMs = this.#firstIgnoredMs.get(cache) ?? endMs;
+    this.#firstIgnoredMs.set(cache, firstIgnoredMs);
+    return endMs - firstIgnoredMs > GRACE_FACTOR * this.#maxSilenceMs;
   }
 
-  #heard(nowMs: number, stalledMs: number): void {
-    const silenceMs = nowMs - this.#heardMs;
-    // Silence counts only while a poll waits. The wait may have begun up to 1.5 checks before it was noticed.
+  #recordResponse(nowMs: number, stalledMs: number): void {
+    const silenceMs = nowMs - this.#lastResponseMs;
+    // Silence counts only while a poll is waiting. The wait may have started up to 1.5 checks before it was
+    // seen.
     const waitedMs =
-      this.#waitingSinceMs === null ? 0 : nowMs - this.#waitingSinceMs + (1.5 * this.#harmlessMs) / LOOKS;
+      this.#waitingSinceMs === null
+        ? 0
+        : nowMs - this.#waitingSinceMs + (1.5 * this.#toleratedSilenceMs) / PROBES_PER_SILENCE;
     this.#waitingSinceMs = null;
-    if (Math.min(silenceMs, waitedMs) - stalledMs > this.#harmlessMs || silenceMs > this.#limitMs)
+    if (
+      Math.min(silenceMs, waitedMs) - stalledMs > this.#toleratedSilenceMs ||
+      silenceMs > this.#maxSilenceMs
+    )
       this.#resumedMs = nowMs;
-    if (silenceMs > this.#limitMs) {
-      // Failures during the cut say nothing about the caches, so the time for ignoring them starts again.
-      this.#doubtedMs.clear();
+    if (silenceMs > this.#maxSilenceMs) {
+      // Failures during the isolation prove nothing about the caches, so their grace period restarts.
+      this.#firstIgnoredMs.clear();
       if (Number.isFinite(silenceMs))
-        this.#catchUp = { sinceMs: nowMs, unasked: new Set(this.#caches), groups: new Set() };
+        this.#catchUp = { sinceMs: nowMs, unpolled: new Set(this.#caches), groups: new Set() };
     }
-    this.#heardMs = nowMs;
+    this.#lastResponseMs = nowMs;
   }
 
-  #endCatchingUp(): void {
+  #endCatchUpIfDone(): void {
     if (this.#catchUp === null) return;
-    const { unasked, groups } = this.#catchUp;
-    if (unasked.size === 0 && groups.size >= this.#config.otherGroups) this.#catchUp = null;
+    const { unpolled, groups } = this.#catchUp;
+    if (unpolled.size === 0 && groups.size >= this.#config.otherGroups) this.#catchUp = null;
   }
 }

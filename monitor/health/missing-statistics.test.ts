@@ -28,30 +28,30 @@ const answerWith = (stats: Readonly<Record<string, unknown>>) => ({
 const warningOf = (stat: string, profile = 'EDGE'): string =>
   `profile "${profile}": health.threshold.${stat} is not checked: its caches do not report a number named "${stat}"; correct or remove the parameter in Traffic Ops`;
 
-/** What is warned of after these answers of caches. */
+/** Sets up a checker and collects its warnings. */
 function checkerOf() {
   const warnings: string[] = [];
   const missing = new MissingStatistics((message) => warnings.push(message));
-  const takeMany = (subject: ReturnType<typeof subjectWith>, stats: Readonly<Record<string, unknown>>) => {
+  const checkMany = (subject: ReturnType<typeof subjectWith>, stats: Readonly<Record<string, unknown>>) => {
     for (let answer = 0; answer < 40; answer++) missing.take(subject, answerWith(stats));
     return warnings.splice(0);
   };
-  return { missing, warnings, takeMany };
+  return { missing, warnings, checkMany };
 }
 
-it('names a threshold once whose statistic is missing or no number, not those that are checked', () => {
-  const { takeMany } = checkerOf();
+it('warns once about each threshold whose statistic is missing or not a number', () => {
+  const { checkMany } = checkerOf();
   const subject = subjectWith(['loadavg', 'count', 'digits', 'typo', 'version']);
   const stats = { count: 3, digits: '4', version: '9.2.0' };
-  assert.deepEqual(takeMany(subject, stats), [warningOf('typo'), warningOf('version')]);
-  assert.deepEqual(takeMany(subject, {}), []);
+  assert.deepEqual(checkMany(subject, stats), [warningOf('typo'), warningOf('version')]);
+  assert.deepEqual(checkMany(subject, {}), []);
 });
 
 it('warns once for all caches of a profile, and for each profile', () => {
-  const { takeMany } = checkerOf();
-  assert.deepEqual(takeMany(subjectWith(['typo']), {}), [warningOf('typo')]);
-  assert.deepEqual(takeMany(subjectWith(['typo'], { name: 'edge-2' }), {}), []);
-  assert.deepEqual(takeMany(subjectWith(['typo'], { profile: 'MID' }), {}), [warningOf('typo', 'MID')]);
+  const { checkMany } = checkerOf();
+  assert.deepEqual(checkMany(subjectWith(['typo']), {}), [warningOf('typo')]);
+  assert.deepEqual(checkMany(subjectWith(['typo'], { name: 'edge-2' }), {}), []);
+  assert.deepEqual(checkMany(subjectWith(['typo'], { profile: 'MID' }), {}), [warningOf('typo', 'MID')]);
 });
 
 it('does not warn if one of the first caches reports the statistic', () => {
@@ -62,8 +62,8 @@ it('does not warn if one of the first caches reports the statistic', () => {
 });
 
 it('warns again only when the thresholds of the profile have changed', () => {
-  const { takeMany } = checkerOf();
-  assert.deepEqual(takeMany(subjectWith(['typo']), {}), [warningOf('typo')]);
-  assert.deepEqual(takeMany(subjectWith(['typo']), {}), []);
-  assert.deepEqual(takeMany(subjectWith(['typo'], { value: 2 }), {}), [warningOf('typo')]);
+  const { checkMany } = checkerOf();
+  assert.deepEqual(checkMany(subjectWith(['typo']), {}), [warningOf('typo')]);
+  assert.deepEqual(checkMany(subjectWith(['typo']), {}), []);
+  assert.deepEqual(checkMany(subjectWith(['typo'], { value: 2 }), {}), [warningOf('typo')]);
 });

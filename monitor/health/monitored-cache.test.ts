@@ -15,12 +15,12 @@ const config = monitoringOf({ profiles: [profileOf({ thresholds: [slow, ofPayloa
 const subjectFrom = (changes: Partial<Omit<CacheServer, 'name'>>) =>
   monitoredCacheOf(serverOf(changes), config, []);
 
-describe('what the config says of a cache', () => {
-  it('has thresholds on computed figures alone, in their order', () => {
+describe('the settings of a cache', () => {
+  it('list the thresholds on computed stats separately, in config order', () => {
     assert.deepEqual(subjectFrom({}).computedThresholds, [slow, load]);
   });
 
-  it('has no thresholds on bandwidth where no interface is monitored: it is not measured', () => {
+  it('omit bandwidth thresholds if no interface is monitored', () => {
     const stats = [
       'kbps',
       'bandwidth',
@@ -39,12 +39,12 @@ describe('what the config says of a cache', () => {
     assert.deepEqual(monitoredCacheOf(serverOf(), monitoring, []).computedThresholds, thresholds);
   });
 
-  it('lacks URL and thresholds without the profile', () => {
+  it('have no URL and no thresholds if the profile is missing', () => {
     const { pollingUrl, computedThresholds } = subjectFrom({ profile: profileName('GONE') });
     assert.deepEqual({ pollingUrl, computedThresholds }, { pollingUrl: null, computedThresholds: [] });
   });
 
-  it('has monitored interfaces alone, in their order', () => {
+  it('list only monitored interfaces, in config order', () => {
     const interfaces = [
       networkInterface({ name: 'lo', monitor: false }),
       networkInterface({ name: 'b' }),
@@ -56,7 +56,7 @@ describe('what the config says of a cache', () => {
     );
   });
 
-  it('has the families of its service addresses, monitored or not', () => {
+  it('have the families of its service addresses, monitored or not', () => {
     const [ipv4] = bothFamilies.addresses;
     assert.ok(ipv4 !== undefined);
     const interfaces = [networkInterface({ monitor: false, addresses: [ipv4] })];
@@ -66,7 +66,7 @@ describe('what the config says of a cache', () => {
     assert.deepEqual([none.hasIpv4, none.hasIpv6], [false, false]);
   });
 
-  it('has status and type by their meaning, and the services given', () => {
+  it('have a normalized status and type, and the given delivery services', () => {
     const { status, type } = subjectFrom({ status: 'admindown', type: 'mid_02' });
     assert.deepEqual({ status, type }, { status: 'ADMIN_DOWN', type: 'MID' });
     const odd = subjectFrom({ status: 'PRE_PROD', type: 'ORG' });

@@ -6,38 +6,25 @@ import {
   type MonitoringConfig,
   type NetworkInterface,
   type Profile,
-  type ServerStatus,
   statusOf,
   type Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
 import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
-import { isBandwidthStat, isComputedStat, isTextualStat } from './computed-stats.ts';
+import { type HealthRules, isBandwidthStat, isComputedStat, isTextualStat } from './verdict.ts';
 
-/** All that a verdict on one cache needs from the monitoring config, looked up once per applied config. */
-export interface MonitoredCache {
+/** The settings of one cache, looked up in the monitoring config once per snapshot. */
+export interface MonitoredCache extends HealthRules {
   readonly name: CacheName;
-  readonly status: ServerStatus;
   readonly type: CacheType;
   readonly server: CacheServer;
-  /** null: the profile is missing in the monitoring config. */
-  readonly pollingUrl: string | null;
-  /** Thresholds on figures that every poll has. */
-  readonly computedThresholds: readonly Threshold[];
-  /** Thresholds on statistics of the payload, which only stat polls bring. */
+  /** Thresholds on payload statistics, which only stat polls fetch. */
   readonly rawThresholds: readonly Threshold[];
-  readonly monitoredInterfaces: readonly NetworkInterface[];
-  /** Over how many polls the rates of the interfaces are means. */
+  /** The number of polls that interface rates are averaged over. */
   readonly historyPolls: number;
-  readonly hasIpv4: boolean;
-  readonly hasIpv6: boolean;
   readonly deliveryServices: readonly DeliveryServiceId[];
 }
 
-/**
- * What the health protocol has to know of `server` under `config`.
- *
- * @param historyPolls 0: `history.count` of the profile
- */
+/** Looks up the settings of `server`. A `historyPolls` of 0 means the profile's `history.count`. */
 export function monitoredCacheOf(
   server: CacheServer,
   config: MonitoringConfig,
@@ -46,15 +33,15 @@ export function monitoredCacheOf(
 ): MonitoredCache {
   const profile = config.profiles.get(server.profile);
   const addresses = serviceAddressesOf(server);
-  const { computed, unmeasured, raw } = profile === undefined ? NO_THRESHOLDS : thresholdsOf(profile);
-  const monitoredInterfaces = monitoredOf(server);
+  const { computed, withoutBandwidth, raw } = profile === undefined ? NO_THRESHOLDS : thresholdsOf(profile);
+  const monitoredInterfaces = monitoredInterfacesOf(server);
   return {
     name: server.name,
     status: statusOf(server.status),
     type: cacheTypeOf(server.type),
     server,
     pollingUrl: profile?.pollingUrl ?? null,
-    computedThresholds: monitoredInterfaces.length === 0 ? unmeasured : computed,
+    computedThresholds: monitoredInterfaces.length === 0 ? withoutBandwidth : computed,
     rawThresholds: raw,
     monitoredInterfaces,
     historyPolls: Math.max(1, historyPolls || Math.trunc(profile?.historyCount ?? 1)),
@@ -66,14 +53,14 @@ export function monitoredCacheOf(
 
 interface Thresholds {
   readonly computed: readonly Threshold[];
-  /** Those of `computed` that apply to a cache without monitored interfaces. */
-  readonly unmeasured: readonly Threshold[];
+  /** The subset of `computed` that applies to a cache without monitored interfaces. */
+  readonly withoutBandwidth: readonly Threshold[];
   readonly raw: readonly Threshold[];
 }
 
-const NO_THRESHOLDS: Thresholds = { computed: [], unmeasured: [], raw: [] };
+const NO_THRESHOLDS: Thresholds = { computed: [], withoutBandwidth: [], raw: [] };
 
-/** Thousands of caches share a profile, so they share these lists, to save memory. */
+/** Thousands of caches share a profile, so they share these lists to save memory. */
 const known = new WeakMap<Profile, Thresholds>();
 
 function thresholdsOf(profile: Profile): Thresholds {
@@ -82,7 +69,7 @@ function thresholdsOf(profile: Profile): Thresholds {
     const computed = profile.thresholds.filter(({ stat }) => isComputedStat(stat));
     thresholds = {
       computed,
-      unmeasured: computed.filter(({ stat }) => !isBandwidthStat(stat)),
+      withoutBandwidth: computed.filter(({ stat }) => !isBandwidthStat(stat)),
       raw: profile.thresholds.filter(({ stat }) => !isComputedStat(stat) && !isTextualStat(stat)),
     };
     known.set(profile, thresholds);
@@ -90,15 +77,15 @@ function thresholdsOf(profile: Profile): Thresholds {
   return thresholds;
 }
 
-function monitoredOf({ interfaces }: CacheServer): readonly NetworkInterface[] {
+function monitoredInterfacesOf({ interfaces }: CacheServer): readonly NetworkInterface[] {
   return interfaces.every(({ monitor }) => monitor)
     ? interfaces
     : interfaces.filter(({ monitor }) => monitor);
 }
 
 /**
- * Whether a cache is still the same machine, judged by its service addresses: another machine has other
- * counters. One address that stays is enough, because all caches get a new one when a CDN introduces IPv6.
+ * Returns true if a cache is still the same machine, and thus has the same counters. One unchanged service
+ * address is enough, because every cache gains an address when a CDN introduces IPv6.
  */
 export function isSameMachine(before: MonitoredCache, now: MonitoredCache): boolean {
   if (before === now || hasSameFirstAddress(before, now)) return true;
@@ -106,14 +93,14 @@ export function isSameMachine(before: MonitoredCache, now: MonitoredCache): bool
   return known.length === 0 || bareAddresses(now).some((address) => known.includes(address));
 }
 
-/** The usual case, which needs no lists. */
+/** A fast path for the usual case, which allocates nothing. */
 function hasSameFirstAddress({ server: before }: MonitoredCache, { server: now }: MonitoredCache): boolean {
   const one = before.interfaces[0]?.addresses[0];
   const other = now.interfaces[0]?.addresses[0];
   return one?.serviceAddress === true && other?.serviceAddress === true && one.address === other.address;
 }
 
-/** Service addresses without their masks. */
+/** Returns the service addresses without their masks. */
 const bareAddresses = ({ server }: MonitoredCache): readonly string[] =>
   server.interfaces
     .flatMap(({ addresses }) => addresses)

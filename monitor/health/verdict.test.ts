@@ -33,15 +33,15 @@ const upAlready: Verdict = {
   status: 'REPORTED - available',
 };
 
-const judged = (of: MonitoredCache, finding: PollEvaluation): Verdict =>
-  judge(of, 'ipv4', finding, null, 'both');
+const judged = (of: MonitoredCache, evaluation: PollEvaluation): Verdict =>
+  judge(of, 'ipv4', evaluation, null, 'both');
 
 describe('the status of a cache', () => {
   const noProfile = 'ERROR - server profile missing in Traffic Ops monitor config';
   const load = 'REPORTED - loadavg too high (30.50 > 25.00)';
   const table: readonly [
     changes: Parameters<typeof subject>[0],
-    finding: PollEvaluation,
+    evaluation: PollEvaluation,
     ok: boolean,
     text: string,
   ][] = [
@@ -67,16 +67,16 @@ describe('the status of a cache', () => {
     [{ computedThresholds: load25 }, good, true, 'REPORTED - available'],
     [{}, loaded, true, 'REPORTED - available'],
   ];
-  for (const [changes, finding, ok, text] of table) {
+  for (const [changes, evaluation, ok, text] of table) {
     it(text, () => {
-      const { isAvailable, status } = judged(subject(changes), finding);
+      const { isAvailable, status } = judged(subject(changes), evaluation);
       assert.deepEqual({ isAvailable, status }, { isAvailable: ok, status: text });
     });
   }
 
-  it('is not good if the load is no number', () => {
-    const finding: PollEvaluation = { ...good, vitals: vitals({ loadAverage: Number.NaN }) };
-    const { isAvailable, status } = judged(subject({ computedThresholds: load25 }), finding);
+  it('is down if the load average is NaN', () => {
+    const evaluation: PollEvaluation = { ...good, vitals: vitals({ loadAverage: Number.NaN }) };
+    const { isAvailable, status } = judged(subject({ computedThresholds: load25 }), evaluation);
     assert.equal(isAvailable, false);
     assert.equal(status, 'REPORTED - loadavg too high (NaN > 25.00)');
   });
@@ -97,7 +97,7 @@ describe('a monitored interface', () => {
     networkInterface({ name, maxBandwidth });
   const table: readonly [
     interfaces: NetworkInterface[],
-    finding: PollEvaluation,
+    evaluation: PollEvaluation,
     ok: boolean,
     text: string,
   ][] = [
@@ -130,9 +130,9 @@ describe('a monitored interface', () => {
       'REPORTED - available; eth1: maximum bandwidth exceeded; eth0: not found in polled data',
     ],
   ];
-  for (const [monitoredInterfaces, finding, ok, text] of table) {
+  for (const [monitoredInterfaces, evaluation, ok, text] of table) {
     it(`${ok ? 'is fine' : 'takes its cache down'}: ${text}`, () => {
-      const { isAvailable, status } = judged(subject({ monitoredInterfaces }), finding);
+      const { isAvailable, status } = judged(subject({ monitoredInterfaces }), evaluation);
       assert.deepEqual({ isAvailable, status }, { isAvailable: ok, status: text });
     });
   }
@@ -165,7 +165,7 @@ describe('the families of a cache', () => {
     protocol: fc.constantFrom('both', 'ipv4only', 'ipv6only'),
   });
 
-  it('follow the poll of one and the last verdict on the other, and decide as the protocol says', () => {
+  it('follow the poll of one and the last verdict on the other, and are combined according to the protocol', () => {
     fc.assert(
       fc.property(cases, ({ hasIpv4, hasIpv6, family, isGood, previous, protocol }) => {
         const before = previous === null ? null : { ...upAlready, ...previous };
@@ -187,7 +187,7 @@ describe('the families of a cache', () => {
     ['ipv6forboth', 'ipv6'],
   ];
   for (const [protocol, polled] of forBoth) {
-    it(`are judged by ${polled} alone with ${protocol}, as far as the cache has them`, () => {
+    it(`are judged by ${polled} alone with ${protocol}, if the cache has them`, () => {
       for (const [isGood, before] of [
         [true, null],
         [true, DOWN],
@@ -269,7 +269,7 @@ describe('the families of a cache', () => {
       ],
       { hasIpv6: false },
       false,
-      'an only family decides',
+      'a single family decides alone',
     ],
     [
       [
@@ -284,8 +284,8 @@ describe('the families of a cache', () => {
   for (const [polls, changes, available, why] of rows) {
     it(`${available ? 'up' : 'down'}: ${why}`, () => {
       let verdict: Verdict | null = null;
-      for (const [family, finding] of polls)
-        verdict = judge(subject(changes), family, finding, verdict, 'both');
+      for (const [family, evaluation] of polls)
+        verdict = judge(subject(changes), family, evaluation, verdict, 'both');
       assert.equal(verdict?.isAvailable, available);
     });
   }

@@ -1,11 +1,19 @@
+/** Decides whether a cache is up or down after a poll, and why. Start at `judge`. */
+import type { GroupName } from '../../common/ids.ts';
+import type {
+  Comparator,
+  NetworkInterface,
+  ServerStatus,
+  Threshold,
+} from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/service-addresses.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
-import type { MonitoredCache } from './monitored-cache.ts';
-import type { SecondOpinion } from './second-opinion.ts';
-import { firstViolation } from './thresholds.ts';
-import { interfaceVitals, type Vitals } from './vitals.ts';
+import { withSign } from '../parse/number-text.ts';
+import type { PayloadStats } from '../parse/payload-stats.ts';
+import { twoDecimals } from './go-numbers.ts';
+import { interfaceVitals, type Load, type Vitals } from './vitals.ts';
 
-/** Whether a cache is available, and why. */
+/** The availability of a cache, with its reason. */
 export interface Verdict {
   readonly isAvailable: boolean;
   readonly ipv4Available: boolean;
@@ -14,8 +22,263 @@ export interface Verdict {
   readonly status: string;
 }
 
-/** The verdict on a cache without any result yet: reference 5.1. */
+/** The part of a cache's config that its verdict depends on. */
+export interface HealthRules {
+  readonly status: ServerStatus;
+  /** The profile's URL template, or null if the monitoring config lacks the profile. */
+  readonly pollingUrl: string | null;
+  /** Thresholds on computed stats, which every poll provides. */
+  readonly computedThresholds: readonly Threshold[];
+  readonly monitoredInterfaces: readonly NetworkInterface[];
+  readonly hasIpv4: boolean;
+  readonly hasIpv6: boolean;
+}
+
+/** The findings of one poll. */
+export type PollEvaluation =
+  | {
+      readonly kind: 'vitals';
+      readonly vitals: Vitals;
+      /** The cache asked not to be used. */
+      readonly notAvailable: boolean;
+      /** The violated threshold on a payload statistic, or null if there is none. */
+      readonly rawViolation: string | null;
+      /** Duration of the poll, in whole ms. */
+      readonly queryTimeMs: number;
+    }
+  /** The poll failed, or its response could not be parsed. */
+  | { readonly kind: 'error'; readonly reason: string; readonly second?: SecondOpinion };
+
+/** The result of asking other groups to poll a cache that this monitor cannot reach. */
+export interface SecondOpinion {
+  /** A group that reaches the cache and finds it healthy, or null if none does. */
+  readonly upFrom: GroupName | null;
+  /** The result per group, e.g. `down from emea, up from amer`. */
+  readonly text: string;
+}
+
+/** The verdict on a cache that has not been polled yet. */
 export const DOWN: Verdict = { isAvailable: false, ipv4Available: false, ipv6Available: false, status: '' };
+
+/** The status text of a healthy cache. */
+export const AVAILABLE = 'REPORTED - available';
+
+/**
+ * Returns the verdict on a cache after a poll over one IP family. The poll passes if neither `judgeServer` nor
+ * `interfaceProblems` finds a fault, and the cache is up if it is up over any polled family.
+ *
+ * The other family keeps its `previous` result, or is down if it has none or the cache is out of service. A
+ * family that is never polled is down or copies the polled one, depending on `protocol`. The first poll counts
+ * like any other (D33), because the readiness gate keeps routers away until the caches are known.
+ */
+export function judge(
+  cache: HealthRules,
+  family: Family,
+  evaluation: PollEvaluation,
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Verdict {
+  const server = judgeServer(cache, evaluation);
+  const problems = interfaceProblems(cache, evaluation);
+  const ok = server.ok && problems.length === 0;
+  const last = cache.status === 'REPORTED' || cache.status === 'ONLINE' ? previous : null;
+  const { only, tellsOfBoth } = POLLING_PROTOCOLS[protocol];
+  const other = (before: boolean | undefined) => (tellsOfBoth ? ok : only === null && (before ?? false));
+  const ipv4Available = family === 'ipv4' ? ok : cache.hasIpv4 && other(last?.ipv4Available);
+  const ipv6Available = family === 'ipv6' ? ok : cache.hasIpv6 && other(last?.ipv6Available);
+  return sharedVerdict({
+    isAvailable: isUpOverAnyFamily(cache, only, ipv4Available, ipv6Available),
+    ipv4Available,
+    ipv6Available,
+    status: problems.length === 0 ? server.text : [server.text, ...problems].join('; '),
+  });
+}
+
+/** Returns true if a poll found no problem with the cache. */
+export const isFaultless = (cache: HealthRules, evaluation: PollEvaluation): boolean =>
+  judgeServer(cache, evaluation).ok && interfaceProblems(cache, evaluation).length === 0;
+
+/** Checks the cache as a whole. The first rule that matches decides. */
+function judgeServer(cache: HealthRules, evaluation: PollEvaluation): { ok: boolean; text: string } {
+  const answered = evaluation.kind === 'vitals' ? 'available' : 'unavailable';
+  if (cache.status === 'ONLINE') return { ok: true, text: 'ONLINE - available' };
+  if (cache.pollingUrl === null) {
+    return { ok: false, text: 'ERROR - server profile missing in Traffic Ops monitor config' };
+  }
+  if (cache.status === 'invalid') {
+    return { ok: false, text: `INVALIDCACHESTATUS - ${answered}; invalid status` };
+  }
+  if (cache.status !== 'REPORTED') return { ok: false, text: `${cache.status} - ${answered}` };
+  if (evaluation.kind === 'error') {
+    const { reason, second } = evaluation;
+    if (second === undefined) return { ok: false, text: `REPORTED - ${reason}` };
+    return { ok: second.upFrom !== null, text: `REPORTED - ${second.text}: ${reason}` };
+  }
+  if (evaluation.notAvailable) return { ok: false, text: 'REPORTED - system.notAvailable == true' };
+  const reason = firstViolation(cache.computedThresholds, evaluation) ?? evaluation.rawViolation;
+  return reason === null ? { ok: true, text: AVAILABLE } : { ok: false, text: `REPORTED - ${reason}` };
+}
+
+const NO_PROBLEMS: readonly string[] = [];
+
+/** Checks each monitored interface. Returns the problems as `<name>: <reason>`, in config order. */
+function interfaceProblems(cache: HealthRules, evaluation: PollEvaluation): readonly string[] {
+  if (evaluation.kind === 'error' && (evaluation.second?.upFrom ?? null) !== null) return NO_PROBLEMS;
+  let problems: string[] | null = null;
+  for (const { name, maxBandwidth } of cache.monitoredInterfaces) {
+    const found = evaluation.kind === 'vitals' ? interfaceVitals(evaluation.vitals, name) : undefined;
+    if (found === undefined || (maxBandwidth !== null && found.kbpsOut > maxBandwidth)) {
+      problems ??= [];
+      problems.push(
+        `${name}: ${found === undefined ? 'not found in polled data' : 'maximum bandwidth exceeded'}`,
+      );
+    }
+  }
+  return problems ?? NO_PROBLEMS;
+}
+
+/** @param only the one family that is polled, or null if both are */
+function isUpOverAnyFamily(cache: HealthRules, only: Family | null, ipv4: boolean, ipv6: boolean): boolean {
+  if (only !== null) return only === 'ipv4' ? ipv4 : ipv6;
+  if (!cache.hasIpv4) return ipv6;
+  if (!cache.hasIpv6) return ipv4;
+  return ipv4 || ipv6;
+}
+
+/** Returns the first violated threshold on a computed stat, in config order (D37), or null if there is none. */
+export function firstViolation(
+  thresholds: readonly Threshold[],
+  metrics: PollMetrics & { readonly vitals: Vitals },
+): string | null {
+  for (const threshold of thresholds) {
+    if (SPEED_STATS.has(threshold.stat) && isSpeedUnknown(metrics.vitals)) continue;
+    const value = computedStat(threshold.stat, metrics);
+    const reason = value === undefined ? null : violation(threshold, value);
+    if (reason !== null) return reason;
+  }
+  return null;
+}
+
+/** Like `firstViolation`, for payload statistics. A missing or non-numeric statistic violates nothing. */
+export function firstRawViolation(thresholds: readonly Threshold[], stats: PayloadStats): string | null {
+  for (const threshold of thresholds) {
+    const value = numberOf(stats.get(threshold.stat));
+    const reason = value === null ? null : violation(threshold, value);
+    if (reason !== null) return reason;
+  }
+  return null;
+}
+
+/** The texts and signs are the Go monitor's, including its odd signs for `>=` and `<=`. */
+const COMPARATORS: Readonly<
+  Record<Comparator, { passes(value: number, limit: number): boolean; text: string; sign: string }>
+> = {
+  '=': { passes: (value, limit) => value === limit, text: 'not equal', sign: '!=' },
+  '>': { passes: (value, limit) => value > limit, text: 'too low', sign: '<' },
+  '<': { passes: (value, limit) => value < limit, text: 'too high', sign: '>' },
+  '>=': { passes: (value, limit) => value >= limit, text: 'too low', sign: '<=' },
+  '<=': { passes: (value, limit) => value <= limit, text: 'too high', sign: '>=' },
+};
+
+/** Returns a text such as `loadavg too high (30.50 > 25.00)`, or null if `value` passes the threshold. */
+export function violation({ stat, comparator, value: limit }: Threshold, value: number): string | null {
+  const rule = COMPARATORS[comparator];
+  if (rule.passes(value, limit)) return null;
+  return `${stat} ${rule.text} (${twoDecimals(value)} ${rule.sign} ${twoDecimals(limit)})`;
+}
+
+const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+
+/** Reads a number or numeric string as signed, so that a negative gauge does not count as too high (D148). */
+export function numberOf(value: unknown): number | null {
+  if (typeof value === 'number') return withSign(value);
+  return typeof value === 'string' && DECIMAL.test(value) ? withSign(Number(value)) : null;
+}
+
+/** The inputs of the computed stats. */
+export interface PollMetrics {
+  readonly vitals: Load;
+  /** Duration of the poll, in whole ms. */
+  readonly queryTimeMs: number;
+}
+
+type Compute = (metrics: PollMetrics) => number;
+
+const availableKbps: Compute = ({ vitals }) => vitals.maxKbps - vitals.kbpsOut;
+const alwaysZero: Compute = () => 0;
+
+const NUMERIC_STATS: ReadonlyMap<string, Compute> = new Map<string, Compute>([
+  ['kbps', ({ vitals }) => vitals.kbpsOut],
+  ['bandwidth', ({ vitals }) => vitals.kbpsOut],
+  ['maxKbps', ({ vitals }) => vitals.maxKbps],
+  ['availableBandwidthInKbps', availableKbps],
+  // Truncated to whole Mbps, as in the Go monitor (D38).
+  ['availableBandwidthInMbps', (metrics) => Math.trunc(availableKbps(metrics) / 1000)],
+  ['gbps', ({ vitals }) => vitals.kbpsOut / 1_000_000],
+  ['loadavg', ({ vitals }) => vitals.loadAverage],
+  ['queryTime', ({ queryTimeMs }) => queryTimeMs],
+  ['system.astatsLoad', alwaysZero],
+  ['system.configReloadRequests', alwaysZero],
+  ['system.configReloads', alwaysZero],
+  ['system.inf.speed', alwaysZero],
+  ['system.lastReload', alwaysZero],
+  ['system.proc.loadavg', alwaysZero],
+  ['system.proc.net.dev', alwaysZero],
+]);
+
+/** The computed stats that can have a threshold. See docs/traffic-ops-parameters.md. */
+export const COMPUTED_STATS: readonly string[] = [...NUMERIC_STATS.keys()];
+
+const TEXTUAL_STATS: ReadonlySet<string> = new Set([
+  'stateUrl',
+  'status',
+  'error-string',
+  'isAvailable',
+  'isHealthy',
+  'system.inf.name',
+  'system.lastReloadRequest',
+  'system.notAvailable',
+]);
+
+/** The computed stats that depend on interface speed. */
+const SPEED_STATS: ReadonlySet<string> = new Set([
+  'maxKbps',
+  'availableBandwidthInKbps',
+  'availableBandwidthInMbps',
+]);
+
+const BANDWIDTH_STATS: ReadonlySet<string> = new Set([...SPEED_STATS, 'kbps', 'bandwidth', 'gbps']);
+
+/** Returns the value of a numeric computed stat, or undefined if `stat` is not one. */
+export const computedStat = (stat: string, metrics: PollMetrics): number | undefined =>
+  NUMERIC_STATS.get(stat)?.(metrics);
+
+/** Returns true if the monitor computes `stat` itself, rather than reading it from the payload. */
+export const isComputedStat = (stat: string): boolean => NUMERIC_STATS.has(stat);
+
+/** Returns true if `stat` is a computed string or boolean, so that a threshold on it cannot be checked. */
+export const isTextualStat = (stat: string): boolean => TEXTUAL_STATS.has(stat);
+
+/** Returns true if `stat` is measured on monitored interfaces. It is 0 for a cache that has none. */
+export const isBandwidthStat = (stat: string): boolean => BANDWIDTH_STATS.has(stat);
+
+/** Linux reports an unknown speed as -1 (D140). Interfaces that have never sent anything are ignored. */
+const isSpeedUnknown = ({ maxKbps, interfaces }: Vitals): boolean =>
+  maxKbps < 0 || interfaces.some((each) => each.maxKbps < 0 && each.hasSent);
+
+/** Returns the verdict on an ONLINE cache, which is never polled and always up. */
+export function onlineVerdict(cache: HealthRules): Verdict {
+  return { isAvailable: true, ipv4Available: cache.hasIpv4, ipv6Available: cache.hasIpv6, status: '' };
+}
+
+/**
+ * Overrides another monitor's verdict on a cache that Traffic Ops has taken out of service. If that monitor
+ * still reports the cache as up, the text is the one a local poll would give: `ADMIN_DOWN - available`.
+ */
+export const outOfService = ({ status }: HealthRules, received: Verdict): Verdict => ({
+  ...DOWN,
+  status: received.isAvailable ? `${status} - available` : received.status,
+});
 
 export const sameVerdict = (a: Verdict, b: Verdict): boolean =>
   a.isAvailable === b.isAvailable &&
@@ -23,83 +286,7 @@ export const sameVerdict = (a: Verdict, b: Verdict): boolean =>
   a.ipv6Available === b.ipv6Available &&
   a.status === b.status;
 
-/** The reason of a healthy cache. */
-export const AVAILABLE = 'REPORTED - available';
-const available = new Map<number, Verdict>();
-
-/**
- * Returns one shared object for equal verdicts on healthy caches, to save memory. Any other verdict comes
- * back as it is.
- */
-export function sharedVerdict(verdict: Verdict): Verdict {
-  const { isAvailable, ipv4Available, ipv6Available, status } = verdict;
-  if (status !== AVAILABLE) return verdict;
-  const flags = (isAvailable ? 4 : 0) + (ipv4Available ? 2 : 0) + (ipv6Available ? 1 : 0);
-  let known = available.get(flags);
-  if (known === undefined) {
-    known = Object.freeze({ isAvailable, ipv4Available, ipv6Available, status });
-    available.set(flags, known);
-  }
-  return known;
-}
-
-/** What one poll found. */
-export type PollEvaluation =
-  | {
-      readonly kind: 'vitals';
-      readonly vitals: Vitals;
-      /** The cache asked not to be used. */
-      readonly notAvailable: boolean;
-      /** A violated threshold on a statistic of the payload; null: none. */
-      readonly rawViolation: string | null;
-      /** Whole ms. */
-      readonly queryTimeMs: number;
-    }
-  /** The poll failed or its answer could not be read. */
-  | {
-      readonly kind: 'error';
-      readonly reason: string;
-      /** What monitors at other sites see, if they were asked. */
-      readonly second?: SecondOpinion;
-    };
-
-/**
- * Judges a cache by what a poll over one family found: reference 5.4 to 5.6. `previous` is the last verdict
- * on it.
- *
- * The first result counts like any other (D33): the gate keeps routers away from a monitor that does not know
- * its caches yet. The family that was not polled this time keeps its last verdict; without one it is down. A
- * family that is never polled is down or like the polled one, depending on `protocol`. A cache whose status
- * takes it out of service is down at once over both families.
- */
-export function judge(
-  subject: MonitoredCache,
-  family: Family,
-  finding: PollEvaluation,
-  previous: Verdict | null,
-  protocol: PollingProtocol,
-): Verdict {
-  const server = judgeServer(subject, finding);
-  const problems = interfaceProblems(subject, finding);
-  const ok = server.ok && problems.length === 0;
-  const last = isInService(subject) ? previous : null;
-  const { only, tellsOfBoth } = POLLING_PROTOCOLS[protocol];
-  const other = (before: boolean | undefined) => (tellsOfBoth ? ok : only === null && (before ?? false));
-  const ipv4Available = family === 'ipv4' ? ok : subject.hasIpv4 && other(last?.ipv4Available);
-  const ipv6Available = family === 'ipv6' ? ok : subject.hasIpv6 && other(last?.ipv6Available);
-  return sharedVerdict({
-    isAvailable: familiesAvailable(subject, protocol, ipv4Available, ipv6Available),
-    ipv4Available,
-    ipv6Available,
-    status: problems.length === 0 ? server.text : [server.text, ...problems].join('; '),
-  });
-}
-
-/** Whether a poll found no problem with the cache. */
-export const isFaultless = (subject: MonitoredCache, finding: PollEvaluation): boolean =>
-  judgeServer(subject, finding).ok && interfaceProblems(subject, finding).length === 0;
-
-/** Whether a poll took one family down, and the cache is up only by an earlier poll over the other. */
+/** Returns true if one family just went down and the cache is only up through an earlier poll of the other. */
 export const hasLostFamily = (before: Verdict | null, now: Verdict | null): boolean =>
   before !== null &&
   now?.isAvailable === true &&
@@ -108,74 +295,17 @@ export const hasLostFamily = (before: Verdict | null, now: Verdict | null): bool
 export const isUpOverBoth = (verdict: Verdict | null): boolean =>
   verdict?.ipv4Available === true && verdict.ipv6Available;
 
-/** The state of an ONLINE cache, which is never polled: as configured. Reference 5.1. */
-export function onlineVerdict(subject: MonitoredCache): Verdict {
-  return { isAvailable: true, ipv4Available: subject.hasIpv4, ipv6Available: subject.hasIpv6, status: '' };
-}
+const healthyVerdicts = new Map<number, Verdict>();
 
-/**
- * What a received verdict means for a cache that Traffic Ops has taken out of service here. If the other monitor
- * does not know that yet, the reason is as of an own poll: `ADMIN_DOWN - available`.
- */
-export const outOfService = ({ status }: MonitoredCache, received: Verdict): Verdict => ({
-  ...DOWN,
-  status: received.isAvailable ? `${status} - available` : received.status,
-});
-
-const isInService = ({ status }: MonitoredCache): boolean => status === 'REPORTED' || status === 'ONLINE';
-
-/** Whether the cache is up, given what is up over each family: reference 5.6. */
-function familiesAvailable(
-  subject: MonitoredCache,
-  protocol: PollingProtocol,
-  ipv4Available: boolean,
-  ipv6Available: boolean,
-): boolean {
-  const { only } = POLLING_PROTOCOLS[protocol];
-  if (only !== null) return only === 'ipv4' ? ipv4Available : ipv6Available;
-  if (!subject.hasIpv4) return ipv6Available;
-  if (!subject.hasIpv6) return ipv4Available;
-  return ipv4Available || ipv6Available;
-}
-
-/** The server-level rows of reference 5.5: the first that fits decides. */
-function judgeServer(subject: MonitoredCache, finding: PollEvaluation): { ok: boolean; text: string } {
-  const answered = finding.kind === 'vitals' ? 'available' : 'unavailable';
-  if (subject.status === 'ONLINE') return { ok: true, text: 'ONLINE - available' };
-  if (subject.pollingUrl === null) {
-    return { ok: false, text: 'ERROR - server profile missing in Traffic Ops monitor config' };
+/** Interns the verdicts on healthy caches, to save memory. Any other verdict is returned unchanged. */
+export function sharedVerdict(verdict: Verdict): Verdict {
+  const { isAvailable, ipv4Available, ipv6Available, status } = verdict;
+  if (status !== AVAILABLE) return verdict;
+  const flags = (isAvailable ? 4 : 0) + (ipv4Available ? 2 : 0) + (ipv6Available ? 1 : 0);
+  let known = healthyVerdicts.get(flags);
+  if (known === undefined) {
+    known = Object.freeze({ isAvailable, ipv4Available, ipv6Available, status });
+    healthyVerdicts.set(flags, known);
   }
-  if (subject.status === 'invalid') {
-    return { ok: false, text: `INVALIDCACHESTATUS - ${answered}; invalid status` };
-  }
-  if (subject.status !== 'REPORTED') return { ok: false, text: `${subject.status} - ${answered}` };
-  if (finding.kind === 'error') {
-    const { reason, second } = finding;
-    if (second === undefined) return { ok: false, text: `REPORTED - ${reason}` };
-    return { ok: second.upFrom !== null, text: `REPORTED - ${second.text}: ${reason}` };
-  }
-  if (finding.notAvailable) return { ok: false, text: 'REPORTED - system.notAvailable == true' };
-  const reason = firstViolation(subject.computedThresholds, finding) ?? finding.rawViolation;
-  return reason === null ? { ok: true, text: AVAILABLE } : { ok: false, text: `REPORTED - ${reason}` };
-}
-
-const none: readonly string[] = [];
-
-/** What is wrong with monitored interfaces, as `<name>: <reason>`, in config order. */
-function interfaceProblems(subject: MonitoredCache, finding: PollEvaluation): readonly string[] {
-  if (finding.kind === 'error' && (finding.second?.upFrom ?? null) !== null) return none;
-  let problems: string[] | null = null;
-  for (const { name, maxBandwidth } of subject.monitoredInterfaces) {
-    const found = finding.kind === 'vitals' ? interfaceVitals(finding.vitals, name) : undefined;
-    const reason =
-      found === undefined
-        ? 'not found in polled data'
-        : maxBandwidth !== null && found.kbpsOut > maxBandwidth
-          ? 'maximum bandwidth exceeded'
-          : null;
-    if (reason === null) continue;
-    problems ??= [];
-    problems.push(`${name}: ${reason}`);
-  }
-  return problems ?? none;
+  return known;
 }

@@ -3,7 +3,14 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import type { Sample } from '../parse/sample.ts';
 import { SECOND, sampleOf } from './testing/builders.ts';
-import { interfaceVitals, type Vitals, vitalsOf } from './vitals.ts';
+import {
+  type Averaging,
+  interfaceVitals,
+  type Reading,
+  TrafficWindow,
+  type Vitals,
+  vitalsOf,
+} from './vitals.ts';
 
 const eth0 = [{ name: 'eth0' }];
 const bonds = [{ name: 'bond0' }, { name: 'bond1' }];
@@ -37,8 +44,8 @@ const kbpsBetween = (before: bigint, now: bigint, elapsedMs: number): number =>
 
 describe('the vitals of a cache', () => {
   it('have no rate after the first sample', () => {
-    const { traffic: _, ...figures } = after(eth0, counted(5_000_000n));
-    assert.deepEqual(figures, {
+    const { traffic: _, ...metrics } = after(eth0, counted(5_000_000n));
+    assert.deepEqual(metrics, {
       timeMs: 0,
       loadAverage: 1,
       kbpsOut: 0,
@@ -58,7 +65,7 @@ describe('the vitals of a cache', () => {
     [126_000n, 1000n, 1000, 0, 'a counter that went back'],
     [2n ** 64n - 1n, 10n, 1000, 0, 'a counter that wrapped'],
     [2n ** 64n - 125_001n, 2n ** 64n - 1n, 1000, 1000, 'counters beyond 2^53'],
-    [2n ** 53n, 2n ** 53n + 125n, 1000, 1, 'differences that doubles do not see'],
+    [2n ** 53n, 2n ** 53n + 125n, 1000, 1, 'differences too small for a double'],
   ];
   for (const [before, now, elapsedMs, kbps, why] of rates) {
     it(`have ${kbps} kbps from ${before} to ${now} in ${elapsedMs} ms: ${why}`, () => {
@@ -75,7 +82,7 @@ describe('the vitals of a cache', () => {
   });
 
   for (const elapsedMs of [0, -1, -3_600_000]) {
-    it(`keep the last rates if the sample is ${-elapsedMs} ms older, and count from it on`, () => {
+    it(`keep the last rates if the sample is ${-elapsedMs} ms older, and use it as the new base`, () => {
       const moving = after(eth0, sent(0n), sent(125_000n));
       const still = next(sent(900_000n), moving.timeMs + elapsedMs, eth0, moving);
       assert.equal(still.kbpsOut, 1000);
@@ -106,7 +113,7 @@ describe('the vitals of a cache', () => {
     assert.deepEqual(rates, [0, 1000, 1000, 1000, 1000, 1000]);
   });
 
-  it('keep the known speed meanwhile: it reports 0 for that, too', () => {
+  it('keep the known speed while a starting Traffic Server reports 0', () => {
     const unread = sampleOf({ sent: { eth0: 0n }, speedMbps: 0 });
     assert.equal(after(eth0, sent(0n), unread, unread).maxKbps, 10_000_000);
     assert.equal(after(eth0, unread).maxKbps, 0);
@@ -158,18 +165,18 @@ describe('the vitals of a cache', () => {
 
   it('are only the load if no interface is monitored', () => {
     for (const vitals of [after([], sent(0n), sent(125_000n)), after(eth0, sampleOf(), sampleOf())]) {
-      const { traffic: _, ...figures } = vitals;
-      assert.deepEqual(figures, { timeMs: SECOND, loadAverage: 1, kbpsOut: 0, maxKbps: 0, interfaces: [] });
+      const { traffic: _, ...metrics } = vitals;
+      assert.deepEqual(metrics, { timeMs: SECOND, loadAverage: 1, kbpsOut: 0, maxKbps: 0, interfaces: [] });
     }
   });
 
   for (const load of [Number.NaN, Infinity, -Infinity, -1]) {
-    it(`have a load average of ${load} if the cache says so`, () => {
+    it(`have a load average of ${load} if the cache reports that`, () => {
       assert.equal(after(eth0, sampleOf({ loadAverages: [load, 0, 0] })).loadAverage, load);
     });
   }
 
-  it('never have a rate that is negative or no number, whatever comes', () => {
+  it('never have a rate that is negative or NaN, for any input', () => {
     const counter = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
     const polls = fc.array(fc.record({ timeMs: fc.nat(), bond0: counter, bond1: fc.option(counter) }));
     fc.assert(
@@ -184,5 +191,114 @@ describe('the vitals of a cache', () => {
         }
       }),
     );
+  });
+});
+
+/** One kilobyte per ms, in kbps. */
+const KBPS = 8000;
+
+/** Polls of one interface, one second apart by default. */
+class Polled {
+  #window: TrafficWindow | null = null;
+  #ms = 0;
+  readonly #averaging: Averaging;
+
+  constructor(polls = 5) {
+    this.#averaging = { polls, error: 1 / 24 };
+  }
+
+  /** Adds a reading and returns the resulting rate. */
+  poll(kilobytes: number, changes: Partial<Reading> & { readonly afterMs?: number } = {}): number {
+    const { afterMs = SECOND, ...rest } = changes;
+    this.#ms += afterMs;
+    const reading: Reading = {
+      bytesOut: [BigInt(10 ** 12 + kilobytes * 1000)],
+      requestedMs: this.#ms,
+      arrivedMs: this.#ms,
+      stampMs: null,
+      isLive: true,
+      missedPolls: 0,
+      ...rest,
+    };
+    if (this.#window === null) this.#window = new TrafficWindow(['eth0'], reading, this.#averaging);
+    else this.#window.add(reading, this.#averaging);
+    return this.#window.totalKbps;
+  }
+}
+
+describe('the rate of an interface', () => {
+  it('is the mean over the last polls of the history', () => {
+    const polled = new Polled();
+    const sent = [0, 1000, 2000, 3000, 4000, 5000, 15_000, 16_000, 17_000, 18_000, 19_000, 20_000];
+    const rates = sent.map((bytes) => polled.poll(bytes) / KBPS);
+    assert.deepEqual(rates, [0, 1, 1, 1, 1, 1, 2.8, 2.8, 2.8, 2.8, 2.8, 1]);
+  });
+
+  it('is the same after a restart of the machine, with new counters', () => {
+    const polled = new Polled();
+    const rates = [0, 1000, 2000, -(10 ** 9) + 7, -(10 ** 9) + 1007].map((bytes) => polled.poll(bytes));
+    assert.deepEqual(rates, [0, KBPS, KBPS, KBPS, KBPS]);
+  });
+
+  it('does not begin with the first counters of a cache that refreshes them, because their age is unknown', () => {
+    const polled = new Polled();
+    // Read every 15 s, the first time 14 s before the first poll.
+    const rates = Array.from({ length: 40 }, (_, second) =>
+      polled.poll(Math.floor((second + 14) / 15) * 15_000, { isLive: false }),
+    );
+    assert.deepEqual([...new Set(rates.slice(0, 16))], [0]);
+    for (const rate of rates.slice(16)) assert.ok(rate > 0.9 * KBPS && rate <= KBPS, `${rate}`);
+  });
+
+  it('uses the timestamps of the counters if the cache provides them', () => {
+    const polled = new Polled();
+    const rates = [0, 5, 5, 10, 15].map((second, poll) =>
+      polled.poll(second * 1000, { stampMs: 10 ** 12 + second * SECOND, afterMs: poll === 2 ? 1000 : 5500 }),
+    );
+    assert.deepEqual(rates, [0, KBPS, KBPS, KBPS, KBPS]);
+  });
+
+  for (const byMs of [-3_600_000, -900, 3_600_000]) {
+    it(`is the same after the clock of the cache was set by ${byMs} ms`, () => {
+      const polled = new Polled();
+      const rates = [0, 1, 2, 3, 4, 5].map((second) =>
+        polled.poll(second * 1000, { stampMs: 10 ** 12 + second * SECOND + (second > 2 ? byMs : 0) }),
+      );
+      assert.deepEqual(rates, [0, KBPS, KBPS, KBPS, KBPS, KBPS]);
+    });
+  }
+
+  it('is the same if the timestamp of the payload is frozen', () => {
+    const polled = new Polled();
+    const rates = [0, 1, 2, 3].map((second) => polled.poll(second * 1000, { stampMs: 1 }));
+    assert.deepEqual(rates, [0, KBPS, KBPS, KBPS]);
+  });
+
+  it('is reset after an outage', () => {
+    const polled = new Polled();
+    for (const bytes of [0, 1000, 2000]) polled.poll(bytes);
+    assert.equal(polled.poll(3000, { afterMs: 90 * SECOND, missedPolls: 89 }), 0);
+    assert.equal(polled.poll(12_000), 9 * KBPS);
+  });
+
+  it('hardly depends on how late an answer is', () => {
+    const polled = new Polled(30);
+    for (let second = 0; second < 100; second++) {
+      const lateMs = (second * 377) % 900;
+      const arrivedMs = (second + 1) * SECOND + lateMs;
+      const requestedMs = (second + 1) * SECOND;
+      // The cache reads its counters first, and then responds slowly.
+      const rate = polled.poll(second * 1000, { requestedMs, arrivedMs });
+      if (second > 30) assert.ok(Math.abs(rate - KBPS) <= 0.05 * KBPS, `${rate} after ${second} s`);
+      assert.ok(rate <= 1.05 * KBPS, `${rate} after ${second} s`);
+    }
+  });
+
+  it('is the mean over a very long history too, although not every reading is kept', () => {
+    const polled = new Polled(1000);
+    let rate = 0;
+    for (let second = 0; second <= 3000; second++)
+      rate = polled.poll(second < 2500 ? 0 : (second - 2500) * 1000);
+    assert.ok(Math.abs(rate - KBPS / 2) <= 0.04 * KBPS, `${rate}`);
   });
 });

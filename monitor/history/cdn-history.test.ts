@@ -41,7 +41,7 @@ function monitor() {
 }
 
 describe('the changes of a cache', () => {
-  it('are those of the state that routers get, not of the reason', () => {
+  it('follow the published availability, not the reason', () => {
     const { states, combined, ofCache } = monitor();
     recordGood(states, EDGE, 1);
     recordError(states, EDGE, 2, 'refused');
@@ -55,7 +55,7 @@ describe('the changes of a cache', () => {
     );
   });
 
-  it('show a cache that was down before the monitor started as such', () => {
+  it('mark a cache that was already down when the monitor started', () => {
     const { states, ofCache } = monitor();
     recordError(states, EDGE, 1, 'refused');
     recordGood(states, EDGE, 2);

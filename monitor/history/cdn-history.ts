@@ -1,40 +1,38 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { inBatches, type Work } from '../../common/work.ts';
+import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { upFromOf } from '../health/up-from.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
-import type { PeerState } from '../peers/peer-states.ts';
-import { type Since, sinceAfter } from '../peers/since.ts';
-import type { ChangeKind } from './change.ts';
-import { ChangeLog } from './change-log.ts';
+import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
+import { type ChangeKind, ChangeLog } from './change-log.ts';
 import { Trends } from './trends.ts';
 
-/** The delivery services, as routers get them. */
+/** The delivery services as published to routers. */
 export interface FollowedServices {
   readonly sorted: readonly DeliveryServiceId[];
   isAvailable(id: DeliveryServiceId): boolean;
 }
 
-/** What happened in the CDN while this monitor ran. Memory is bounded: see `ChangeLog` and `Trends`. */
+/** The history of the CDN since this monitor started. `ChangeLog` and `Trends` bound its memory. */
 export class CdnHistory {
   readonly log = new ChangeLog();
   readonly trends = new Trends();
-  /** The last state of the caches that are not simply up. */
-  readonly #troubled = new Map<CacheName, ChangeKind>();
+  /** The last state of each cache that is not simply up. */
+  readonly #notUp = new Map<CacheName, ChangeKind>();
   readonly #disputed = new Set<CacheName>();
   readonly #services = new Map<DeliveryServiceId, { readonly isAvailable: boolean; readonly since: Since }>();
 
-  /** Logs what is new in the combined state of a cache. @param peers those whose answers count */
+  /** Logs changes in the combined state of a cache. `peers` are the available peers. */
   cacheChanged(cache: CombinedCache, peers: readonly PeerState<string>[], timeMs: number): void {
     const { name, server } = cache.subject;
     const log = (kind: ChangeKind, reason: string): void =>
       this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
     const kind = kindOf(cache);
-    if (kind !== null && kind !== (this.#troubled.get(name) ?? 'up')) {
-      const isFirst = cache.changes === 0 && !this.#troubled.has(name);
-      if (kind === 'up') this.#troubled.delete(name);
-      else this.#troubled.set(name, kind);
+    if (kind !== null && kind !== (this.#notUp.get(name) ?? 'up')) {
+      const isFirst = cache.changes === 0 && !this.#notUp.has(name);
+      if (kind === 'up') this.#notUp.delete(name);
+      else this.#notUp.set(name, kind);
       if (!isFirst || kind !== 'out')
         log(isFirst && kind === 'down' ? 'already-down' : kind, reasonOf(cache));
     }
@@ -48,7 +46,9 @@ export class CdnHistory {
     }
   }
 
-  /** Logs the events of peers and groups. Those of caches and delivery services are only one monitor's view. */
+  /**
+   * Logs peer and group events. Cache and delivery service events are skipped: they are only the local view.
+   */
   takeEvent({ timeMs, type, name, isAvailable, description }: AvailabilityEvent): void {
     if (type !== 'PEER' && type !== 'DISTRIBUTED_PEER') return;
     const subject = type === 'PEER' ? 'peer' : 'group';
@@ -59,7 +59,7 @@ export class CdnHistory {
   /** Logs the delivery services that have changed since the last call. */
   *followServices(
     services: FollowedServices,
-    whyDown: (id: DeliveryServiceId) => string,
+    downReason: (id: DeliveryServiceId) => string,
     timeMs: number,
   ): Work {
     const { sorted } = services;
@@ -72,35 +72,35 @@ export class CdnHistory {
         if (known === undefined) continue;
         const [kind, reason] = isAvailable
           ? (['up', 'available'] as const)
-          : (['down', whyDown(id)] as const);
+          : (['down', downReason(id)] as const);
         this.log.add({ timeMs, subject: 'service', name: id, cachegroup: null, kind, reason });
       }
     });
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 
-  /** Since when a delivery service has been in the given state; null: it is not followed yet. */
+  /** Returns since when a delivery service has been in the given state, or null if it is not tracked yet. */
   serviceSince(id: DeliveryServiceId, isAvailable: boolean, nowMs: number): Since | null {
     const known = this.#services.get(id);
     return known === undefined ? null : sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
   }
 
-  /** Forgets all other caches. Their changes stay in the log of the CDN. */
+  /** Drops all other caches. Their changes stay in the CDN-wide log. */
   keepOnly(caches: { has(name: string): boolean }): void {
-    keepOnly(this.#troubled, caches);
+    keepOnly(this.#notUp, caches);
     for (const name of this.#disputed) if (!caches.has(name)) this.#disputed.delete(name);
     this.log.keepOnly(caches);
   }
 }
 
-/** null: there is no verdict. */
+/** Returns null if the cache has no verdict. */
 function kindOf({ verdict, subject, state }: CombinedCache): ChangeKind | null {
   if (verdict === null) return null;
   if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';
   return subject.status === 'REPORTED' ? 'down' : 'out';
 }
 
-/** If peers overrule this monitor, the verdict still has this monitor's reason. */
+/** A verdict that peers have overridden still carries the local reason, so that text is replaced. */
 function reasonOf({ verdict, isAvailable, state }: CombinedCache): string {
   const isPeersVerdict = isAvailable && state.verdict?.isAvailable !== true;
   return isPeersVerdict ? 'a peer sees it available' : (verdict?.status ?? '');

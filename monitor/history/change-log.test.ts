@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { finish } from '../../common/work.ts';
-import type { ChangeKind, NewChange } from './change.ts';
-import { ChangeLog, KEPT_CHANGES, KEPT_CHANGES_OF_CACHE, KEPT_DISPUTES } from './change-log.ts';
+import {
+  type ChangeKind,
+  ChangeLog,
+  MAX_CHANGES,
+  MAX_CHANGES_PER_CACHE,
+  MAX_DISPUTES,
+  type NewChange,
+} from './change-log.ts';
 import { type ChangeFilter, findChanges, incidentsOf } from './incidents.ts';
 
 const change = (name: string, kind: ChangeKind, timeMs: number, reason = 'refused'): NewChange => ({
@@ -26,7 +32,7 @@ const incidents = (log: ChangeLog, limit = 100) => finish(incidentsOf(find(log),
 const refused = (name: string) => `id ${name} url http://${name}/ fetch error: dial tcp ${name}:80: refused`;
 
 describe('incidents', () => {
-  it('sixty caches that fail in the same second are one, whatever their reasons', () => {
+  it('sixty caches that fail in the same second form one incident, whatever their reasons', () => {
     const sixty = Array.from({ length: 60 }, (_, at) =>
       change(`cg${at % 7}-${at}`, 'down', at * 16, 'x'.repeat(at)),
     );
@@ -107,18 +113,18 @@ describe('filters', () => {
 });
 
 describe('limits', () => {
-  it('disputes push out no change', () => {
+  it('disputes do not push out other changes', () => {
     const log = logOf(change('a', 'down', 0));
-    for (let at = 1; at < 2 * KEPT_DISPUTES; at++) log.add(change('a', at % 2 ? 'disputed' : 'agreed', at));
-    assert.ok(log.disputes.length <= KEPT_DISPUTES);
+    for (let at = 1; at < 2 * MAX_DISPUTES; at++) log.add(change('a', at % 2 ? 'disputed' : 'agreed', at));
+    assert.ok(log.disputes.length <= MAX_DISPUTES);
     assert.deepEqual([log.changes.length, log.ofCache('a')[0]?.kind], [1, 'down']);
   });
 
   it('a cache keeps its last changes, whatever the others do, until it leaves the CDN', () => {
     const log = logOf(change('quiet', 'down', 0));
-    for (let at = 1; at <= KEPT_CHANGES; at++) log.add(change('busy', at % 2 ? 'down' : 'up', at));
-    assert.ok(log.changes.length <= KEPT_CHANGES && log.changes[0]?.name === 'busy');
-    assert.equal(log.ofCache('busy').length, KEPT_CHANGES_OF_CACHE);
+    for (let at = 1; at <= MAX_CHANGES; at++) log.add(change('busy', at % 2 ? 'down' : 'up', at));
+    assert.ok(log.changes.length <= MAX_CHANGES && log.changes[0]?.name === 'busy');
+    assert.equal(log.ofCache('busy').length, MAX_CHANGES_PER_CACHE);
     assert.equal(find(log, { cache: 'quiet' }).length, 1);
     log.keepOnly(new Set(['busy']));
     assert.deepEqual(find(log, { cache: 'quiet' }), []);
@@ -130,7 +136,7 @@ describe('limits', () => {
     assert.equal(logOf(change('a', 'down', 0, reason)).changes[0]?.reason, 'REPORTED - refused');
   });
 
-  it('a long reason is cut', () => {
+  it('a long reason is truncated', () => {
     assert.equal(logOf(change('a', 'down', 0, 'x'.repeat(9999))).changes[0]?.reason, `${'x'.repeat(250)}...`);
   });
 });

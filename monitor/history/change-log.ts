@@ -1,22 +1,52 @@
 import { keepOnly } from '../../common/maps.ts';
-import { type Change, isDispute, type NewChange } from './change.ts';
-
-/** Limits for the whole CDN. Disputes have their own, so that they do not push out other changes. */
-export const KEPT_CHANGES = 30_000;
-export const KEPT_DISPUTES = 5000;
-
-/** Limits for each cache. It keeps these changes, whatever other caches do. */
-export const KEPT_CHANGES_OF_CACHE = 10;
-export const KEPT_DISPUTES_OF_CACHE = 2;
-
-const LONGEST_REASON = 250;
 
 /**
- * Caches that fail together are noticed one after the other, within a poll interval. So a change joins an incident
- * after a longer gap if it has the same cause.
+ * The kinds of change, apart from `up` and `down`:
+ *
+ * - `already-down`: it was down when this monitor first saw it.
+ * - `out`: Traffic Ops took the cache out of service.
+ * - `path-lost`: only another group reaches the cache.
+ * - `disputed`, `agreed`: monitors started or stopped disagreeing.
+ */
+export type ChangeKind = 'down' | 'already-down' | 'up' | 'out' | 'path-lost' | 'disputed' | 'agreed';
+
+export type SubjectKind = 'cache' | 'service' | 'peer' | 'group';
+
+/** A change in the state published to routers, or in the reachability of another monitor. */
+export interface NewChange {
+  /** The time in ms since the epoch. */
+  readonly timeMs: number;
+  readonly subject: SubjectKind;
+  readonly name: string;
+  /** The cachegroup, or null if the subject is not a cache. */
+  readonly cachegroup: string | null;
+  readonly kind: ChangeKind;
+  readonly reason: string;
+}
+
+export interface Change extends NewChange {
+  /** The incident id, shared by changes of the same kind that happened together. */
+  readonly incident: string;
+}
+
+export const isDispute = (kind: ChangeKind): boolean => kind === 'disputed' || kind === 'agreed';
+
+/** CDN-wide limits. Disputes have a separate one, so that they cannot push out other changes. */
+export const MAX_CHANGES = 30_000;
+export const MAX_DISPUTES = 5000;
+
+/** Each cache keeps this many of its own, however often other caches change. */
+export const MAX_CHANGES_PER_CACHE = 10;
+export const MAX_DISPUTES_PER_CACHE = 2;
+
+const MAX_REASON_LENGTH = 250;
+
+/**
+ * Caches that fail together are detected one by one over a poll interval, so changes with the same cause may
+ * be further apart and still form one incident.
  */
 const INCIDENT_GAP_MS = { anyCause: 1500, sameCause: 10_000 };
-const LONGEST_INCIDENT_MS = 60_000;
+const MAX_INCIDENT_MS = 60_000;
 
 interface OpenIncident {
   readonly id: string;
@@ -28,11 +58,11 @@ interface OpenIncident {
 
 const NONE: readonly Change[] = [];
 
-/** The latest changes of the whole CDN, grouped into incidents. All lists have the oldest change first. */
+/** The latest changes in the CDN, grouped into incidents. All lists are ordered oldest first. */
 export class ChangeLog {
   readonly #all = { changes: [] as Change[], disputes: [] as Change[] };
-  readonly #ofCaches = new Map<string, readonly Change[]>();
-  /** The newest incident of each kind of subject and change. */
+  readonly #byCache = new Map<string, readonly Change[]>();
+  /** The newest incident for each combination of subject and kind. */
   readonly #open = new Map<string, OpenIncident>();
   #revision = 0;
 
@@ -43,11 +73,11 @@ export class ChangeLog {
     const incident = this.#incidentOf(change, causeOf({ kind, reason }, own));
     const stored = { timeMs, subject, name, cachegroup, kind, reason, incident };
     const [list, limit] = isDispute(kind)
-      ? [this.#all.disputes, KEPT_DISPUTES]
-      : [this.#all.changes, KEPT_CHANGES];
+      ? [this.#all.disputes, MAX_DISPUTES]
+      : [this.#all.changes, MAX_CHANGES];
     // Removing a tenth at a time keeps `add` cheap.
     if (list.push(stored) > limit) list.splice(0, limit / 10);
-    if (subject === 'cache') this.#ofCaches.set(name, withChange(own, stored));
+    if (subject === 'cache') this.#byCache.set(name, withChange(own, stored));
     this.#revision++;
   }
 
@@ -60,17 +90,17 @@ export class ChangeLog {
     return this.#all.disputes;
   }
 
-  /** The latest changes and disputes of one cache. */
+  /** Returns the latest changes and disputes of one cache. */
   ofCache(name: string): readonly Change[] {
-    return this.#ofCaches.get(name) ?? NONE;
+    return this.#byCache.get(name) ?? NONE;
   }
 
-  /** Forgets the own lists of all other caches. */
+  /** Drops the per-cache lists of all other caches. */
   keepOnly(caches: { has(name: string): boolean }): void {
-    keepOnly(this.#ofCaches, caches);
+    keepOnly(this.#byCache, caches);
   }
 
-  /** Grows with each change. */
+  /** Increases with each change. */
   get revision(): number {
     return this.#revision;
   }
@@ -82,7 +112,7 @@ export class ChangeLog {
       open === undefined ||
       open.names.has(name) ||
       Math.abs(timeMs - open.lastMs) > INCIDENT_GAP_MS[open.cause === cause ? 'sameCause' : 'anyCause'] ||
-      timeMs - open.firstMs > LONGEST_INCIDENT_MS
+      timeMs - open.firstMs > MAX_INCIDENT_MS
     ) {
       const id = `${Math.trunc(timeMs).toString(36)}-${this.#revision.toString(36)}`;
       open = { id, firstMs: timeMs, lastMs: timeMs, names: new Set(), cause };
@@ -94,26 +124,28 @@ export class ChangeLog {
   }
 }
 
-/** The reason without what differs between caches. For a recovery, it is the incident that took the cache down. */
+/**
+ * Returns the reason without cache-specific details. The cause of a recovery is the incident that it ends.
+ */
 function causeOf({ kind, reason }: Pick<Change, 'kind' | 'reason'>, earlier: readonly Change[]): string {
   if (kind === 'up') return earlier.findLast((change) => !isDispute(change.kind))?.incident ?? '';
   return reason.replace(/"[^"]*"|[\d.]+/g, '');
 }
 
-/** The part of a failed poll's text that comes before the cause. It is most of the text, and says nothing new. */
+/** Matches the boilerplate that precedes the cause in the text of a failed poll. */
 const REQUEST = /id \S+ url \S+ (?:fetch error: (?:Get "[^"]*": )?(?:dial tcp \S+: )?(?:connect: )?)?/;
 
 function storedReason(reason: string, earlier: readonly Change[]): string {
   const cause = reason.replace(REQUEST, '');
-  const short = cause.length <= LONGEST_REASON ? cause : `${cause.slice(0, LONGEST_REASON)}...`;
-  // A cache that flaps repeats its reasons, so they share one string.
+  const short = cause.length <= MAX_REASON_LENGTH ? cause : `${cause.slice(0, MAX_REASON_LENGTH)}...`;
+  // A flapping cache repeats its reasons, so they share one string.
   const known = earlier.find((change) => change.reason === short)?.reason;
-  // A part of a string keeps the whole string in memory, unless it is copied.
+  // A substring keeps the whole original in memory unless it is copied.
   return known ?? (short === reason ? reason : Buffer.from(short).toString());
 }
 
 function withChange(own: readonly Change[], change: Change): readonly Change[] {
   const alike = own.filter(({ kind }) => isDispute(kind) === isDispute(change.kind));
-  const isFull = alike.length === (isDispute(change.kind) ? KEPT_DISPUTES_OF_CACHE : KEPT_CHANGES_OF_CACHE);
+  const isFull = alike.length === (isDispute(change.kind) ? MAX_DISPUTES_PER_CACHE : MAX_CHANGES_PER_CACHE);
   return own.filter((each) => !isFull || each !== alike[0]).concat(change);
 }

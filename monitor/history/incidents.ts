@@ -1,15 +1,14 @@
 import { inBatches, type Work } from '../../common/work.ts';
-import { type Change, type ChangeKind, isDispute, type SubjectKind } from './change.ts';
-import type { ChangeLog } from './change-log.ts';
+import { type Change, type ChangeKind, type ChangeLog, isDispute, type SubjectKind } from './change-log.ts';
 
-/** Which changes to show. An empty string matches all. */
+/** Selects the changes to show. An empty string matches everything. */
 export interface ChangeFilter {
-  /** `disputes`: only those. `all`: disputes too. Otherwise they are left out. */
+  /** Disputes are left out unless this is `disputes` or `all`. */
   readonly only: '' | 'down' | 'disputes' | 'all';
   readonly cache: string;
   readonly cachegroup: string;
   readonly incident: string;
-  /** In lower case. Each must occur in the name, the cachegroup, the kind or the reason. */
+  /** Lowercase search terms. Each must occur in the name, cachegroup, kind or reason. */
   readonly words: readonly string[];
 }
 
@@ -18,7 +17,7 @@ export interface Incident {
   readonly id: string;
   readonly subject: SubjectKind;
   readonly kind: ChangeKind;
-  /** Times of the first and the last change: ms since the epoch. */
+  /** The times of the first and the last change, in ms since the epoch. */
   readonly timeMs: number;
   readonly lastMs: number;
   readonly count: number;
@@ -27,13 +26,13 @@ export interface Incident {
   readonly first: readonly Change[];
 }
 
-/** How many changes and cachegroups an incident names. */
-const NAMED = 5;
+/** The maximum number of changes and cachegroups listed per incident. */
+const MAX_LISTED = 5;
 
-/** The changes that pass the filter, newest first. */
+/** Returns the changes that pass the filter, newest first. */
 export function* findChanges(log: ChangeLog, filter: ChangeFilter): Work<Change[]> {
   const { only, cache } = filter;
-  // A copy, because the log may change between the steps.
+  // The log may change between steps, so it is copied.
   const candidates = [
     ...(only === 'disputes' ? [] : log.changes),
     ...(only === 'disputes' || only === 'all' ? log.disputes : []),
@@ -59,7 +58,7 @@ function passes(change: Change, { only, cache, cachegroup, incident, words }: Ch
   return words.every((word) => text.includes(word));
 }
 
-/** The latest `limit` incidents by their last change, and how many there are. @param changes newest first */
+/** Groups `changes` (newest first) into incidents. Returns the latest `limit` of them and the total count. */
 export function* incidentsOf(
   changes: readonly Change[],
   limit: number,
@@ -87,9 +86,18 @@ function summaryOf(changes: readonly Change[]): Incident[] {
   if (first === undefined || last === undefined) return [];
   const { incident: id, subject, kind, timeMs } = first;
   const names = [...new Set(changes.map(({ cachegroup }) => cachegroup))].filter((name) => name !== null);
-  const cachegroups = { count: names.length, first: names.slice(0, NAMED) };
+  const cachegroups = { count: names.length, first: names.slice(0, MAX_LISTED) };
   const count = changes.length;
   return [
-    { id, subject, kind, timeMs, lastMs: last.timeMs, count, cachegroups, first: changes.slice(0, NAMED) },
+    {
+      id,
+      subject,
+      kind,
+      timeMs,
+      lastMs: last.timeMs,
+      count,
+      cachegroups,
+      first: changes.slice(0, MAX_LISTED),
+    },
   ];
 }

@@ -3,15 +3,17 @@ import type { CombinedCache } from '../peers/combined-states.ts';
 
 export const TREND_SPAN_MS = 6 * 3_600_000;
 
-/** Time between two points of the CDN. */
+/** The interval between CDN-wide points. */
 export const CDN_STEP_MS = 15_000;
 
-/** Time between two points of a cache. A point takes 7 bytes. Larger CDNs get fewer, so that all fit in 13 MB. */
+/**
+ * Returns the interval between per-cache points (7 bytes each). It grows with the CDN to stay within 13 MB.
+ */
 export const cacheStepMs = (caches: number): number => 120_000 * Math.max(1, Math.ceil(caches / 10_000));
 
 /** The whole CDN at one time. A cache that was down at any time since the previous point counts as down. */
 export interface CdnPoint {
-  /** ms since the epoch. */
+  /** The time in ms since the epoch. */
   readonly timeMs: number;
   readonly kbps: number;
   readonly capacityKbps: number;
@@ -19,7 +21,7 @@ export interface CdnPoint {
   readonly down: number;
 }
 
-/** What is measured of a cache; null: this monitor does not know it. */
+/** The measurements of a cache. A value is null if this monitor does not know it. */
 export interface CacheValues {
   readonly kbps: number | null;
   readonly loadAverage: number | null;
@@ -27,18 +29,18 @@ export interface CacheValues {
 
 export interface CachePoint extends CacheValues {
   readonly timeMs: number;
-  /** false: it was unavailable at some time since the previous point. */
+  /** False if the cache was unavailable at any time since the previous point. */
   readonly isAvailable: boolean;
 }
 
 /** All caches at one time. The arrays are in the order of `names`. */
 interface CacheSample {
   readonly timeMs: number;
-  /** Sorted. Samples share this list while the CDN has the same caches. */
+  /** Sorted. Samples share this list as long as the set of caches stays the same. */
   readonly names: readonly string[];
   readonly states: Uint8Array;
   readonly kbps: Float32Array;
-  /** In hundredths. */
+  /** Load averages, in hundredths. */
   readonly loads: Uint16Array;
 }
 
@@ -50,7 +52,7 @@ export class Trends {
   #points: readonly CdnPoint[] = [];
   #samples: readonly CacheSample[] = [];
 
-  /** Adds a point of the CDN. @param caches sorted by name */
+  /** Adds a CDN-wide point. `caches` is sorted by name. */
   *sampleCdn(
     caches: readonly CombinedCache[],
     { kbps, capacityKbps }: Pick<CdnPoint, 'kbps' | 'capacityKbps'>,
@@ -69,7 +71,7 @@ export class Trends {
     this.#points = withNewest(this.#points, point, CDN_STEP_MS);
   }
 
-  /** Adds a point of each cache. @param caches sorted by name */
+  /** Adds a point for each cache. `caches` is sorted by name. */
   *sampleCaches(
     caches: readonly CombinedCache[],
     valuesOf: (cache: CombinedCache) => CacheValues,
@@ -98,12 +100,12 @@ export class Trends {
     return this.#points;
   }
 
-  /** Time between two points of a cache, for the CDN's present size. */
+  /** The interval between per-cache points at the current size of the CDN. */
   get cacheStepMs(): number {
     return cacheStepMs(this.#samples.at(-1)?.names.length ?? 0);
   }
 
-  /** There is no point for times at which the cache had no verdict. */
+  /** Returns the points of a cache, skipping times at which it had no verdict. */
   ofCache(name: string): readonly CachePoint[] {
     return this.#samples.flatMap(({ timeMs, names, states, kbps, loads }) => {
       const at = indexOf(names, name);
@@ -121,14 +123,14 @@ export class Trends {
 
 const hundredths = (value: number): number => Math.max(0, Math.min(NO_LOAD - 1, Math.round(value * 100)));
 
-/** The worst state since `sinceMs`, so that a short outage between two points shows. */
+/** Returns the worst state since `sinceMs`, so that a short outage between two points is visible. */
 function stateSince({ verdict, since }: CombinedCache, sinceMs: number): number {
   if (verdict === null) return NO_VERDICT;
   const hasRecovered = since !== null && !since.isLonger && since.timeMs > sinceMs;
   return verdict.isAvailable && !hasRecovered ? AVAILABLE : UNAVAILABLE;
 }
 
-/** Drops points that are too old, and those that lie in the future because the clock was set back. */
+/** Appends a point. Drops expired points, and any that lie in the future because the clock was set back. */
 function withNewest<Point extends { readonly timeMs: number }>(
   points: readonly Point[],
   newest: Point,
@@ -140,7 +142,7 @@ function withNewest<Point extends { readonly timeMs: number }>(
     .slice(-Math.ceil(TREND_SPAN_MS / stepMs));
 }
 
-/** Binary search; -1: not found. */
+/** Binary search. Returns -1 if the name is not found. */
 function indexOf(names: readonly string[], name: string): number {
   let [low, high] = [0, names.length];
   while (low < high) {

@@ -22,23 +22,23 @@ const flagsOf = (verdict: Verdict | null): string => {
 type Row = readonly [local: string, peers: readonly string[], combined: string, why: string];
 
 const optimistic: readonly Row[] = [
-  ['up 4', [], 'up 4', 'nobody else'],
-  ['down', [], 'down', 'nobody else'],
-  ['unknown', [], 'unknown', 'nobody else'],
+  ['up 4', [], 'up 4', 'no peers'],
+  ['down', [], 'down', 'no peers'],
+  ['unknown', [], 'unknown', 'no peers'],
   ['up 4', ['down', 'down'], 'up 4', 'up here is enough'],
   ['down', ['up 4'], 'up 4', 'a peer sees it'],
   ['down', ['down', 'up 6', 'down'], 'up 6', 'one of three sees it'],
   ['unknown', ['up 4'], 'up 4', 'not polled here yet'],
   ['down', ['down', 'down'], 'down', 'all agree'],
   ['up 4', ['up 4 6'], 'up 4 6', 'the family that is cut off here'],
-  ['down', ['up 4', 'up 6'], 'up 4 6', 'each family from somebody'],
+  ['down', ['up 4', 'up 6'], 'up 4 6', 'each family from a different peer'],
   ['down', ['up'], 'up', 'a peer that names no family (D50)'],
   ['down', ['down 4'], 'down', 'a family alone does not make it available'],
 ];
 
 const pessimistic: readonly Row[] = [
-  ['up 4', [], 'up 4', 'nobody else'],
-  ['unknown', [], 'unknown', 'nobody else'],
+  ['up 4', [], 'up 4', 'no peers'],
+  ['unknown', [], 'unknown', 'no peers'],
   ['up 4', ['up 4', 'up 4'], 'up 4', 'all agree'],
   ['up 4', ['up 4', 'down'], 'down', 'one of three does not see it'],
   ['down', ['up 4', 'up 4'], 'down', 'down here is enough'],
@@ -52,7 +52,7 @@ function check(protocol: HealthProtocol, rows: readonly Row[]): void {
       const known = local === 'unknown' ? null : verdict(local);
       const made = combine(known, opinionsOf(peers), protocol);
       assert.equal(flagsOf(made), combined);
-      if (local === combined) assert.equal(made, known, 'the same object, so that nothing is written anew');
+      if (local === combined) assert.equal(made, known, 'the same object, so that nothing is rendered again');
       else if (protocol === 'optimistic')
         assert.equal(made?.status, known?.status ?? '', 'the local text (D50)');
     });
@@ -72,13 +72,13 @@ describe('the status of a pessimistic verdict', () => {
         'REPORTED - loadavg too high (30.50 > 25.00); reported by tm-2',
       ],
       [
-        'says so if that peer gives no reason',
+        'is "unavailable" if that peer gives no reason',
         'up 4',
         ['down: '],
         'REPORTED - unavailable; reported by tm-1',
       ],
       [
-        'never says available, as a Go monitor does after its first poll',
+        'is never "available", which a Go monitor reports after its first poll',
         'up 4',
         ['down: REPORTED - available'],
         'REPORTED - unavailable; reported by tm-1',

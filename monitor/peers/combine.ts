@@ -1,19 +1,22 @@
+import type { CacheName } from '../../common/ids.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import { AVAILABLE, DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import type { PeerOpinion } from '../parse/peer-answer.ts';
+import type { PeerState } from './peer-states.ts';
 
-/** The name of the peer that gave this opinion; null: it is not known. */
+/** Returns the name of the peer that reported an opinion, or null if it is unknown. */
 type ReporterOf = (opinion: PeerOpinion) => string | null;
 
 /**
- * One verdict from the local one and what the available peers say of the same cache. Optimistic (reference
- * 7.3): up if anybody sees it up, over each family that anybody sees it up over. Pessimistic: up only if all
- * who see it see it up. Peers that do not know the cache do not count. The text is the local one (D50), unless
- * a peer takes the cache down: then it is that of the peer.
+ * Combines the local verdict with the opinions of the peers that know the cache.
  *
- * @param local null: not polled yet
- * @param reporterOf finds the name of the peer that gave an opinion, for the text; asked only about the peer
- *   that takes the cache down
+ * - Optimistic: the cache, and each family, is up if any monitor sees it up.
+ * - Pessimistic: it is up only if every monitor sees it up.
+ *
+ * The status text is the local one (D50), unless a peer takes the cache down.
+ *
+ * @param local null if the cache has not been polled yet
+ * @param reporterOf only called for the peer that takes the cache down
  * @returns `local` itself if the peers change nothing
  */
 export function combine(
@@ -29,7 +32,7 @@ export function combine(
   return sameVerdict(known, combined) ? local : combined;
 }
 
-/** Whether some of these monitors see the cache available, and others do not. */
+/** Returns true if the monitors disagree about the availability of the cache. */
 export function isDisputed(local: Verdict | null, opinions: readonly PeerOpinion[]): boolean {
   const first = local ?? opinions[0];
   return opinions.some(({ isAvailable }) => isAvailable !== first?.isAvailable);
@@ -56,10 +59,43 @@ function pessimistic(local: Verdict, opinions: readonly PeerOpinion[], reporterO
 }
 
 /**
- * Why a peer sees a cache down, e.g. `REPORTED - loadavg too high (30.50 > 25.00); reported by tm-2`. Go
- * monitors may give no reason, or report a healthy cache as down after its first poll.
+ * Returns a peer's reason, e.g. `REPORTED - loadavg too high (30.50 > 25.00); reported by tm-2`. A Go monitor
+ * may give no reason, or report a healthy cache as down after its first poll.
  */
 function reasonOf(status: string, reporter: string | null): string {
   const reason = status === '' || status === AVAILABLE ? 'REPORTED - unavailable' : status;
   return reporter === null ? reason : `${reason}; reported by ${reporter}`;
+}
+
+/** The inputs for the text of an override event. */
+export interface OverrideView {
+  readonly cache: CacheName;
+  readonly local: Verdict | null;
+  /** The available peers. */
+  readonly peers: readonly PeerState<string>[];
+}
+
+const CONDITION = 'Health protocol override condition';
+
+/** Returns the event text for the start of an override. The optimistic text is the Go monitor's. */
+export function detectedText({ cache, peers }: OverrideView, protocol: HealthProtocol): string {
+  const overruling = peers
+    .filter(({ answer }) => {
+      const opinion = answer.caches.get(cache);
+      return opinion !== undefined && opinion.isAvailable === (protocol === 'optimistic');
+    })
+    .map(({ name }) => name)
+    .join(', ');
+  return `${CONDITION} detected; ${protocol === 'optimistic' ? 'healthy' : 'unhealthy'} on (at least) ${overruling}`;
+}
+
+/** Returns the event text for the end of an override. */
+export function clearedText({ local, peers }: OverrideView, protocol: HealthProtocol): string {
+  const isAvailable = local?.isAvailable ?? false;
+  if (protocol === 'optimistic' && isAvailable) return `${CONDITION} cleared; healthy locally`;
+  if (protocol === 'pessimistic' && !isAvailable) return `${CONDITION} cleared; unhealthy locally`;
+  if (peers.length === 0) return `${CONDITION} irrelevant; no peers online`;
+  return protocol === 'optimistic'
+    ? `${CONDITION} irrelevant; not online on any peers`
+    : `${CONDITION} irrelevant; online on all peers`;
 }

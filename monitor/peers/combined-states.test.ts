@@ -14,8 +14,8 @@ import { CombinedStates } from './combined-states.ts';
 import { PEERS, PeerStates, type PolledPeer } from './peer-states.ts';
 import { answered, answerOf, failed } from './testing/answers.ts';
 
-/** Everything between polls and answers that decides what is available. */
-class World {
+/** Wires up everything that decides availability, from polls to the combined states. */
+class TestMonitor {
   readonly events: AvailabilityEvent[] = [];
   readonly peers: PeerStates<string>;
   readonly local: CacheStates;
@@ -53,7 +53,7 @@ class World {
     return `${isAvailable ? 'up' : 'down'}${ipv4Available ? ' 4' : ''}${ipv6Available ? ' 6' : ''}`;
   }
 
-  /** Overrides since the last call. */
+  /** Returns the override events since the last call. */
   overrides(): string[] {
     return this.events
       .splice(0)
@@ -68,146 +68,146 @@ class World {
 const edge = (name = 'edge-1', changes: Partial<Omit<MonitoredCache, 'name'>> = {}): MonitoredCache =>
   subject({ name, hasIpv6: false, deliveryServices: serviceIds('demo'), ...changes });
 
-function withPeer(protocol: HealthProtocol = 'optimistic', isDistributed = false): World {
-  const world = new World(isDistributed);
-  world.apply([edge('edge-1'), edge('edge-2')], ['tm-b', 'tm-c'], protocol);
-  for (const cache of ['edge-1', 'edge-2']) world.local.record(goodPoll({ cache }));
-  return world;
+function withPeer(protocol: HealthProtocol = 'optimistic', isDistributed = false): TestMonitor {
+  const monitor = new TestMonitor(isDistributed);
+  monitor.apply([edge('edge-1'), edge('edge-2')], ['tm-b', 'tm-c'], protocol);
+  for (const cache of ['edge-1', 'edge-2']) monitor.local.record(goodPoll({ cache }));
+  return monitor;
 }
 
 describe('a cache that fails here', () => {
   it('stays up while a peer sees it up, and each change of that has one event', () => {
-    const world = withPeer();
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
-    assert.deepEqual(world.overrides(), [], 'healthy here: no override (D49)');
-    world.local.record(failedPoll());
-    assert.equal(world.flags(), 'up 4');
-    assert.deepEqual(world.overrides(), ['edge-1: detected; healthy on (at least) tm-b']);
-    world.peer(answered('tm-c', answerOf({ 'edge-1': 'up 4' })));
-    world.local.record(failedPoll({}, 'another reason'));
-    assert.deepEqual(world.overrides(), []);
-    const { verdict } = world.combined.get(cacheName('edge-1')) ?? {};
+    const monitor = withPeer();
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
+    assert.deepEqual(monitor.overrides(), [], 'healthy here: no override (D49)');
+    monitor.local.record(failedPoll());
+    assert.equal(monitor.flags(), 'up 4');
+    assert.deepEqual(monitor.overrides(), ['edge-1: detected; healthy on (at least) tm-b']);
+    monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'up 4' })));
+    monitor.local.record(failedPoll({}, 'another reason'));
+    assert.deepEqual(monitor.overrides(), []);
+    const { verdict } = monitor.combined.get(cacheName('edge-1')) ?? {};
     assert.match(verdict?.status ?? '', /another reason/, 'the text is the local one');
-    world.local.record(goodPoll());
-    assert.deepEqual(world.overrides(), ['edge-1: cleared; healthy locally']);
+    monitor.local.record(goodPoll());
+    assert.deepEqual(monitor.overrides(), ['edge-1: cleared; healthy locally']);
   });
 
   it('goes down when its last peer sees it down', () => {
-    const world = withPeer();
-    for (const peer of ['tm-b', 'tm-c']) world.peer(answered(peer, answerOf({ 'edge-1': 'up 4' })));
-    world.local.record(failedPoll());
-    assert.deepEqual(world.overrides(), ['edge-1: detected; healthy on (at least) tm-b, tm-c']);
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'down' })));
-    assert.equal(world.flags(), 'up 4');
-    world.peer(answered('tm-c', answerOf({ 'edge-1': 'down' })));
-    assert.equal(world.flags(), 'down');
-    assert.deepEqual(world.overrides(), ['edge-1: irrelevant; not online on any peers']);
+    const monitor = withPeer();
+    for (const peer of ['tm-b', 'tm-c']) monitor.peer(answered(peer, answerOf({ 'edge-1': 'up 4' })));
+    monitor.local.record(failedPoll());
+    assert.deepEqual(monitor.overrides(), ['edge-1: detected; healthy on (at least) tm-b, tm-c']);
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'down' })));
+    assert.equal(monitor.flags(), 'up 4');
+    monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'down' })));
+    assert.equal(monitor.flags(), 'down');
+    assert.deepEqual(monitor.overrides(), ['edge-1: irrelevant; not online on any peers']);
   });
 
   it('goes down when its peers are gone, by failure, age or config', () => {
-    const gone: readonly ((world: World) => void)[] = [
-      (world) => world.peer(failed('tm-b')),
-      (world) => world.combined.peersChanged(world.peers.expire(5000, 5000), 5000),
-      (world) => world.apply([edge('edge-1'), edge('edge-2')], ['tm-c']),
+    const gone: readonly ((monitor: TestMonitor) => void)[] = [
+      (monitor) => monitor.peer(failed('tm-b')),
+      (monitor) => monitor.combined.peersChanged(monitor.peers.expire(5000, 5000), 5000),
+      (monitor) => monitor.apply([edge('edge-1'), edge('edge-2')], ['tm-c']),
     ];
     for (const leave of gone) {
-      const world = withPeer();
-      world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
-      world.local.record(failedPoll());
-      world.overrides();
-      leave(world);
-      assert.equal(world.flags(), 'down');
-      assert.deepEqual(world.overrides(), ['edge-1: irrelevant; no peers online']);
+      const monitor = withPeer();
+      monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
+      monitor.local.record(failedPoll());
+      monitor.overrides();
+      leave(monitor);
+      assert.equal(monitor.flags(), 'down');
+      assert.deepEqual(monitor.overrides(), ['edge-1: irrelevant; no peers online']);
     }
   });
 
   it('keeps its delivery service up', () => {
-    const world = withPeer();
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
-    const isUp = (): boolean => world.combined.localServices.isAvailable(deliveryServiceId('demo'));
-    for (const cache of ['edge-1', 'edge-2']) world.local.record(failedPoll({ cache }));
+    const monitor = withPeer();
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
+    const isUp = (): boolean => monitor.combined.localServices.isAvailable(deliveryServiceId('demo'));
+    for (const cache of ['edge-1', 'edge-2']) monitor.local.record(failedPoll({ cache }));
     assert.equal(isUp(), true);
-    world.peer(failed('tm-b'));
+    monitor.peer(failed('tm-b'));
     assert.equal(isUp(), false);
   });
 });
 
-describe('since when a cache is available or not', () => {
-  const since = (world: World) => world.combined.get(cacheName('edge-1'))?.since;
+describe('the `since` of a cache', () => {
+  const since = (monitor: TestMonitor) => monitor.combined.get(cacheName('edge-1'))?.since;
 
-  it('is when that changed for routers, whatever else changed', () => {
-    const world = withPeer();
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
-    world.local.record(failedPoll({ endMs: 3000 }));
-    assert.equal(since(world)?.isLonger, true, 'a peer keeps it up');
-    world.combined.peersChanged(world.peers.expire(5000, 5000), 5000);
-    assert.deepEqual(since(world), { timeMs: 5000, isLonger: false });
-    world.local.record(failedPoll({ endMs: 6000 }, 'another reason'));
-    assert.equal(since(world)?.timeMs, 5000);
-    world.local.record(goodPoll({ endMs: 7000 }));
-    assert.deepEqual(since(world), { timeMs: 7000, isLonger: false });
+  it('is the time of the last change in its published availability', () => {
+    const monitor = withPeer();
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
+    monitor.local.record(failedPoll({ endMs: 3000 }));
+    assert.equal(since(monitor)?.isLonger, true, 'a peer keeps it up');
+    monitor.combined.peersChanged(monitor.peers.expire(5000, 5000), 5000);
+    assert.deepEqual(since(monitor), { timeMs: 5000, isLonger: false });
+    monitor.local.record(failedPoll({ endMs: 6000 }, 'another reason'));
+    assert.equal(since(monitor)?.timeMs, 5000);
+    monitor.local.record(goodPoll({ endMs: 7000 }));
+    assert.deepEqual(since(monitor), { timeMs: 7000, isLonger: false });
   });
 
   it('may be earlier than the first verdict of this monitor', () => {
-    const world = new World();
-    world.apply([edge()], []);
-    assert.equal(since(world), null);
-    world.local.record(failedPoll({ endMs: 2000 }));
-    assert.deepEqual(since(world), { timeMs: 2000, isLonger: true });
+    const monitor = new TestMonitor();
+    monitor.apply([edge()], []);
+    assert.equal(since(monitor), null);
+    monitor.local.record(failedPoll({ endMs: 2000 }));
+    assert.deepEqual(since(monitor), { timeMs: 2000, isLonger: true });
   });
 });
 
 describe('a cache', () => {
-  it('that Traffic Ops took out of service is down, whatever peers still say', () => {
-    const world = withPeer();
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4', 'edge-2': 'up 4' })));
-    world.apply([edge('edge-1', { status: 'ADMIN_DOWN' }), edge('edge-2')], ['tm-b']);
-    assert.deepEqual([world.flags('edge-1'), world.flags('edge-2')], ['down', 'up 4']);
-    assert.deepEqual(world.overrides(), []);
+  it('that Traffic Ops took out of service is down, whatever peers still report', () => {
+    const monitor = withPeer();
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4', 'edge-2': 'up 4' })));
+    monitor.apply([edge('edge-1', { status: 'ADMIN_DOWN' }), edge('edge-2')], ['tm-b']);
+    assert.deepEqual([monitor.flags('edge-1'), monitor.flags('edge-2')], ['down', 'up 4']);
+    assert.deepEqual(monitor.overrides(), []);
   });
 
-  it('that is ONLINE is up, whatever peers say', () => {
-    const world = withPeer('pessimistic');
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'down' })));
-    world.apply([edge('edge-1', { status: 'ONLINE' })], ['tm-b'], 'pessimistic');
-    assert.equal(world.flags(), 'up 4');
+  it('that is ONLINE is up, whatever peers report', () => {
+    const monitor = withPeer('pessimistic');
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'down' })));
+    monitor.apply([edge('edge-1', { status: 'ONLINE' })], ['tm-b'], 'pessimistic');
+    assert.equal(monitor.flags(), 'up 4');
   });
 
   it('that is new is up as soon as a peer knows it, without an override event', () => {
-    const world = new World();
-    world.apply([edge('edge-1')], ['tm-b']);
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4', 'edge-9': 'up 4' })));
-    assert.equal(world.flags(), 'up 4');
-    assert.deepEqual(world.overrides(), []);
-    world.local.record(failedPoll());
-    assert.deepEqual(world.overrides(), ['edge-1: detected; healthy on (at least) tm-b']);
+    const monitor = new TestMonitor();
+    monitor.apply([edge('edge-1')], ['tm-b']);
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4', 'edge-9': 'up 4' })));
+    assert.equal(monitor.flags(), 'up 4');
+    assert.deepEqual(monitor.overrides(), []);
+    monitor.local.record(failedPoll());
+    assert.deepEqual(monitor.overrides(), ['edge-1: detected; healthy on (at least) tm-b']);
   });
 });
 
 describe('the pessimistic protocol', () => {
   it('takes a cache down that any peer sees down, with an event', () => {
-    const world = withPeer('pessimistic');
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
-    assert.equal(world.flags(), 'up 4');
-    world.peer(answered('tm-c', answerOf({ 'edge-1': 'down' })));
-    assert.equal(world.flags(), 'down');
-    assert.deepEqual(world.overrides(), ['edge-1: detected; unhealthy on (at least) tm-c']);
-    world.peer(answered('tm-c', answerOf({ 'edge-1': 'up 4' })));
-    assert.deepEqual(world.overrides(), ['edge-1: irrelevant; online on all peers']);
-    world.peer(answered('tm-c', answerOf({ 'edge-1': 'down' })));
-    world.local.record(failedPoll());
-    assert.deepEqual(world.overrides().at(-1), 'edge-1: cleared; unhealthy locally');
+    const monitor = withPeer('pessimistic');
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
+    assert.equal(monitor.flags(), 'up 4');
+    monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'down' })));
+    assert.equal(monitor.flags(), 'down');
+    assert.deepEqual(monitor.overrides(), ['edge-1: detected; unhealthy on (at least) tm-c']);
+    monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'up 4' })));
+    assert.deepEqual(monitor.overrides(), ['edge-1: irrelevant; online on all peers']);
+    monitor.peer(answered('tm-c', answerOf({ 'edge-1': 'down' })));
+    monitor.local.record(failedPoll());
+    assert.deepEqual(monitor.overrides().at(-1), 'edge-1: cleared; unhealthy locally');
   });
 
   it('gives the current reason of the peer that sees the cache down', () => {
-    const world = withPeer('pessimistic');
-    const status = (): string | undefined => world.combined.get(cacheName('edge-1'))?.verdict?.status;
+    const monitor = withPeer('pessimistic');
+    const status = (): string | undefined => monitor.combined.get(cacheName('edge-1'))?.verdict?.status;
     for (const reason of ['loadavg too high', 'connection refused']) {
-      world.peer(answered('tm-c', answerOf({ 'edge-1': `down: REPORTED - ${reason}` })));
+      monitor.peer(answered('tm-c', answerOf({ 'edge-1': `down: REPORTED - ${reason}` })));
       assert.equal(status(), `REPORTED - ${reason}; reported by tm-c`);
     }
-    assert.equal(world.overrides().length, 1, 'another reason is no event');
-    world.peer(failed('tm-c'));
+    assert.equal(monitor.overrides().length, 1, 'a new reason causes no event');
+    monitor.peer(failed('tm-c'));
     assert.equal(status(), 'REPORTED - available');
   });
 });
@@ -216,41 +216,41 @@ describe('a delivery service', () => {
   const demo = deliveryServiceId('demo');
 
   it('is up if it is up here or at an available peer', () => {
-    const world = withPeer();
-    for (const cache of ['edge-1', 'edge-2']) world.local.record(failedPoll({ cache }));
-    const before = world.combined.revision;
-    world.peer(answered('tm-b', answerOf({}, { demo: true, gone: true })));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), true);
-    assert.notEqual(world.combined.revision, before);
-    assert.deepEqual(world.combined.deliveryServices.sorted, ['demo'], 'only those of the config');
-    assert.equal(world.combined.localServices.isAvailable(demo), false);
-    world.peer(failed('tm-b'));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), false);
+    const monitor = withPeer();
+    for (const cache of ['edge-1', 'edge-2']) monitor.local.record(failedPoll({ cache }));
+    const before = monitor.combined.revision;
+    monitor.peer(answered('tm-b', answerOf({}, { demo: true, gone: true })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), true);
+    assert.notEqual(monitor.combined.revision, before);
+    assert.deepEqual(monitor.combined.deliveryServices.sorted, ['demo'], 'only those of the config');
+    assert.equal(monitor.combined.localServices.isAvailable(demo), false);
+    monitor.peer(failed('tm-b'));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
   });
 
-  it('is down pessimistically if a peer that knows it says so', () => {
-    const world = withPeer('pessimistic');
-    world.peer(answered('tm-b', answerOf({}, {})));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), true);
-    world.peer(answered('tm-b', answerOf({}, { demo: false })));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), false);
+  it('is down pessimistically if a peer that knows it reports it down', () => {
+    const monitor = withPeer('pessimistic');
+    monitor.peer(answered('tm-b', answerOf({}, {})));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), true);
+    monitor.peer(answered('tm-b', answerOf({}, { demo: false })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
   });
 
   it('stays up pessimistically if a peer reports all services as down, but not the caches: it has no stat polls', () => {
-    const world = withPeer('pessimistic');
+    const monitor = withPeer('pessimistic');
     const up = { 'edge-1': 'up 4', 'edge-2': 'up 4' };
-    world.peer(answered('tm-b', answerOf(up, { demo: false, other: false })));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), true);
-    world.peer(answered('tm-b', answerOf(up, { demo: false, other: true })));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), false);
+    monitor.peer(answered('tm-b', answerOf(up, { demo: false, other: false })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), true);
+    monitor.peer(answered('tm-b', answerOf(up, { demo: false, other: true })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
   });
 
   it('is decided by each member of a group alone: one that starts does not know the caches of other groups', () => {
-    const world = withPeer('pessimistic', true);
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' }, { demo: false, other: true })));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), true);
-    world.peer(answered('tm-b', answerOf({ 'edge-1': 'down', 'edge-2': 'down' }, { demo: true })));
-    assert.equal(world.combined.deliveryServices.isAvailable(demo), false);
+    const monitor = withPeer('pessimistic', true);
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'up 4' }, { demo: false, other: true })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), true);
+    monitor.peer(answered('tm-b', answerOf({ 'edge-1': 'down', 'edge-2': 'down' }, { demo: true })));
+    assert.equal(monitor.combined.deliveryServices.isAvailable(demo), false);
   });
 });
 
@@ -273,30 +273,30 @@ const step = fc.oneof(
 it('after any history, the combined states are the same as if computed from scratch', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (history) => {
-      const world = new World();
+      const monitor = new TestMonitor();
       let protocol: HealthProtocol = 'optimistic';
       for (const one of history) {
-        if ('poll' in one) world.local.record((one.isGood ? goodPoll : failedPoll)({ cache: one.poll }));
+        if ('poll' in one) monitor.local.record((one.isGood ? goodPoll : failedPoll)({ cache: one.poll }));
         else if ('peer' in one)
-          world.peer(one.answer === null ? failed(one.peer) : answered(one.peer, answerOf(one.answer)));
+          monitor.peer(one.answer === null ? failed(one.peer) : answered(one.peer, answerOf(one.answer)));
         else {
           protocol = one.protocol;
           const subjects = caches.map((name, at) => edge(name, { status: one.statuses[at] as 'REPORTED' }));
-          world.apply(subjects, one.names, protocol);
+          monitor.apply(subjects, one.names, protocol);
         }
         let anyUp = false;
-        for (const state of world.local.sorted) {
+        for (const state of monitor.local.sorted) {
           const { name, status } = state.subject;
-          const opinions = status === 'REPORTED' ? world.peers.opinions(name) : [];
-          const { verdict, isOverridden } = world.combined.get(name) ?? {};
-          const reporterOf = (opinion: PeerOpinion): string | null => world.peers.reporterOf(name, opinion);
+          const opinions = status === 'REPORTED' ? monitor.peers.opinions(name) : [];
+          const { verdict, isOverridden } = monitor.combined.get(name) ?? {};
+          const reporterOf = (opinion: PeerOpinion): string | null => monitor.peers.reporterOf(name, opinion);
           assert.deepEqual(verdict, combine(state.verdict, opinions, protocol, reporterOf), name);
           const overruled =
             state.verdict !== null && state.verdict.isAvailable !== (verdict?.isAvailable ?? false);
           assert.equal(isOverridden, overruled);
           anyUp ||= verdict?.isAvailable ?? false;
         }
-        assert.equal(world.combined.localServices.isAvailable(deliveryServiceId('demo')), anyUp);
+        assert.equal(monitor.combined.localServices.isAvailable(deliveryServiceId('demo')), anyUp);
       }
     }),
     { numRuns: 400 },

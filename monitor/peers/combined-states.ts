@@ -6,32 +6,30 @@ import type { DeliveryServiceAvailability } from '../health/delivery-service-sta
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
-import { combine, isDisputed } from './combine.ts';
-import { CombinedServices } from './combined-services.ts';
-import { clearedText, detectedText } from './override.ts';
-import type { PeerChange, PeerStates } from './peer-states.ts';
-import type { Since } from './since.ts';
+import type { PeerAnswer } from '../parse/peer-answer.ts';
+import { clearedText, combine, detectedText, isDisputed } from './combine.ts';
+import type { PeerChange, PeerStates, Since } from './peer-states.ts';
 
-export type { Since } from './since.ts';
+export type { Since } from './peer-states.ts';
 
-/** `recentChanges` looks back this far, and counts up to this many. */
+/** The window and the upper limit of `recentChanges`. */
 const RECENT_MS = 15 * 60_000;
-const MOST_RECENT_CHANGES = 16;
+const MAX_RECENT_CHANGES = 16;
 
 const NO_TIMES: readonly number[] = [];
 
-/** One cache, as this monitor and its peers together see it. */
+/** The combined view that this monitor and its peers have of one cache. */
 export class CombinedCache {
   readonly state: CacheState;
-  /** null: nobody has polled it yet. */
+  /** The combined verdict, or null if no monitor has polled the cache yet. */
   verdict: Verdict | null = null;
-  /** null: as long as there is no verdict. */
+  /** The time of the last change of availability, or null while there is no verdict. */
   since: Since | null = null;
-  /** Whether the peers have overruled the local verdict. */
+  /** True if peers have overridden the local verdict. */
   isOverridden = false;
-  /** Whether some monitors, of this one and its peers, see it available and others do not. */
+  /** True if this monitor and its peers do not all agree on the availability. */
   isDisputed = false;
-  /** How often its availability has changed. The first verdict is no change. */
+  /** The number of availability changes, not counting the first verdict. */
   changes = 0;
   #changeTimes = NO_TIMES;
 
@@ -43,7 +41,7 @@ export class CombinedCache {
     return this.state.subject;
   }
 
-  /** Of the local state (D50). */
+  /** The time of the poll behind the local verdict (D50). */
   get lastPollMs(): number | null {
     return this.state.lastPollMs;
   }
@@ -52,40 +50,40 @@ export class CombinedCache {
     return this.verdict?.isAvailable ?? false;
   }
 
-  /** How often its availability has changed in the last 15 minutes; 16 at most. */
+  /** Returns the number of availability changes in the last 15 minutes, up to 16. */
   recentChanges(nowMs: number): number {
     if (this.changes === 0) return 0;
     return this.#changeTimes.filter((timeMs) => nowMs - timeMs < RECENT_MS).length;
   }
 
-  /** Records a change of its availability, or its first verdict. */
+  /** Records a change of availability, or the first verdict. */
   markChange(timeMs: number, isFirst: boolean): void {
     this.since = { timeMs, isLonger: isFirst };
     if (isFirst) return;
     this.changes++;
-    this.#changeTimes = this.#changeTimes.slice(1 - MOST_RECENT_CHANGES).concat(timeMs);
+    this.#changeTimes = this.#changeTimes.slice(1 - MAX_RECENT_CHANGES).concat(timeMs);
   }
 }
 
 export interface CombinedOptions {
   readonly peers: PeerStates<string>;
-  /** Statistics, where there are any; otherwise caches alone decide (D44). */
+  /** Uses statistics if stat polling is on, and only the availability of caches otherwise (D44). */
   readonly deliveryServices: DeliveryServiceAvailability;
-  /** Whether the peers are members of a group, each of which polls a part of the CDN. */
+  /** True if the peers are members of one group, each polling a part of the CDN. */
   readonly isDistributed: boolean;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  /** The combined verdict on a cache has changed, or its reason, or whether it is disputed. */
+  /** Called when a combined verdict, its reason or `isDisputed` changes. */
   readonly onChange?: (cache: CombinedCache, timeMs: number) => void;
 }
 
 /**
- * The combined states: reference 7.3. When the local verdict or a peer's opinion on a cache changes, only
- * this cache is combined again. Only `apply` walks over all caches.
+ * Holds the combined states, which are published to routers. A change in the local verdict or in a peer's
+ * opinion recombines only the affected cache. Only `apply` iterates over all caches.
  */
 export class CombinedStates {
-  /** Available here, or at a peer. */
+  /** The availability of delivery services, combined with that of the peers. */
   readonly deliveryServices: CombinedServices;
-  /** Available here. */
+  /** The local availability of delivery services. */
   readonly localServices: DeliveryServiceAvailability;
   readonly #peers: PeerStates<string>;
   readonly #onEvent: (event: AvailabilityEvent) => void;
@@ -103,7 +101,7 @@ export class CombinedStates {
     this.deliveryServices = new CombinedServices(deliveryServices, peers, isDistributed);
   }
 
-  /** Takes over a new config, after the local states and the peers did. */
+  /** Applies a new config: recombines every cache in `locals` with the peers' current opinions. */
   apply(
     locals: readonly CacheState[],
     deliveryServices: readonly DeliveryServiceId[],
@@ -114,7 +112,7 @@ export class CombinedStates {
     finish(this.applyServices(deliveryServices, nowMs));
   }
 
-  /** The first half of `apply`. Caches are added and removed together, with their verdicts. */
+  /** Applies the caches of a config. The last step adds and removes caches, together with their verdicts. */
   *applyCaches(locals: readonly CacheState[], protocol: HealthProtocol, nowMs: number): Work {
     this.#protocol = protocol;
     this.deliveryServices.apply(protocol);
@@ -125,7 +123,7 @@ export class CombinedStates {
       const known = before.get(name);
       const cache = known?.state === state ? known : new CombinedCache(state);
       caches.set(name, cache);
-      // From now on it follows changes, although it is not published yet.
+      // The cache is not published yet, but must already follow changes.
       before.set(name, cache);
       this.#combine(cache, nowMs);
       yield;
@@ -135,20 +133,20 @@ export class CombinedStates {
     this.#revision++;
   }
 
-  /** The second half of `apply`. Verdicts may change between its steps. */
+  /** Recounts the delivery services from the current combined caches. Verdicts may change between steps. */
   *applyServices(deliveryServices: readonly DeliveryServiceId[], nowMs: number): Work {
     yield* this.localServices.applyInSteps(deliveryServices, this.#caches, nowMs);
     this.#revision++;
   }
 
-  /** The local verdict on a cache has changed. */
+  /** Recombines a cache whose local verdict has changed. */
   localChanged({ subject: { name } }: CacheState, timeMs: number): void {
-    this.#combineAnew(name, timeMs);
+    this.#recombine(name, timeMs);
   }
 
-  /** What peers say has changed. */
+  /** Recombines the caches on which a peer's opinion has changed. */
   peersChanged({ caches, deliveryServices }: PeerChange, timeMs: number): void {
-    for (const name of caches) this.#combineAnew(name, timeMs);
+    for (const name of caches) this.#recombine(name, timeMs);
     if (deliveryServices.length > 0) this.#revision++;
   }
 
@@ -156,17 +154,17 @@ export class CombinedStates {
     return this.#caches.get(name);
   }
 
-  /** All caches with a state, by name. */
+  /** All published caches, sorted by name. */
   get sorted(): readonly CombinedCache[] {
     return this.#sorted;
   }
 
-  /** Changes when a combined verdict does, or what peers say of a delivery service. */
+  /** Increases when a combined verdict or a peer's opinion on a delivery service changes. */
   get revision(): number {
     return this.#revision;
   }
 
-  #combineAnew(name: CacheName, timeMs: number): void {
+  #recombine(name: CacheName, timeMs: number): void {
     const cache = this.#caches.get(name);
     if (cache === undefined) return;
     const wasAvailable = cache.isAvailable;
@@ -178,7 +176,7 @@ export class CombinedStates {
   #combine(cache: CombinedCache, timeMs: number): void {
     const { state } = cache;
     const local = state.verdict;
-    // Traffic Ops decides whether a cache is in service. Peers may not know its newest decision yet.
+    // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
     const isInService = state.subject.status === 'REPORTED';
     const { name } = state.subject;
     const opinions = isInService ? this.#peers.opinions(name) : [];
@@ -198,7 +196,9 @@ export class CombinedStates {
     if (cache.verdict !== before || cache.isDisputed !== wasDisputed) this.#onChange?.(cache, timeMs);
   }
 
-  /** A cache that is available here anyway is not overridden (D49), nor one that has not been polled yet. */
+  /**
+   * Logs the start or end of an override. Peers that agree (D49) or an unpolled cache are not an override.
+   */
   #setOverridden(cache: CombinedCache, isOverridden: boolean, timeMs: number): void {
     if (cache.isOverridden === isOverridden) return;
     cache.isOverridden = isOverridden;
@@ -214,5 +214,60 @@ export class CombinedStates {
       ipv4Available,
       ipv6Available,
     });
+  }
+}
+
+/**
+ * Combines the availability of delivery services. Optimistic: up here or at any available peer. Pessimistic:
+ * up here and at every available peer that knows the delivery service. In distributed mode, pessimistic
+ * ignores peers, because this monitor knows the whole CDN and a member that has just started does not.
+ */
+class CombinedServices {
+  readonly #local: Pick<DeliveryServiceAvailability, 'sorted' | 'isAvailable'>;
+  readonly #peers: PeerStates<string>;
+  readonly #isDistributed: boolean;
+  readonly #hasServiceStates = new WeakMap<PeerAnswer, boolean>();
+  #protocol: HealthProtocol = 'optimistic';
+
+  constructor(
+    local: Pick<DeliveryServiceAvailability, 'sorted' | 'isAvailable'>,
+    peers: PeerStates<string>,
+    isDistributed: boolean,
+  ) {
+    this.#local = local;
+    this.#peers = peers;
+    this.#isDistributed = isDistributed;
+  }
+
+  apply(protocol: HealthProtocol): void {
+    this.#protocol = protocol;
+  }
+
+  isAvailable(id: DeliveryServiceId): boolean {
+    const local = this.#local.isAvailable(id);
+    const { available } = this.#peers;
+    if (this.#protocol === 'optimistic')
+      return local || available.some(({ answer }) => answer.deliveryServices.get(id) ?? false);
+    if (!local || this.#isDistributed) return local;
+    return available.every(
+      ({ answer }) => !this.#reportsServices(answer) || (answer.deliveryServices.get(id) ?? true),
+    );
+  }
+
+  /** The locally configured delivery services, sorted by name. */
+  get sorted(): readonly DeliveryServiceId[] {
+    return this.#local.sorted;
+  }
+
+  /** Returns false for a Go monitor without stat polling, which reports every delivery service down (D44). */
+  #reportsServices(answer: PeerAnswer): boolean {
+    let reports = this.#hasServiceStates.get(answer);
+    if (reports === undefined) {
+      const caches = [...answer.caches.values()];
+      reports =
+        [...answer.deliveryServices.values()].includes(true) || !caches.some((cache) => cache.isAvailable);
+      this.#hasServiceStates.set(answer, reports);
+    }
+    return reports;
   }
 }

@@ -15,7 +15,7 @@ function watched(names: readonly string[] = ['tm-b', 'tm-c'], kind: PeerKind = P
   peers.apply(names, STALE_MS);
   return {
     peers,
-    told: () => events.splice(0).map((event) => `${event.name}: ${event.description}`),
+    drainEvents: () => events.splice(0).map((event) => `${event.name}: ${event.description}`),
     events,
   };
 }
@@ -23,15 +23,15 @@ function watched(names: readonly string[] = ['tm-b', 'tm-c'], kind: PeerKind = P
 const namesOf = (peers: readonly { readonly name: string }[]): string[] => peers.map(({ name }) => name);
 
 describe('a peer', () => {
-  it('is one as soon as the config names it (D47), and counts from its first good answer on', () => {
-    const { peers, told } = watched();
+  it('is added as soon as the config lists it (D47), and counts after its first good response', () => {
+    const { peers, drainEvents } = watched();
     assert.deepEqual(namesOf(peers.sorted), ['tm-b', 'tm-c']);
     assert.deepEqual(peers.available, []);
     peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
     assert.deepEqual(namesOf(peers.available), ['tm-b']);
     assert.equal(peers.opinions(edge1)[0]?.isAvailable, true);
     assert.deepEqual(peers.opinions(cacheName('edge-9')), []);
-    assert.deepEqual(told(), ['tm-b: Peer is reachable']);
+    assert.deepEqual(drainEvents(), ['tm-b: Peer is reachable']);
   });
 
   it('reports all of its caches as changed if its last answer expired during the comparison', () => {
@@ -44,12 +44,12 @@ describe('a peer', () => {
     assert.deepEqual(peers.record(same, compared).caches, [edge1]);
   });
 
-  it('has an event when it comes and when it goes, not in between', () => {
-    const { peers, told, events } = watched();
+  it('has an event when it becomes reachable or unreachable, not in between', () => {
+    const { peers, drainEvents, events } = watched();
     peers.record(failed('tm-b'));
-    assert.deepEqual(told(), [], 'it was never there');
+    assert.deepEqual(drainEvents(), [], 'it was never reachable');
     for (const endMs of [1, 2]) peers.record(answered('tm-b', answerOf({}), endMs));
-    assert.deepEqual(told(), ['tm-b: Peer is reachable']);
+    assert.deepEqual(drainEvents(), ['tm-b: Peer is reachable']);
     peers.record(failed('tm-b', 3, 'connection refused'));
     const [event] = events;
     assert.deepEqual(event, {
@@ -65,7 +65,7 @@ describe('a peer', () => {
     assert.equal(events.length, 1);
   });
 
-  it('that fails does not count any more', () => {
+  it('stops counting when a poll fails', () => {
     const { peers } = watched();
     peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' }, { demo: true })));
     const change = peers.record(failed('tm-b', 1));
@@ -76,46 +76,46 @@ describe('a peer', () => {
   });
 
   it('does not count when its last result is too old', () => {
-    const { peers, told } = watched();
+    const { peers, drainEvents } = watched();
     peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' }), 1000));
-    told();
+    drainEvents();
     assert.deepEqual(peers.expire(1000 + STALE_MS - 1, 0), { caches: [], deliveryServices: [] });
     assert.deepEqual(peers.expire(1000 + STALE_MS, 0), { caches: ['edge-1'], deliveryServices: [] });
     assert.deepEqual(peers.available, []);
-    assert.deepEqual(told(), ['tm-b: no result for 5000 ms']);
+    assert.deepEqual(drainEvents(), ['tm-b: no result for 5000 ms']);
     assert.deepEqual(peers.expire(20_000, 0), { caches: [], deliveryServices: [] });
     peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' }), 20_000));
-    assert.deepEqual(told(), ['tm-b: Peer is reachable']);
+    assert.deepEqual(drainEvents(), ['tm-b: Peer is reachable']);
   });
 
   it('that answers but has stopped polling does not keep caches up forever', () => {
-    const { peers, told } = watched(['tm-b']);
+    const { peers, drainEvents } = watched(['tm-b']);
     peers.apply(['tm-b'], STALE_MS, 60_000);
-    const tell = (second: number, lastPollMs: number | null): void => {
+    const report = (second: number, lastPollMs: number | null): void => {
       const caches = new Map([[edge1, opinion('up 4', lastPollMs)]]);
       peers.record(answered('tm-b', { caches, deliveryServices: new Map() }, second * 1000));
     };
-    for (let second = 0; second < 600; second += 5) tell(second, second * 1000 + 1);
-    assert.deepEqual(told(), ['tm-b: Peer is reachable']);
-    for (let second = 600; second < 700; second += 5) tell(second, 42);
+    for (let second = 0; second < 600; second += 5) report(second, second * 1000 + 1);
+    assert.deepEqual(drainEvents(), ['tm-b: Peer is reachable']);
+    for (let second = 600; second < 700; second += 5) report(second, 42);
     assert.deepEqual(peers.opinions(edge1), []);
-    assert.deepEqual(told(), ['tm-b: it has reported no new poll of a cache for 60 s']);
-    tell(700, 700_000);
+    assert.deepEqual(drainEvents(), ['tm-b: it has reported no new poll of a cache for 60 s']);
+    report(700, 700_000);
     assert.equal(peers.opinions(edge1).length, 1);
-    for (let second = 705; second < 900; second += 5) tell(second, null);
-    assert.equal(peers.opinions(edge1).length, 1, 'an old Traffic Monitor does not tell when it polled');
+    for (let second = 705; second < 900; second += 5) report(second, null);
+    assert.equal(peers.opinions(edge1).length, 1, 'an old Traffic Monitor does not report poll times');
   });
 
   it('is forgotten as soon as the config does not name it (D48), and late answers are ignored', () => {
-    const { peers, told } = watched();
+    const { peers, drainEvents } = watched();
     for (const peer of ['tm-b', 'tm-c']) peers.record(answered(peer, answerOf({ 'edge-1': 'up 4' })));
-    told();
+    drainEvents();
     peers.apply(['tm-c', 'tm-d'], STALE_MS);
     assert.deepEqual(namesOf(peers.sorted), ['tm-c', 'tm-d']);
-    assert.deepEqual(namesOf(peers.available), ['tm-c'], 'who stays keeps its state');
+    assert.deepEqual(namesOf(peers.available), ['tm-c'], 'a remaining peer keeps its state');
     peers.record(answered('tm-b', answerOf({ 'edge-1': 'down' })));
     assert.equal(peers.opinions(edge1).length, 1);
-    assert.deepEqual(told(), []);
+    assert.deepEqual(drainEvents(), []);
   });
 
   it('changes only what it reports differently than before', () => {
@@ -138,8 +138,8 @@ describe('a peer', () => {
 });
 
 it('a group of peers has events like one peer', () => {
-  const { peers, told, events } = watched(['far'], DISTRIBUTED_PEERS);
+  const { peers, drainEvents, events } = watched(['far'], DISTRIBUTED_PEERS);
   peers.record(answered('far', answerOf({})));
   assert.equal(events[0]?.type, 'DISTRIBUTED_PEER');
-  assert.deepEqual(told(), ['far: Distributed peer group is reachable']);
+  assert.deepEqual(drainEvents(), ['far: Distributed peer group is reachable']);
 });

@@ -2,65 +2,64 @@ import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from '../parse/peer-answer.ts';
-import { type Since, sinceAfter } from './since.ts';
 
-/** A poll of a peer that ended, its answer parsed. */
+/** A finished poll of a peer, with its parsed response. */
 export interface PolledPeer<Name extends string> {
   readonly peer: Name;
-  /** ms since the epoch. */
+  /** The end of the poll, in ms since the epoch. */
   readonly endMs: number;
-  /** The same moment by the steady clock, which nobody can set: ages are computed with it. */
+  /** The same moment on the monotonic clock, for computing ages. */
   readonly monotonicMs: number;
   readonly outcome:
     | { readonly kind: 'answer'; readonly answer: PeerAnswer }
     | {
         readonly kind: 'error';
         readonly reason: string;
-        /** It says itself that it does not know its caches yet. */
+        /** True if the peer reports that it is still starting. */
         readonly isStarting?: boolean;
       };
 }
 
-/** One peer, as it was last seen. */
+/** The last known state of a peer. */
 export interface PeerState<Name extends string> {
   readonly name: Name;
-  /** Its last answer; empty after a failed poll. */
+  /** The last response. Empty after a failed poll. */
   readonly answer: PeerAnswer;
-  /** Whether its answer counts: its last poll was good, and is not too old. */
+  /** True if the response counts: the last poll succeeded and has not expired. */
   readonly isAvailable: boolean;
-  /** End of the last poll: ms since the epoch; null: none yet. */
+  /** The end of the last poll, in ms since the epoch, or null if there was none. */
   readonly lastMs: number | null;
-  /** End of the last good one, likewise. */
+  /** The end of the last successful poll, or null if there was none. */
   readonly heardMs: number | null;
-  /** Of the last poll; null: it was good, or there was none. */
+  /** The error of the last poll, or null if it succeeded or there was none. */
   readonly error: string | null;
-  /** Since when it has been available, or not; absent: no poll has ended yet. */
+  /** The time of the last change of `isAvailable`. Absent until the first poll ends. */
   readonly since?: Since;
 }
 
-/** What kind of peers these are, and how events name them. */
+/** The type and wording of events about one kind of peer. */
 export interface PeerKind {
   readonly eventType: EventType;
-  /** What is reachable or not, e.g. `Peer`. */
+  /** The subject of the event text, e.g. `Peer`. */
   readonly noun: string;
 }
 
 export const PEERS: PeerKind = { eventType: 'PEER', noun: 'Peer' };
 export const DISTRIBUTED_PEERS: PeerKind = { eventType: 'DISTRIBUTED_PEER', noun: 'Distributed peer group' };
 
-/** What a result has changed, and what has to be combined again. */
+/** The caches and delivery services that must be recombined after a peer's result. */
 export interface PeerChange {
   readonly caches: readonly CacheName[];
   readonly deliveryServices: readonly DeliveryServiceId[];
 }
 
-/** The part of taking in a result that goes through all caches. */
+/** The difference between two responses of a peer. It covers all caches, so it is computed in steps. */
 export interface Comparison {
   readonly before: PeerAnswer;
   readonly now: PeerAnswer;
   readonly change: PeerChange;
-  /** `traceOf` the new answer. */
-  readonly trace: number;
+  /** The `pollChecksumOf` the new response. */
+  readonly checksum: number;
 }
 
 const NO_CHANGE: PeerChange = { caches: [], deliveryServices: [] };
@@ -68,16 +67,16 @@ const NO_CHANGE: PeerChange = { caches: [], deliveryServices: [] };
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 type KnownPeer<Name extends string> = Mutable<PeerState<Name>> & {
-  /** End of its last poll by the steady clock. */
+  /** The end of the last poll, on the monotonic clock. */
   monotonicMs: number;
-  /** `traceOf` its last answer, and since when it has been the same, by the steady clock. */
-  trace: number;
-  traceMs: number;
+  /** The `pollChecksumOf` the last response, and the monotonic time at which it last changed. */
+  checksum: number;
+  checksumChangedMs: number;
 };
 
 /**
- * The last state of each peer: reference 7.2. A monitor becomes a peer as soon as the config names it (D47),
- * and is forgotten as soon as the config does not (D48). Its answer does not count when it is too old.
+ * Holds the last state of each peer. A monitor becomes a peer as soon as the config lists it (D47), and is
+ * dropped as soon as it is removed (D48). Responses expire.
  */
 export class PeerStates<Name extends string> {
   readonly #kind: PeerKind;
@@ -95,10 +94,11 @@ export class PeerStates<Name extends string> {
   }
 
   /**
-   * Sets the peers; those that stay keep their state. Afterwards all caches have to be combined again.
+   * Sets the peers. Those that remain keep their state. Combined verdicts do not reflect the change until
+   * `CombinedStates` recombines them.
    *
-   * @param staleAfterMs age at which a result does not count any more
-   * @param idleAfterMs how long a peer may answer without reporting a new poll of a cache
+   * @param staleAfterMs the age at which a response expires
+   * @param idleAfterMs the time for which a peer may respond without reporting a new poll of any cache
    */
   apply(names: Iterable<Name>, staleAfterMs: number, idleAfterMs = Number.POSITIVE_INFINITY): void {
     const peers = new Map<Name, KnownPeer<Name>>();
@@ -110,14 +110,14 @@ export class PeerStates<Name extends string> {
     this.#countAvailable();
   }
 
-  /** Compares a result with the peer's last answer. Changes nothing. */
+  /** Compares a result with the peer's last response, without changing any state. */
   *compare({ peer, outcome }: PolledPeer<Name>): Work<Comparison> {
     const before = this.#peers.get(peer)?.answer ?? NO_ANSWER;
     const now = outcome.kind === 'answer' ? outcome.answer : NO_ANSWER;
-    return { before, now, change: yield* changeOf(before, now), trace: yield* traceOf(now) };
+    return { before, now, change: yield* changeOf(before, now), checksum: yield* pollChecksumOf(now) };
   }
 
-  /** Takes in a result. Ignores it if the config does not name the peer any more. */
+  /** Records a result. Ignores peers that are not in the config. */
   record(polled: PolledPeer<Name>, compared: Comparison = finish(this.compare(polled))): PeerChange {
     const { peer: name, endMs, monotonicMs, outcome } = polled;
     const peer = this.#peers.get(name);
@@ -125,21 +125,21 @@ export class PeerStates<Name extends string> {
     const before = peer.answer;
     peer.lastMs = endMs;
     peer.monotonicMs = monotonicMs;
-    peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, compared.trace);
+    peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, compared.checksum);
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.heardMs = endMs;
-    this.#settle(peer, endMs);
+    this.#updateAvailability(peer, endMs);
     this.#revision++;
-    // The last answer may have expired or been replaced during the comparison, and the new one may not count.
+    // The old response may have expired or been replaced during the comparison, and the new one may not
+    // count.
     const isValid = compared.before === before && compared.now === peer.answer;
     return isValid ? compared.change : finish(changeOf(before, peer.answer));
   }
 
   /**
-   * Peers whose last result has become too old are not available any more.
+   * Marks peers as unavailable if their last result has expired.
    *
-   * @param monotonicNowMs by the steady clock
-   * @param nowMs since the epoch, for events
+   * @param nowMs the time for events, in ms since the epoch
    */
   expire(monotonicNowMs: number, nowMs: number): PeerChange {
     const change = { caches: new Set<CacheName>(), deliveryServices: new Set<DeliveryServiceId>() };
@@ -149,14 +149,14 @@ export class PeerStates<Name extends string> {
       const before = peer.answer;
       peer.answer = NO_ANSWER;
       peer.error = `no result for ${Math.trunc(ageMs)} ms`;
-      this.#settle(peer, nowMs);
+      this.#updateAvailability(peer, nowMs);
       for (const name of before.caches.keys()) change.caches.add(name);
       for (const id of before.deliveryServices.keys()) change.deliveryServices.add(id);
     }
     return { caches: [...change.caches], deliveryServices: [...change.deliveryServices] };
   }
 
-  /** What the available peers say of a cache; peers that do not know it say nothing. */
+  /** Returns the opinions of the available peers that know the cache. */
   opinions(name: CacheName): readonly PeerOpinion[] {
     if (this.#available.length === 0) return NO_OPINIONS;
     const opinions: PeerOpinion[] = [];
@@ -167,7 +167,7 @@ export class PeerStates<Name extends string> {
     return opinions;
   }
 
-  /** The peer that gave one of the `opinions` of this cache; null: none of them did. */
+  /** Returns the peer that gave one of the cache's `opinions`, or null if none did. */
   reporterOf(name: CacheName, opinion: PeerOpinion): Name | null {
     return this.#available.find(({ answer }) => answer.caches.get(name) === opinion)?.name ?? null;
   }
@@ -176,37 +176,37 @@ export class PeerStates<Name extends string> {
     return this.#peers.get(name);
   }
 
-  /** All peers, by name. */
+  /** All peers, sorted by name. */
   get sorted(): readonly PeerState<Name>[] {
     return this.#sorted;
   }
 
-  /** Those whose answers count, by name. */
+  /** The peers whose responses count, sorted by name. */
   get available(): readonly PeerState<Name>[] {
     return this.#available;
   }
 
-  /** Changes with each result and each config. */
+  /** Increases with each result and each config. */
   get revision(): number {
     return this.#revision;
   }
 
   /**
-   * Why an answer does not count although it came: a peer that has stopped polling would keep dead caches up
-   * forever (D154). null: it counts.
+   * Returns why a successful response is ignored, or null if it counts. A peer that has stopped polling would
+   * otherwise keep dead caches up forever (D154).
    */
-  #idleReason(peer: KnownPeer<Name>, trace: number): string | null {
-    if (trace === 0 || trace !== peer.trace) {
-      peer.trace = trace;
-      peer.traceMs = peer.monotonicMs;
+  #idleReason(peer: KnownPeer<Name>, checksum: number): string | null {
+    if (checksum === 0 || checksum !== peer.checksum) {
+      peer.checksum = checksum;
+      peer.checksumChangedMs = peer.monotonicMs;
     }
-    const idleMs = peer.monotonicMs - peer.traceMs;
+    const idleMs = peer.monotonicMs - peer.checksumChangedMs;
     if (idleMs < this.#idleAfterMs) return null;
     return `it has reported no new poll of a cache for ${Math.trunc(idleMs / 1000)} s`;
   }
 
-  /** A peer is available unless there is an error. */
-  #settle(peer: KnownPeer<Name>, timeMs: number): void {
+  /** Sets `isAvailable` from the peer's error, and emits an event if it changed. */
+  #updateAvailability(peer: KnownPeer<Name>, timeMs: number): void {
     const isAvailable = peer.error === null;
     peer.since = sinceAfter(peer.since ?? null, peer.isAvailable !== isAvailable, timeMs);
     if (peer.isAvailable === isAvailable) return;
@@ -239,21 +239,23 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
   lastMs: null,
   heardMs: null,
   monotonicMs: 0,
-  trace: 0,
-  traceMs: 0,
+  checksum: 0,
+  checksumChangedMs: 0,
   error: null,
 });
 
-/** Changes with each poll that a peer reports; 0: it reports none, like old Traffic Monitors. */
-function* traceOf({ caches }: PeerAnswer): Work<number> {
-  let trace = 0;
+/**
+ * Returns a number that changes with every poll the peer reports, or 0 if it reports none, like old monitors.
+ */
+function* pollChecksumOf({ caches }: PeerAnswer): Work<number> {
+  let checksum = 0;
   let seen = 0;
   for (const { lastPollMs } of caches.values()) {
-    // The sum of whole times would be too large to be exact.
-    trace += (lastPollMs ?? 0) % 2 ** 31;
+    // A sum of full timestamps would be too large to be exact.
+    checksum += (lastPollMs ?? 0) % 2 ** 31;
     if (++seen % STEP_ITEMS === 0) yield;
   }
-  return trace;
+  return checksum;
 }
 
 function* changeOf(before: PeerAnswer, now: PeerAnswer): Work<PeerChange> {
@@ -263,14 +265,14 @@ function* changeOf(before: PeerAnswer, now: PeerAnswer): Work<PeerChange> {
   };
 }
 
-/** Whether two opinions have the same effect. The text counts only if the cache is down: see `combine`. */
+/** Returns true if two opinions have the same effect. `combine` uses the text only if the cache is down. */
 const sameOpinion = (a: PeerOpinion, b: PeerOpinion): boolean =>
   a.isAvailable === b.isAvailable &&
   a.ipv4Available === b.ipv4Available &&
   a.ipv6Available === b.ipv6Available &&
   (a.isAvailable || a.status === b.status);
 
-/** Keys whose values differ, or that only one of both has. */
+/** Returns the keys whose values differ or that are in only one of the maps. */
 function* differing<K, V>(
   before: ReadonlyMap<K, V>,
   now: ReadonlyMap<K, V>,
@@ -287,4 +289,25 @@ function* differing<K, V>(
   }
   if (kept < before.size) for (const key of before.keys()) if (!now.has(key)) keys.push(key);
   return keys;
+}
+
+/** The time at which a cache, delivery service, peer or group entered its current state. */
+export interface Since {
+  /** The time in ms since the epoch. */
+  readonly timeMs: number;
+  /** True if it was already in this state when this monitor first saw it. */
+  readonly isLonger: boolean;
+}
+
+/** Updates a `Since` after an observation. `before` is null for the first one. */
+export function sinceAfter(before: Since | null, hasChanged: boolean, timeMs: number): Since {
+  return before === null || hasChanged ? { timeMs, isLonger: before === null } : before;
+}
+
+/** The outcome of the latest requests to another monitor or group. */
+export interface PeerContact {
+  /** The time since which requests have been succeeding or failing, or null before the first one. */
+  readonly since: Since | null;
+  /** The reason why its last response is ignored, or null if it counts or there was no request yet. */
+  readonly error: string | null;
 }

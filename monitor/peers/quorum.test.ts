@@ -42,7 +42,7 @@ describe('the quorum', () => {
     }
   });
 
-  it('is there as soon as enough peers have answered once', () => {
+  it('is reached as soon as enough peers have answered once', () => {
     const quorum = quorumOf(2);
     for (const available of [0, 1]) {
       quorum.observe(available, 3, 0);
@@ -55,7 +55,7 @@ describe('the quorum', () => {
     assert.equal(quorum.problem(1), null);
   });
 
-  it('is lost at once, and back only when it has held for a while', () => {
+  it('is lost immediately, and restored only when it has held for a while', () => {
     const quorum = quorumOf(1);
     quorum.observe(1, 2, 0);
     quorum.observe(0, 2, 1000);
@@ -80,7 +80,7 @@ describe('the quorum', () => {
     }
   });
 
-  it('follows a config that ends the rule', () => {
+  it('can be disabled by a new config', () => {
     const quorum = quorumOf(1);
     quorum.observe(0, 2, 0);
     assert.equal(isLost(quorum, 0), true);
@@ -104,7 +104,7 @@ describe('the quorum', () => {
     quorum.observe(2, 2, 70_000);
     quorum.observe(2, 2, 70_000 + SETTLE_MS);
     quorum.observe(0, 2, 90_000);
-    assert.notEqual(quorum.unreadyBecause(90_000), null, 'the next loss has a minute of its own');
+    assert.notEqual(quorum.unreadyBecause(90_000), null, 'each loss gets its own minute');
   });
 
   it('lets a StatefulSet replace monitors that are all broken, whatever the minimum', () => {

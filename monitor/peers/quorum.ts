@@ -1,30 +1,30 @@
-/** The rule of reference 7.4. */
+/** The settings of the optimistic peer quorum. */
 export interface QuorumRule {
-  /** Fewest available peers; 0 or negative: no rule. */
+  /** The minimum number of available peers. 0 or less disables the quorum. */
   readonly minimum: number;
-  /** After a loss of peers: for how long there must be enough again, in ms. */
+  /** The time for which a lost quorum must hold again before it counts. */
   readonly settleMs: number;
 }
 
 /**
- * For how long a monitor is not ready because peers are missing. Not longer: a StatefulSet replaces the next
- * pod only when this one is ready, and the next pod may be the broken peer.
+ * A monitor without quorum reports not ready for at most this long. A StatefulSet replaces the next pod only
+ * when this one is ready, and the next pod may be the broken peer.
  */
-const UNREADY_MS = 60_000;
+const MAX_NOT_READY_MS = 60_000;
 
 /**
- * Whether enough peers answer to serve the combined states. A monitor that has lost its peers answers 503 at
- * once: its own network may have failed. It serves again only when enough peers have answered for a while, so
- * that an unstable peer does not make it flap between 200 and 503.
+ * Decides whether enough peers respond to serve the combined states. A monitor that loses its peers returns
+ * 503 immediately, because its own network may have failed. It serves again only after the quorum has held
+ * for a while, so that an unstable peer does not make it flap. All times are on the monotonic clock.
  */
 export class Quorum {
   #rule: QuorumRule = { minimum: 0, settleMs: 0 };
   #available = 0;
   #peers = 0;
   #wasLost = false;
-  /** Since when there have been enough; null: there are not. */
+  /** The time at which the quorum was reached, or null while there are too few peers. */
   #enoughSinceMs: number | null = null;
-  /** Since when there has been a `problem`; null: there is none. */
+  /** The start of the current `problem`, or null if there is none. */
   #problemSinceMs: number | null = null;
 
   apply(rule: QuorumRule): void {
@@ -32,20 +32,20 @@ export class Quorum {
   }
 
   /**
-   * Takes in how many peers are available: peers of the config whose last result is fresh (D48).
+   * Updates the peer counts.
    *
-   * @param nowMs by the steady clock, here and below
-   * @param unasked peers that were not asked yet
+   * @param available the configured peers whose last result is fresh (D48)
+   * @param unpolled the peers that have not been polled yet
    */
-  observe(available: number, peers: number, nowMs: number, unasked = 0): void {
+  observe(available: number, peers: number, nowMs: number, unpolled = 0): void {
     if (this.problem(nowMs) === null) this.#problemSinceMs = null;
-    this.#take(available, peers, nowMs, unasked);
+    this.#updateCounts(available, peers, nowMs, unpolled);
     if (this.problem(nowMs) !== null) this.#problemSinceMs ??= nowMs;
   }
 
-  /** Why the combined states must not be served; null: they may. */
+  /** Returns why the combined states must not be served, or null if they may. */
   problem(nowMs: number): string | null {
-    if (!this.#applies) return null;
+    if (!this.#isEnabled) return null;
     const { minimum, settleMs } = this.#rule;
     const numbers = `(${this.#available}/${this.#peers})`;
     if (this.#enoughSinceMs === null) {
@@ -56,27 +56,30 @@ export class Quorum {
     return `number of peers available ${numbers} is enough again for the minimum number of ${minimum} required for optimistic peer quorum, but must stay so for another ${Math.round(settleMs - settledMs)} ms`;
   }
 
-  /** Why routers should go to other monitors: the `problem`, for a minute at most; null: they need not. */
+  /**
+   * Returns the `problem` during its first minute, so that routers move to other monitors, and otherwise
+   * null.
+   */
   unreadyBecause(nowMs: number): string | null {
-    return nowMs - (this.#problemSinceMs ?? nowMs) < UNREADY_MS ? this.problem(nowMs) : null;
+    return nowMs - (this.#problemSinceMs ?? nowMs) < MAX_NOT_READY_MS ? this.problem(nowMs) : null;
   }
 
-  #take(available: number, peers: number, nowMs: number, unasked: number): void {
+  #updateCounts(available: number, peers: number, nowMs: number, unpolled: number): void {
     this.#available = available;
     this.#peers = peers;
-    if (!this.#applies || available >= this.#rule.minimum) {
+    if (!this.#isEnabled || available >= this.#rule.minimum) {
       this.#enoughSinceMs ??= nowMs;
       return;
     }
-    // A new peer has not failed: otherwise all monitors would answer 503 until they have asked it.
-    if (this.#enoughSinceMs !== null && available + unasked >= this.#rule.minimum) return;
-    // At the start no quorum can be lost, so the first peers that answer are enough.
+    // A new peer does not count as failed, or all monitors would return 503 until they have polled it.
+    if (this.#enoughSinceMs !== null && available + unpolled >= this.#rule.minimum) return;
+    // At startup there is no quorum to lose, so the first peers that respond are enough.
     if (this.#enoughSinceMs !== null) this.#wasLost = true;
     this.#enoughSinceMs = null;
   }
 
-  /** With a single peer, nobody could say which of the two monitors is cut off. */
-  get #applies(): boolean {
+  /** With a single peer, there is no way to know which of the two monitors is isolated. */
+  get #isEnabled(): boolean {
     return this.#rule.minimum > 0 && this.#peers > 1;
   }
 }

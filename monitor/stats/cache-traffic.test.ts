@@ -46,7 +46,7 @@ describe('whether stat polls suffice for the gate', () => {
       true,
     ],
     [
-      'not while nothing moves',
+      'not while the counters stay the same',
       [
         [still, 1],
         [still, 2],
@@ -62,7 +62,7 @@ describe('whether stat polls suffice for the gate', () => {
       ],
       true,
     ],
-    ['at once if nothing could move', [[{ ...still, hasSent: false }, 1]], true],
+    ['immediately if the cache has never sent anything', [[{ ...still, hasSent: false }, 1]], true],
   ];
   for (const [name, polls, enough] of cases) {
     it(name, () => {

@@ -1,17 +1,16 @@
 import type { CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
-import type { TrafficWindow } from '../health/traffic-window.ts';
+import type { TrafficWindow } from '../health/vitals.ts';
 
-/** What the monitored interfaces of a cache have sent. */
+/** The traffic sent by a cache's monitored interfaces. */
 export type SentTraffic = Pick<TrafficWindow, 'bytesPerSecond' | 'hasMoved' | 'hasSent'>;
 
 /** Outgoing traffic and capacity of a cache. */
 export interface CacheBandwidth {
-  /** Bytes a second. */
   readonly outBytesPerSecond: number;
-  /** kbps of the fastest interface; 0: not known. */
+  /** The speed of the fastest interface, or 0 if it is unknown. */
   readonly capacityKbps: number;
-  /** Whether the cache answers stat polls. If not, the rate is unknown. */
+  /** True if the cache responds to stat polls. Otherwise the rate is unknown. */
   readonly isReporting: boolean;
 }
 
@@ -19,24 +18,24 @@ export const NO_TRAFFIC: SentTraffic = { bytesPerSecond: 0, hasMoved: false, has
 
 const UNKNOWN: CacheBandwidth = { outBytesPerSecond: 0, capacityKbps: 0, isReporting: false };
 
-/** Results of own polls. */
+/** The results of local polls. */
 interface OwnTraffic extends CacheBandwidth {
-  /** Whether its monitored interfaces have sent nothing, or were seen sending. */
+  /** True if the counters have been seen to change, or the cache has never sent anything. */
   readonly isKnown: boolean;
-  /** End of the first good poll. */
+  /** The end of the first successful poll. */
   readonly firstPolledMs: number;
 }
 
-/** A cache without a rate no longer keeps the gate closed after this long: reference 6.4. */
-const STILL_MS = 10_000;
+/** A cache whose counters do not change blocks the readiness gate for at most this long. */
+const MAX_GATE_WAIT_MS = 10_000;
 
 /** Outgoing traffic of the monitored interfaces of each cache, for `/api/bandwidth-*` and the gate. */
 export class CacheTraffic {
   readonly #own = new Map<CacheName, OwnTraffic>();
-  /** Results of other monitors, which count instead of the own ones. */
+  /** Results from other monitors. They take precedence over local ones. */
   readonly #received = new Map<CacheName, CacheBandwidth>();
 
-  /** Forgets caches that are not configured any more (D39). */
+  /** Drops caches that are not in `caches` (D39). */
   apply(caches: ReadonlySet<CacheName>): void {
     for (const known of [this.#own, this.#received]) {
       keepOnly(known, caches);
@@ -44,10 +43,10 @@ export class CacheTraffic {
   }
 
   /**
-   * Adds a successful stat poll.
+   * Records a successful stat poll.
    *
-   * @param capacityKbps null: the cache has not read it yet, and the last one stays
-   * @param polledMs end of the poll, on any steady clock
+   * @param capacityKbps null if the cache has not read it yet, which keeps the last value
+   * @param polledMs the end of the poll, on the monotonic clock
    */
   take(cache: CacheName, traffic: SentTraffic, capacityKbps: number | null, polledMs: number): void {
     const before = this.#own.get(cache);
@@ -60,34 +59,33 @@ export class CacheTraffic {
     });
   }
 
-  /** The cache does not answer stat polls any more. */
+  /** Records that the cache has stopped responding to stat polls. */
   fail(cache: CacheName): void {
     const own = this.#own.get(cache);
     if (own !== undefined) this.#own.set(cache, { ...own, isReporting: false });
   }
 
-  /** From now on, this result of another monitor counts instead of own polls; null: own polls count again. */
+  /** Uses another monitor's result instead of local polls. Null switches back to local polls. */
   receive(cache: CacheName, bandwidth: CacheBandwidth | null): void {
     if (bandwidth === null) this.#received.delete(cache);
     else this.#received.set(cache, bandwidth);
   }
 
-  /** Forgets the results of own polls of a cache. */
+  /** Drops the local results for a cache. */
   forgetOwn(cache: CacheName): void {
     this.#own.delete(cache);
   }
 
-  /** The result that counts now. */
+  /** Returns the result that currently counts. */
   of(cache: CacheName): CacheBandwidth {
     return this.#received.get(cache) ?? this.#own.get(cache) ?? UNKNOWN;
   }
 
-  /** Bytes a second. */
   outBytesPerSecond(cache: CacheName): number {
     return this.of(cache).outBytesPerSecond;
   }
 
-  /** kbps of the fastest interface; 0: not known. */
+  /** Returns the speed of the fastest interface, or 0 if it is unknown. */
   capacityKbps(cache: CacheName): number {
     return this.of(cache).capacityKbps;
   }
@@ -103,23 +101,22 @@ export class CacheTraffic {
   }
 
   /**
-   * Whether a successful stat poll, just added, is enough for the gate of reference 6.4: the cache was seen
-   * sending, or has never sent, or has been polled for ten seconds by our clock. Failed polls, and caches that
-   * ask not to be used, are always enough.
+   * Returns true if the successful stat polls so far are enough for the readiness gate: the counters have
+   * changed, or the cache has never sent anything, or it has been polled for ten seconds.
    */
   isEnough(cache: CacheName, polledMs: number): boolean {
     const own = this.#own.get(cache);
-    return own !== undefined && (own.isKnown || polledMs - own.firstPolledMs > STILL_MS);
+    return own !== undefined && (own.isKnown || polledMs - own.firstPolledMs > MAX_GATE_WAIT_MS);
   }
 
-  /** Uses no iterators: their megabytes of garbage would block the event loop during a garbage collection. */
-  #sum(figureOf: (bandwidth: CacheBandwidth) => number): number {
+  /** Avoids iterators, whose megabytes of garbage would stall the event loop in garbage collection. */
+  #sum(select: (bandwidth: CacheBandwidth) => number): number {
     let total = 0;
     this.#received.forEach((received) => {
-      total += figureOf(received);
+      total += select(received);
     });
     this.#own.forEach((own, cache) => {
-      if (!this.#received.has(cache)) total += figureOf(own);
+      if (!this.#received.has(cache)) total += select(own);
     });
     return total;
   }

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { DeliveryServiceLookup } from './delivery-service-lookup.ts';
-import { deliveryServiceHosts } from './snapshot-regexes.ts';
+import { DeliveryServiceLookup, deliveryServiceHosts } from './delivery-service-lookup.ts';
 import { ids, serviceWith } from './testing/samples.ts';
 
 function lookupOf(services: Readonly<Record<string, readonly string[]>>): DeliveryServiceLookup {
@@ -37,7 +36,7 @@ describe('the delivery service of a host name', () => {
     [`${'a'.repeat(300)}.ab.kit.test`, null],
   ];
   for (const [host, xmlId] of cases) {
-    it(`'${host.slice(0, 40)}' is ${xmlId ?? 'nobody’s'}`, () => assert.equal(lookup.find(host), xmlId));
+    it(`'${host.slice(0, 40)}' belongs to ${xmlId ?? 'none'}`, () => assert.equal(lookup.find(host), xmlId));
   }
 
   it('is that of the first pattern in the config', () => {
@@ -52,7 +51,7 @@ describe('the delivery service of a host name', () => {
   });
 });
 
-describe('host regexes are those of Go', () => {
+describe('host regexes use Go syntax', () => {
   for (const regex of [
     '(?i).*\\.DEMO\\..*',
     '\\Aedge1\\.demo\\.cdn\\.test\\z',
@@ -86,11 +85,10 @@ describe('host regexes that cannot be used', () => {
     '^[^.]+\\.[a-z]+\\.x\\..*$',
     '.*\\.(a|b)\\..*',
   ]) {
-    it(`are not those that people write: ${regex}`, () =>
-      assert.deepEqual(lookupOf({ a: [regex] }).warnings, []));
+    it(`do not include common ones: ${regex}`, () => assert.deepEqual(lookupOf({ a: [regex] }).warnings, []));
   }
 
-  it('are those that another delivery service has', () => {
+  it('include duplicates of another delivery service', () => {
     const lookup = lookupOf({ one: ['.*\\.x\\..*', '.*\\.x\\..*'], two: ['.*\\.x\\..*'] });
     assert.deepEqual(lookup.warnings, [
       'delivery service "two": the host regex ".*\\\\.x\\\\..*" is ignored: delivery service "one" already has it',
@@ -98,16 +96,16 @@ describe('host regexes that cannot be used', () => {
     assert.equal(lookup.find('a.x.b'), 'one');
   });
 
-  // JavaScript would compare this host for days, so this test would not end.
+  // A JavaScript regex would take days to match this host.
   for (const regex of ['(.*a){20}x', '(a+)+$', '^(a|aa|\\.)*$', '^((a*)b?)*$'])
-    it(`are not those that would take JavaScript forever: ${regex}`, () => {
+    it(`do not include ones that would backtrack catastrophically in JavaScript: ${regex}`, () => {
       const lookup = lookupOf({ slow: [regex, 'x'] });
       assert.equal(lookup.find(`${'a'.repeat(100)}.${'a'.repeat(100)}.!`), null);
       assert.deepEqual(lookup.warnings, []);
     });
 });
 
-describe('what a statistic means', () => {
+describe('the counter of a statistic', () => {
   const lookup = lookupOf({ demo: ['.*\\.demo\\..*'], 'dotted.id': [] });
   const byHost: readonly [name: string, counter: number | null][] = [
     ['plugin.remap_stats.edge.demo.cdn.test.out_bytes', 0],
@@ -126,7 +124,7 @@ describe('what a statistic means', () => {
       assert.equal(lookup.byHost(name)?.counter ?? null, counter));
   }
 
-  it('goes by xmlId in astats-dsnames (D2)', () => {
+  it('is looked up by xmlId in astats-dsnames (D2)', () => {
     assert.deepEqual(lookup.byXmlId('plugin.remap_stats.demo.status_3xx'), { xmlId: 'demo', counter: 2 });
     assert.deepEqual(lookup.byXmlId('plugin.remap_stats.dotted.id.in_bytes'), {
       xmlId: 'dotted.id',
@@ -178,7 +176,7 @@ describe('types and regexes of delivery services', () => {
     { deliveryServices: [] },
     { deliveryServices: { untyped: { matchsets: 'x' } } },
   ]) {
-    it(`are none where the snapshot is ${JSON.stringify(document)}`, () => {
+    it(`are empty if the snapshot is ${JSON.stringify(document)}`, () => {
       assert.deepEqual(deliveryServiceHosts(config, document)[1], {
         xmlId: 'untyped',
         type: null,

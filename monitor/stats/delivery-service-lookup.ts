@@ -1,8 +1,11 @@
-import type { DeliveryServiceId } from '../../common/ids.ts';
-import { detached } from './history-value.ts';
-import { classify, type HostRegexes, type RegexClasses } from './host-regexes.ts';
+import { RE2JS } from 're2js';
+import { type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
+import { messageOf } from '../../common/message-of.ts';
+import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish, type Work } from '../../common/work.ts';
+import { detached } from './history/entries.ts';
 
-/** Counters that caches have for each delivery service, in the order in which they are stored. */
+/** The counters that caches report per delivery service, in storage order. */
 export const counters = [
   'out_bytes',
   'status_2xx',
@@ -14,60 +17,60 @@ export const counters = [
 
 const counterIndexes: ReadonlyMap<string, number> = new Map(counters.map((name, index) => [name, index]));
 
-/** DNS names are not longer. Longer texts are never compared with a pattern. */
-const LONGEST_HOST = 255;
-/** Most host names to remember: a cache can invent any number. */
-const MOST_HOSTS = 100_000;
+/** The maximum length of a DNS name. Longer strings are never matched against a regex. */
+const MAX_HOST_LENGTH = 255;
+/** Limits the lookup cache, because a cache can invent any number of host names. */
+const MAX_CACHED_HOSTS = 100_000;
 
 const PREFIX = 'plugin.remap_stats.';
 
 /** The delivery service and the counter that a statistic belongs to. */
-export interface StatMeaning {
+export interface ServiceCounter {
   readonly xmlId: DeliveryServiceId;
-  /** Index in `counters`. */
+  /** The index in `counters`. */
   readonly counter: number;
 }
 
-/** Finds the delivery service of a statistic: reference 4.7. Never changes: each config has its own. */
+/** Maps statistics to delivery services. It is immutable; a config with other regexes gets a new one. */
 export class DeliveryServiceLookup {
   readonly #classes: RegexClasses;
   readonly #known: ReadonlySet<string>;
-  /** Host name → its delivery service; null: none. */
+  /** Cached results, keyed by host name. Null means that no delivery service matches. */
   readonly #hosts = new Map<string, DeliveryServiceId | null>();
 
-  /** @param classes the result of `classify(all)`, if the caller has it */
+  /** @param classes the result of `classify(all)`, if the caller already has it */
   constructor(all: readonly HostRegexes[], classes: RegexClasses = classify(all)) {
     this.#classes = classes;
     this.#known = new Set(all.map(({ xmlId }) => xmlId));
   }
 
-  /** Regexes that were left out, and why. */
+  /** One warning for each regex that is ignored. */
   get warnings(): readonly string[] {
     return this.#classes.warnings;
   }
 
-  /** `plugin.remap_stats.<host name of at least three labels>.<stat>`; null: no delivery service has it. */
-  byHost(statName: string): StatMeaning | null {
+  /** Resolves `plugin.remap_stats.<host name of at least three labels>.<stat>`, or returns null. */
+  byHost(statName: string): ServiceCounter | null {
     const parts = splitName(statName);
     if (parts === null) return null;
     const xmlId = this.find(parts.subject);
     return xmlId === null ? null : { xmlId, counter: parts.counter };
   }
 
-  /** `plugin.remap_stats.<xmlId>.<stat>`, of the format `astats-dsnames` (D2). */
-  byXmlId(statName: string): StatMeaning | null {
+  /** Resolves `plugin.remap_stats.<xmlId>.<stat>`, as used by the `astats-dsnames` format (D2). */
+  byXmlId(statName: string): ServiceCounter | null {
     const parts = splitName(statName);
     if (parts === null || !this.#known.has(parts.subject)) return null;
     return { xmlId: parts.subject as DeliveryServiceId, counter: parts.counter };
   }
 
-  /** The delivery service of a host name; null: none. */
+  /** Returns the delivery service of a host name, or null if none matches. */
   find(host: string): DeliveryServiceId | null {
-    if (host.length > LONGEST_HOST) return null;
+    if (host.length > MAX_HOST_LENGTH) return null;
     const known = this.#hosts.get(host);
     if (known !== undefined) return known;
     const found = this.#search(host);
-    if (this.#hosts.size >= MOST_HOSTS) this.#hosts.clear();
+    if (this.#hosts.size >= MAX_CACHED_HOSTS) this.#hosts.clear();
     this.#hosts.set(detached(host), found);
     return found;
   }
@@ -75,7 +78,7 @@ export class DeliveryServiceLookup {
   #search(host: string): DeliveryServiceId | null {
     const { dotFoo, exact, patterns } = this.#classes;
     const [, label, rest] = host.split('.', 3);
-    // The Go monitor requires a name of two labels and a domain.
+    // The Go monitor requires two labels followed by a domain.
     if (label === undefined || rest === undefined) return null;
     return (
       dotFoo.get(label) ?? exact.get(host) ?? patterns.find(({ regex }) => regex.test(host))?.xmlId ?? null
@@ -90,3 +93,134 @@ function splitName(statName: string): { subject: string; counter: number } | nul
   if (counter === undefined || dot <= PREFIX.length) return null;
   return { subject: statName.slice(PREFIX.length, dot), counter };
 }
+
+/** The regexes for the host names of a delivery service. */
+export interface HostRegexes {
+  readonly xmlId: DeliveryServiceId;
+  readonly regexes: readonly string[];
+}
+
+/** The host regexes by class, in the order in which lookups try them. */
+export interface RegexClasses {
+  /** Regexes of the form `.*\.X\..*`, keyed by X, the second label of a host name. */
+  readonly dotFoo: ReadonlyMap<string, DeliveryServiceId>;
+  /** Whole host names. */
+  readonly exact: ReadonlyMap<string, DeliveryServiceId>;
+  /** All other regexes, in config order (D37). */
+  readonly patterns: readonly { readonly regex: RE2JS; readonly xmlId: DeliveryServiceId }[];
+  /** One warning for each regex that is ignored. */
+  readonly warnings: readonly string[];
+}
+
+const DOT_FOO = /^\.\*\\\.(?<label>.*)\\\.\.\*$/s;
+/** Matches a plain label. The Go monitor compares other labels literally too, so they never match (D42). */
+const LITERAL = /^[\w-]+$/;
+/** Matches the characters that distinguish a regex from a host name. */
+const SYNTAX = /[[\]^\\:{}()|?+*,=%@<>!']/;
+
+/** Real host regexes are far shorter. */
+const MAX_REGEX_LENGTH = 1000;
+
+/**
+ * Sorts regexes into classes. An invalid or duplicate regex is ignored with a warning, whereas the Go monitor
+ * stops updating everything that it derives from the config (D42).
+ */
+export function* classifyInSteps(all: readonly HostRegexes[]): Work<RegexClasses> {
+  const dotFoo = new Map<string, DeliveryServiceId>();
+  const exact = new Map<string, DeliveryServiceId>();
+  const patterns: { regex: RE2JS; xmlId: DeliveryServiceId }[] = [];
+  const owners = new Map<string, DeliveryServiceId>();
+  const warnings: string[] = [];
+  for (const { xmlId, regexes } of all) {
+    for (const source of regexes) {
+      yield;
+      const warn = (reason: string): void => {
+        const name = JSON.stringify(source.length > 100 ? `${source.slice(0, 100)}…` : source);
+        warnings.push(`delivery service "${xmlId}": the host regex ${name} is ignored: ${reason}`);
+      };
+      const owner = owners.get(source);
+      if (owner !== undefined) {
+        if (owner !== xmlId) warn(`delivery service "${owner}" already has it`);
+        continue;
+      }
+      owners.set(source, xmlId);
+      const label = DOT_FOO.exec(source)?.groups?.['label'];
+      if (label !== undefined && LITERAL.test(label)) dotFoo.set(label, xmlId);
+      else if (!SYNTAX.test(source)) exact.set(source, xmlId);
+      else {
+        const regex = compiled(source);
+        if (typeof regex === 'string') warn(regex);
+        else patterns.push({ regex, xmlId });
+      }
+    }
+  }
+  return { dotFoo, exact, patterns, warnings };
+}
+
+export const classify = (all: readonly HostRegexes[]): RegexClasses => finish(classifyInSteps(all));
+
+/**
+ * Compiles a regex with RE2, as Go does, so that matching takes linear time. Returns the error if it is
+ * invalid.
+ */
+function compiled(source: string): RE2JS | string {
+  if (source.length > MAX_REGEX_LENGTH) return `it is longer than ${MAX_REGEX_LENGTH} characters`;
+  try {
+    return RE2JS.compile(source);
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+export type DeliveryServiceType = 'HTTP' | 'DNS';
+
+/** The host regexes and type of a delivery service. */
+export interface DeliveryServiceHosts extends HostRegexes {
+  /** The type, or null if it is neither HTTP nor DNS. */
+  readonly type: DeliveryServiceType | null;
+}
+
+/**
+ * Returns the type and host regexes of each delivery service. If the monitoring config has no type for one,
+ * both come from the CDN snapshot, where an older Traffic Ops keeps them (D43).
+ *
+ * @param document the parsed CDN snapshot, or null if it is not needed. Malformed parts are ignored.
+ */
+export function deliveryServiceHosts(
+  config: MonitoringConfig,
+  document: unknown,
+): readonly DeliveryServiceHosts[] {
+  const inSnapshot = field(document, 'deliveryServices');
+  return [...config.deliveryServices.values()].map(({ xmlId, type, hostRegexes }) =>
+    type === ''
+      ? hostsFromSnapshot(xmlId, field(inSnapshot, xmlId))
+      : { xmlId, type: typeOf(type), regexes: hostRegexes },
+  );
+}
+
+/**
+ * Uses the first entry of each match set if it is a HOST match. The first match set's protocol is the type.
+ */
+function hostsFromSnapshot(xmlId: DeliveryServiceId, deliveryService: unknown): DeliveryServiceHosts {
+  const matchSets = elements(field(deliveryService, 'matchsets'));
+  const regexes: string[] = [];
+  for (const matchSet of matchSets) {
+    const [first] = elements(field(matchSet, 'matchlist'));
+    const regex = field(first, 'regex');
+    if (field(first, 'match-type') === 'HOST' && typeof regex === 'string') regexes.push(regex);
+  }
+  return { xmlId: deliveryServiceId(xmlId), type: typeOf(field(matchSets[0], 'protocol')), regexes };
+}
+
+/** Parses a delivery service type, ignoring case. */
+export function typeOf(type: unknown): DeliveryServiceType | null {
+  const upper = typeof type === 'string' ? type.toUpperCase() : '';
+  return upper === 'HTTP' || upper === 'DNS' ? upper : null;
+}
+
+const elements = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+const field = (value: unknown, name: string): unknown =>
+  typeof value === 'object' && value !== null && Object.hasOwn(value, name)
+    ? (value as Record<string, unknown>)[name]
+    : undefined;

@@ -12,13 +12,13 @@ import type { ServiceConfig } from './service-statistics.ts';
 import { figuresOf, ids, polledOf, type SubjectParts, serviceWith, subjectWith } from './testing/samples.ts';
 import { everything } from './testing/service-values.ts';
 
-interface World {
+interface Fixture {
   readonly statistics: DsStatistics;
   readonly events: AvailabilityEvent[];
   apply(caches: readonly (SubjectParts & { up?: boolean })[], services: readonly ServiceConfig[]): void;
 }
 
-function world(): World {
+function fixture(): Fixture {
   const events: AvailabilityEvent[] = [];
   const statistics = new DsStatistics((event) => events.push(event));
   return {
@@ -47,7 +47,7 @@ const two = [
 
 describe('statistics of delivery services', () => {
   it('sum counters and rates over all caches, groups and types', () => {
-    const { statistics, apply } = world();
+    const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
     for (const [cache, factor] of [
       [edge1, 1n],
@@ -83,8 +83,8 @@ describe('statistics of delivery services', () => {
     );
   });
 
-  it('count what a cache served that is not assigned, but not its rates', () => {
-    const { statistics, apply } = world();
+  it('include the counters of an unassigned cache, but not its rates', () => {
+    const { statistics, apply } = fixture();
     apply([{ name: 'edge-1', up: true }], [serviceWith('one')]);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 10n } }), 1000, 1000);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 1000n } }), 2000, 2000);
@@ -95,7 +95,7 @@ describe('statistics of delivery services', () => {
   });
 
   it('keep the counters of a cache whose polls fail, but not its rates (D39)', () => {
-    const { statistics, apply } = world();
+    const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 10n } }), 1000, 1000);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 260n } }), 2000, 2000);
@@ -110,8 +110,8 @@ describe('statistics of delivery services', () => {
     assert.deepEqual(state(), [760n, 2, 1]);
   });
 
-  it('forget caches that are gone or not polled any more (D39), and services that are gone (D45)', () => {
-    const { statistics, apply } = world();
+  it('drop removed and unpolled caches (D39), and removed services (D45)', () => {
+    const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
     for (const cache of [edge1, edge2]) {
       statistics.take(cache, figuresOf({ one: { out_bytes: 1n }, unknown: { out_bytes: 1n } }), 1, 1);
@@ -131,8 +131,8 @@ describe('statistics of delivery services', () => {
     assert.deepEqual(statistics.sorted, ['one']);
   });
 
-  it('forget what a payload does not name any more', () => {
-    const { statistics, apply } = world();
+  it('drop counters that disappear from a payload', () => {
+    const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 5n } }), 1, 1);
     statistics.take(edge1, figuresOf({}), 2, 2);
@@ -140,7 +140,7 @@ describe('statistics of delivery services', () => {
   });
 
   it('stay exact with absurdly large values', () => {
-    const { statistics, apply } = world();
+    const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
     const huge = 2n ** 64n - 1n;
     const all = { out_bytes: huge, in_bytes: huge, status_2xx: huge, status_5xx: huge };
@@ -164,24 +164,24 @@ describe('incremental statistics', () => {
     status_4xx: fc.bigInt(0n, 1000n),
     in_bytes: fc.bigInt(0n, 2n ** 64n - 1n),
   });
-  const figures = fc.dictionary(fc.constantFrom(...services, 'unknown'), counts, { maxKeys: 3 });
+  const counted = fc.dictionary(fc.constantFrom(...services, 'unknown'), counts, { maxKeys: 3 });
   const take = fc.record({
     kind: fc.constant('take' as const),
     cache: fc.nat(3),
-    figures,
+    counted,
     stepMs: fc.integer({ min: -50, max: 3000 }),
   });
   const fail = fc.record({ kind: fc.constant('fail' as const), cache: fc.nat(3) });
   const turn = fc.record({ kind: fc.constant('turn' as const), cache: fc.nat(3), up: fc.boolean() });
   const members = fc.array(fc.subarray(services), { minLength: 4, maxLength: 4 });
 
-  it('equal those that are computed from the beginning, whatever happens', () => {
+  it('equal those that are computed from scratch, for any sequence of changes', () => {
     fc.assert(
       fc.property(
         members,
         fc.array(fc.oneof(take, take, fail, turn), { maxLength: 40 }),
         (assigned, steps) => {
-          const { statistics, apply } = world();
+          const { statistics, apply } = fixture();
           const limits = services.map((name) =>
             serviceWith(name, { totalTpsThreshold: 300, totalKbpsThreshold: 5000 }),
           );
@@ -201,8 +201,8 @@ describe('incremental statistics', () => {
             const name = cacheName(caches[step.cache] ?? '');
             if (step.kind === 'take') {
               timeMs += step.stepMs;
-              statistics.take(name, figuresOf(step.figures), timeMs, timeMs);
-              last.set(name, step.figures);
+              statistics.take(name, figuresOf(step.counted), timeMs, timeMs);
+              last.set(name, step.counted);
             } else if (step.kind === 'fail') statistics.fail(name, timeMs);
             else {
               up[step.cache] = step.up;
@@ -229,7 +229,7 @@ describe('incremental statistics', () => {
 describe('availability of delivery services', () => {
   for (const everyMs of [970, 2910, 5820, 7760, 9700]) {
     it(`does not flap below a threshold because caches count every 5 s: polls every ${everyMs} ms`, () => {
-      const { statistics, events, apply } = world();
+      const { statistics, events, apply } = fixture();
       apply(two, [serviceWith('one', { totalKbpsThreshold: 1000 })]);
       // The first polls have no mean yet.
       for (let ms = 0; ms < 600_000; ms += everyMs) {
@@ -242,7 +242,7 @@ describe('availability of delivery services', () => {
   }
 
   it('follows that of their caches, with events', () => {
-    const { statistics, events, apply } = world();
+    const { statistics, events, apply } = fixture();
     apply(
       [
         { name: 'edge-1', services: ['one'] },
@@ -251,7 +251,7 @@ describe('availability of delivery services', () => {
       [serviceWith('one'), serviceWith('idle')],
     );
     assert.deepEqual(statistics.sorted, ['idle', 'one']);
-    const told = () =>
+    const logged = () =>
       events.map(({ description, timeMs, isAvailable }) => [description, timeMs, isAvailable]);
     statistics.cacheChanged({ name: edge1 }, true, 5);
     statistics.cacheChanged({ name: edge1 }, true, 6);
@@ -260,7 +260,7 @@ describe('availability of delivery services', () => {
     assert.equal(one !== undefined && statistics.isAvailable(one), true);
     statistics.cacheChanged({ name: edge2 }, false, 9);
     assert.equal(one !== undefined && statistics.isAvailable(one), false);
-    assert.deepEqual(told(), [
+    assert.deepEqual(logged(), [
       ['Available caches', 5, true],
       ['Unavailable', 9, false],
     ]);
@@ -275,8 +275,8 @@ describe('availability of delivery services', () => {
     });
   });
 
-  it('is taken over by a new config without events', () => {
-    const { statistics, events, apply } = world();
+  it('survives a new config without events', () => {
+    const { statistics, events, apply } = fixture();
     apply(two, [serviceWith('one')]);
     apply(two, [serviceWith('one')]);
     assert.equal(events.length, 1);
@@ -297,8 +297,8 @@ describe('availability of delivery services', () => {
     ['nothing if they are 0 or less', { totalTpsThreshold: 0, totalKbpsThreshold: -5 }, ''],
   ];
   for (const [name, config, error] of limits) {
-    it(`ends at thresholds: ${name}`, () => {
-      const { statistics, events, apply } = world();
+    it(`follows thresholds: ${name}`, () => {
+      const { statistics, events, apply } = fixture();
       apply(two, [serviceWith('one', config)]);
       statistics.take(edge1, figuresOf({ one: {} }), 1000, 1000);
       statistics.take(

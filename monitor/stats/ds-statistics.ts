@@ -4,30 +4,36 @@ import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { type AssignmentChange, Assignments } from './assignment-changes.ts';
-import { type Contribution, frozen, NONE_ASSIGNED, ReportingCache, type Target } from './reporting-cache.ts';
-import { type ServiceConfig, ServiceStatistics } from './service-statistics.ts';
-import { RATES } from './sums.ts';
-import { COUNTS_PER_SERVICE, type TrafficFigures } from './traffic-figures.ts';
+import {
+  type AssignmentChange,
+  Assignments,
+  type Contribution,
+  frozen,
+  NONE_ASSIGNED,
+  ReportingCache,
+  type Target,
+} from './reporting-cache.ts';
+import { RATES, type ServiceConfig, ServiceStatistics } from './service-statistics.ts';
+import { COUNTS_PER_SERVICE, type TrafficCounters } from './traffic-counters.ts';
 
-/** All that the statistics need from an applied config. */
+/** The part of a config that delivery service statistics need. */
 export interface StatisticsConfig {
-  /** All caches, including those that are not polled: they count as configured. */
+  /** All caches. Those that are not polled still count as configured. */
   readonly subjects: readonly MonitoredCache[];
-  /** The caches that this or another monitor polls. The results of all others are forgotten. */
+  /** The caches that any monitor polls. Results for all other caches are dropped. */
   readonly polled: ReadonlySet<CacheName>;
   readonly services: readonly ServiceConfig[];
 }
 
 /**
- * Statistics and availability of delivery services: reference 8. A stat poll subtracts the old values of its
- * cache from the sums, and adds the new ones; it does not touch other caches. The sums are exact, so they are
- * always the same as if they were computed from the beginning.
+ * Holds the statistics and availability of delivery services. A stat poll subtracts its cache's old values
+ * from the sums and adds the new ones, without touching other caches. The sums are exact, so they never
+ * drift.
  *
- * Which values count (D39): a cache that is gone, or no longer polled, is forgotten. If the stat poll of a
- * cache fails, its rates stop counting, and it is not among `caches-reporting`: its present traffic is
- * unknown, and an old rate could keep a delivery service over its threshold forever. Its counters stay in
- * the sums: they are totals, and consumers that compute differences would take a fall and a rise for traffic.
+ * A cache that is removed, or that no monitor polls, is dropped (D39). After a failed stat poll, a cache
+ * leaves `caches-reporting` and its rates stop counting, because a stale rate could keep a delivery service
+ * over its threshold forever. Its counters stay in the sums: clients that compute differences would mistake a
+ * drop and a rise for traffic.
  */
 export class DsStatistics implements DeliveryServiceAvailability {
   readonly #onEvent: (event: AvailabilityEvent) => void;
@@ -43,12 +49,12 @@ export class DsStatistics implements DeliveryServiceAvailability {
     this.#onEvent = onEvent;
   }
 
-  /** Sets the config for the next `apply`. */
+  /** Stores the config that `apply` uses. */
   configure(config: StatisticsConfig): void {
     this.#config = config;
   }
 
-  /** Brings the sums in line with the config, and with the caches that are available. */
+  /** Updates the sums to match the stored config and the available caches. */
   apply(
     ids: readonly DeliveryServiceId[],
     available: readonly Pick<MonitoredCache, 'name'>[],
@@ -59,7 +65,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     );
   }
 
-  /** Changes only what differs, one cache at a time. Polls may be added between the steps. */
+  /** Like `apply`, one cache at a time. Polls may be recorded between steps. */
   *applyInSteps(
     ids: readonly DeliveryServiceId[],
     caches: ReadonlyMap<CacheName, { readonly isAvailable: boolean }>,
@@ -96,48 +102,47 @@ export class DsStatistics implements DeliveryServiceAvailability {
     this.#isApplying = false;
     keepOnly(this.#services, wanted);
     this.#sorted = [...wanted].sort();
-    this.#settleAll(ids, nowMs);
+    this.#updateAvailabilities(ids, nowMs);
     this.#touch(nowMs);
   }
 
-  /** A cache has become available or unavailable. Called for changes only. */
+  /** Counts a cache that went up or down. */
   cacheChanged({ name }: Pick<MonitoredCache, 'name'>, isAvailable: boolean, timeMs: number): void {
     const cache = this.#caches.get(name);
     if (cache === undefined || cache.isAvailable === isAvailable) return;
     cache.isAvailable = isAvailable;
     this.#countAvailable(cache, cache.assigned, isAvailable ? 1 : -1);
-    this.#settleAll(cache.assigned, timeMs);
+    this.#updateAvailabilities(cache.assigned, timeMs);
     this.#touch(timeMs);
   }
 
   /**
-   * Adds a successful stat poll.
+   * Records a successful stat poll.
    *
-   * @param timeMs time of the result, for the computation of rates
-   * @param nowMs when it is added
+   * @param timeMs the time at which the counters were read, for rates
    */
-  take(name: CacheName, figures: TrafficFigures, timeMs: number, nowMs: number): void {
-    this.#change(name, nowMs, (cache) => cache.take(figures, timeMs));
+  take(name: CacheName, counted: TrafficCounters, timeMs: number, nowMs: number): void {
+    this.#change(name, nowMs, (cache) => cache.take(counted, timeMs));
   }
 
-  /** A stat poll that failed. */
+  /** Records a failed stat poll. */
   fail(name: CacheName, nowMs: number): void {
     this.#change(name, nowMs, (cache) => cache.fail());
   }
 
-  /** From now on, this result of another monitor counts instead of own polls; null: own polls count again. */
+  /** Uses another monitor's result instead of local polls. Null switches back to local polls. */
   receive(name: CacheName, contribution: Contribution | null, nowMs: number): void {
     this.#change(name, nowMs, (cache) => {
       cache.received = contribution;
     });
   }
 
-  /** Forgets the results of own polls of a cache. */
+  /** Drops the local results for a cache. */
   forgetOwn(name: CacheName, nowMs: number): void {
     this.#change(name, nowMs, (cache) => cache.forgetOwn());
   }
 
-  /** What a cache contributes now; undefined: there is no such cache. A later poll changes the rates in it. */
+  /** Returns a cache's current contribution, or undefined if it is unknown. Later polls modify its rates. */
   contributionOf(name: CacheName): Contribution | undefined {
     return this.#caches.get(name)?.contribution;
   }
@@ -146,7 +151,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     return this.#services.get(id)?.isAvailable ?? false;
   }
 
-  /** Names of all delivery services, in order. */
+  /** The delivery services, sorted by name. */
   get sorted(): readonly DeliveryServiceId[] {
     return this.#sorted;
   }
@@ -155,17 +160,19 @@ export class DsStatistics implements DeliveryServiceAvailability {
     return this.#services.get(id);
   }
 
-  /** When anything was last computed: whole ms since the epoch. */
+  /** The time of the last update, in whole ms since the epoch. */
   get computedMs(): number {
     return this.#computedMs;
   }
 
-  /** Changes with everything that is computed. */
+  /** Increases with every update. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The cache as it is counted; a new one if its cachegroup or type has changed, or if nobody polls it now. */
+  /**
+   * Returns the entry for a cache. It is replaced if the cachegroup or type changed, or if polling stopped.
+   */
   #cacheOf(subject: MonitoredCache, isPolled: boolean): ReportingCache {
     const known = this.#caches.get(subject.name);
     if (known?.group === subject.server.cachegroup && known.type === subject.type) {
@@ -200,7 +207,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     }
   }
 
-  /** Adds the values of a cache again if they belong into other sums now. */
+  /** Moves a cache's values if they now belong in other sums. */
   #retarget(cache: ReportingCache): void {
     const { contribution, targets } = cache;
     const isRight = contribution.deliveryServices.every((id, index) => {
@@ -232,18 +239,16 @@ export class DsStatistics implements DeliveryServiceAvailability {
     else {
       if (before.isReporting !== now.isReporting)
         this.#countReporting(cache.assigned, now.isReporting ? 1 : -1);
-      // The new values first: otherwise a part could be empty in between, and would be removed and created
-      // again.
+      // The new values are added first, so that a part is not removed as empty and then recreated.
       const { targets } = cache;
       cache.targets = this.#add(cache, now);
       subtract(cache, targets, before);
     }
-    this.#settleAll(now.deliveryServices, nowMs);
-    if (!isSameSet) this.#settleAll(before.deliveryServices, nowMs);
+    this.#updateAvailabilities(now.deliveryServices, nowMs);
+    if (!isSameSet) this.#updateAvailabilities(before.deliveryServices, nowMs);
     this.#touch(nowMs);
   }
 
-  /** Adds one to the number of caches that report, or subtracts it. */
   #countReporting(ids: Iterable<DeliveryServiceId>, by: 1 | -1): void {
     for (const id of ids) {
       const service = this.#services.get(id);
@@ -251,7 +256,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     }
   }
 
-  /** Adds a cache's values to all sums; rates only if assigned: reference 8.3, 8.4. */
+  /** Adds a cache's values to all sums. Rates count only for delivery services that it is assigned to. */
   #add(cache: ReportingCache, contribution: Contribution): readonly (Target | null)[] {
     return contribution.deliveryServices.map((id, index): Target | null => {
       const service = this.#services.get(id);
@@ -261,15 +266,15 @@ export class DsStatistics implements DeliveryServiceAvailability {
     });
   }
 
-  #settleAll(ids: Iterable<DeliveryServiceId>, timeMs: number): void {
-    // The sums are partly those of the old config: a delivery service could seem to have no caches.
+  #updateAvailabilities(ids: Iterable<DeliveryServiceId>, timeMs: number): void {
+    // The sums still partly reflect the old config, so a delivery service could appear to have no caches.
     if (this.#isApplying) return;
-    for (const id of ids) this.#settle(this.#services.get(id), timeMs);
+    for (const id of ids) this.#updateAvailability(this.#services.get(id), timeMs);
   }
 
-  /** Publishes an event if the availability has changed. Texts: reference 8.5. */
-  #settle(service: ServiceStatistics | undefined, timeMs: number): void {
-    if (!service?.settle()) return;
+  /** Emits an event if the availability has changed. The texts are the Go monitor's. */
+  #updateAvailability(service: ServiceStatistics | undefined, timeMs: number): void {
+    if (!service?.updateAvailability()) return;
     const { isAvailable, error, config } = service;
     const unavailable = error === '' ? 'Unavailable' : `Unavailable err: ${error}`;
     this.#onEvent({
@@ -304,7 +309,7 @@ function contribute(
   });
 }
 
-/** Takes a cache's values out of the sums to which they were added. */
+/** Removes a cache's values from the sums that they were added to. */
 function subtract(
   cache: ReportingCache,
   targets: ReportingCache['targets'],
@@ -315,7 +320,7 @@ function subtract(
   });
 }
 
-/** Replaces the old values of a cache by new ones for the same delivery services. */
+/** Replaces a cache's old values with new ones for the same delivery services. */
 function replace(targets: ReportingCache['targets'], now: Contribution, before: Contribution): void {
   for (let index = 0; index < targets.length; index++) {
     const target = targets[index];

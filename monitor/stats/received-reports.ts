@@ -1,39 +1,50 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import { finish, setOf, type Work } from '../../common/work.ts';
-import type { CacheReport } from './cache-report.ts';
-import { sameNames } from './stat-layout.ts';
+import { sameNames } from './history/stat-layout.ts';
+import type { Contribution } from './reporting-cache.ts';
 
-/** State of this monitor's own polls of a cache. */
+/** One cache's contribution to the statistics of the CDN. Monitors exchange these reports. */
+export interface CacheReport extends Contribution {
+  readonly cache: CacheName;
+  /** The monitor that polled the cache. */
+  readonly from: MonitorName;
+  /** The end of that poll, on the monotonic clock of the monitor that holds the report. */
+  readonly polledMs: number;
+  /** The total outgoing traffic. */
+  readonly outBytesPerSecond: number;
+  /** The speed of the fastest interface, or 0 if it is unknown. */
+  readonly capacityKbps: number;
+}
+
+/** The state of this monitor's own polls of a cache. */
 interface OwnPolls {
   good: number;
-  /** Whether there is a result: a rate after two successful polls, or "unknown" after a failed one. */
+  /** True once there is a result: a rate after two successful polls, or "unknown" after a failed one. */
   isKnown: boolean;
-  /** End of the last one, on the steady clock, as all times here. */
+  /** The end of the last poll. All times in this file are on the monotonic clock. */
   polledMs: number;
 }
 
-/** A report must be newer than the held one by more than this: clocks of two monitors differ. */
-const SAME_MS = 100;
+/** A report must be newer than the stored one by more than this, because the clocks of monitors differ. */
+const CLOCK_TOLERANCE_MS = 100;
 
 /**
- * Decides whose values count for each cache, so that it counts once, however many monitors poll it. Own polls
- * count as soon as they have a result; until then, the newest report of another monitor counts.
+ * Picks one source of statistics per cache, so that it counts once however many monitors poll it. Local polls
+ * count as soon as they have a result; until then, the newest report from another monitor counts.
  */
 export class ReceivedReports {
   readonly #self: MonitorName;
   readonly #own = new Map<CacheName, OwnPolls>();
   readonly #held = new Map<CacheName, CacheReport>();
 
-  /** @param self name of this monitor */
+  /** @param self the name of this monitor */
   constructor(self: MonitorName) {
     this.#self = self;
   }
 
   /**
-   * Adds an own poll that has ended. Until one succeeds, the counters from other monitors stay, because there
-   * are no others.
-   *
-   * @returns whether the held report has changed
+   * Records a local poll, and returns true if that changed the stored report. Until a local poll succeeds,
+   * the received counters stay, because there are no others.
    */
   polled(cache: CacheName, isGood: boolean, polledMs: number): boolean {
     const own = this.#own.get(cache) ?? { good: 0, isKnown: false, polledMs: 0 };
@@ -49,13 +60,13 @@ export class ReceivedReports {
     return true;
   }
 
-  /** Takes a report of another monitor. @returns whether it counts now */
+  /** Offers a report from another monitor. Returns true if it is accepted. */
   offer(report: CacheReport): boolean {
     if (this.knows(report.cache)) return false;
     const held = this.#held.get(report.cache);
-    // The same report arrives over several monitors. It must not look new when it comes back.
-    if (held !== undefined && report.polledMs - held.polledMs <= SAME_MS) return false;
-    // The same array while its content is the same, so that comparisons are cheap.
+    // The same report arrives via several monitors, and must not look new when it comes back.
+    if (held !== undefined && report.polledMs - held.polledMs <= CLOCK_TOLERANCE_MS) return false;
+    // An unchanged list keeps its identity, so that later comparisons are cheap.
     const deliveryServices =
       held !== undefined && sameNames(held.deliveryServices, report.deliveryServices)
         ? held.deliveryServices
@@ -64,22 +75,20 @@ export class ReceivedReports {
     return true;
   }
 
-  /** Others poll the cache from now on. The own values count until the others report it. */
-  giveUp(cache: CacheName, last: CacheReport | null): void {
+  /** Hands a cache over to other monitors. The `last` local values count until they report it. */
+  handOver(cache: CacheName, last: CacheReport | null): void {
     this.#own.delete(cache);
     if (last !== null) this.#held.set(cache, last);
   }
 
-  /** Nobody polls the cache any more. */
+  /** Drops a cache that no monitor polls. */
   forget(cache: CacheName): void {
     this.#own.delete(cache);
     this.#held.delete(cache);
   }
 
   /**
-   * Reports of polls before `beforeMs` are too old: the present traffic of their caches is unknown.
-   *
-   * @returns the reports that have just become too old
+   * Expires the reports of polls before `beforeMs`, whose rates are too old. Returns the newly expired ones.
    */
   expire(beforeMs: number): readonly CacheReport[] {
     const expired: CacheReport[] = [];
@@ -92,22 +101,22 @@ export class ReceivedReports {
     return expired;
   }
 
-  /** Whether own polls have a result for the cache. */
+  /** Returns true if local polls have a result for the cache. */
   knows(cache: CacheName): boolean {
     return this.#own.get(cache)?.isKnown ?? false;
   }
 
-  /** End of the last own poll; null: there was none. */
+  /** Returns the end of the last local poll, or null if there was none. */
   ownPolledMs(cache: CacheName): number | null {
     return this.#own.get(cache)?.polledMs ?? null;
   }
 
-  /** The report that counts; undefined: there is none. */
+  /** Returns the stored report, which counts instead of local polls, or undefined if there is none. */
   held(cache: CacheName): CacheReport | undefined {
     return this.#held.get(cache);
   }
 
-  /** Caches with own polls or a report. */
+  /** The caches that have local polls or a report. */
   get caches(): ReadonlySet<CacheName> {
     return finish(this.cachesInSteps());
   }

@@ -1,24 +1,22 @@
 import type { CachegroupName, DeliveryServiceId } from '../../common/ids.ts';
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { PerSecondMemory } from './per-second.ts';
-import type { ServicePart } from './service-part.ts';
-import type { ServiceStatistics } from './service-statistics.ts';
-import { RATES } from './sums.ts';
-import { COUNTS_PER_SERVICE, type TrafficFigures } from './traffic-figures.ts';
+import { CounterRates } from './counter-rates.ts';
+import { RATES, type ServicePart, type ServiceStatistics } from './service-statistics.ts';
+import { COUNTS_PER_SERVICE, type TrafficCounters } from './traffic-counters.ts';
 
 const LIMB = 2 ** 32;
 
-/** How often Traffic Server refreshes its own statistics, in ms, with every plugin. */
+/** The interval at which Traffic Server refreshes its statistics, with every plugin. */
 const REFRESH_MS = 5000;
 
-/** What a cache adds to the sums of delivery services. */
+/** The values that a cache adds to the sums of delivery services. */
 export interface Contribution {
   readonly deliveryServices: readonly DeliveryServiceId[];
   readonly counts: Uint32Array;
-  /** Five for each of `deliveryServices`. */
+  /** Five rates for each of `deliveryServices`. */
   readonly rates: Float64Array;
-  /** Whether the rates count: the last stat poll was good. */
+  /** True if the last stat poll succeeded, so that the rates count. */
   readonly isReporting: boolean;
 }
 
@@ -31,7 +29,7 @@ const NOTHING: Contribution = {
 
 export const NONE_ASSIGNED: ReadonlySet<DeliveryServiceId> = new Set();
 
-/** A copy with arrays that no poll changes. */
+/** Returns a copy that later polls do not modify. */
 export const frozen = (contribution: Contribution): Contribution => ({
   ...contribution,
   rates: contribution.rates.slice(),
@@ -40,26 +38,26 @@ export const frozen = (contribution: Contribution): Contribution => ({
 /** The sums that include the values of a cache for one delivery service. */
 export interface Target {
   readonly service: ServiceStatistics;
-  /** They stay the same objects while the cache counts in them. */
+  /** These objects keep their identity as long as the cache is counted in them. */
   readonly parts: readonly ServicePart[];
-  /** Rates count only where the cache is assigned. */
+  /** Rates count only for delivery services that the cache is assigned to. */
   readonly hasRates: boolean;
 }
 
-/** One cache as the delivery services see it. */
+/** The state of one cache in the delivery service statistics. */
 export class ReportingCache {
   readonly group: CachegroupName;
   readonly type: CacheType;
-  /** The configured delivery services for which it is counted. Caches with the same ones share the set. */
+  /** The configured delivery services that it is assigned to. Caches with the same ones share the set. */
   assigned: ReadonlySet<DeliveryServiceId> = NONE_ASSIGNED;
   isAvailable: boolean;
-  /** The result of another monitor, which counts instead of the own one; null: the own one counts. */
+  /** Another monitor's result, which takes precedence, or null if local polls count. */
   received: Contribution | null = null;
-  /** For each delivery service of the contribution; null: it is not configured. */
+  /** One entry per delivery service in the contribution, or null if that one is not configured. */
   targets: readonly (Target | null)[] = [];
-  /** Result of own polls, with all delivery services, assigned or not. */
+  /** The result of local polls, for all delivery services whether assigned or not. */
   #own: Contribution = NOTHING;
-  #memory = new PerSecondMemory(0);
+  #rates = new CounterRates(0);
 
   constructor(subject: MonitoredCache, isAvailable: boolean) {
     this.group = subject.server.cachegroup;
@@ -67,15 +65,15 @@ export class ReportingCache {
     this.isAvailable = isAvailable;
   }
 
-  /** Takes over the results of the same cache under an older config. */
+  /** Takes over the results of the same cache under the previous config. */
   inherit(before: ReportingCache): void {
     this.received = before.received;
     this.#own = before.#own;
-    this.#memory = before.#memory;
+    this.#rates = before.#rates;
   }
 
-  /** Adds a good sample. Delivery services that it no longer names are forgotten. */
-  take({ deliveryServices, counts }: TrafficFigures, timeMs: number): void {
+  /** Records a successful poll. Delivery services that are missing from it are dropped. */
+  take({ deliveryServices, counts }: TrafficCounters, timeMs: number): void {
     if (deliveryServices !== this.#own.deliveryServices) this.#remap(deliveryServices);
     const values = new Float64Array(deliveryServices.length * RATES);
     for (let service = 0; service < deliveryServices.length; service++) {
@@ -84,23 +82,23 @@ export class ReportingCache {
         values[service * RATES + counter] = (counts[at] ?? 0) * LIMB + (counts[at + 1] ?? 0);
       }
     }
-    if (!this.#own.isReporting) this.#memory.resume(values);
-    this.#memory.update(values, timeMs, REFRESH_MS);
-    this.#own = { deliveryServices, counts, rates: this.#memory.rates, isReporting: true };
+    if (!this.#own.isReporting) this.#rates.resume(values);
+    this.#rates.update(values, timeMs, REFRESH_MS);
+    this.#own = { deliveryServices, counts, rates: this.#rates.rates, isReporting: true };
   }
 
-  /** A stat poll that failed: counters stay, rates do not count. */
+  /** Records a failed stat poll: the counters stay, but the rates stop counting. */
   fail(): void {
     this.#own = { ...this.#own, isReporting: false };
   }
 
-  /** Forgets the results of own polls. */
+  /** Drops the results of local polls. */
   forgetOwn(): void {
     this.#own = NOTHING;
-    this.#memory = new PerSecondMemory(0);
+    this.#rates = new CounterRates(0);
   }
 
-  /** The result that counts now. A later poll changes the rates in it. */
+  /** The result that currently counts. Later polls modify its rates. */
   get contribution(): Contribution {
     return this.received ?? this.#own;
   }
@@ -113,6 +111,40 @@ export class ReportingCache {
         from === undefined ? -1 : from * RATES + counter,
       );
     });
-    this.#memory = this.#memory.rearranged(sources);
+    this.#rates = this.#rates.rearranged(sources);
+  }
+}
+
+type Ids = readonly DeliveryServiceId[];
+type IdSet = ReadonlySet<DeliveryServiceId>;
+
+/** The change in a cache's delivery services after a new config. */
+export interface AssignmentChange {
+  readonly assigned: IdSet;
+  readonly added: Ids;
+  readonly removed: Ids;
+}
+
+/** Diffs the old and new delivery services of caches. Caches that share both lists are diffed only once. */
+export class Assignments {
+  readonly #configured: IdSet;
+  readonly #byList = new Map<Ids, { assigned: IdSet; readonly changes: Map<IdSet, AssignmentChange> }>();
+
+  /** @param configured the delivery services to consider; all others are ignored */
+  constructor(configured: IdSet) {
+    this.#configured = configured;
+  }
+
+  changeOf(before: IdSet, list: Ids): AssignmentChange {
+    const known = this.#byList.get(list);
+    const found = known?.changes.get(before);
+    if (found !== undefined) return found;
+    const ids = list.filter((id) => this.#configured.has(id));
+    const added = [...new Set(ids.filter((id) => !before.has(id)))];
+    const isSame = added.length === 0 && ids.length === before.size;
+    const assigned = known?.assigned ?? (isSame ? before : new Set(ids));
+    const change = { assigned, added, removed: isSame ? [] : [...before].filter((id) => !assigned.has(id)) };
+    this.#byList.set(list, { assigned, changes: (known?.changes ?? new Map()).set(before, change) });
+    return change;
   }
 }

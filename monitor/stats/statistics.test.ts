@@ -111,7 +111,7 @@ describe('stat polls', () => {
     assert.equal(statistics.services.get(web)?.reportingCaches, 0);
   });
 
-  it('leave histories alone if they fail', () => {
+  it('leave histories unchanged if they fail', () => {
     const statistics = statisticsOf('edge-1');
     statistics.poll(good(1));
     statistics.poll(bad(2));
@@ -120,14 +120,14 @@ describe('stat polls', () => {
     assert.equal(statistics.services.get(web)?.reportingCaches, 0);
   });
 
-  it('use the time stamp of the payload for rates', () => {
+  it('use the timestamp of the payload for rates', () => {
     const statistics = statisticsOf('edge-1');
     statistics.poll(good(1, { bytes: 1000, timestampMs: 500_000 }));
     statistics.poll(good(2, { bytes: 2000, timestampMs: 510_000 }));
     assert.equal(statistics.traffic.totalKbps, 0.8);
   });
 
-  it('continue when Traffic Server restarts: in its first seconds the time stamp is 0 too', () => {
+  it('continue when Traffic Server restarts: in its first seconds the timestamp is 0 too', () => {
     const statistics = statisticsOf('edge-1');
     const kbps = [5000, 11_000, 0, 6000, 12_000].map((bytes, poll) => {
       const second = 1_700_000_000 + poll * 6;
@@ -151,7 +151,7 @@ describe('stat polls', () => {
     assert.deepEqual(found.flat(), [0, 0, 8, 8, 8, 8]);
   });
 
-  it('use the steady clock for rates if the payload has no time stamp', () => {
+  it('use the monotonic clock for rates if the payload has no timestamp', () => {
     const statistics = statisticsOf('edge-1');
     statistics.poll(good(1000, { bytes: 1000 }));
     // The wall clock is set back: by it, the next poll ends before the last one.
@@ -162,7 +162,7 @@ describe('stat polls', () => {
     assert.equal(statistics.report(edge1)?.polledMs, 1_001_000);
   });
 
-  it('of a cache that is not configured any more change nothing', () => {
+  it('of a cache that was removed from the config change nothing', () => {
     const statistics = statisticsOf('edge-1');
     statistics.poll(good(1));
     statistics.poll(good(2));
@@ -175,7 +175,7 @@ describe('stat polls', () => {
   });
 
   for (const format of ['astats', 'stats_over_http', 'vstats', 'noop']) {
-    it(`are taken in whatever ${format} makes of an answer`, () => {
+    it(`are recorded for any response in the ${format} format`, () => {
       const statistics = statisticsOf('edge-1');
       for (const body of ['', '{}', 'null', '{"ats":{"__proto__":1},"global":{"toString":"1"}}']) {
         const outcome = formatNamed(format)?.parse({

@@ -2,52 +2,54 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, setOf, type Work } from '../../common/work.ts';
-import { countersMsOf, resultTimeMs } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { countersMsOf, resultTimeMs } from '../health/poll-evaluation.ts';
 import type { Vitals } from '../health/vitals.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
-import type { CacheReport } from './cache-report.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';
-import { DeliveryServiceLookup } from './delivery-service-lookup.ts';
+import { statInfoOf } from './computed-stats.ts';
+import {
+  classifyInSteps,
+  type DeliveryServiceHosts,
+  DeliveryServiceLookup,
+  deliveryServiceHosts,
+} from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
-import { classifyInSteps } from './host-regexes.ts';
-import { ReceivedReports } from './received-reports.ts';
+import { historyLimitsInSteps, StatHistory } from './history/stat-history.ts';
+import { type CacheReport, ReceivedReports } from './received-reports.ts';
 import { frozen } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
-import { type DeliveryServiceHosts, deliveryServiceHosts } from './snapshot-regexes.ts';
-import { historyLimitsInSteps, StatHistory } from './stat-history.ts';
-import { statInfoOf } from './stat-info.ts';
-import { hasTraffic, TrafficReader } from './traffic-figures.ts';
+import { hasTraffic, TrafficReader } from './traffic-counters.ts';
 
-/** A stat poll that has ended, with its parsed answer. */
+/** A finished stat poll with its parsed response. */
 export interface StatPoll {
   readonly cache: CacheName;
-  /** `health.polling.format` of its profile. */
+  /** The `health.polling.format` of the cache's profile. */
   readonly format: string;
   readonly outcome: ParseOutcome;
-  /** What the cache last said, as far as it still holds; null: it does not answer stat polls. */
+  /** The cache's current vitals, or null if it does not respond to stat polls. */
   readonly vitals: Vitals | null;
-  /** When the answer was complete, or the poll had failed: ms since the epoch. */
+  /** The time at which the response was complete or the poll failed, in ms since the epoch. */
   readonly endMs: number;
-  /** The same moment on the steady clock. */
+  /** The same moment on the monotonic clock. */
   readonly polledMs: number;
   readonly durationMs: number;
 }
 
-/** What the statistics are made from. */
+/** The part of a snapshot that the statistics need. */
 export interface StatisticsInput {
   readonly config: MonitoringConfig;
   readonly subjects: readonly MonitoredCache[];
-  /** The subjects that this monitor polls. */
+  /** The caches that this monitor polls. */
   readonly polled: ReadonlySet<CacheName>;
-  /** The subjects that other monitors poll and report. */
+  /** The caches that other monitors poll and report. */
   readonly polledElsewhere: ReadonlySet<CacheName>;
-  /** The parsed CDN snapshot, null if no delivery service lacks a type. */
+  /** The parsed CDN snapshot, or null if every delivery service has a type in the monitoring config. */
   readonly document: unknown;
 }
 
-/** The results of all stat polls: reference 6.2. A poll changes only its own cache and its sums. */
+/** Holds the results of all stat polls. A poll only changes its own cache and the sums that include it. */
 export class Statistics {
   readonly history: StatHistory;
   readonly traffic = new CacheTraffic();
@@ -57,15 +59,15 @@ export class Statistics {
   readonly #reader = new TrafficReader();
   readonly #received: ReceivedReports;
   readonly #reports = new Map<CacheName, CacheReport>();
-  /** Caches that are polled, here or by others. */
-  #watched: ReadonlySet<CacheName> = new Set();
+  /** The caches that this or another monitor polls. */
+  #polledAnywhere: ReadonlySet<CacheName> = new Set();
   #lookup = new DeliveryServiceLookup([]);
-  /** What `#lookup` was made from. */
+  /** The input that `#lookup` was built from. */
   #hosts: readonly DeliveryServiceHosts[] = [];
 
   /**
-   * @param self name of this monitor
-   * @param memoryBytes for the names and texts of all caches; absent: no limit
+   * @param self the name of this monitor
+   * @param memoryBytes the budget for the names and string values of all caches; unlimited by default
    */
   constructor(self: MonitorName, onEvent: (event: AvailabilityEvent) => void, memoryBytes?: number) {
     this.history = new StatHistory(memoryBytes);
@@ -75,11 +77,11 @@ export class Statistics {
   }
 
   /**
-   * Applies a new config, or a new distribution of the caches among the monitors. Must be called before the
-   * delivery services are applied. Caches that no monitor polls are forgotten. If others poll a cache from
-   * now on, its old values count until the others report it.
+   * Applies a new config, or a new distribution of caches among monitors. Caches that no monitor polls are
+   * dropped. A cache that is handed over keeps its last values until the new owner reports it. The delivery
+   * service sums are not touched: `services` only stores the config, which `services.apply` reads.
    *
-   * @returns which parts of the config cannot be used, for people
+   * @returns warnings about unusable parts of the config
    */
   configure(input: StatisticsInput, nowMs: number): readonly string[] {
     return finish(this.configureInSteps(input, nowMs));
@@ -91,26 +93,26 @@ export class Statistics {
   ): Work<readonly string[]> {
     const hosts = deliveryServiceHosts(config, document);
     yield;
-    // With a new lookup, every name of every cache has to be looked up again.
+    // A new lookup means resolving every statistic of every cache again.
     if (!isDeepStrictEqual(hosts, this.#hosts)) {
       this.#lookup = new DeliveryServiceLookup(hosts, yield* classifyInSteps(hosts));
       this.#hosts = hosts;
     }
     yield;
     yield* this.history.applyInSteps(yield* historyLimitsInSteps(config, polled));
-    this.#watched = yield* setOf([...polled, ...polledElsewhere], (name) => name);
-    yield* this.#share(polled, polledElsewhere, nowMs);
-    this.traffic.apply(this.#watched);
+    this.#polledAnywhere = yield* setOf([...polled, ...polledElsewhere], (name) => name);
+    yield* this.#applyHandovers(polled, polledElsewhere, nowMs);
+    this.traffic.apply(this.#polledAnywhere);
     yield;
-    this.services.configure({ subjects, polled: this.#watched, services: serviceConfigs(config, hosts) });
+    this.services.configure({
+      subjects,
+      polled: this.#polledAnywhere,
+      services: serviceConfigs(config, hosts),
+    });
     return this.#lookup.warnings;
   }
 
-  /**
-   * Adds a stat poll.
-   *
-   * @returns whether the cache is known well enough for the gate of reference 6.4
-   */
+  /** Records a stat poll. Returns true if the cache has had enough polls for the readiness gate. */
   record(poll: StatPoll): boolean {
     return finish(this.recordInSteps(poll));
   }
@@ -132,29 +134,29 @@ export class Statistics {
     // The cache was removed from the config while the poll was running.
     if (history === null || !this.history.has(cache)) return true;
     this.history.addInfo(cache, statInfoOf(timeMs, durationMs, vitals, null));
-    const figures = this.#reader.read(format, sample, history, lookup);
-    // Both samples of a rate need the same clock: that of the payloads, or the steady one.
+    const counted = this.#reader.read(format, sample, history, lookup);
+    // Both samples of a rate must use the same clock: the cache's or the monotonic one.
     const rateTimeMs = countersMsOf(sample, polledMs);
     const traffic = vitals !== null && hasTraffic(format) ? vitals.traffic : NO_TRAFFIC;
-    this.traffic.take(cache, traffic, figures.capacityKbps, polledMs);
-    this.services.take(cache, figures, rateTimeMs, endMs);
+    this.traffic.take(cache, traffic, counted.capacityKbps, polledMs);
+    this.services.take(cache, counted, rateTimeMs, endMs);
     this.#polled(cache, true, polledMs, endMs);
     return sample.notAvailable || this.traffic.isEnough(cache, polledMs);
   }
 
-  /** Takes a report of another monitor. It counts unless there are own polls, or a newer report. */
+  /** Accepts a report from another monitor, unless there are local results or a newer report. */
   receive(report: CacheReport, nowMs: number): void {
     const { cache } = report;
-    if (!this.#watched.has(cache) || !this.#received.offer(report)) return;
+    if (!this.#polledAnywhere.has(cache) || !this.#received.offer(report)) return;
     this.#count(this.#received.held(cache) ?? report, nowMs);
   }
 
-  /** Rates stop counting if the last known poll was before `beforeMs`, on the clock of `polledMs` (D39). */
+  /** Stops counting the rates of reports polled before `beforeMs`, on the monotonic clock (D39). */
   expire(beforeMs: number, nowMs: number): void {
     for (const old of this.#received.expire(beforeMs)) this.#count(old, nowMs);
   }
 
-  /** The report that counts, from own polls or another monitor; or null. The same object until it changes. */
+  /** Returns the current report, local or received, or null. It is the same object until it changes. */
   report(cache: CacheName): CacheReport | null {
     const held = this.#received.held(cache);
     if (held !== undefined) return held;
@@ -170,12 +172,12 @@ export class Statistics {
     return report;
   }
 
-  /** Whether others poll the cache. */
+  /** Returns true if another monitor polls the cache. */
   isPolledElsewhere(cache: CacheName): boolean {
-    return this.#watched.has(cache) && !this.history.has(cache);
+    return this.#polledAnywhere.has(cache) && !this.history.has(cache);
   }
 
-  /** The report that counts, for each cache that has one. */
+  /** Yields the current report of each cache that has one. */
   *reports(): Generator<CacheReport> {
     for (const cache of this.#received.caches) {
       const report = this.report(cache);
@@ -196,7 +198,11 @@ export class Statistics {
     this.traffic.receive(report.cache, report);
   }
 
-  *#share(polled: ReadonlySet<CacheName>, polledElsewhere: ReadonlySet<CacheName>, nowMs: number): Work {
+  *#applyHandovers(
+    polled: ReadonlySet<CacheName>,
+    polledElsewhere: ReadonlySet<CacheName>,
+    nowMs: number,
+  ): Work {
     for (const cache of yield* this.#received.cachesInSteps()) {
       yield;
       if (polled.has(cache)) continue;
@@ -206,9 +212,9 @@ export class Statistics {
         this.#received.forget(cache);
         continue;
       }
-      // Others polled it before, too.
+      // The cache was already polled elsewhere.
       if (this.#received.ownPolledMs(cache) === null) continue;
-      this.#received.giveUp(cache, last);
+      this.#received.handOver(cache, last);
       if (last !== null) this.#count(last, nowMs);
       this.services.forgetOwn(cache, nowMs);
       this.traffic.forgetOwn(cache);

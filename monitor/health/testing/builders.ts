@@ -1,12 +1,11 @@
-/** Subjects, samples and polls as the tests of health need them. */
+/** Builders of caches, samples and polls for tests. */
 import { cachegroupName, cacheName, deliveryServiceId, profileName } from '../../../common/ids.ts';
 import type { CacheServer, NetworkInterface, Profile } from '../../../common/traffic-ops/monitoring.ts';
 import type { Sample } from '../../parse/sample.ts';
 import type { ParsedPoll } from '../cache-state.ts';
 import type { HealthConfig } from '../cache-states.ts';
 import type { MonitoredCache } from '../monitored-cache.ts';
-import { TrafficWindow } from '../traffic-window.ts';
-import type { Vitals } from '../vitals.ts';
+import { TrafficWindow, type Vitals } from '../vitals.ts';
 
 export const SECOND = 1000;
 
@@ -83,7 +82,7 @@ export const serviceIds = (...xmlIds: string[]) => xmlIds.map(deliveryServiceId)
 
 const FIRST_READING = {
   bytesOut: [],
-  askedMs: 0,
+  requestedMs: 0,
   arrivedMs: 0,
   stampMs: null,
   isLive: true,

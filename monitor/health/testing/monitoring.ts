@@ -12,9 +12,9 @@ import { profileOf } from './builders.ts';
 interface Parts {
   readonly caches?: readonly CacheServer[];
   readonly profiles?: readonly Profile[];
-  /** By xmlId, and what differs from an HTTP delivery service without a topology. */
+  /** Overrides of a default HTTP delivery service without a topology, keyed by xmlId. */
   readonly services?: Readonly<Record<string, Partial<DeliveryService>>>;
-  /** By name, the cachegroups of its nodes. */
+  /** The cachegroups of each topology, keyed by its name. */
   readonly topologies?: Readonly<Record<string, readonly string[]>>;
 }
 

@@ -38,8 +38,8 @@ export class WatchedStates extends CacheStates {
     this.deliveryServices.apply(config.deliveryServices, available, nowMs);
   }
 
-  /** Events since the last call, as `name: description`. */
-  told(): string[] {
+  /** Returns the events since the last call, as `name: description`. */
+  drainEvents(): string[] {
     return this.events.splice(0).map(({ name, description }) => `${name}: ${description}`);
   }
 
@@ -50,7 +50,7 @@ export class WatchedStates extends CacheStates {
     return state;
   }
 
-  /** Whether a cache is up, and over which families: `up 4 6`, `down`. */
+  /** Returns the availability of a cache and its families, e.g. `up 4 6`, `down`. */
   flags(name = 'edge-1'): string {
     const { verdict } = this.of(name);
     const ipv4 = (verdict?.ipv4Available ?? false) ? ' 4' : '';

@@ -2,7 +2,7 @@ import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import type { PeerAnswer, PeerOpinion } from '../../parse/peer-answer.ts';
 import type { PolledPeer } from '../peer-states.ts';
 
-/** Flags in short, perhaps with a status text: `up 4`, `up 4 6`, `down`, `down 6: REPORTED - gone`. */
+/** Builds an opinion from flags and an optional status text: `up 4`, `up 4 6`, `down`, `down 6: REPORTED - gone`. */
 export function opinion(text: string, lastPollMs: number | null = 1000): PeerOpinion {
   const [flags = '', status = 'REPORTED - available'] = text.split(': ');
   return {

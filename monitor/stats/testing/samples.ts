@@ -11,7 +11,7 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { InterfaceCounters, Sample } from '../../parse/sample.ts';
 import { counters } from '../delivery-service-lookup.ts';
 import type { ServiceConfig } from '../service-statistics.ts';
-import { COUNTS_PER_SERVICE, type TrafficFigures } from '../traffic-figures.ts';
+import { COUNTS_PER_SERVICE, type TrafficCounters } from '../traffic-counters.ts';
 
 /** A sample with these statistics. */
 export function sampleOf(
@@ -33,8 +33,8 @@ type Counts = Partial<Record<(typeof counters)[number], bigint>>;
 /** Samples with the same delivery services share one list of names, as in the real reader. */
 const idLists = new Map<string, DeliveryServiceId[]>();
 
-/** Figures of a good stat poll, by delivery service. */
-export function figuresOf(services: Readonly<Record<string, Counts>>): TrafficFigures {
+/** Builds the counters of a good stat poll, keyed by delivery service. */
+export function figuresOf(services: Readonly<Record<string, Counts>>): TrafficCounters {
   const key = Object.keys(services).join(' ');
   const ids = idLists.get(key) ?? Object.keys(services).map(deliveryServiceId);
   idLists.set(key, ids);
@@ -100,7 +100,7 @@ export function serviceWith(xmlId: string, parts: Partial<ServiceConfig> = {}): 
 
 export const ids = (...names: string[]): DeliveryServiceId[] => names.map(deliveryServiceId);
 
-/** Those of these caches that a monitor polls. */
+/** Returns the names of the caches that a monitor would poll. */
 export const polledOf = (subjects: readonly MonitoredCache[]): ReadonlySet<CacheName> =>
   new Set(
     subjects.filter(({ status }) => status === 'REPORTED' || status === 'ADMIN_DOWN').map(({ name }) => name),

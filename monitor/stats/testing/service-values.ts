@@ -1,8 +1,8 @@
 import { counters } from '../delivery-service-lookup.ts';
 import type { DsStatistics } from '../ds-statistics.ts';
-import type { ServicePart } from '../service-part.ts';
+import type { ServicePart } from '../service-statistics.ts';
 
-/** All that is known of all delivery services, as plain values. */
+/** Returns the state of all delivery services as plain values. */
 export function everything(statistics: DsStatistics): unknown {
   const part = ({ sums, availableCaches, countedCaches }: ServicePart) => ({
     counts: counters.map((_, index) => sums.count(index)),

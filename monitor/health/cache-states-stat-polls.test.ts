@@ -1,0 +1,325 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { ParsedPoll } from './cache-state.ts';
+import { CacheStates } from './cache-states.ts';
+import type { AvailabilityEvent } from './events.ts';
+import { configOf, failedPoll, goodPoll, SECOND, sampleOf, subject } from './testing/builders.ts';
+
+const eth0 = { name: 'eth0', monitor: true, maxBandwidth: null, mtu: null, addresses: [] };
+const memoryThreshold: Threshold = { stat: 'free.memory', comparator: '>', value: 100 };
+const withMemory = (free: unknown) => sampleOf({ stats: { 'free.memory': free } });
+const tooLow = 'REPORTED - free.memory too low (50.00 < 100.00)';
+
+/** Sets up one cache, gated by stat polls, and collects its events. */
+function watched(changes: Parameters<typeof subject>[0] = {}) {
+  const events: AvailabilityEvent[] = [];
+  const states = new CacheStates(
+    (event) => events.push(event),
+    () => {},
+  );
+  states.apply(configOf([subject(changes)], { gatedBy: 'stat' }), 0);
+  const state = () => {
+    const [only] = states.sorted;
+    if (only === undefined) throw new Error('no cache');
+    return only;
+  };
+  return { states, events, state };
+}
+
+describe('health and stat polls of one cache', () => {
+  it('have separate rates, so that no rate is computed between two polls in quick succession', () => {
+    const { states, state } = watched({ monitoredInterfaces: [{ ...eth0 }] });
+    const at = (poller: 'health' | 'stat', endMs: number, sent: bigint) =>
+      states.record(goodPoll({ poller, endMs }, sampleOf({ sent: { eth0: sent } })));
+    at('health', SECOND, 1000n);
+    at('stat', SECOND + 5, 1625n);
+    at('health', 2 * SECOND, 126_000n);
+    at('stat', 2 * SECOND + 5, 126_625n);
+    assert.equal(state().health.vitals?.kbpsOut, 1000);
+    assert.equal(state().stat.vitals?.kbpsOut, 1000);
+  });
+
+  for (const [slow, quick] of [
+    ['health', 'stat'],
+    ['stat', 'health'],
+  ] as const) {
+    it(`ignore an outdated result: a ${slow} poll that hung while a ${quick} poll succeeded`, () => {
+      const { states, events, state } = watched();
+      states.record(goodPoll({ poller: 'health', endMs: SECOND }));
+      states.record(failedPoll({ poller: 'health', endMs: 2 * SECOND }));
+      states.record(goodPoll({ poller: quick, endMs: 4 * SECOND, durationMs: 5 }));
+      assert.equal(state().verdict?.isAvailable, true, 'the cache has recovered');
+      events.length = 0;
+      states.record(failedPoll({ poller: slow, endMs: 5 * SECOND, durationMs: 2 * SECOND }));
+      assert.deepEqual([state().verdict?.isAvailable, events.length], [true, 0]);
+      states.record(failedPoll({ poller: 'health', endMs: 6 * SECOND, durationMs: 500 }));
+      assert.equal(state().verdict?.isAvailable, false, 'a poll that started later counts');
+    });
+  }
+
+  it('mark a cache down without flapping if it answers only stat polls, whatever their timing', () => {
+    for (const [afterMs, durationMs] of [
+      [1000, 5],
+      [1000, 2000],
+      [3000, 2000],
+      [5000, 2000],
+    ] as const) {
+      const { states, events } = watched({ hasIpv6: false });
+      states.record(goodPoll({ endMs: 1000 }));
+      for (let endMs = 6000; endMs < 600_000; endMs += 6000) {
+        states.record(goodPoll({ poller: 'stat', endMs: endMs - 2000 + afterMs, durationMs: 5 }));
+        states.record(failedPoll({ poller: 'health', endMs, durationMs }));
+      }
+      const changes = events.map(({ isAvailable }) => isAvailable);
+      assert.ok(changes.length <= 4 && changes.at(-1) === false, `${changes} ${afterMs} ${durationMs}`);
+    }
+  });
+
+  it('agree on an overload: a cache goes down once', () => {
+    const overload: Threshold = { stat: 'availableBandwidthInKbps', comparator: '>', value: 1_750_000 };
+    const { states, events, state } = watched({
+      computedThresholds: [overload],
+      monitoredInterfaces: [eth0],
+      historyPolls: 30,
+      hasIpv6: false,
+    });
+    let bytes = 10 ** 12;
+    for (let second = 0; second < 1200; second += 2) {
+      bytes += (second < 600 ? 3 : 9.5) * 2 * 1.25e8;
+      const sample = sampleOf({ sent: { eth0: BigInt(bytes) } });
+      if (second % 6 === 0) states.record(goodPoll({ endMs: second * SECOND }, sample));
+      if (second % 10 === 0)
+        states.record(goodPoll({ poller: 'stat', endMs: second * SECOND + 500 }, sample));
+    }
+    assert.equal(state().verdict?.isAvailable, false);
+    assert.deepEqual(
+      events.map(({ isAvailable }) => isAvailable),
+      [true, false],
+    );
+  });
+
+  it('do not bring a cache back with an answer to an older request', () => {
+    const { states, state } = watched();
+    states.record(goodPoll({ poller: 'health', endMs: SECOND }));
+    states.record(failedPoll({ poller: 'health', endMs: 4 * SECOND, durationMs: 5 }));
+    states.record(goodPoll({ poller: 'stat', endMs: 5 * SECOND, durationMs: 3 * SECOND }));
+    assert.equal(state().verdict?.isAvailable, false);
+  });
+
+  it('show in events and in the state which of them decided', () => {
+    const { states, events, state } = watched();
+    states.record(goodPoll({ poller: 'stat' }));
+    assert.equal(events.at(-1)?.description, 'Protocol (IPv4) REPORTED - available (stat) ');
+    assert.equal(state().judgedBy, 'stat');
+    states.record(failedPoll({ poller: 'health' }, 'gone'));
+    assert.equal(events.at(-1)?.description, 'Protocol (IPv4) REPORTED - gone (health) ');
+    assert.equal(state().judgedBy, 'health');
+  });
+
+  it('keep the number of connections of a stat poll if health polls do not report it', () => {
+    const { states, state } = watched();
+    const stats = { 'proxy.process.http.current_client_connections': 17 };
+    states.record(goodPoll({ poller: 'stat' }, sampleOf({ stats })));
+    states.record(goodPoll({ poller: 'health' }));
+    assert.equal(state().connections, 17);
+  });
+
+  it('keep the known capacity while a Traffic Server that has just started has not read it', () => {
+    const { states, state } = watched();
+    states.record(goodPoll({}, sampleOf({ sent: { eth0: 5n } })));
+    states.record(goodPoll({}, sampleOf({ sent: { eth0: 0n }, speedMbps: 0 })));
+    assert.equal(state().capacityKbps, 10_000_000);
+  });
+});
+
+describe('a fault that only a stat poll finds', () => {
+  const eth1 = { ...eth0, maxBandwidth: 5000 };
+  const sent = (bytes: bigint) => sampleOf({ sent: { eth0: bytes } });
+  const faults: readonly (readonly [what: string, polls: readonly ParsedPoll[]])[] = [
+    ['no answer in time', [failedPoll({ poller: 'stat' })]],
+    ['an answer that takes long', [goodPoll({ poller: 'stat', durationMs: 1500 }, sent(1000n))]],
+    [
+      'another rate',
+      [
+        goodPoll({ poller: 'stat', endMs: SECOND }, sent(1000n)),
+        goodPoll({ poller: 'stat', endMs: 2 * SECOND }, sent(1_001_000n)),
+      ],
+    ],
+  ];
+  const slow: Threshold = { stat: 'queryTime', comparator: '<', value: 1000 };
+  for (const [what, polls] of faults) {
+    it(`does not make a cache flap if it passes its health polls: ${what}`, () => {
+      const { states, events, state } = watched({ computedThresholds: [slow], monitoredInterfaces: [eth1] });
+      for (let turn = 0; turn < 3; turn++) {
+        states.record(goodPoll({ poller: 'health' }, sent(1000n)));
+        for (const poll of polls) states.record(poll);
+        assert.equal(state().verdict?.status, 'REPORTED - available');
+      }
+      assert.equal(events.length, 1);
+    });
+
+    it(`counts until there are health polls: ${what}`, () => {
+      const { states, state } = watched({ computedThresholds: [slow], monitoredInterfaces: [eth1] });
+      for (const poll of polls) states.record(poll);
+      assert.equal(state().verdict?.isAvailable, false);
+      assert.equal(state().judgedBy, 'stat');
+    });
+  }
+
+  it('counts if it persists while health polls are a hundred times rarer', () => {
+    const { states, state } = watched({ hasIpv6: false });
+    states.record(goodPoll({ poller: 'health', endMs: SECOND }));
+    for (let second = 6; second <= 66; second += 6)
+      states.record(failedPoll({ poller: 'stat', endMs: second * SECOND }));
+    assert.equal(state().verdict?.isAvailable, false);
+    states.record(goodPoll({ poller: 'stat', endMs: 72 * SECOND }));
+    assert.equal(state().verdict?.isAvailable, true);
+  });
+
+  it('does not count between health polls that are a few times rarer', () => {
+    const { states, state } = watched({ hasIpv6: false });
+    for (let second = 1; second <= 300; second++) {
+      if (second % 30 === 1) states.record(goodPoll({ poller: 'health', endMs: second * SECOND }));
+      if (second % 6 === 0) states.record(failedPoll({ poller: 'stat', endMs: second * SECOND }));
+      assert.equal(state().verdict?.isAvailable, true);
+    }
+  });
+
+  it('does not take down the only family that health polls reach', () => {
+    const { states, events, state } = watched();
+    for (let turn = 0; turn < 3; turn++) {
+      states.record(goodPoll({ poller: 'health' }));
+      states.record(failedPoll({ poller: 'health', family: 'ipv6' }));
+      states.record(failedPoll({ poller: 'stat' }));
+      assert.deepEqual([state().verdict?.ipv4Available, state().verdict?.ipv6Available], [true, false]);
+    }
+    assert.equal(events.length, 1);
+  });
+
+  it('counts if the cache itself asks not to be used', () => {
+    const { states, state } = watched();
+    states.record(goodPoll({ poller: 'health' }));
+    states.record(goodPoll({ poller: 'stat' }, sampleOf({ notAvailable: true })));
+    assert.equal(state().verdict?.status, 'REPORTED - system.notAvailable == true');
+  });
+});
+
+describe('a threshold on a statistic of the payload', () => {
+  it('is checked by stat polls, and the result stays valid during health polls until the next one (D35)', () => {
+    const { states, events, state } = watched({ rawThresholds: [memoryThreshold] });
+    states.record(goodPoll({ poller: 'health' }));
+    assert.equal(state().verdict?.isAvailable, true);
+    states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
+    for (let poll = 0; poll < 3; poll++) {
+      states.record(goodPoll({ poller: 'health' }));
+      assert.equal(state().verdict?.status, tooLow);
+      assert.equal(state().verdict?.isAvailable, false);
+    }
+    states.record(goodPoll({ poller: 'stat' }, withMemory('150')));
+    assert.equal(state().verdict?.isAvailable, true);
+    assert.equal(events.length, 3);
+  });
+
+  for (const value of [50, '50', '5e1', '+50.0', '.5e2']) {
+    it(`is violated by ${JSON.stringify(value)}`, () => {
+      const { states, state } = watched({ rawThresholds: [memoryThreshold] });
+      states.record(goodPoll({ poller: 'stat' }, withMemory(value)));
+      assert.equal(state().verdict?.status, tooLow);
+    });
+  }
+
+  for (const value of [true, 'plenty', '', ' 50', '0x10', [50], null, undefined]) {
+    it(`passes if the payload has ${JSON.stringify(value)} for it`, () => {
+      const { states, state } = watched({ rawThresholds: [memoryThreshold] });
+      states.record(goodPoll({ poller: 'stat' }, withMemory(value)));
+      assert.equal(state().verdict?.isAvailable, true);
+    });
+  }
+
+  it('expires if stat polls keep failing while health polls pass', () => {
+    const { states, state } = watched({ rawThresholds: [memoryThreshold] });
+    states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
+    for (let turn = 0; turn < 100; turn++) {
+      states.record(failedPoll({ poller: 'stat' }));
+      states.record(goodPoll({ poller: 'health' }));
+      if (turn === 0) assert.equal(state().verdict?.status, tooLow, 'a single failure does not clear it');
+    }
+    assert.equal(state().verdict?.status, 'REPORTED - available');
+  });
+
+  it('is cleared when polling of the cache stops', () => {
+    const { states, state } = watched({ rawThresholds: [memoryThreshold] });
+    states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
+    states.apply(configOf([subject({ status: 'ONLINE' })], { gatedBy: 'stat' }), 0);
+    states.apply(configOf([subject()], { gatedBy: 'stat' }), 0);
+    states.record(goodPoll({ poller: 'health' }));
+    assert.equal(state().verdict?.isAvailable, true);
+  });
+});
+
+describe('the readiness gate with stat polling', () => {
+  it('does not count health polls, good or bad', () => {
+    const { states } = watched();
+    states.record(goodPoll({ poller: 'health' }));
+    states.record(goodPoll({ poller: 'health', endMs: 2 * SECOND }));
+    states.record(failedPoll({ poller: 'health' }));
+    assert.equal(states.isComplete, false);
+  });
+
+  it('counts a cache once its statistics are enough, or its stat poll fails', () => {
+    const { states } = watched();
+    states.record(goodPoll({ poller: 'stat' }));
+    assert.equal(states.isComplete, false);
+    states.markPolled(subject().name);
+    assert.equal(states.isComplete, true);
+    states.markPolled(subject().name);
+    assert.equal(states.isComplete, true);
+
+    const failing = watched();
+    failing.states.record(failedPoll({ poller: 'stat' }));
+    assert.equal(failing.states.isComplete, true);
+  });
+});
+
+describe('the last good result of a cache', () => {
+  it('stays current after failed polls over the other family, until its own family fails', () => {
+    const { states, state } = watched();
+    const found: boolean[] = [];
+    const poll = (family: 'ipv4' | 'ipv6', isGood: boolean) => {
+      states.record(isGood ? goodPoll({ family }) : failedPoll({ family }));
+      found.push(state().health.isAnswering);
+    };
+    for (let turn = 0; turn < 3; turn++) {
+      poll('ipv4', true);
+      poll('ipv6', false);
+    }
+    poll('ipv4', false);
+    poll('ipv6', false);
+    poll('ipv4', true);
+    poll('ipv4', false);
+    assert.deepEqual(found, [true, true, true, true, true, true, false, false, true, false]);
+  });
+});
+
+describe('a change in Traffic Ops or in a setting', () => {
+  it('clears the violation of a removed threshold, even while stat polls fail', () => {
+    const { states, state } = watched({ rawThresholds: [memoryThreshold] });
+    states.record(goodPoll({ poller: 'health' }));
+    states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
+    states.apply(configOf([subject()], { gatedBy: 'stat' }), 0);
+    for (let turn = 0; turn < 100; turn++) {
+      states.record(failedPoll({ poller: 'stat' }));
+      states.record(goodPoll({ poller: 'health' }));
+    }
+    assert.equal(state().verdict?.status, 'REPORTED - available');
+  });
+
+  it('marks a family down when polling over it stops', () => {
+    const { states, state } = watched();
+    for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ family }));
+    states.apply(configOf([subject()], { protocol: 'ipv4only' }), 0);
+    for (let turn = 0; turn < 100; turn++) states.record(goodPoll());
+    assert.equal(state().verdict?.ipv6Available, false);
+  });
+});

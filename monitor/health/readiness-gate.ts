@@ -1,0 +1,56 @@
+import type { CacheStates } from './cache-states.ts';
+
+/** The maximum number of caches listed in a reason, which keeps the log line readable. */
+const MAX_NAMES = 10;
+
+/** A request covers all caches, or only those that this monitor polls (`?raw` and `?local`). */
+export type GateScope = 'all' | 'direct';
+
+/**
+ * Blocks the data routes until every cache they report has a verdict. All routes share one gate
+ * (D61). Once open it stays open, except while the monitor is isolated (D127); caches added later are
+ * unavailable until their first poll. The `direct` scope waits only for local polls, or two groups would wait
+ * for each other forever.
+ */
+export class ReadinessGate {
+  readonly #states: CacheStates;
+  readonly #pendingReason: () => string | null;
+  readonly #isolationReason: () => string | null;
+  readonly #onOpen: () => void;
+  readonly #open: Record<GateScope, boolean> = { all: false, direct: false };
+
+  /**
+   * @param pendingReason returns what else the `all` scope waits for once all caches are known, or null
+   * @param isolationReason returns why the verdicts are too old to serve, or null
+   */
+  constructor(
+    states: CacheStates,
+    pendingReason: () => string | null,
+    isolationReason: () => string | null = () => null,
+    onOpen: () => void = () => {},
+  ) {
+    this.#states = states;
+    this.#pendingReason = pendingReason;
+    this.#isolationReason = isolationReason;
+    this.#onOpen = onOpen;
+  }
+
+  /** Returns why the monitor is not ready, or null if it is. */
+  closedBecause(scope: GateScope = 'all'): string | null {
+    if (this.#open[scope]) return this.#isolationReason();
+    if (scope === 'all' ? this.#states.isComplete : this.#states.isDirectComplete) {
+      const pending = scope === 'all' ? this.#pendingReason() : null;
+      if (pending !== null) return `service still starting, ${pending}`;
+      this.#open[scope] = true;
+      this.#onOpen();
+      return this.#isolationReason();
+    }
+    if (!this.#states.isConfigured) return 'service still starting, no config from Traffic Ops yet';
+    const isolated = this.#isolationReason();
+    if (isolated !== null) return isolated;
+    const names =
+      scope === 'all' ? this.#states.unknown(MAX_NAMES + 1) : this.#states.unpolled(MAX_NAMES + 1);
+    const more = names.length > MAX_NAMES ? ' and more' : '';
+    return `service still starting, some caches unpolled: ${names.slice(0, MAX_NAMES).join(', ')}${more}`;
+  }
+}

@@ -1,0 +1,272 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import * as fc from 'fast-check';
+import {
+  type CacheName,
+  cacheName,
+  cdnName,
+  deliveryServiceId,
+  type MonitorName,
+  monitorName,
+} from '../../common/ids.ts';
+import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { AvailabilityEvent } from '../health/events.ts';
+import { counters } from './delivery-service-lookup.ts';
+import { readReportDocument, readReportLine, reportDocument } from './group-statistics.ts';
+import { Statistics } from './statistics.ts';
+import { measuring } from './testing/measured.ts';
+import { sampleOf, stateWith, subjectWith } from './testing/samples.ts';
+
+const SERVICES = ['web', 'live'].map(deliveryServiceId);
+const CACHES = Array.from({ length: 8 }, (_, i) => cacheName(`edge-${i}`));
+const LIMIT_KBPS = 300;
+
+const subjects = CACHES.map((name, i) =>
+  subjectWith({ name, group: `cg-${i % 3}`, type: i % 4 === 0 ? 'MID' : 'EDGE', services: ['web', 'live'] }),
+);
+const config = {
+  caches: new Map(CACHES.map((name) => [name, { name, profile: 'P' }])),
+  profiles: new Map([['P', { historyCount: 2 }]]),
+  deliveryServices: new Map(
+    SERVICES.map((xmlId) => [
+      xmlId,
+      {
+        xmlId,
+        type: 'HTTP',
+        hostRegexes: [`.*\\.${xmlId}\\..*`],
+        totalTpsThreshold: 0,
+        totalKbpsThreshold: LIMIT_KBPS,
+      },
+    ]),
+  ),
+} as unknown as MonitoringConfig;
+
+/** A monitor with its statistics; its clock is ahead of the others' by `aheadMs`. */
+class Monitor {
+  readonly name: MonitorName;
+  readonly events: AvailabilityEvent[] = [];
+  readonly statistics: Statistics;
+  readonly #aheadMs: number;
+  readonly #measures = new Map<CacheName, ReturnType<typeof measuring>>();
+  #polled: ReadonlySet<CacheName> = new Set();
+
+  constructor(name: string, polled: Iterable<CacheName>, aheadMs = 0) {
+    this.name = monitorName(name);
+    this.#aheadMs = aheadMs;
+    this.statistics = new Statistics(this.name, (event) => this.events.push(event));
+    this.share(polled);
+    const { services } = this.statistics;
+    const available = subjects.map((subject) => stateWith(subject, true).subject);
+    services.apply(SERVICES, available, 0);
+  }
+
+  share(polled: Iterable<CacheName>, nowMs = 0): void {
+    this.#polled = new Set(polled);
+    const polledElsewhere = new Set(CACHES.filter((name) => !this.#polled.has(name)));
+    const input = { config, subjects, polled: this.#polled, polledElsewhere, document: null };
+    this.statistics.configure(input, nowMs + this.#aheadMs);
+  }
+
+  /** Polls its own caches; a cache's counters grow by its number times 1000 a second. */
+  poll(nowMs: number, failing: ReadonlySet<CacheName> = new Set()): void {
+    for (const cache of this.#polled) {
+      const bytes = Number(cache.slice(5)) * nowMs;
+      const stats = Object.fromEntries(
+        SERVICES.flatMap((id, service) => [
+          [`plugin.remap_stats.e.${id}.test.x.out_bytes`, bytes * (service + 1)],
+          [`plugin.remap_stats.e.${id}.test.x.status_2xx`, bytes / 1000],
+        ]),
+      );
+      const sample = sampleOf(stats, {
+        eth0: { speedMbps: 10, bytesIn: 0n, bytesOut: BigInt(bytes * 3) },
+      });
+      const outcome = failing.has(cache)
+        ? ({ kind: 'error', reason: 'no answer' } as const)
+        : ({ kind: 'sample', sample } as const);
+      const endMs = nowMs + this.#aheadMs;
+      const poll = { cache, format: 'astats', outcome, endMs, polledMs: endMs, durationMs: 5 };
+      const measure = this.#measures.get(cache) ?? measuring();
+      this.#measures.set(cache, measure);
+      this.statistics.record(measure(poll));
+    }
+  }
+
+  document(nowMs: number): string {
+    const head = { cdn: cdnName('cdn'), monitor: this.name, nowMs: nowMs + this.#aheadMs };
+    return [...reportDocument(head, this.statistics.reports())].join('');
+  }
+
+  receiveFrom(document: string, nowMs: number): void {
+    const { head, lines } = readReportDocument(document);
+    const now = nowMs + this.#aheadMs;
+    for (const line of lines) this.statistics.receive(readReportLine(line, head.nowMs, now), now);
+  }
+
+  expire(beforeMs: number): void {
+    this.statistics.expire(beforeMs + this.#aheadMs, beforeMs + this.#aheadMs);
+  }
+
+  /** Returns all published values of the delivery services and the CDN. */
+  get published(): Record<string, unknown> {
+    const { services, traffic } = this.statistics;
+    const published: Record<string, unknown> = {
+      kbps: Math.round(traffic.totalKbps * 1000),
+      capacity: traffic.totalCapacityKbps,
+    };
+    for (const id of SERVICES) {
+      const service = services.get(id);
+      assert.ok(service !== undefined);
+      const parts = [...service.groups.sorted, ...service.types.sorted, ['total', service.total] as const];
+      published[id] = [service.reportingCaches, service.isAvailable, service.error];
+      for (const [name, { sums }] of parts) {
+        const counts = counters.map((_, index) => sums.count(index));
+        published[`${id} ${name}`] = [counts, Math.round(sums.kbps * 1000), Math.round(sums.tpsTotal * 1000)];
+      }
+    }
+    return published;
+  }
+}
+
+/** Monitors poll twice, then each receives the reports of all others twice, in the order given. */
+function exchanged(
+  monitors: readonly Monitor[],
+  order: readonly number[],
+  failing?: ReadonlySet<CacheName>,
+): void {
+  for (const nowMs of [10_000, 16_000]) for (const monitor of monitors) monitor.poll(nowMs, failing);
+  for (let round = 0; round < 2; round++) {
+    for (const index of order) {
+      const monitor = monitors[index % monitors.length];
+      for (const other of monitors)
+        if (other !== monitor) monitor?.receiveFrom(other.document(17_000), 17_000);
+    }
+    for (const monitor of monitors)
+      for (const other of monitors)
+        if (other !== monitor) monitor.receiveFrom(other.document(17_000), 17_000);
+  }
+}
+
+const someCaches = fc.subarray([...CACHES], { minLength: 1 });
+
+describe('statistics of several monitors', () => {
+  it('equal those of a single monitor that polls everything, however many poll each cache', () => {
+    const property = fc.property(
+      fc.array(someCaches, { minLength: 1, maxLength: 4 }),
+      fc.array(fc.nat(3), { maxLength: 6 }),
+      fc.array(fc.integer({ min: -60_000, max: 60_000 }), { minLength: 5, maxLength: 5 }),
+      someCaches.map((caches) => new Set(caches.slice(0, 2))),
+      (shares, order, aheadMs, failing) => {
+        const covered = new Set(shares.flat());
+        const rest = CACHES.filter((cache) => !covered.has(cache));
+        const monitors = [...shares, rest].map((share, i) => new Monitor(`tm-${i}`, share, aheadMs[i] ?? 0));
+        exchanged(monitors, order, failing);
+        const alone = new Monitor('alone', CACHES);
+        exchanged([alone], [], failing);
+        for (const monitor of monitors) assert.deepEqual(monitor.published, alone.published, monitor.name);
+      },
+    );
+    fc.assert(property, { numRuns: 60 });
+  });
+
+  it('apply thresholds to the sum: no share exceeds the limit alone', () => {
+    const monitors = [0, 1].map(
+      (half) =>
+        new Monitor(
+          `tm-${half}`,
+          CACHES.filter((_, i) => i % 2 === half),
+        ),
+    );
+    const live = deliveryServiceId('live');
+    const documents = () =>
+      monitors.map(({ statistics }) => {
+        const { isAvailable = null, error = null } = statistics.services.get(live) ?? {};
+        return [isAvailable, error, statistics.services.isAvailable(deliveryServiceId('web'))];
+      });
+    for (const nowMs of [10_000, 16_000]) for (const monitor of monitors) monitor.poll(nowMs);
+    assert.deepEqual(documents(), Array(2).fill([true, '', true]));
+    exchanged(monitors, []);
+    assert.deepEqual(documents(), Array(2).fill([false, 'total.kbps too high (448.00 > 300)', true]));
+    for (const { events } of monitors) {
+      assert.match(events.at(-1)?.description ?? '', /^Unavailable err: total\.kbps too high/);
+    }
+  });
+
+  it('drop expired rates, but keep the counters', () => {
+    const [one, other] = [
+      new Monitor('tm-0', CACHES.slice(0, 4)),
+      new Monitor('tm-1', CACHES.slice(4)),
+    ] as const;
+    exchanged([one, other], []);
+    const web = () => one.statistics.services.get(deliveryServiceId('web'));
+    const before = web()?.total.sums.count(0);
+    assert.deepEqual([web()?.reportingCaches, web()?.total.sums.kbps], [8, 224]);
+    one.expire(15_000);
+    assert.equal(web()?.reportingCaches, 8);
+    one.expire(16_001);
+    assert.deepEqual([web()?.reportingCaches, web()?.total.sums.kbps], [4, 48]);
+    assert.equal(web()?.total.sums.count(0), before);
+    // Its own report comes back, and must not count as new.
+    const old = one.document(20_000);
+    other.receiveFrom(old, 20_000);
+    one.receiveFrom(old, 20_000);
+    assert.equal(web()?.reportingCaches, 4);
+    other.poll(22_000);
+    one.receiveFrom(other.document(22_000), 22_000);
+    assert.deepEqual([web()?.reportingCaches, web()?.total.sums.kbps], [8, 224]);
+  });
+
+  it('stay correct when another monitor takes over caches: never a gap, never counted twice', () => {
+    const [one, other] = [new Monitor('tm-0', CACHES), new Monitor('tm-1', [])] as const;
+    exchanged([one, other], []);
+    const whole = one.published;
+    assert.deepEqual(other.published, whole);
+    const given = CACHES.slice(0, 5);
+    one.share(CACHES.slice(5), 17_000);
+    other.share(given, 17_000);
+    assert.deepEqual([one.published, other.published], [whole, whole]);
+    // The first poll of the new owner gives no rate yet, so the old report still counts.
+    other.poll(18_000);
+    assert.deepEqual([one.published, other.published], [whole, whole]);
+    one.poll(24_000);
+    other.poll(24_000);
+    one.receiveFrom(other.document(24_000), 24_000);
+    other.receiveFrom(one.document(24_000), 24_000);
+    const alone = new Monitor('alone', CACHES);
+    alone.poll(10_000);
+    alone.poll(24_000);
+    assert.deepEqual(one.published, alone.published);
+    assert.deepEqual(other.published, alone.published);
+  });
+
+  it('keep the counters of caches whose first polls by their new owner fail', () => {
+    const monitors = [new Monitor('tm-0', CACHES), new Monitor('tm-1', []), new Monitor('tm-2', [])] as const;
+    const [, owner, reader] = monitors;
+    exchanged(monitors, []);
+    const figuresOf = ({ statistics }: Monitor) => {
+      const { reportingCaches, total } = statistics.services.get(deliveryServiceId('web')) ?? {};
+      return [total?.sums.count(0), statistics.traffic.totalCapacityKbps, reportingCaches];
+    };
+    const [bytes, capacityKbps] = figuresOf(owner);
+    owner.share(CACHES, 17_000);
+    owner.poll(18_000, new Set(CACHES));
+    reader.receiveFrom(owner.document(19_000), 19_000);
+    for (const monitor of [owner, reader]) assert.deepEqual(figuresOf(monitor), [bytes, capacityKbps, 0]);
+    owner.poll(24_000);
+    reader.receiveFrom(owner.document(25_000), 25_000);
+    const alone = new Monitor('alone', CACHES);
+    alone.poll(24_000);
+    for (const monitor of [owner, reader]) assert.deepEqual(figuresOf(monitor), figuresOf(alone));
+  });
+
+  it('drop caches that no monitor polls', () => {
+    const [one, other] = [new Monitor('tm-0', CACHES.slice(0, 4)), new Monitor('tm-1', CACHES.slice(4))];
+    assert.ok(one !== undefined && other !== undefined);
+    exchanged([one, other], []);
+    const input = { config, subjects, document: null, polledElsewhere: new Set<CacheName>() };
+    one.statistics.configure({ ...input, polled: new Set(CACHES.slice(0, 4)) }, 18_000);
+    one.statistics.services.apply(SERVICES, subjects, 18_000);
+    assert.equal(one.statistics.traffic.totalCapacityKbps, 40_000);
+    assert.equal(one.statistics.services.get(deliveryServiceId('web'))?.reportingCaches, 4);
+    assert.equal(one.statistics.report(cacheName('edge-7')), null);
+  });
+});
