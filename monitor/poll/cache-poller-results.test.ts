@@ -23,7 +23,11 @@ function withWaitingResults(t: TestContext, names: readonly string[]) {
   const turns = new PollCounters();
   const reported: string[] = [];
   const poller = new CachePoller({
-    ...{ userAgent: 'tm', seed: 'tm-1', welcomes: 0, timers, turns },
+    userAgent: 'tm',
+    seed: 'tm-1',
+    welcomes: 0,
+    timers,
+    turns,
     onResult: (result) => reported.push(result.target.cache),
   });
   t.after(() => poller.stop());
