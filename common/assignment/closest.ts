@@ -2,7 +2,7 @@ import type { CachegroupName, GroupName } from '../ids.ts';
 import { byByteOrder } from '../strings.ts';
 import type { Coordinates } from '../traffic-ops/monitoring.ts';
 import { finish, mapped, type Work } from '../work.ts';
-import { NOBODY, shareOutInSteps } from './share-out.ts';
+import { shareOutInSteps, UNASSIGNED } from './share-out.ts';
 
 /** The location of a monitor group. */
 export interface GroupPlace {
@@ -45,10 +45,10 @@ export function* assignClosestInSteps(
   const owners = yield* shareOutInSteps({
     costs: yield* distancesInSteps(sortedGroups, items),
     loads: sortedGroups.map(({ load = 0 }) => load),
-    previous: new Int32Array(items.length).fill(NOBODY),
+    previous: new Int32Array(items.length).fill(UNASSIGNED),
   });
   const assigned = sortedGroups.map((): CachegroupName[] => []);
-  for (const [item, { name }] of items.entries()) assigned[owners[item] ?? NOBODY]?.push(name);
+  for (const [item, { name }] of items.entries()) assigned[owners[item] ?? UNASSIGNED]?.push(name);
   return new Map(sortedGroups.map(({ name }, index) => [name, assigned[index] ?? []]));
 }
 

@@ -16,7 +16,7 @@ export interface DutyTimes {
 }
 
 /**
- * Returns true if the group is active. A brief outage or recovery changes nothing, so cachegroups do not
+ * Returns true if the group is active (`status.onDuty`). A brief outage or recovery changes nothing, so cachegroups do not
  * flap.
  */
 export function isOnDuty(group: GroupLiveness, times: DutyTimes, nowMs: number): boolean {

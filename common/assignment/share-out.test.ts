@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { NOBODY, shareOut } from './share-out.ts';
+import { shareOut, UNASSIGNED } from './share-out.ts';
 
 /**
  * `costs` has a row per group with a digit per item, or `-` if forbidden. `had` has each item's previous
@@ -11,9 +11,9 @@ function shared(costs: readonly string[], had: string, loads = costs.map(() => 0
   const owners = shareOut({
     costs: costs.map((row) => Float64Array.from(numbers(row, Infinity))),
     loads,
-    previous: Int32Array.from(numbers(had, NOBODY)),
+    previous: Int32Array.from(numbers(had, UNASSIGNED)),
   });
-  return [...owners].map((group) => (group === NOBODY ? '-' : String(group))).join('');
+  return [...owners].map((group) => (group === UNASSIGNED ? '-' : String(group))).join('');
 }
 
 describe('items are assigned', () => {

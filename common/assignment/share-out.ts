@@ -6,12 +6,12 @@ export interface Sharing {
   readonly costs: readonly Float64Array[];
   /** The number of other items that each group already has. */
   readonly loads: readonly number[];
-  /** The previous group of each item, or `NOBODY`. */
+  /** The previous group of each item, or `UNASSIGNED`. */
   readonly previous: Int32Array;
 }
 
 /** The owner of an unassigned item. */
-export const NOBODY = -1;
+export const UNASSIGNED = -1;
 
 /**
  * Assigns every item to a group, moving as few as possible:
@@ -20,7 +20,7 @@ export const NOBODY = -1;
  * - While a group has at least two items fewer than another, it takes one from the group with the most.
  *
  * If no pairing is forbidden, loads differ by at most one. Adding a group moves at most ceil(n / groups) of
- * `n` items, and removing one moves only its own. Items forbidden to all groups stay with `NOBODY`.
+ * `n` items, and removing one moves only its own. Items forbidden to all groups stay with `UNASSIGNED`.
  */
 export const shareOut = (sharing: Sharing): Int32Array => finish(shareOutInSteps(sharing));
 
@@ -39,18 +39,18 @@ class ShareOut {
   constructor({ costs, loads, previous }: Sharing) {
     this.#costs = costs;
     this.#loads = [...loads];
-    this.owners = previous.map((group, item) => (this.#cost(group, item) < Infinity ? group : NOBODY));
+    this.owners = previous.map((group, item) => (this.#cost(group, item) < Infinity ? group : UNASSIGNED));
     for (const group of this.owners) this.#addLoad(group, 1);
   }
 
   *assignFree(): Work {
-    const free = Uint32Array.from([...this.owners.keys()].filter((item) => this.owners[item] === NOBODY));
+    const free = Uint32Array.from([...this.owners.keys()].filter((item) => this.owners[item] === UNASSIGNED));
     let count = free.length;
     const groups = new Set(this.#costs.keys());
     while (count > 0) {
       yield;
       const group = this.#leastLoaded(groups);
-      if (group === NOBODY) return;
+      if (group === UNASSIGNED) return;
       const place = this.#cheapest(group, free.subarray(0, count));
       const item = free[place];
       if (item === undefined) {
@@ -71,10 +71,10 @@ class ShareOut {
   *rebalance(): Work<boolean> {
     let moved = false;
     const groups = new Set(this.#costs.keys());
-    for (let group = this.#leastLoaded(groups); group !== NOBODY; group = this.#leastLoaded(groups)) {
+    for (let group = this.#leastLoaded(groups); group !== UNASSIGNED; group = this.#leastLoaded(groups)) {
       yield;
       const item = this.#itemToMove(group);
-      if (item === NOBODY) {
+      if (item === UNASSIGNED) {
         groups.delete(group);
       } else {
         this.#assign(item, group);
@@ -84,14 +84,14 @@ class ShareOut {
     return moved;
   }
 
-  /** Returns the cheapest item of the most loaded owner, or `NOBODY` if no owner can spare one. */
+  /** Returns the cheapest item of the most loaded owner, or `UNASSIGNED` if no owner can spare one. */
   #itemToMove(group: number): number {
     const costs = this.#costs[group];
-    let best = NOBODY;
+    let best = UNASSIGNED;
     let most = this.#load(group) + 2;
     let least = Infinity;
     for (const [item, owner] of this.owners.entries()) {
-      const load = owner === NOBODY ? 0 : this.#load(owner);
+      const load = owner === UNASSIGNED ? 0 : this.#load(owner);
       const cost = costs?.[item] ?? Infinity;
       if (load < most || cost === Infinity || (load === most && cost >= least)) continue;
       best = item;
@@ -118,7 +118,7 @@ class ShareOut {
   }
 
   #leastLoaded(groups: ReadonlySet<number>): number {
-    let best = NOBODY;
+    let best = UNASSIGNED;
     let least = Infinity;
     for (const group of groups) {
       if (this.#load(group) >= least) continue;
@@ -129,13 +129,13 @@ class ShareOut {
   }
 
   #assign(item: number, group: number): void {
-    this.#addLoad(this.owners[item] ?? NOBODY, -1);
+    this.#addLoad(this.owners[item] ?? UNASSIGNED, -1);
     this.owners[item] = group;
     this.#addLoad(group, 1);
   }
 
   #addLoad(group: number, change: number): void {
-    if (group !== NOBODY) this.#loads[group] = this.#load(group) + change;
+    if (group !== UNASSIGNED) this.#loads[group] = this.#load(group) + change;
   }
 
   #cost(group: number, item: number): number {

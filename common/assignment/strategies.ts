@@ -3,7 +3,7 @@ import { stableHash } from '../strings.ts';
 import { bucketOf } from './buckets.ts';
 import { type CachegroupPlace, distancesKm } from './closest.ts';
 import type { AssignableGroup } from './plan.ts';
-import { NOBODY, shareOut } from './share-out.ts';
+import { shareOut, UNASSIGNED } from './share-out.ts';
 
 export type Owners = ReadonlyMap<CachegroupName, GroupName>;
 
@@ -50,10 +50,10 @@ export function shareByBuckets(pool: SharedPool): Owners {
     ),
   });
   const whole = buckets.flatMap(([, contents], item): [CachegroupName, GroupName][] => {
-    const group = groups[owners[item] ?? NOBODY];
+    const group = groups[owners[item] ?? UNASSIGNED];
     return group === undefined ? [] : contents.map(({ name }) => [name, group.name]);
   });
-  const split = buckets.flatMap(([, contents], item) => (owners[item] === NOBODY ? contents : []));
+  const split = buckets.flatMap(([, contents], item) => (owners[item] === UNASSIGNED ? contents : []));
   if (split.length === 0) return new Map(whole);
   return new Map([...whole, ...shareByHash({ ...pool, cachegroups: split, others: new Map() })]);
 }
@@ -93,7 +93,7 @@ function forbidExcluded(
 
 function numbersOf(groups: readonly AssignableGroup[]): (group: GroupName | undefined) => number {
   const numbers = new Map(groups.map(({ name }, index) => [name, index]));
-  return (group) => (group === undefined ? NOBODY : (numbers.get(group) ?? NOBODY));
+  return (group) => (group === undefined ? UNASSIGNED : (numbers.get(group) ?? UNASSIGNED));
 }
 
 function countsOf(groups: readonly AssignableGroup[], owners: Iterable<GroupName>): number[] {
@@ -109,15 +109,15 @@ function ownersByName(
 ): Owners {
   const byName = new Map<CachegroupName, GroupName>();
   for (const [item, { name }] of cachegroups.entries()) {
-    const group = groups[owners[item] ?? NOBODY];
+    const group = groups[owners[item] ?? UNASSIGNED];
     if (group !== undefined) byName.set(name, group.name);
   }
   return byName;
 }
 
-/** Returns the most frequent group index, the lowest on a tie, ignoring `NOBODY`. */
+/** Returns the most frequent group index, the lowest on a tie, ignoring `UNASSIGNED`. */
 function mostFrequent(indexes: readonly number[]): number {
-  const known = indexes.filter((index) => index !== NOBODY).sort((a, b) => a - b);
+  const known = indexes.filter((index) => index !== UNASSIGNED).sort((a, b) => a - b);
   const count = (index: number) => known.filter((one) => one === index).length;
-  return known.reduce((best, index) => (count(index) > count(best) ? index : best), known[0] ?? NOBODY);
+  return known.reduce((best, index) => (count(index) > count(best) ? index : best), known[0] ?? UNASSIGNED);
 }

@@ -5,12 +5,12 @@ import type { Readable } from 'node:stream';
 import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../connection-attempts.ts';
 import { withoutCredentials } from '../secrets.ts';
-import { AnswerTooLarge, bytesOf, MAX_ANSWER_BYTES, receive } from './response-body.ts';
+import { bytesOf, MAX_ANSWER_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 
 export { withoutCredentials } from '../secrets.ts';
 
 /** An HTTP response with any status. */
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   /** Empty if the checksum equals the request's `knownChecksum`. */
   readonly body: Buffer;
@@ -110,7 +110,7 @@ export class HttpExchange {
   }
 
   /** @throws TrafficOpsError of kind `network`, `too-large` or `aborted`; a status is never an error here */
-  async send(request: Request): Promise<Answer> {
+  async send(request: Request): Promise<HttpResponse> {
     const startMs = performance.now();
     if (startMs - this.#connectedMs > MAX_CONNECTION_AGE_MS) {
       this.close();
@@ -129,7 +129,7 @@ export class HttpExchange {
     }
   }
 
-  async #once(request: Request): Promise<Answer> {
+  async #once(request: Request): Promise<HttpResponse> {
     // The axios timeout restarts whenever data arrives, so a request also has this deadline.
     const deadline = new AbortController();
     const abort = () => deadline.abort();
@@ -150,7 +150,7 @@ export class HttpExchange {
       const head = headOf(response);
       if (Number(head.header('content-length')) > this.#maxBytes) {
         response.data.destroy();
-        throw new AnswerTooLarge();
+        throw new ResponseTooLarge();
       }
       const sent = await receive(response.data, this.#maxBytes);
       const isKnown = head.status < 300 && sent.checksum === request.knownChecksum;
@@ -166,7 +166,7 @@ export class HttpExchange {
   #failure(request: Request, error: unknown, startMs: number): TrafficOpsError {
     const what = `${request.method} ${withoutCredentials(request.url)}`;
     if (request.signal.aborted) return new TrafficOpsError('aborted', `${what}: aborted`);
-    if (error instanceof AnswerTooLarge) {
+    if (error instanceof ResponseTooLarge) {
       const limit = `the answer is larger than ${this.#maxBytes} bytes`;
       const remedy = 'if the CDN is that large, raise traffic_ops_max_bytes (chart: trafficOps.maxMebibytes)';
       return new TrafficOpsError('too-large', `${what}: ${limit}; ${remedy}`);
@@ -195,7 +195,7 @@ function keepRemoteAddresses<Agent extends http.Agent>(agent: Agent): Agent {
   return agent;
 }
 
-function headOf(response: AxiosResponse<Readable>): Omit<Answer, 'body' | 'checksum'> {
+function headOf(response: AxiosResponse<Readable>): Omit<HttpResponse, 'body' | 'checksum'> {
   const setCookies: unknown = response.headers['set-cookie'];
   return {
     status: response.status,

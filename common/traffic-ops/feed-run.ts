@@ -21,7 +21,7 @@ import {
   changedStatusesInSteps,
   type GuardConditions,
   lostPolls,
-  RECENT_MS,
+  RECENT_BACKUP_MS,
   ShrinkGuard,
 } from './shrink-guard.ts';
 
@@ -258,7 +258,7 @@ export class FeedRun {
     const isNeeded = this.#state.accepted === undefined && this.#options.shrinkHoldMs > 0;
     if (!isNeeded || this.#backups === undefined) return;
     const nowMs = this.#clock.now();
-    const backup = await this.#backups.loadSince(nowMs - RECENT_MS);
+    const backup = await this.#backups.loadSince(nowMs - RECENT_BACKUP_MS);
     if (backup === null || backup.crConfig.stats.CDN_name !== cdn) return;
     const conditions = this.#guardConditions(nowMs);
     const holdMs = conditions.holdMs - (nowMs - backup.inForceMs);

@@ -22,9 +22,9 @@ test('a document comes back byte for byte, whatever its bytes are', async () => 
 
 test('a document that came compressed is not compressed again', () => {
   const bytes = Buffer.from('{"a":1}');
-  const packed = gzipSync(bytes);
-  const document = new GzippedDocument(bytes, packed);
-  assert.equal(document.packed, packed);
+  const gzipped = gzipSync(bytes);
+  const document = new GzippedDocument(bytes, gzipped);
+  assert.equal(document.packed, gzipped);
   assert.deepEqual(document.unpack(), bytes);
   assert.ok(document.equals(documentOf('{"a":1}')));
 });

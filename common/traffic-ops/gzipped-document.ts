@@ -19,14 +19,14 @@ export class GzippedDocument {
 
   /**
    * Blocks the event loop for large documents; `of` does not.
-   * @param packed the gzip of `bytes`
+   * @param gzipped the gzip of `bytes`
    */
   constructor(
     bytes: Buffer,
-    packed: Buffer = gzipSync(bytes, { level: 1 }),
+    gzipped: Buffer = gzipSync(bytes, { level: 1 }),
     digest = finish(digestOf(bytes)),
   ) {
-    this.packed = packed;
+    this.packed = gzipped;
     this.size = bytes.length;
     this.#digest = digest;
   }

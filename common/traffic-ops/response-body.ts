@@ -13,8 +13,8 @@ export const MAX_ANSWER_BYTES = 128 * 2 ** 20;
 export const documentSlicer = new Slicer();
 
 /** A response exceeds the size limit, before or after decompression. */
-export class AnswerTooLarge extends Error {
-  override readonly name = 'AnswerTooLarge';
+export class ResponseTooLarge extends Error {
+  override readonly name = 'ResponseTooLarge';
 }
 
 /** A body as received, possibly compressed. */
@@ -24,14 +24,14 @@ export interface RawBody {
   readonly checksum: string;
 }
 
-/** @throws AnswerTooLarge as soon as the limit is exceeded */
+/** @throws ResponseTooLarge as soon as the limit is exceeded */
 export async function receive(stream: Readable, maxBytes: number): Promise<RawBody> {
   const chunks: Buffer[] = [];
   let size = 0;
   let crc = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > maxBytes) throw new AnswerTooLarge();
+    if (size > maxBytes) throw new ResponseTooLarge();
     chunks.push(chunk);
     crc = crc32(chunk, crc);
   }
@@ -40,7 +40,7 @@ export async function receive(stream: Readable, maxBytes: number): Promise<RawBo
 
 /**
  * Joins and decompresses a body without blocking the event loop.
- * @throws AnswerTooLarge, or Error for invalid gzip
+ * @throws ResponseTooLarge, or Error for invalid gzip
  */
 export async function bytesOf({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
   const bytes = await documentSlicer.run(concatenated(chunks));
@@ -49,7 +49,7 @@ export async function bytesOf({ chunks }: RawBody, isGzipped: boolean, maxBytes:
 
 const gunzipAsync = promisify(gunzip);
 
-/** Decompresses in the thread pool. @throws AnswerTooLarge */
+/** Decompresses in the thread pool. @throws ResponseTooLarge */
 export async function decompress(gzipped: Buffer, maxBytes: number): Promise<Buffer> {
   // A gzip stream ends with its original size. A single chunk of that size avoids a copy on the main thread.
   const claimed = gzipped.length < 4 ? 0 : gzipped.readUInt32LE(gzipped.length - 4);
@@ -59,6 +59,6 @@ export async function decompress(gzipped: Buffer, maxBytes: number): Promise<Buf
   } catch (error) {
     const isTooLarge =
       error instanceof RangeError && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
-    throw isTooLarge ? new AnswerTooLarge(`it has more than ${maxBytes} bytes`) : error;
+    throw isTooLarge ? new ResponseTooLarge(`it has more than ${maxBytes} bytes`) : error;
   }
 }

@@ -1,7 +1,7 @@
 import { CookieJar } from 'tough-cookie';
 import { messageOf } from '../log.ts';
 import { withoutCredentials } from '../secrets.ts';
-import { type Answer, HttpExchange, type Request, TrafficOpsError } from './exchange.ts';
+import { HttpExchange, type HttpResponse, type Request, TrafficOpsError } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
 import { topLevelValueInSteps } from './json-document.ts';
 import { documentSlicer } from './response-body.ts';
@@ -137,7 +137,7 @@ export class TrafficOpsSession {
   async #remember(
     path: string,
     url: string,
-    answer: Answer,
+    answer: HttpResponse,
     known: CachedResponse | undefined,
   ): Promise<ResponseValue> {
     const { checksum } = answer;
@@ -159,7 +159,7 @@ export class TrafficOpsSession {
     path: string,
     request: Pick<Request, 'headers' | 'body' | 'knownChecksum'>,
     signal: AbortSignal,
-  ): Promise<{ answer: Answer; url: string }> {
+  ): Promise<{ answer: HttpResponse; url: string }> {
     const { versions, now } = this.#options;
     if (now() - this.#steppedDownAt >= RETRY_HIGHEST_VERSION_MS) this.#version = versions[0];
     for (;;) {
@@ -177,7 +177,7 @@ export class TrafficOpsSession {
     url: string,
     request: Pick<Request, 'headers' | 'body' | 'knownChecksum'>,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const base = this.#options.connection.url;
     if (!/^https?:/i.test(base) || !URL.canParse(base)) {
       const shown = JSON.stringify(withoutCredentials(base));
@@ -203,7 +203,7 @@ export class TrafficOpsSession {
 
   async #documentOf(
     url: string,
-    answer: Answer,
+    answer: HttpResponse,
     known: GzippedDocument | undefined,
   ): Promise<GzippedDocument> {
     let bytes: Buffer | undefined;
@@ -221,7 +221,7 @@ export class TrafficOpsSession {
   #failed(
     method: 'GET' | 'POST',
     url: string,
-    answer: Answer,
+    answer: HttpResponse,
     kind: TrafficOpsError['kind'],
     reason = '',
   ): TrafficOpsError {

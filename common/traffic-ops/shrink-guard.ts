@@ -21,7 +21,7 @@ export const SHRINK_HOLD_MS = 300_000;
 /**
  * After a start, the first snapshot is compared with the backup files if they were in force this recently.
  */
-export const RECENT_MS = 3_600_000;
+export const RECENT_BACKUP_MS = 3_600_000;
 
 /** The longest normal gap between two responses, unless Traffic Ops is polled less often. */
 const SLOW_RESPONSE_MS = 30_000;

@@ -8,7 +8,7 @@ import type { PollingProtocol } from './cache-probes.ts';
 import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
 import { decodeMonitoringBytes } from './decode-monitoring.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { lostPolls, RECENT_MS } from './shrink-guard.ts';
+import { lostPolls, RECENT_BACKUP_MS } from './shrink-guard.ts';
 
 /** The snapshot that the operator keeps for monitors. Each document is a gzip file, whole or in pieces. */
 export const SEED_FILES = { monitoring: 'tmconfig.json.gz', crConfig: 'crconfig.json.gz' } as const;
@@ -48,7 +48,7 @@ export async function seedBackupFiles(
   const date = seed.crConfig.stats.date ?? 0;
   const backup = await backups.load().catch(() => null);
   if (backup !== null && (backup.crConfig.stats.date ?? 0) >= date) return { kind: 'not needed' };
-  const recent = await backups.loadSince(Date.now() - RECENT_MS);
+  const recent = await backups.loadSince(Date.now() - RECENT_BACKUP_MS);
   if (recent !== null && lostPolls(recent, seed, protocol) !== undefined) return { kind: 'not needed' };
   await backups.save({ crConfig, monitoring });
   return { kind: 'used', date };
