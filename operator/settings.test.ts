@@ -4,10 +4,10 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { readSettings } from './settings.ts';
 
-const least = { NAMESPACE: 'cdn', POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' };
+const minimal = { NAMESPACE: 'cdn', POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' };
 
 test('settings that are not set get their defaults', () => {
-  const settings = readSettings(least);
+  const settings = readSettings(minimal);
   assert.equal(settings.cdn, null);
   assert.equal(settings.leaseName, 'traffic-monitor-operator');
   assert.equal(settings.leaderLeaseMs, 10_000);
@@ -18,34 +18,36 @@ test('settings that are not set get their defaults', () => {
 });
 
 test('ROUTER_SERVICE can turn off the Service for routers', () => {
-  assert.equal(readSettings({ ...least, ROUTER_SERVICE: 'null' }).routerService, null);
+  assert.equal(readSettings({ ...minimal, ROUTER_SERVICE: 'null' }).routerService, null);
 });
 
 test('MONITOR_RUN_AS_USER can leave the choice to Kubernetes', () => {
-  assert.equal(readSettings({ ...least, MONITOR_RUN_AS_USER: 'none' }).runAsUser, null);
-  assert.equal(readSettings({ ...least, MONITOR_RUN_AS_USER: '1000650000' }).runAsUser, 1_000_650_000);
+  assert.equal(readSettings({ ...minimal, MONITOR_RUN_AS_USER: 'none' }).runAsUser, null);
+  assert.equal(readSettings({ ...minimal, MONITOR_RUN_AS_USER: '1000650000' }).runAsUser, 1_000_650_000);
 });
 
 test('TRAFFIC_OPS_MAX_MEBIBYTES reaches the monitors only if it is not the default', () => {
   const bytesOf = (text: string) =>
-    readSettings({ ...least, TRAFFIC_OPS_MAX_MEBIBYTES: text }).trafficOpsMaxBytes;
+    readSettings({ ...minimal, TRAFFIC_OPS_MAX_MEBIBYTES: text }).trafficOpsMaxBytes;
   assert.deepEqual(['128', '256'].map(bytesOf), [undefined, 256 * 2 ** 20]);
 });
 
 test('COMMON_LABELS is a JSON object', () => {
-  assert.deepEqual(readSettings(least).commonLabels, {});
-  assert.deepEqual(readSettings({ ...least, COMMON_LABELS: '{"team":"cdn"}' }).commonLabels, { team: 'cdn' });
+  assert.deepEqual(readSettings(minimal).commonLabels, {});
+  assert.deepEqual(readSettings({ ...minimal, COMMON_LABELS: '{"team":"cdn"}' }).commonLabels, {
+    team: 'cdn',
+  });
 });
 
 test('LISTEN accepts IPv6 and IPv4 addresses', () => {
-  const listen = (LISTEN: string) => readSettings({ ...least, LISTEN }).listen;
+  const listen = (LISTEN: string) => readSettings({ ...minimal, LISTEN }).listen;
   assert.deepEqual(listen('[::1]:8081'), { host: '::1', port: 8081 });
   assert.deepEqual(listen('127.0.0.1:0'), { host: '127.0.0.1', port: 0 });
 });
 
 test('TRAFFIC_OPS_SECRET_URLS says where Secrets may be sent', () => {
   const TRAFFIC_OPS_SECRET_URLS = 'apac=https://to.apac.test/ emea=http://to.test/a=b';
-  assert.deepEqual(readSettings({ ...least, TRAFFIC_OPS_SECRET_URLS }).allowedUrls, [
+  assert.deepEqual(readSettings({ ...minimal, TRAFFIC_OPS_SECRET_URLS }).allowedUrls, [
     { secretName: 'apac', url: 'https://to.apac.test' },
     { secretName: 'emea', url: 'http://to.test/a=b' },
   ]);
@@ -54,8 +56,8 @@ test('TRAFFIC_OPS_SECRET_URLS says where Secrets may be sent', () => {
 test('NETWORK_POLICY_SOURCES lists who may connect to monitors', () => {
   const sources = [{ ipBlock: { cidr: '192.0.2.0/24' } }];
   const NETWORK_POLICY_SOURCES = JSON.stringify(sources);
-  assert.deepEqual(readSettings({ ...least, NETWORK_POLICY_SOURCES }).networkPolicySources, sources);
-  assert.deepEqual(readSettings(least).networkPolicySources, []);
+  assert.deepEqual(readSettings({ ...minimal, NETWORK_POLICY_SOURCES }).networkPolicySources, sources);
+  assert.deepEqual(readSettings(minimal).networkPolicySources, []);
 });
 
 const refused: readonly [changes: Record<string, string>, reason: RegExp][] = [
@@ -84,7 +86,7 @@ const refused: readonly [changes: Record<string, string>, reason: RegExp][] = [
 
 for (const [changes, reason] of refused) {
   test(`refused: ${JSON.stringify(changes)}`, () => {
-    assert.throws(() => readSettings({ ...least, ...changes }), reason);
+    assert.throws(() => readSettings({ ...minimal, ...changes }), reason);
   });
 }
 
@@ -107,5 +109,5 @@ test('the table in docs/operator.md names every variable with its default', () =
 });
 
 test('operators of two CDNs in one namespace have separate leader elections', () => {
-  assert.equal(readSettings({ ...least, CDN: 'cdn1' }).leaseName, 'traffic-monitor-operator-cdn1');
+  assert.equal(readSettings({ ...minimal, CDN: 'cdn1' }).leaseName, 'traffic-monitor-operator-cdn1');
 });

@@ -6,7 +6,7 @@ import { plainSpec } from '../../operator/api/v1alpha1/testing/plain-spec.ts';
 import { programSets } from '../tools/programs.ts';
 import { whyMissing } from '../tools/tools.ts';
 import { ControlPlane } from './control-plane.ts';
-import { least, many, refused } from './refused-groups.ts';
+import { many, minimal, refused } from './refused-groups.ts';
 import { reasonOf } from './rest.ts';
 
 const missing = whyMissing(programSets.api);
@@ -54,7 +54,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
   });
 
   test('fills in every default', async () => {
-    const made = await plane.admin.create(groups, group('plain', least));
+    const made = await plane.admin.create(groups, group('plain', minimal));
     assert.deepEqual(made['spec'], plainSpec);
   });
 
@@ -62,7 +62,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
     await plane.admin.create(
       groups,
       group('everything', {
-        ...least,
+        ...minimal,
         replicas: 5,
         redundancy: 2,
         strategy: 'buckets',
@@ -126,7 +126,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
 
   for (const name of ['a-name.with-dots', '1st', `g${'o'.repeat(40)}`]) {
     test(`refuses the name ${name}`, async () => {
-      const reason = reasonOf(await plane.admin.ask('POST', groups, group(name, least)));
+      const reason = reasonOf(await plane.admin.ask('POST', groups, group(name, minimal)));
       assert.match(reason, /the name of a group must have 40 characters at most, letters, digits and -/);
     });
   }
@@ -150,13 +150,13 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
     const answer = await plane.admin.ask(
       'POST',
       `${groups}?fieldValidation=Strict`,
-      group('bad', { ...least, replica: 3 }),
+      group('bad', { ...minimal, replica: 3 }),
     );
     assert.match(reasonOf(answer), /unknown field "spec.replica"/);
   });
 
   test('scales, within its rules', async () => {
-    await plane.admin.create(groups, group('scaled', { ...least, redundancy: 2 }));
+    await plane.admin.create(groups, group('scaled', { ...minimal, redundancy: 2 }));
     await plane.kubectl('scale', 'tmg/scaled', '--replicas=4', '-n', namespace);
     const spec = (await object(`${groups}/scaled`))['spec'] as { replicas: number };
     assert.equal(spec.replicas, 4);
@@ -167,7 +167,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
   });
 
   test('keeps status separate from spec, and shows the health in a table', async () => {
-    await plane.admin.create(groups, group('shown', { ...least, replicas: 3 }));
+    await plane.admin.create(groups, group('shown', { ...minimal, replicas: 3 }));
     const lastTransitionTime = '2026-01-02T03:04:05Z';
     await plane.admin.mergePatch(`${groups}/shown/status`, {
       spec: { replicas: 7 },
@@ -217,7 +217,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
   });
 
   test('can select groups by their CDN', async () => {
-    await plane.admin.create(groups, group('other', { ...least, cdn: 'cdn9' }));
+    await plane.admin.create(groups, group('other', { ...minimal, cdn: 'cdn9' }));
     const found = await plane.admin.list(`${groups}?fieldSelector=spec.cdn%3Dcdn9`);
     assert.deepEqual(
       found.map(({ metadata }) => metadata.name),

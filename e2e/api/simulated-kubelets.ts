@@ -26,10 +26,10 @@ export function runPods(
   canStart: (pod: KubeObject) => boolean = () => true,
 ): () => number {
   const seenMs = new Map<string, number>();
-  let least = Number.POSITIVE_INFINITY;
+  let minimal = Number.POSITIVE_INFINITY;
   const look = async (): Promise<void> => {
     const found = await ground.list('v1', 'pods');
-    least = Math.min(least, found.filter(isReady).length);
+    minimal = Math.min(minimal, found.filter(isReady).length);
     for (const { metadata } of found.filter((pod) => !isReady(pod) && canStart(pod))) {
       const { uid = '', name } = metadata;
       const sinceMs = seenMs.get(uid) ?? Date.now();
@@ -50,8 +50,8 @@ export function runPods(
     return running;
   });
   return () => {
-    const found = least;
-    least = Number.POSITIVE_INFINITY;
+    const found = minimal;
+    minimal = Number.POSITIVE_INFINITY;
     return found;
   };
 }

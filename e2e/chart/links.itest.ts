@@ -9,7 +9,7 @@ import { missingPromtool, promtool } from '../rules/promtool.ts';
 import { programSets } from '../tools/programs.ts';
 import { findTools, whyMissing } from '../tools/tools.ts';
 import { chartFolder, Helm } from './helm.ts';
-import { least, objectsIn, specOf } from './rendering.ts';
+import { minimal, objectsIn, specOf } from './rendering.ts';
 
 const missing = whyMissing(programSets.chart) ?? missingPromtool;
 if (missing !== null) console.log(`SKIPPED: links of alerts and dashboards: ${missing}`);
@@ -33,7 +33,7 @@ async function render(
     dashboards: { enabled: true },
   };
   // JSON leaves out what is undefined.
-  const values = JSON.parse(JSON.stringify({ ...least, metrics }));
+  const values = JSON.parse(JSON.stringify({ ...minimal, metrics }));
   return objectsIn(await helm.run(['template', 'one', chartFolder, '--namespace', 'own'], values));
 }
 

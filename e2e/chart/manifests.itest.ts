@@ -17,7 +17,7 @@ import { findTools, whyMissing } from '../tools/tools.ts';
 import { chartFolder, Helm, type Values } from './helm.ts';
 import { ManifestSchemas, type OpenApi } from './json-schemas.ts';
 import { installPrometheusDefinitions } from './prometheus-operator.ts';
-import { least, location, objectsIn, specOf, trafficOps } from './rendering.ts';
+import { location, minimal, objectsIn, specOf, trafficOps } from './rendering.ts';
 
 const missing = whyMissing([...programSets.api, ...programSets.chart]);
 if (missing !== null) console.log(`SKIPPED: manifests of the chart: ${missing}`);
@@ -140,7 +140,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
   });
 
   test('give the operator exactly the rights that it needs', async () => {
-    const role = (await objectsOf(least)).find(
+    const role = (await objectsOf(minimal)).find(
       ({ kind, metadata }) => kind === 'Role' && metadata.name.endsWith('-operator'),
     );
     assert.deepEqual(role?.['rules'], JSON.parse(JSON.stringify(operatorRules)));
@@ -149,7 +149,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
   test('let the operator read only the Secrets in the values, and send each only to its Traffic Ops', async () => {
     const own = (name: string, url: string | null): Values => ({ trafficOps: { url, secretRef: { name } } });
     const objects = await objectsOf({
-      ...least,
+      ...minimal,
       trafficOps: { url: 'https://to.example.net', otherSecrets: ['by-hand'] },
       groupDefaults: { location, ...own('shared', 'https://shared.example.net/') },
       groups: {
@@ -180,7 +180,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
     const routers = { ipBlock: { cidr: '192.0.2.0/24' } };
     const prometheus = { namespaceSelector: { matchLabels: { team: 'monitoring' } } };
     const sources = { monitorSources: [routers, prometheus], operatorSources: [prometheus] };
-    const objects = await objectsOf({ ...least, networkPolicy: { enabled: true, ...sources } });
+    const objects = await objectsOf({ ...minimal, networkPolicy: { enabled: true, ...sources } });
     const { ingress } = specOf('NetworkPolicy', objects) as V1NetworkPolicySpec;
     assert.deepEqual(ingress, [{ ports: [{ protocol: 'TCP', port: 'metrics' }], from: [prometheus] }]);
     const { networkPolicySources } = settingsIn(objects);
@@ -197,7 +197,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
 
   test('have the policy for image and podTemplate if the chart creates CRD and Roles, or as configured', async () => {
     const has = async (values: Values): Promise<boolean> =>
-      (await objectsOf({ ...least, ...values })).some(({ kind }) => kind === 'ValidatingAdmissionPolicy');
+      (await objectsOf({ ...minimal, ...values })).some(({ kind }) => kind === 'ValidatingAdmissionPolicy');
     assert.equal(await has({}), true);
     assert.equal(await has({ rbac: { podFieldsPolicy: false } }), false);
     assert.equal(await has({ rbac: { create: false } }), false);
@@ -208,7 +208,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
   test('have names that Kubernetes accepts and upgrades keep, even if the name of the release is long', async () => {
     const metrics = { serviceMonitor: { enabled: true } };
     const release = `cdn-${'x'.repeat(46)}-yz`;
-    const objects = objectsIn(await helm.run(['template', release, chartFolder], { ...least, metrics }));
+    const objects = objectsIn(await helm.run(['template', release, chartFolder], { ...minimal, metrics }));
     const namesOf = (...kinds: readonly string[]): readonly string[] =>
       objects.filter(({ kind }) => kinds.some((one) => one === kind)).map(({ metadata }) => metadata.name);
     const full = release.slice(0, 50);
@@ -251,7 +251,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
 
   test('let only one operator lead in a CDN, even with several releases', async () => {
     const leaseOf = async (release: string): Promise<string> =>
-      settingsIn(objectsIn(await helm.run(['template', release, chartFolder], least))).leaseName;
+      settingsIn(objectsIn(await helm.run(['template', release, chartFolder], minimal))).leaseName;
     assert.equal(await leaseOf('one'), await leaseOf('two'));
   });
 
@@ -270,7 +270,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
       const named = cdn.replace(/[-_]$/, '0');
       const notes = await helm.run(
         ['install', 'one', chartFolder, '--dry-run=client', '--output', 'json', '--namespace', 'x'],
-        { ...least, cdn: named },
+        { ...minimal, cdn: named },
       );
       const { info } = JSON.parse(notes) as { info: { notes: string } };
       assert.ok(info.notes.includes(`the Service ${routerServiceName(cdnName(named))}, port 80`), info.notes);
@@ -278,7 +278,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
   }
 
   test('accept the Secrets for the image in both usual forms', async () => {
-    const objects = await objectsOf({ ...least, imagePullSecrets: ['one', { name: 'two' }] });
+    const objects = await objectsOf({ ...minimal, imagePullSecrets: ['one', { name: 'two' }] });
     const { template } = specOf('Deployment', objects) as {
       readonly template: { readonly spec: Readonly<Record<string, unknown>> };
     };
@@ -288,7 +288,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
 
   test('give every alert the labels that route it to the right people', async () => {
     const metrics = { prometheusRule: { enabled: true, alertLabels: { team: 'cdn' } } };
-    const { groups } = specOf('PrometheusRule', await objectsOf({ ...least, metrics })) as {
+    const { groups } = specOf('PrometheusRule', await objectsOf({ ...minimal, metrics })) as {
       readonly groups: readonly { readonly rules: readonly { readonly labels: object }[] }[];
     };
     const labels = groups.flatMap(({ rules }) => rules.map((rule) => Object.keys(rule.labels).sort().join()));
@@ -296,13 +296,13 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
   });
 
   test('are not rendered for a Kubernetes that is too old for the CRD', async () => {
-    await assert.rejects(render(least, '--kube-version', '1.30.9'), /1\.31/);
-    await render(least, '--kube-version', 'v1.31.0-eks-1');
+    await assert.rejects(render(minimal, '--kube-version', '1.30.9'), /1\.31/);
+    await render(minimal, '--kube-version', 'v1.31.0-eks-1');
   });
 
   test('keep, delete or omit the CRD, as configured', async () => {
     const annotationsWith = async (crds: Values): Promise<unknown> => {
-      const found = (await objectsOf({ ...least, crds })).find(({ kind }) =>
+      const found = (await objectsOf({ ...minimal, crds })).find(({ kind }) =>
         kind.startsWith('CustomResource'),
       );
       return found === undefined ? null : (found.metadata.annotations ?? {});

@@ -4,7 +4,7 @@ import type { V1PodTemplateSpec } from '@kubernetes/client-node';
 import { programSets } from '../tools/programs.ts';
 import { findTools, whyMissing } from '../tools/tools.ts';
 import { chartFolder, Helm, type Values } from './helm.ts';
-import { least, objectsIn, podsIn } from './rendering.ts';
+import { minimal, objectsIn, podsIn } from './rendering.ts';
 
 const missing = whyMissing(programSets.chart);
 if (missing !== null) console.log(`SKIPPED: pods of the chart: ${missing}`);
@@ -15,7 +15,7 @@ describe('the pods of the chart', { skip: missing ?? false }, () => {
   let helm: Helm;
 
   const podsWith = async (values: Values): Promise<ReadonlyMap<string, V1PodTemplateSpec>> =>
-    podsIn(objectsIn(await helm.run(['template', 'one', chartFolder], { ...least, ...values })));
+    podsIn(objectsIn(await helm.run(['template', 'one', chartFolder], { ...minimal, ...values })));
 
   before(() => {
     const { tools } = findTools(programSets.chart);
@@ -58,7 +58,7 @@ describe('the pods of the chart', { skip: missing ?? false }, () => {
       serviceMonitor: { enabled: true, labels: { team: 'cdn' } },
       podMonitor: { enabled: true },
     };
-    const values = { ...least, commonLabels, metrics, operator: { podLabels: { team: 'cdn' } } };
+    const values = { ...minimal, commonLabels, metrics, operator: { podLabels: { team: 'cdn' } } };
     const text = await helm.run(['template', 'one', chartFolder], values);
     const objects = objectsIn(text);
     const pods = podsIn(objects);

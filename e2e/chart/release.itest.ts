@@ -56,7 +56,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
       all,
     );
   /** Used for a failure that every attempt would have. */
-  const rejectsAtOnce = async (installed: Promise<string>): Promise<void> => {
+  const rejectsWithoutRetry = async (installed: Promise<string>): Promise<void> => {
     pods.tries = 1;
     await assert.rejects(installed);
     pods.tries = 3;
@@ -185,7 +185,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
     members.die('tm-nord');
     await install('one', values({ nord: {} }));
     const again = values({ emea: {} }, { hooks: { applySeconds: 2 } });
-    await rejectsAtOnce(install('one', again));
+    await rejectsWithoutRetry(install('one', again));
     assert.match(lastLog(), /still exist: emea\. .* repair nord/);
     await install('one', values({ south: {} }));
     await plane.until('the new group to take over', async () => (await names()).join() === 'south');
@@ -267,7 +267,7 @@ describe('releases of the chart, on a real API server,', { skip: missing ?? fals
   });
 
   test('an incomplete release can be uninstalled: without operator, without CRD', async () => {
-    await rejectsAtOnce(
+    await rejectsWithoutRetry(
       install('one', values({ emea: {} }, { crds: { enabled: false }, hooks: { applySeconds: 1 } })),
     );
     assert.match(lastLog(), /does not know TrafficMonitorGroups: install the chart with crds\.enabled=true/);

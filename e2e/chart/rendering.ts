@@ -7,7 +7,7 @@ import type { Values } from './helm.ts';
 const url = 'https://traffic-ops.example.net';
 export const trafficOps = { url, existingSecret: 'traffic-ops' };
 /** The values that every release needs. */
-export const least: Values = { cdn: 'my-cdn', trafficOps };
+export const minimal: Values = { cdn: 'my-cdn', trafficOps };
 /** A cachegroup. */
 export const location = 'cg-london';
 

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { programSets } from '../tools/programs.ts';
 import { findTools, whyMissing } from '../tools/tools.ts';
 import { chartFolder, Helm, type Values } from './helm.ts';
-import { least, location, objectsIn, podsIn, trafficOps } from './rendering.ts';
+import { location, minimal, objectsIn, podsIn, trafficOps } from './rendering.ts';
 
 const missing = whyMissing(programSets.chart);
 if (missing !== null) console.log(`SKIPPED: values of the chart: ${missing}`);
@@ -35,43 +35,43 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
   const refused: readonly (readonly [what: string, values: Values, message: RegExp])[] = [
     ['no CDN', { trafficOps }, /cdn is not set: set it to the name of the CDN/],
     ['no URL of Traffic Ops', { cdn: 'my-cdn' }, /trafficOps\.url is not set: set it to the URL/],
-    ['groups that are null', { ...least, groups: null }, /groups is null: name the groups/],
+    ['groups that are null', { ...minimal, groups: null }, /groups is null: name the groups/],
     [
       'a group without a location',
-      { ...least, groups: { a: { replicas: 3 } } },
+      { ...minimal, groups: { a: { replicas: 3 } } },
       /groups\.a has no location: set it/,
     ],
-    ['a web UI without a scheme', { ...least, metrics: { webUiUrl: 'tm.example.net' } }, /webUiUrl/],
+    ['a web UI without a scheme', { ...minimal, metrics: { webUiUrl: 'tm.example.net' } }, /webUiUrl/],
     ['a CDN that cannot be one', { cdn: 'a b' }, /\/cdn/],
-    ['a value that does not exist', { ...least, trafficops: {} }, /trafficops/],
-    ['a slip within', { ...least, operator: { replica: 3 } }, /replica/],
-    ['an unknown field of a group', { ...least, groups: { a: { replcas: 3 } } }, /replcas/],
-    ['an unknown field within', { ...least, groups: { a: { service: { typ: 'x' } } } }, /typ/],
-    ['the CDN in a group', { ...least, groups: { a: { cdn: 'other' } } }, /cdn/],
-    ['too many replicas', { ...least, groups: { a: { replicas: 65 } } }, /replicas/],
-    ['a group with a bad name', { ...least, groups: { A_b: {} } }, /A_b/],
-    ['an unknown field of the defaults', { ...least, groupDefaults: { x: 1 } }, /x/],
-    ['an unknown type of Service', { ...least, routerService: { type: 'Ingress' } }, /type/],
-    ['an unusable node port', { ...least, routerService: { nodePort: 30_080 } }, /nodePort/],
+    ['a value that does not exist', { ...minimal, trafficops: {} }, /trafficops/],
+    ['a slip within', { ...minimal, operator: { replica: 3 } }, /replica/],
+    ['an unknown field of a group', { ...minimal, groups: { a: { replcas: 3 } } }, /replcas/],
+    ['an unknown field within', { ...minimal, groups: { a: { service: { typ: 'x' } } } }, /typ/],
+    ['the CDN in a group', { ...minimal, groups: { a: { cdn: 'other' } } }, /cdn/],
+    ['too many replicas', { ...minimal, groups: { a: { replicas: 65 } } }, /replicas/],
+    ['a group with a bad name', { ...minimal, groups: { A_b: {} } }, /A_b/],
+    ['an unknown field of the defaults', { ...minimal, groupDefaults: { x: 1 } }, /x/],
+    ['an unknown type of Service', { ...minimal, routerService: { type: 'Ingress' } }, /type/],
+    ['an unusable node port', { ...minimal, routerService: { nodePort: 30_080 } }, /nodePort/],
     [
       'addresses for a load balancer that is none',
-      { ...least, routerService: { type: 'NodePort', loadBalancerSourceRanges: ['192.0.2.0/24'] } },
+      { ...minimal, routerService: { type: 'NodePort', loadBalancerSourceRanges: ['192.0.2.0/24'] } },
       /loadBalancerSourceRanges/,
     ],
-    ['a URL that is none', { ...least, trafficOps: { url: 'traffic-ops' } }, /url/],
-    ['a Secret with a bad name', { ...least, trafficOps: { otherSecrets: ['a=b'] } }, /otherSecrets/],
+    ['a URL that is none', { ...minimal, trafficOps: { url: 'traffic-ops' } }, /url/],
+    ['a Secret with a bad name', { ...minimal, trafficOps: { otherSecrets: ['a=b'] } }, /otherSecrets/],
     [
       'a misspelt selector, which would select all pods',
-      { ...least, networkPolicy: { operatorSources: [{ podSelector: { matchlabels: { a: 'b' } } }] } },
+      { ...minimal, networkPolicy: { operatorSources: [{ podSelector: { matchlabels: { a: 'b' } } }] } },
       /matchlabels/,
     ],
     [
       'an address without the size of its range',
-      { ...least, networkPolicy: { monitorSources: [{ ipBlock: { cidr: '192.0.2.1' } }] } },
+      { ...minimal, networkPolicy: { monitorSources: [{ ipBlock: { cidr: '192.0.2.1' } }] } },
       /cidr/,
     ],
-    ['a digest that is none', { ...least, image: { digest: 'abc' } }, /digest/],
-    ['both a tag and a digest', { ...least, image: { tag: '1', digest: aDigest } }, /image\.tag/],
+    ['a digest that is none', { ...minimal, image: { digest: 'abc' } }, /digest/],
+    ['both a tag and a digest', { ...minimal, image: { tag: '1', digest: aDigest } }, /image\.tag/],
     [
       'a group without a Traffic Ops URL',
       { cdn: 'my-cdn', groups: { a: { location } } },
@@ -79,12 +79,12 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     ],
     [
       'a service account without a name',
-      { ...least, serviceAccount: { create: false } },
+      { ...minimal, serviceAccount: { create: false } },
       /serviceAccount\.name is required/,
     ],
     [
       'a user without a password',
-      { ...least, trafficOps: { ...trafficOps, existingSecret: '', username: 'a' } },
+      { ...minimal, trafficOps: { ...trafficOps, existingSecret: '', username: 'a' } },
       /password is required/,
     ],
   ];
@@ -132,7 +132,7 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
   ];
   for (const [what, values, message] of written) {
     test(`are refused for ${what}`, async () => {
-      await assert.rejects(render({ ...least, ...values }), message);
+      await assert.rejects(render({ ...minimal, ...values }), message);
     });
   }
 
@@ -167,9 +167,9 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
   });
 
   test('need no location for groups that get cachegroups by a hash, and no URL if no group uses it', async () => {
-    await render({ ...least, groupDefaults: { strategy: 'buckets' }, groups: { a: {} } });
-    await render({ ...least, groupDefaults: { location }, groups: { a: {} } });
-    const blank = await render({ ...least, groupDefaults: { location }, groups: { a: null } });
+    await render({ ...minimal, groupDefaults: { strategy: 'buckets' }, groups: { a: {} } });
+    await render({ ...minimal, groupDefaults: { location }, groups: { a: {} } });
+    const blank = await render({ ...minimal, groupDefaults: { location }, groups: { a: null } });
     assert.match(blank, /"name": "a",\s+"spec": \{\s+"location": "cg-london"\s+\}/);
     const own = { url: 'https://own.example.net', secretRef: { name: 'own' } };
     await render({ cdn: 'my-cdn', groups: { a: { location, trafficOps: own } } });
@@ -178,13 +178,15 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
 
   test('may have quantities as numbers', async () => {
     const limits = { cpu: 0.5, memory: 1_073_741_824 };
-    const pods = podsIn(objectsIn(await render({ ...least, operator: { resources: { limits } } })));
+    const pods = podsIn(objectsIn(await render({ ...minimal, operator: { resources: { limits } } })));
     assert.deepEqual(pods.get('operator')?.spec?.containers[0]?.resources?.limits, limits);
   });
 
   test('leave out quantities that are null', async () => {
     const resources = { requests: null, limits: { cpu: null, memory: '2Gi' } };
-    const pods = podsIn(objectsIn(await render({ ...least, operator: { resources }, hooks: { resources } })));
+    const pods = podsIn(
+      objectsIn(await render({ ...minimal, operator: { resources }, hooks: { resources } })),
+    );
     for (const name of ['operator', 'apply'])
       assert.deepEqual(pods.get(name)?.spec?.containers[0]?.resources, { limits: { memory: '2Gi' } });
   });
@@ -192,7 +194,7 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
   test('may add objects, as YAML or text, with templates in them', async () => {
     const name = '{{ .Release.Name }}-{{ .Values.cdn }}';
     const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: '1' } };
-    const objects = objectsIn(await render({ ...least, extraObjects: [object, JSON.stringify(object)] }));
+    const objects = objectsIn(await render({ ...minimal, extraObjects: [object, JSON.stringify(object)] }));
     const own = { ...object, metadata: { name: 'one-my-cdn' } };
     assert.deepEqual(
       objects.filter(({ metadata }) => metadata.name === 'one-my-cdn'),

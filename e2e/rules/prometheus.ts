@@ -40,7 +40,7 @@ export class Prometheus {
   readonly #ended: Promise<unknown>;
   readonly #folder: string;
   /** The end of its log. */
-  #lastWords = '';
+  #logTail = '';
   readonly #kill = (): void => {
     this.#child.kill('SIGKILL');
     fs.rmSync(this.#folder, { recursive: true, force: true });
@@ -52,7 +52,7 @@ export class Prometheus {
     this.#folder = folder;
     this.#ended = new Promise((resolve) => child.once('close', resolve));
     child.stderr?.on('data', (chunk: Buffer) => {
-      this.#lastWords = (this.#lastWords + chunk.toString()).slice(-2000);
+      this.#logTail = (this.#logTail + chunk.toString()).slice(-2000);
     });
     process.on('exit', this.#kill);
   }
@@ -102,7 +102,7 @@ export class Prometheus {
       } catch (error) {
         if (performance.now() > deadline || this.#child.exitCode !== null) {
           await this.stop();
-          throw new Error(`Prometheus does not answer: ${this.#lastWords}`, { cause: error });
+          throw new Error(`Prometheus does not answer: ${this.#logTail}`, { cause: error });
         }
         await sleep(100);
       }
