@@ -9,7 +9,7 @@ export interface Arguments {
 
 const usageOf = (command: string): string => `usage: ${command} --opsCfg FILE --config FILE`;
 
-/** The monitor as a program. */
+/** The monitor's command name and help text. */
 export const MONITOR: Program = {
   command: 'traffic-monitor',
   module: 'monitor/main',
@@ -33,28 +33,28 @@ of the npm package.`,
 };
 
 /**
- * Parses the command line after the program's name: reference 1.1. Takes one dash or two, `--opsCfg FILE` or
- * `--opsCfg=FILE`; the last of a repeated flag wins. Both files are required from the start. The Go monitor
- * notices a missing `config` only after its login to Traffic Ops (D8).
+ * Parses the arguments after the program's name. Flags take one or two dashes, as `--opsCfg FILE` or
+ * `--opsCfg=FILE`; the last duplicate wins. The Go monitor notices a missing `--config` only after logging in to
+ * Traffic Ops; here both files are checked immediately.
  *
- * @throws {Error} that names the argument that is missing, lacks its file, or is unknown.
+ * @throws {Error} naming the argument that is missing, unknown or has no file
  */
 export function parseArguments(argv: readonly string[]): Arguments {
   const files = { opsCfg: '', config: '' };
-  const words = argv[Symbol.iterator]();
-  for (const word of words) {
-    const { name, value } = /^--?(?<name>opsCfg|config)(?:=(?<value>.*))?$/s.exec(word)?.groups ?? {};
+  const args = argv[Symbol.iterator]();
+  for (const arg of args) {
+    const { name, value } = /^--?(?<name>opsCfg|config)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {};
     if (name !== 'opsCfg' && name !== 'config')
-      throw new Error(`Unknown argument ${word}; ${usageOf(startedAs(MONITOR))}`);
-    files[name] = value ?? fileAfter(name, words.next().value);
+      throw new Error(`Unknown argument ${arg}; ${usageOf(startedAs(MONITOR))}`);
+    files[name] = value ?? fileAfter(name, args.next().value);
   }
   if (files.opsCfg === '') throw new Error('The --opsCfg argument is required');
   if (files.config === '') throw new Error('The --config argument is required');
   return files;
 }
 
-function fileAfter(name: string, word: string | undefined): string {
-  if (word === undefined || word.startsWith('-'))
+function fileAfter(name: string, arg: string | undefined): string {
+  if (arg === undefined || arg.startsWith('-'))
     throw new Error(`--${name} needs a file after it; ${usageOf(startedAs(MONITOR))}`);
-  return word;
+  return arg;
 }

@@ -2,14 +2,14 @@ import { X509Certificate } from 'node:crypto';
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
 import type { Log } from '../../common/log.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { WatchedFile } from './watched-file.ts';
+import { WatchedFile } from './text-file.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs;
 
 /**
- * For connections that accept certificates of these authorities, as well as those that the process trusts.
+ * Creates a TLS context that trusts these authorities in addition to the process's default ones.
  *
- * @throws {Error} if `pem` holds no certificate, or a broken one. Node.js would ignore that.
+ * @throws {Error} if `pem` has no certificate or a broken one, which Node.js would silently ignore
  */
 export function contextWith(pem: string): SecureContext {
   const certificates = pem.match(CERTIFICATE) ?? [];
@@ -18,7 +18,7 @@ export function contextWith(pem: string): SecureContext {
   return createSecureContext({ ca: [...getCACertificates('default'), ...own] });
 }
 
-/** Follows the file of `cache_polling_ca_file`: authorities are renewed while the monitor runs. */
+/** Watches `cache_polling_ca_file`, because authorities are renewed while the monitor runs. */
 export class CacheAuthorities {
   readonly #log: Log;
   #file: string | null = null;
@@ -29,12 +29,12 @@ export class CacheAuthorities {
     this.#log = log;
   }
 
-  /** For each new connection to a cache; undefined: only authorities that the process trusts. */
+  /** The TLS context for new connections to caches, or undefined for the default one. */
   get context(): SecureContext | undefined {
     return this.#context;
   }
 
-  /** Uses this file from now on; null: none. If it cannot be used, the last good authorities stay in use. */
+  /** Switches to this file, or to none. If the file is unusable, the last good authorities stay in use. */
   async follow(file: string | null): Promise<void> {
     if (file === this.#file) return;
     this.stop();

@@ -26,7 +26,7 @@ function follow(t: TestContext) {
     inUse: looking,
     onChange: (ops) => taken.push(ops),
     log,
-    lookEveryMs: 5,
+    checkIntervalMs: 5,
   });
   t.after(() => files.stop());
   files.start();
@@ -53,7 +53,7 @@ test('a changed Secret is reported once, and leaves all other settings as they a
   await looked();
   assert.equal(taken.length, 1);
   mount(folder, '..2', 'new');
-  await until('it is told', () => inUse().password === 'new');
+  await until('it is reported', () => inUse().password === 'new');
   await looked();
   assert.equal(taken.length, 2);
   assert.equal(inUse().username, 'tm');
@@ -62,7 +62,7 @@ test('a changed Secret is reported once, and leaves all other settings as they a
 test('files that cannot be read leave the credentials as they are, and are logged once', async (t) => {
   const { folder, taken, log, looked } = follow(t);
   mkdirSync(join(folder, 'password'));
-  await until('it is told', () => log.lines.length > 0);
+  await until('it is reported', () => log.lines.length > 0);
   await looked();
   assert.equal(taken.length, 1);
   assert.equal(log.lines.length, 1);

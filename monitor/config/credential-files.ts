@@ -2,21 +2,19 @@ import path from 'node:path';
 import type { Log } from '../../common/log.ts';
 import { LogThrottle } from '../../common/log-throttle.ts';
 import { messageOf } from '../../common/message-of.ts';
-import { readText, UNDECODABLE } from './file-text.ts';
 import type { OpsSettings } from './settings.ts';
+import { readText, UNDECODABLE } from './text-file.ts';
 
 /** The credentials that the files of `credentialsDir` hold. */
 export type Credentials = Partial<Pick<OpsSettings, 'username' | 'password' | 'ca'>>;
 
-/** How often to check whether the files were replaced: ms. */
-const LOOK_EVERY_MS = 5000;
+const CHECK_INTERVAL_MS = 5000;
 
 /**
- * Reads the credentials of Traffic Ops from a directory, as Kubernetes mounts a Secret. A credential is left
- * out if its file is missing or empty.
+ * Reads the Traffic Ops credentials from a directory such as a mounted Secret. Missing and empty files are
+ * skipped, and so is an empty directory name.
  *
- * @param directory empty: there is no such directory
- * @throws {Error} if a file exists but cannot be read, or a user or password is not UTF-8
+ * @throws {Error} if a file exists but cannot be read, or the user or password is not UTF-8
  */
 export async function readCredentials(directory: string): Promise<Credentials> {
   if (directory === '') return {};
@@ -40,18 +38,18 @@ async function textOf(file: string): Promise<string> {
 }
 
 export interface CredentialFilesOptions {
-  /** The settings in force. */
+  /** Returns the current settings. */
   readonly inUse: () => OpsSettings;
-  /** Gets the settings in force, with the new credentials. */
+  /** Receives the current settings with the new credentials. */
   readonly onChange: (settings: OpsSettings) => void;
   readonly log: Log;
-  readonly lookEveryMs?: number;
+  readonly checkIntervalMs?: number;
 }
 
-/** Watches for credentials that are replaced while the monitor runs: a change of a Secret sends no signal. */
+/** Polls the credential files, because a changed Secret sends no signal. */
 export class CredentialFiles {
   readonly #options: CredentialFilesOptions;
-  readonly #notices = new LogThrottle();
+  readonly #throttle = new LogThrottle();
   #timer: NodeJS.Timeout | null = null;
 
   constructor(options: CredentialFilesOptions) {
@@ -59,24 +57,24 @@ export class CredentialFiles {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.#look(), this.#options.lookEveryMs ?? LOOK_EVERY_MS);
+    this.#timer = setInterval(() => void this.#check(), this.#options.checkIntervalMs ?? CHECK_INTERVAL_MS);
   }
 
   stop(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { inUse, onChange, log } = this.#options;
     const before = inUse();
     try {
       const now = { ...before, ...(await readCredentials(before.credentialsDir)) };
       // A SIGHUP may have read them in the meantime.
-      const isNews = (['username', 'password', 'ca'] as const).some((key) => now[key] !== before[key]);
-      if (isNews && inUse() === before) onChange(now);
+      const hasChanged = (['username', 'password', 'ca'] as const).some((key) => now[key] !== before[key]);
+      if (hasChanged && inUse() === before) onChange(now);
     } catch (error) {
       const reason = messageOf(error);
-      if (this.#notices.shouldLog('credentials', reason, performance.now()))
+      if (this.#throttle.shouldLog('credentials', reason, performance.now()))
         log.error(`the credentials of Traffic Ops cannot be read again: ${reason}; the old ones stay in use`);
     }
   }

@@ -1,10 +1,27 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { describe, test } from 'node:test';
-import { keyTable } from './key-table.ts';
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { OPS_KEYS } from './ops-settings.ts';
 import type { KeyTable } from './read-keys.ts';
+
+/** Returns the Markdown table of a settings file's keys. */
+const keyTable = (table: KeyTable): string =>
+  [
+    '| Key | Type | Default | Meaning |',
+    '|---|---|---|---|',
+    ...Object.entries(table).map(([name, { type, initialText, meaning, inGo, isNew }]) =>
+      row([
+        `\`${name}\`${isNew ? '†' : ''}`,
+        type,
+        initialText === 'empty' ? 'empty' : `\`${initialText}\``,
+        inGo === undefined ? meaning : `${meaning} In Go: ${inGo}`,
+      ]),
+    ),
+  ].join('\n');
+
+const row = (cells: readonly string[]): string =>
+  `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 
 const DOCUMENT = new URL('../../docs/configuration.md', import.meta.url);
 

@@ -1,12 +1,6 @@
-import {
-  CLOSE_ARRAY,
-  CLOSE_OBJECT,
-  COMMA,
-  OPEN_ARRAY,
-  OPEN_OBJECT,
-  QUOTE,
-  Tokenizer,
-} from '../../common/json/tokenizer.ts';
+import { BYTES, Tokenizer } from '../../common/json/tokenizer.ts';
+
+const { CLOSE_ARRAY, CLOSE_OBJECT, COMMA, OPEN_ARRAY, OPEN_OBJECT, QUOTE } = BYTES;
 
 /** One `"key": value` of the outermost object. */
 export interface JsonMember {

@@ -1,16 +1,19 @@
-import { POLLING_PROTOCOLS, type PollingProtocol } from './polling-protocol.ts';
+import { isInteger } from '../../common/json/fields.ts';
+import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { HealthProtocol, LogLocation } from './settings.ts';
 
-/** What a key means, for people. The table of docs/configuration.md is generated from it. */
+/** The documentation of a key. The tables in docs/configuration.md are generated from it. */
 export interface KeyDoc {
   readonly meaning: string;
-  /** How it differs from the Go monitor, if it does. */
-  readonly differs?: string;
+  /** Completes "In Go: …" if the Go monitor treats the key differently. */
+  readonly inGo?: string;
+  /** The Go monitor does not have this key. */
+  readonly isNew?: true;
 }
 
 /** One key of a settings file. */
 export interface Key<T> extends KeyDoc {
-  /** Type and unit, for people. */
+  /** The type as shown in the documentation. */
   readonly type: string;
   readonly initial: T;
   readonly initialText: string;
@@ -19,52 +22,49 @@ export interface Key<T> extends KeyDoc {
   /** Its value must not appear in a message. */
   readonly secret?: boolean;
   /**
-   * Converts the value in the file. Returns `undefined` if it breaks the rule. `current` is the default, or
-   * the value of an earlier occurrence of the same key.
+   * Converts the value in the file, or returns undefined if it breaks the rule. `current` is the default, or the
+   * value of an earlier occurrence of the same key.
    */
   read(value: unknown, current: T): T | undefined;
   /** Replaces the text "is <value>: must be <rule>". */
   refusal?(value: unknown): string;
 }
 
-/** The longest delay of a Node timer, 24.8 days; also the limit of counts, so that each fits an array. */
-const LARGEST = 2_147_483_647;
+/** The longest delay of a Node.js timer, 24.8 days. It also limits counts, so that each fits an array. */
+const MAX_INTEGER = 2_147_483_647;
 
-interface WholeDoc extends KeyDoc {
+interface IntegerDoc extends KeyDoc {
   readonly min?: number;
-  readonly unit?: string;
 }
 
 /** A count. null keeps the value, as in the Go monitor. */
-export const whole = (initial: number, doc: WholeDoc): Key<number> => {
-  const { min = 0, unit } = doc;
+export const integer = (initial: number, doc: IntegerDoc): Key<number> => {
+  const { min = 0 } = doc;
   return {
-    ...described(doc),
-    type: unit === undefined ? 'whole number' : `whole number, ${unit}`,
+    ...doc,
+    type: min > 0 ? `integer ≥${min}` : min < 0 ? 'signed integer' : 'integer',
     initial,
     initialText: String(initial),
-    rule: `a whole number, ${min < 0 ? `${min} to ${LARGEST}` : `${min} or more and at most ${LARGEST}`}`,
+    rule: `a whole number, ${min < 0 ? `${min} to ${MAX_INTEGER}` : `${min} or more and at most ${MAX_INTEGER}`}`,
     read: (value, current) => {
       if (value === null) return current;
-      return Number.isInteger(value) && Number(value) >= min && Number(value) <= LARGEST
-        ? Number(value)
-        : undefined;
+      return isInteger(value, min, MAX_INTEGER) ? value : undefined;
     },
   };
 };
 
 /** A count that may be negative. */
-export const signed = (initial: number, doc: KeyDoc): Key<number> =>
-  whole(initial, { ...doc, min: -LARGEST - 1 });
+export const signedInteger = (initial: number, doc: KeyDoc): Key<number> =>
+  integer(initial, { ...doc, min: -MAX_INTEGER - 1 });
 
-/** A duration; null restores the default (reference 1.2). */
-export const milliseconds = (initial: number, doc: Omit<WholeDoc, 'unit'>): Key<number> => {
-  const count = whole(initial, { ...doc, unit: 'ms' });
+/** A duration. null restores the default, as in the Go monitor. */
+export const milliseconds = (initial: number, doc: IntegerDoc): Key<number> => {
+  const count = integer(initial, doc);
   return { ...count, read: (value) => count.read(value ?? initial, initial) };
 };
 
-export const flag = (initial: boolean, doc: KeyDoc): Key<boolean> => ({
-  ...described(doc),
+export const boolean = (initial: boolean, doc: KeyDoc): Key<boolean> => ({
+  ...doc,
   type: 'boolean',
   initial,
   initialText: String(initial),
@@ -75,43 +75,45 @@ export const flag = (initial: boolean, doc: KeyDoc): Key<boolean> => ({
   },
 });
 
-interface TextDoc<T> extends KeyDoc {
+interface StringDoc<T> extends KeyDoc {
   readonly type?: string;
   readonly rule?: string;
   readonly secret?: boolean;
-  /** `undefined` if the text breaks the rule. */
+  /** Returns undefined if the string breaks the rule. */
   readonly as: (text: string) => T | undefined;
 }
 
-/** A string that is converted to another type. null is the empty string (reference 1.2). */
-export const textAs = <T>(initialText: string, initial: T, doc: TextDoc<T>): Key<T> => ({
-  ...described(doc),
+/** A string that is converted to another type. null means the empty string, as in the Go monitor. */
+export const parsedString = <T>(initialText: string, initial: T, doc: StringDoc<T>): Key<T> => ({
+  ...doc,
   type: doc.type ?? 'string',
   initial,
   initialText: initialText === '' ? 'empty' : initialText,
   rule: doc.rule ?? 'a string in double quotes',
-  ...(doc.secret === true ? { secret: true } : {}),
   read: (value) => {
     const text = value ?? '';
     return typeof text === 'string' ? doc.as(text) : undefined;
   },
 });
 
-export const text = (initial: string, doc: Omit<TextDoc<string>, 'as' | 'rule'>): Key<string> =>
-  textAs(initial, initial, { ...doc, as: (value) => value });
+export const string = (initial: string, doc: Omit<StringDoc<string>, 'as' | 'rule'>): Key<string> =>
+  parsedString(initial, initial, { ...doc, as: (value) => value });
 
-/** Where a log goes: reference 1.2, "Log location values". */
+/** A string that is null if it is empty. */
+export const optionalString = (doc: Omit<StringDoc<string>, 'as' | 'rule'>): Key<string | null> =>
+  parsedString<string | null>('', null, { ...doc, as: (value) => (value === '' ? null : value) });
+
 export const logLocation = (initialText: string, doc: KeyDoc): Key<LogLocation> =>
-  textAs(initialText, locationOf(initialText), {
+  parsedString(initialText, locationOf(initialText), {
     ...doc,
     type: 'log location',
     rule: '"stdout", "stderr", "null" (or empty: off) or the path of a file',
     as: locationOf,
   });
 
-/** Upper and lower case are equal. The only string key that refuses null (reference 1.2). */
+/** Case-insensitive. As in the Go monitor, this is the only string key that refuses null. */
 export const protocol = (initial: PollingProtocol, doc: KeyDoc): Key<PollingProtocol> => ({
-  ...described(doc),
+  ...doc,
   type: 'string',
   initial,
   initialText: initial,
@@ -121,9 +123,8 @@ export const protocol = (initial: PollingProtocol, doc: KeyDoc): Key<PollingProt
   refusal: (value) => `parsed invalid PollingProtocol: ${JSON.stringify(value).replace(/^"|"$/g, '')}`,
 });
 
-/** Upper and lower case are equal. */
 export const healthProtocol = (initial: HealthProtocol, doc: KeyDoc): Key<HealthProtocol> =>
-  textAs(initial, initial, {
+  parsedString(initial, initial, {
     ...doc,
     rule: '"optimistic" or "pessimistic", in any case',
     as: (value) => HEALTH_PROTOCOLS.find((name) => value.toLowerCase() === name),
@@ -137,6 +138,3 @@ function locationOf(value: string): LogLocation {
   if (value === 'stdout' || value === 'stderr' || value === 'null') return Object.freeze({ to: value });
   return Object.freeze(value === '' ? { to: 'null' } : { to: 'file', path: value });
 }
-
-const described = ({ meaning, differs }: KeyDoc): KeyDoc =>
-  differs === undefined ? { meaning } : { meaning, differs };

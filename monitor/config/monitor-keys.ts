@@ -2,280 +2,250 @@ import path from 'node:path';
 import { MAX_ANSWER_BYTES } from '../../common/traffic-ops/answer-body.ts';
 import { SHRINK_HOLD_MS } from '../../common/traffic-ops/shrink-guard.ts';
 import {
-  flag,
+  MONITOR_RULE,
+  monitorAddress,
+  STATSD_RULE,
+  statsdAddress,
+  WEB_ADDRESS_RULE,
+  webAddress,
+} from './addresses.ts';
+import {
+  boolean,
   healthProtocol,
+  integer,
   logLocation,
   milliseconds,
+  optionalString,
+  parsedString,
   protocol,
-  signed,
-  text,
-  textAs,
-  whole,
+  signedInteger,
+  string,
 } from './key-kinds.ts';
-import { MONITOR_RULE, type MonitorAddress, monitorAddress } from './monitor-address.ts';
-import type { StatsdAddress } from './settings.ts';
-import { STATSD_RULE, statsdAddress } from './statsd-address.ts';
+import type { MonitorAddress, StatsdAddress } from './settings.ts';
 import { typedNames } from './typed-names.ts';
-import { WEB_ADDRESS_RULE, webAddress } from './web-address.ts';
 
-/** The default in the config file of the Go monitor's package, so it does not mean that a user chose it. */
-const GO_PAGE = '/opt/traffic_monitor/static';
+/** The config file in the Go monitor's package has this value, so it does not mean that a user chose it. */
+const GO_STATIC_DIR = '/opt/traffic_monitor/static';
 
 const anyIfEmpty = (name: string): string => (name === '' ? '*' : name);
 
 /**
- * The keys of `traffic_monitor.cfg`: reference 1.2. The table of docs/configuration.md is generated from the
- * `meaning` texts; a test compares them.
+ * The keys of `traffic_monitor.cfg`. documentation.test.ts generates the table in docs/configuration.md from
+ * them.
  */
 export const MONITOR_KEYS = {
-  alertmanager_url: textAs<string | null>('', null, {
+  alertmanager_url: parsedString<string | null>('', null, {
     type: 'URL',
     rule: WEB_ADDRESS_RULE,
     secret: true,
     as: webAddress,
     meaning:
-      'Address at which people open Alertmanager in their browser. The web UI then links a failed cache, cachegroup or delivery service to a new silence: [page.md](page.md#silences). The monitor itself never connects to it.',
-    differs: 'Not in Go.',
+      "Alertmanager's http(s) URL, without credentials, query or fragment, for [links in the web UI](page.md#silences).",
+    isNew: true,
   }),
-  assignment_config_map: textAs<string | null>('', null, {
-    as: (name) => (name === '' ? null : name),
+  assignment_config_map: optionalString({
     meaning:
-      "Name of a ConfigMap in the pod's namespace whose key `assignment.json` holds an assignment document: [distributed.md](distributed.md). The monitor follows it through the Kubernetes API. If `assignment_file` is set too, the document with the higher revision counts. The monitor also renews a Lease of its own name. Turns on distributed mode.",
-    differs: 'Not in Go.',
+      "ConfigMap in the pod's namespace with `assignment.json`. Turns on distributed mode and the monitor's Lease. With `assignment_file` too, the higher revision wins.",
+    isNew: true,
   }),
-  assignment_file: textAs<string | null>('', null, {
+  assignment_file: optionalString({
     type: 'path',
-    as: (file) => (file === '' ? null : file),
     meaning:
-      'Assignment document, which says which group polls what: [distributed.md](distributed.md). YAML if its name ends in `.yaml` or `.yml`, otherwise JSON. The monitor follows changes while it runs. Turns on distributed mode.',
-    differs: 'Not in Go.',
+      '[Assignment document](distributed.md), watched for changes. YAML if named `.yaml` or `.yml`, otherwise JSON. Turns on distributed mode.',
+    isNew: true,
   }),
-  bandwidth_history_polls: whole(0, {
+  bandwidth_history_polls: integer(0, {
     meaning:
-      'The bandwidth of a cache, which thresholds see, is the mean over this many polls. With fewer polls, an overload shows sooner, but a short burst can take a cache down. 0: `history.count` of its profile.',
-    differs: 'Not in Go, which always uses `history.count`.',
+      "Polls over which bandwidth is averaged. Fewer detect overload sooner, but a burst can mark a cache down. 0 means the profile's `history.count`.",
+    isNew: true,
   }),
-  cache_polling_ca_file: textAs<string | null>('', null, {
+  cache_polling_ca_file: optionalString({
     type: 'path',
-    as: (file) => (file === '' ? null : file),
     meaning:
-      'Certificates (PEM) of authorities that may sign the certificates of caches, if `health.polling.url` is an https URL. Those that the system trusts may sign them too. The monitor does not start if the file cannot be used. When it is replaced, the monitor uses the new one within seconds; if that is broken, the last good one stays in use. Does not apply to peers.',
-    differs: 'Not in Go, which accepts only authorities that the system trusts.',
+      'Extra CA certificates (PEM) for HTTPS polls of caches, not peers. Must be valid at startup. Reloaded within seconds; a broken replacement is ignored.',
+    isNew: true,
   }),
   cache_polling_protocol: protocol('both', {
     meaning:
-      'IP family over which caches are polled; with `both` in turn. Over a family that is not polled, no cache is available, so routers answer no DNS queries for its addresses. With `ipv4forboth` and `ipv6forboth`, the result over the one family counts for the other too: use them if the network of the monitors lacks a family that clients have. Does not apply to peers.',
-    differs: '`ipv4forboth` and `ipv6forboth` are not in Go, which does not start with them.',
+      'IP family for polling caches: `both` (alternating), `ipv4only`, `ipv6only`, `ipv4forboth` or `ipv6forboth`. Caches are unavailable over an unpolled family, so routers answer no DNS queries for it. `…forboth` applies one result to both families, for monitors whose network lacks one.',
+    inGo: '`…forboth` is refused.',
   }),
-  crconfig_backup_file: text('/opt/traffic_monitor/crconfig.backup', {
+  crconfig_backup_file: string('/opt/traffic_monitor/crconfig.backup', {
     type: 'path',
-    meaning:
-      'Copy of the CDN snapshot (CRConfig) on disk, used at a start while Traffic Ops cannot be reached.',
+    meaning: 'Copy of the CRConfig, for starting without Traffic Ops.',
   }),
-  crconfig_history_count: whole(100, {
-    min: 1,
-    meaning: 'How many snapshots `/api/crconfig-history` keeps.',
-    differs: '0 is refused; Go accepts it, and exits later.',
-  }),
-  developer_caches: textAs<readonly string[]>('', [], {
+  crconfig_history_count: integer(100, { min: 1, meaning: 'Snapshots in `/api/crconfig-history`.' }),
+  developer_caches: parsedString<readonly string[]>('', [], {
     rule: 'empty, or names in one string, e.g. "edge-1, edge-2"',
     as: (text) => {
       const names = typedNames(text);
-      // As if it were empty, this monitor would poll the whole CDN.
+      // Refuse a list of only separators: treating it as empty would poll the whole CDN.
       return names.length === 0 && text !== '' ? undefined : names;
     },
     meaning:
-      'For development: poll only these caches of a running CDN, and get the verdicts on all others from its monitors: [distributed.md](distributed.md#a-developers-monitor). The name of a cachegroup stands for all of its caches. Turns on distributed mode.',
-    differs: 'Not in Go. To turn it on or off needs a restart.',
+      "[For development](distributed.md#a-developers-monitor): poll only these caches or cachegroups (comma-separated) and get other verdicts from the CDN's monitors. Turns on distributed mode.",
+    isNew: true,
   }),
-  developer_monitor: textAs<MonitorAddress | null>('', null, {
+  developer_monitor: parsedString<MonitorAddress | null>('', null, {
     type: 'host:port',
     rule: MONITOR_RULE,
     as: (address) => (address === '' ? null : monitorAddress(address)),
     meaning:
-      'The monitor to ask; needs `developer_caches`. Empty: the `ONLINE` Traffic Monitors of the CDN in Traffic Ops, in turn.',
-    differs: 'Not in Go.',
+      "Monitor to query over HTTP (default port 80); requires `developer_caches`. Empty means the CDN's `ONLINE` monitors in turn.",
+    isNew: true,
   }),
-  distributed_polling: flag(false, {
+  distributed_polling: boolean(false, {
     meaning:
-      'Poll only the cachegroups of the own group, and get the other verdicts from the other groups: [distributed.md](distributed.md). The groups are computed from the Traffic Monitors of the snapshot, unless there is an `assignment_file`.',
-    differs: 'A change needs a restart.',
+      "[Poll only this group's cachegroups](distributed.md). Without an assignment document, groups come from the snapshot.",
   }),
-  drain_ms: milliseconds(5000, {
-    meaning: 'How long the monitor still answers after SIGTERM. `/readyz` already fails during this time.',
-    differs: 'Not in Go, which stops at once.',
-  }),
+  drain_ms: milliseconds(5000, { meaning: 'Time to keep serving after SIGTERM.', isNew: true }),
   group_failover_ms: milliseconds(60_000, {
     meaning:
-      "If no monitor of another group answers for this long, this monitor polls that group's caches itself, until the group is back. Somewhat later it does the same with a single cache that no group reports. 0: never.",
-    differs: 'Not in Go, which serves their last states forever.',
+      'If another group is unreachable for this long, poll its caches until it returns. Caches that no group reports follow later. 0 disables this.',
+    isNew: true,
   }),
   handover_timeout_ms: milliseconds(60_000, {
     min: 1,
     meaning:
-      'A cache that has moved to another group is still polled here until that group reports it. If that group answers for this long without reporting the cache, a warning names the cache.',
-    differs: 'Not in Go, which stops polling at once.',
+      'A reassigned cache is polled until its new group reports it. Warn if that group answers for this long without doing so.',
+    isNew: true,
   }),
   health_flush_interval_ms: milliseconds(200, {
     min: 1,
-    meaning: 'Longest time until a health result appears in the answers.',
-    differs: '0 is refused; Go crashes on the first health result.',
+    meaning: 'Maximum delay until a health result is served.',
   }),
   health_protocol: healthProtocol('optimistic', {
     meaning:
-      'How the verdicts of this monitor and its peers are combined. `optimistic`: a cache is up if any of them sees it up. `pessimistic`: a cache is up only if all that see it see it up.',
-    differs: 'Not in Go, which is always optimistic.',
+      '`optimistic`: a cache is up if this monitor or any peer sees it up. `pessimistic`: only if all that see it do.',
+    isNew: true,
   }),
-  http_polling_format: text('text/json', { meaning: '`Accept` header of polls of caches and peers.' }),
+  http_polling_format: string('text/json', { meaning: '`Accept` header for polls of caches and peers.' }),
   http_timeout_ms: milliseconds(2000, {
     min: 1,
-    meaning:
-      'Time limit for a poll of a peer, from connecting to the last byte. Does not apply to caches: each uses the `health.connection.timeout` of its profile.',
-    differs: '0 is refused.',
+    meaning: 'Timeout for a whole poll of a peer. Caches use `health.connection.timeout`.',
   }),
   lease_duration_ms: milliseconds(10_000, {
     min: 1000,
     meaning:
-      'The operator treats a monitor as dead if it has not renewed its Lease for this long. The monitor renews it five times as often, and at least every 2 s. The operator sets this key for its monitors. A change needs a restart.',
-    differs: 'Not in Go.',
+      'The operator sets this, and considers a monitor dead after this long without a Lease renewal. Renewed five times as often, at least every 2 s.',
+    isNew: true,
   }),
-  log_location_access: logLocation('null', { meaning: 'The access log.' }),
-  log_location_debug: logLocation('null', { meaning: 'The debug log.' }),
-  log_location_error: logLocation('stderr', { meaning: 'The error log.' }),
-  log_location_event: logLocation('stdout', { meaning: 'The log of availability changes.' }),
-  log_location_info: logLocation('null', { meaning: 'The info log.' }),
-  log_location_warning: logLocation('stdout', { meaning: 'The warning log.' }),
-  max_body_bytes: whole(16_777_216, {
+  log_location_access: logLocation('null', { meaning: 'Access log.' }),
+  log_location_debug: logLocation('null', { meaning: 'Debug log.' }),
+  log_location_error: logLocation('stderr', { meaning: 'Error log.' }),
+  log_location_event: logLocation('stdout', { meaning: 'Availability changes.' }),
+  log_location_info: logLocation('null', { meaning: 'Info log.' }),
+  log_location_warning: logLocation('stdout', { meaning: 'Warning log.' }),
+  max_body_bytes: integer(16_777_216, {
     min: 1,
-    unit: 'bytes',
-    meaning: 'If the answer of a cache is larger than this, compressed or uncompressed, the poll fails.',
-    differs: 'Not in Go, which reads without a limit.',
+    meaning: 'A larger cache response, compressed or not, fails the poll.',
+    isNew: true,
   }),
-  max_events: whole(200, {
-    min: 1,
-    meaning: 'How many events `/publish/EventLog` keeps.',
-    differs: '0 is refused; Go crashes on the first event.',
-  }),
-  metrics_per_cache: flag(false, {
-    meaning: '`/metrics` and statsd report each single cache too, not only cachegroups.',
-    differs: 'Not in Go.',
+  max_events: integer(200, { min: 1, meaning: 'Events in `/publish/EventLog`.' }),
+  metrics_per_cache: boolean(false, {
+    meaning: 'Report metrics per cache, not only per cachegroup.',
+    isNew: true,
   }),
   monitor_config_polling_interval_ms: milliseconds(5000, {
     min: 1,
-    meaning:
-      'How often to ask Traffic Ops for a new config, until its parameter `tm.polling.interval` sets this.',
-    differs: '0 is refused; Go crashes at start.',
+    meaning: 'Interval for polling Traffic Ops, until `tm.polling.interval` overrides it.',
   }),
-  peer_optimistic_quorum_min: signed(0, {
+  peer_optimistic_quorum_min: signedInteger(0, {
     meaning:
-      'Needs two or more peers. While fewer than this many peers are available, `/publish/CrStates` answers 503 (`?raw` does not). `/readyz` fails too, but for a minute at most. Peers are the other monitors of the CDN; in distributed mode only those of the own group. Do not require all peers: then every restart of one makes all the others answer 503. 0 or negative: off.',
-    differs: 'Only peers of the config with a recent good answer count, and the result does not flap.',
+      'With fewer available peers, `/publish/CrStates` (except `?raw`) returns 503 and `/readyz` fails for up to a minute. Needs two or more peers; in distributed mode only the own group counts. Never require all peers: one restart would fail the others. 0 or less disables this.',
+    inGo: 'stale and removed peers count, and the result flaps.',
   }),
   second_opinion_ms: milliseconds(1000, {
     meaning:
-      'In distributed mode: before a cache is reported as down because this monitor cannot reach it, monitors of other groups poll it too, and may take this long to answer. The cache stays available while any of them sees it healthy: [distributed.md](distributed.md#a-second-opinion). 0: others are not asked, as with the `health_protocol` `pessimistic`.',
-    differs: 'Not in Go.',
+      'Time that other groups get for a [second opinion](distributed.md#a-second-opinion) on an unreachable cache. 0 or `pessimistic` disables this.',
+    isNew: true,
   }),
-  serve_read_timeout_ms: milliseconds(10_000, {
-    meaning: 'Longest time to receive a request. 0: no limit.',
-  }),
+  serve_read_timeout_ms: milliseconds(10_000, { meaning: 'Timeout for receiving a request; 0 means none.' }),
   serve_write_timeout_ms: milliseconds(10_000, {
-    meaning: 'Longest time to send an answer, or one piece of an answer that is sent in chunks. 0: no limit.',
-    differs: 'Go cuts off every answer after this time.',
+    meaning: 'Timeout for sending a response, or one chunk of it; 0 means none.',
+    inGo: 'always the whole response.',
   }),
-  service_account_dir: text('/var/run/secrets/kubernetes.io/serviceaccount', {
+  service_account_dir: string('/var/run/secrets/kubernetes.io/serviceaccount', {
+    type: 'path',
+    meaning: 'Holds `token`, `ca.crt` and `namespace` for `assignment_config_map`.',
+    isNew: true,
+  }),
+  short_hostname_override: string('', {
+    meaning: "This monitor's name in Traffic Ops. Empty means the hostname up to the first dot.",
+  }),
+  snapshot_seed_dir: optionalString({
     type: 'path',
     meaning:
-      'Directory with `token`, `ca.crt` and `namespace`, as Kubernetes mounts it. Used for `assignment_config_map`.',
-    differs: 'Not in Go.',
-  }),
-  short_hostname_override: text('', {
-    meaning:
-      "This monitor's name in Traffic Ops. Empty: the host name of the operating system, up to the first dot.",
-    differs: 'In distributed mode a change needs a restart.',
-  }),
-  snapshot_seed_dir: textAs<string | null>('', null, {
-    type: 'path',
-    as: (dir) => (dir === '' ? null : dir),
-    meaning:
-      'Directory with a compressed snapshot: `tmconfig.json.gz` and `crconfig.json.gz`. At a start, the monitor makes the backup files from it if they are missing, unreadable or older.',
-    differs: 'Not in Go.',
+      'Holds `tmconfig.json.gz` and `crconfig.json.gz`, which replace missing, unreadable or older backup files at startup.',
+    isNew: true,
   }),
   snapshot_shrink_hold_ms: milliseconds(SHRINK_HOLD_MS, {
     meaning:
-      'If a new snapshot lacks ten or more of the caches in force, and more than a quarter of them, it is used only after Traffic Ops has served it for this long. If monitors could not poll more than a quarter of them, it is not used: [traffic-ops.md](traffic-ops.md). 0: every snapshot is used at once.',
-    differs: 'Not in Go, which uses it at once.',
+      'Time to [hold back](traffic-ops.md) a snapshot that drops ten or more caches and over a quarter of them. One that makes over a quarter unpollable is never used. 0 disables both checks.',
+    isNew: true,
   }),
   stat_buffer_interval_ms: milliseconds(0, {
     meaning: 'Added to `stat_flush_interval_ms`. Raise it if many clients request large statistics.',
-    differs: 'Go collects stat results for this long before it processes them, which delays verdicts too.',
+    inGo: 'delays verdicts too.',
   }),
   stat_flush_interval_ms: milliseconds(200, {
-    meaning:
-      'How long an answer with statistics is reused for the same request. Together with `stat_buffer_interval_ms`, this is the longest time until a stat result appears in the answers.',
-    differs: 'In Go: the longest time to collect one batch of stat results.',
+    meaning: 'Time for which statistics responses up to 256 KiB are cached.',
+    inGo: 'the time to collect a batch.',
   }),
-  stat_polling: flag(true, {
-    meaning: 'Poll the stat URL of each cache too, which has all statistics, not only the health URL.',
-    differs: 'A change needs a restart. Go refuses true with `distributed_polling`.',
+  stat_polling: boolean(true, {
+    meaning: 'Also poll all statistics, over separate connections.',
+    inGo: 'refused with `distributed_polling`.',
   }),
-  statsd_address: textAs<StatsdAddress | null>('', null, {
+  statsd_address: parsedString<StatsdAddress | null>('', null, {
     type: 'host:port',
     rule: `empty (off), ${STATSD_RULE}`,
     as: (address) => (address === '' ? null : statsdAddress(address)),
-    meaning: 'Where to send all metrics by UDP, for statsd with DogStatsD tags.',
-    differs: 'Not in Go.',
+    meaning: 'UDP address of statsd (DogStatsD tags).',
+    isNew: true,
   }),
   statsd_interval_ms: milliseconds(10_000, {
     min: 100,
-    meaning: 'How often metrics are sent to `statsd_address` and `statsd_mdm_socket`.',
-    differs: 'Not in Go.',
+    meaning: 'Interval for sending to statsd and mdm.',
+    isNew: true,
   }),
-  statsd_mdm_account: textAs('*', '*', {
+  statsd_mdm_account: parsedString('*', '*', {
     as: anyIfEmpty,
-    meaning: 'Account in Geneva for the metrics that are sent to `statsd_mdm_socket`. Empty: `*`.',
-    differs: 'Not in Go.',
+    meaning: 'Geneva account. Empty means `*`.',
+    isNew: true,
   }),
-  statsd_mdm_namespace: textAs('*', '*', {
+  statsd_mdm_namespace: parsedString('*', '*', {
     as: anyIfEmpty,
-    meaning: 'Namespace in Geneva for these metrics. Empty: `*`.',
-    differs: 'Not in Go.',
+    meaning: 'Geneva namespace. Empty means `*`.',
+    isNew: true,
   }),
-  statsd_mdm_socket: textAs<string | null>('', null, {
+  statsd_mdm_socket: optionalString({
     type: 'path',
-    as: (socket) => (socket === '' ? null : socket),
     meaning:
-      "Unix socket of mdm, the metrics agent of Azure's Geneva, usually `/var/etw/mdm_statsd.socket`. All metrics are sent there in its own form of statsd: [metrics.md](metrics.md#mdm). Works with and without `statsd_address`.",
-    differs: 'Not in Go.',
+      "Unix socket of Azure's [mdm agent](metrics.md#mdm), usually `/var/etw/mdm_statsd.socket`. Independent of `statsd_address`.",
+    isNew: true,
   }),
-  static_file_dir: textAs<string | null>('', null, {
+  static_file_dir: parsedString<string | null>('', null, {
     type: 'path',
-    as: (dir) => (dir === '' || path.resolve(dir) === GO_PAGE ? null : dir),
+    as: (dir) => (dir === '' || path.resolve(dir) === GO_STATIC_DIR ? null : dir),
     meaning:
-      'Directory with `index.html`, `script.js` and `style.css`. Empty or unreadable: the built-in page.',
-    differs:
-      'Default in Go: `/opt/traffic_monitor/static/`. The config file of its package names this directory too; here it means the built-in page.',
+      "Holds `index.html`, `script.js` and `style.css`. If empty, unreadable or Go's default `/opt/traffic_monitor/static/`, the built-in web UI is served.",
   }),
-  tmconfig_backup_file: text('/opt/traffic_monitor/tmconfig.backup', {
+  tmconfig_backup_file: string('/opt/traffic_monitor/tmconfig.backup', {
     type: 'path',
-    meaning: 'Copy of the monitoring config on disk, used at a start while Traffic Ops cannot be reached.',
+    meaning: 'Copy of the monitoring config, for starting without Traffic Ops.',
   }),
-  traffic_ops_disk_retry_max: whole(2, {
-    meaning:
-      'The backup files are used after this many failed logins, not counting the first, if both files exist.',
+  traffic_ops_disk_retry_max: integer(2, {
+    meaning: 'Failed login retries before the backup files are used, if both exist.',
   }),
-  traffic_ops_max_bytes: whole(MAX_ANSWER_BYTES, {
+  traffic_ops_max_bytes: integer(MAX_ANSWER_BYTES, {
     min: 1,
-    unit: 'bytes',
-    meaning:
-      'If an answer of Traffic Ops is larger than this, compressed or uncompressed, it is refused, and the next poll is a minute later.',
-    differs: 'Not in Go, which reads without a limit.',
+    meaning: 'A larger Traffic Ops response, compressed or not, is refused; the next poll is a minute later.',
+    isNew: true,
   }),
   traffic_ops_max_retry_interval_ms: milliseconds(60_000, {
-    meaning:
-      'Longest pause between logins. If it is not more than the shortest pause, the pause is always 30 s.',
+    meaning: 'Maximum pause between logins. Unless it exceeds the minimum, every pause is 30 s.',
   }),
   traffic_ops_min_retry_interval_ms: milliseconds(100, {
-    meaning: 'Shortest pause between logins; it doubles with each failure. 0: the pause is always 30 s.',
+    meaning: 'First pause between logins; doubles with each failure. With 0, every pause is 30 s.',
   }),
 };

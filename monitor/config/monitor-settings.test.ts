@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { parseMonitorSettings } from './monitor-settings.ts';
-import { SettingsError } from './settings-error.ts';
+import { SettingsError } from './read-keys.ts';
 
 const FILE = '/etc/traffic_monitor.cfg';
 const parse = (text: string) => parseMonitorSettings(text, FILE);
@@ -341,7 +341,7 @@ describe('traffic_monitor.cfg is refused', () => {
     });
   }
 
-  test('with all faults at once, each with its line', () => {
+  test('with all problems in one message, each with its line', () => {
     assert.equal(
       refusal('{\n "max_events": 0,\n "Drain_ms": "soon"\n}'),
       `${FILE}: "max_events" (line 2) is 0: ${whole}; ` +
@@ -359,7 +359,7 @@ describe('traffic_monitor.cfg is refused', () => {
   });
 });
 
-describe('whatever traffic_monitor.cfg holds', () => {
+describe('arbitrary content of traffic_monitor.cfg', () => {
   const settle = (text: string): void => {
     try {
       parse(text);

@@ -1,31 +1,28 @@
 import { MONITOR_KEYS } from './monitor-keys.ts';
-import { type Parsed, readKeys, type ValuesOf } from './read-keys.ts';
+import { type Parsed, readKeys, SettingsError, type ValuesOf } from './read-keys.ts';
 import type { MonitorSettings } from './settings.ts';
-import { SettingsError } from './settings-error.ts';
 
 /**
- * Parses `traffic_monitor.cfg`: reference 1.2, with D6 corrected.
+ * Parses `traffic_monitor.cfg`. `file` is only used in messages.
  *
- * @param file its path, only for messages.
- * @throws {SettingsError} that names every key that breaks its rule.
+ * @throws {SettingsError} naming every invalid key.
  */
 export function parseMonitorSettings(text: string, file: string): Parsed<MonitorSettings> {
-  const { values, doubtful, faults } = readKeys(MONITOR_KEYS, text, file);
-  if (values.developer_caches.length > 0 && hasDocument(values))
-    faults.push(
+  const { values, warnings, problems } = readKeys(MONITOR_KEYS, text, file);
+  if (values.developer_caches.length > 0 && hasAssignmentDocument(values))
+    problems.push(
       '"developer_caches" cannot be used with "assignment_file" or "assignment_config_map": remove one of them',
     );
   // Otherwise a developer who forgets the caches polls the whole CDN.
   if (values.developer_monitor !== null && values.developer_caches.length === 0)
-    faults.push('"developer_monitor" needs "developer_caches": set both or neither');
-  if (faults.length > 0) throw new SettingsError(file, faults);
-  return Object.freeze({ ...settingsOf(values), ...doubtful });
+    problems.push('"developer_monitor" needs "developer_caches": set both or neither');
+  if (problems.length > 0) throw new SettingsError(file, problems);
+  return Object.freeze({ ...settingsOf(values), ...warnings });
 }
 
 type MonitorValues = ValuesOf<typeof MONITOR_KEYS>;
 
-/** Whether an assignment document says who polls what. */
-const hasDocument = ({ assignment_file, assignment_config_map }: MonitorValues): boolean =>
+const hasAssignmentDocument = ({ assignment_file, assignment_config_map }: MonitorValues): boolean =>
   assignment_file !== null || assignment_config_map !== null;
 
 const settingsOf = (values: MonitorValues): MonitorSettings => ({
@@ -40,7 +37,8 @@ const settingsOf = (values: MonitorValues): MonitorSettings => ({
   crConfigHistoryCount: values.crconfig_history_count,
   developerCaches: values.developer_caches,
   developerMonitor: values.developer_monitor,
-  distributedPolling: values.distributed_polling || hasDocument(values) || values.developer_caches.length > 0,
+  distributedPolling:
+    values.distributed_polling || hasAssignmentDocument(values) || values.developer_caches.length > 0,
   groupFailoverMs: values.group_failover_ms,
   handoverTimeoutMs: values.handover_timeout_ms,
   statPolling: values.stat_polling,

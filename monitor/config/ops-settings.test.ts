@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseOpsSettings } from './ops-settings.ts';
-import { SettingsError } from './settings-error.ts';
+import { SettingsError } from './read-keys.ts';
 
 const FILE = '/etc/traffic_ops.cfg';
 const from = (object: unknown) => parseOpsSettings(JSON.stringify(object), FILE);
@@ -47,7 +47,7 @@ describe('traffic_ops.cfg', () => {
 
   test('is frozen', () => assert.ok(Object.isFrozen(from({}))));
 
-  test('loses one slash at the end of url', () => {
+  test('removes one trailing slash from url', () => {
     assert.equal(from({ url: 'https://to.example.net/' }).url, 'https://to.example.net');
     assert.equal(from({ url: 'http://to.example.net/base//' }).url, 'http://to.example.net/base/');
   });
@@ -112,7 +112,7 @@ describe('traffic_ops.cfg is refused', () => {
   });
 });
 
-test('whatever traffic_ops.cfg holds: settings or a SettingsError', () => {
+test('arbitrary content of traffic_ops.cfg gives settings or a SettingsError', () => {
   const key = fc.constantFrom('url', 'httpListener', 'httpsListener', 'insecure', 'password', 'x');
   const file = fc.dictionary(key, fc.oneof(fc.jsonValue(), fc.webUrl(), fc.string()));
   fc.assert(

@@ -15,7 +15,7 @@ import { COMPUTED_STATS } from '../health/computed-stats.ts';
 const TEXT = readFileSync(new URL('../../docs/traffic-ops-parameters.md', import.meta.url), 'utf8');
 
 interface Row {
-  /** Those in the first column. */
+  /** The names in the first column. */
   readonly names: readonly string[];
   readonly lastColumn: string;
 }
@@ -46,7 +46,7 @@ describe('docs/traffic-ops-parameters.md lists exactly', () => {
       ));
 });
 
-/** Whether a monitoring config with this value is refused. */
+/** Returns true if a monitoring config with this value is refused. */
 function isRefused(title: string, name: string, value: ParameterValue): boolean {
   const { config } = monitoringDocument();
   const changes =

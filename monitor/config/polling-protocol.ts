@@ -1,1 +1,2 @@
-export { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/polling-protocol.ts';
+// Moved.
+export * from '../../common/traffic-ops/cache-probes.ts';

@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { SettingsError } from './read-keys.ts';
 import { readSettings, readStartSettings } from './read-settings.ts';
-import { SettingsError } from './settings-error.ts';
 
 const url = 'https://to.example.net';
 
@@ -36,7 +36,7 @@ describe('reading both files', () => {
     [{ TRAFFIC_OPS_USERNAME: '', TRAFFIC_OPS_PASSWORD: 'secret' }, 'file', 'secret'],
   ];
   for (const [environment, username, password] of environments) {
-    test(`takes the credentials of the environment ${JSON.stringify(environment)} first`, async () => {
+    test(`prefers the credentials in the environment ${JSON.stringify(environment)}`, async () => {
       const config = await write('tm.cfg', '{}');
       const opsCfg = await write(
         'to.cfg',
@@ -105,7 +105,7 @@ describe('reading both files', () => {
       } catch (error) {
         assert.ok(error instanceof SettingsError);
         assert.equal(error.file, opsCfg);
-        return error.faults.join('; ');
+        return error.problems.join('; ');
       }
       return assert.fail('not refused');
     };

@@ -3,12 +3,11 @@ import { messageOf } from '../../common/message-of.ts';
 import type { Arguments } from './arguments.ts';
 import { contextWith } from './cache-authorities.ts';
 import { type Credentials, readCredentials } from './credential-files.ts';
-import { readText } from './file-text.ts';
 import { parseMonitorSettings } from './monitor-settings.ts';
 import { parseOpsSettings } from './ops-settings.ts';
-import type { Parsed } from './read-keys.ts';
+import { type Parsed, SettingsError } from './read-keys.ts';
 import type { MonitorSettings, OpsSettings, Settings } from './settings.ts';
-import { SettingsError } from './settings-error.ts';
+import { readText } from './text-file.ts';
 import { adviceFor, isOpsFile } from './unknown-key.ts';
 
 /** `Settings`, with the unknown keys of each file. */
@@ -21,10 +20,9 @@ export interface SettingsRead extends Settings {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Reads both files for a start.
+ * Reads both files at startup.
  *
- * @throws {SettingsError} as `readSettings`; also if there is neither a `url` nor a snapshot on disk, because the
- * monitor could never begin to work.
+ * @throws {SettingsError} like `readSettings`, and if there is neither a `url` nor a snapshot on disk
  */
 export async function readStartSettings(
   files: Arguments,
@@ -36,11 +34,7 @@ export async function readStartSettings(
   return settings;
 }
 
-/**
- * Reads both files.
- *
- * @throws {SettingsError} if one cannot be read or breaks a rule. Then nothing of the other is used either.
- */
+/** Reads both files. @throws {SettingsError} if either is unreadable or invalid; then neither is used. */
 export async function readSettings(files: Arguments, environment: Environment = {}): Promise<SettingsRead> {
   const text = await contentOf(files.config);
   const monitor = parseMonitorSettings(text, files.config);
@@ -53,11 +47,7 @@ export async function readSettings(files: Arguments, environment: Environment = 
   return Object.freeze({ monitor, ops });
 }
 
-/**
- * Reads only `traffic_ops.cfg`, and the credentials that override it.
- *
- * @throws {SettingsError} if it cannot be read or breaks a rule.
- */
+/** Reads only `traffic_ops.cfg`, and the credentials that override it. @throws {SettingsError} */
 export async function readOpsSettings(
   file: string,
   environment: Environment = {},
@@ -67,16 +57,16 @@ export async function readOpsSettings(
   return Object.freeze({ ...ops, ...credentials });
 }
 
-/** For a file without `url`. If a key looks like it, the message names that too. */
+/** Creates the error for a missing `url`, and names any key that looks like a misspelling of it. */
 export function urlMissing(file: string, { unknownKeys }: Parsed<OpsSettings>): SettingsError {
-  const misspelt = unknownKeys.filter((key) => adviceFor(key, 'traffic_ops.cfg') === 'did you mean "url"?');
+  const misspelled = unknownKeys.filter((key) => adviceFor(key, 'traffic_ops.cfg') === 'did you mean "url"?');
   return new SettingsError(file, [
     '"url" is missing or empty: must be the URL of Traffic Ops, e.g. "https://to.example.net"',
-    ...misspelt.map((key) => `the key "${key}" is unknown: did you mean "url"?`),
+    ...misspelled.map((key) => `the key "${key}" is unknown: did you mean "url"?`),
   ]);
 }
 
-/** Whether there are backup files of an earlier run, or a snapshot to make them from. */
+/** Returns true if there are backup files from an earlier run, or a seed to create them from. */
 async function hasSnapshot(monitor: MonitorSettings): Promise<boolean> {
   if (monitor.snapshotSeedDir !== null) return true;
   const files = [monitor.crConfigBackupFile, monitor.tmConfigBackupFile];
@@ -84,7 +74,7 @@ async function hasSnapshot(monitor: MonitorSettings): Promise<boolean> {
   return found.every(({ status }) => status === 'fulfilled');
 }
 
-/** Without its authorities, a monitor would report healthy caches as down. So it must not start. */
+/** A monitor must not start without its certificate authorities: it would report healthy caches as down. */
 async function checkAuthorities(caFile: string, config: string): Promise<void> {
   try {
     contextWith(await readText(caFile));
@@ -96,7 +86,7 @@ async function checkAuthorities(caFile: string, config: string): Promise<void> {
   }
 }
 
-/** An empty variable counts as one that is not set. */
+/** An empty variable counts as unset. */
 function credentialsIn(environment: Environment): Credentials {
   const { TRAFFIC_OPS_USERNAME: username = '', TRAFFIC_OPS_PASSWORD: password = '' } = environment;
   return { ...(username === '' ? {} : { username }), ...(password === '' ? {} : { password }) };

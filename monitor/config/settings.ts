@@ -1,122 +1,144 @@
-import type { MonitorAddress } from './monitor-address.ts';
-import type { PollingProtocol } from './polling-protocol.ts';
+import os from 'node:os';
+import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 
-/** How the verdicts of this monitor and its peers are combined: up if any sees it up, or only if all do. */
+/** With `optimistic`, a cache is up if any monitor sees it up; with `pessimistic`, only if all do. */
 export type HealthProtocol = 'optimistic' | 'pessimistic';
 
-/** Where a log goes; `null` is off. */
+/** The destination of a log; `'null'` turns it off. */
 export type LogLocation =
   { readonly to: 'stdout' | 'stderr' | 'null' } | { readonly to: 'file'; readonly path: string };
 
 export type LogName = 'access' | 'debug' | 'error' | 'event' | 'info' | 'warning';
 
-/** Where metrics are sent by UDP. */
+/** The HTTP address of another monitor. */
+export interface MonitorAddress {
+  /** A name or an IP address, without brackets. */
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The UDP address of statsd. */
 export interface StatsdAddress {
   /** A name or an IP address, without brackets. */
   readonly host: string;
   readonly port: number;
 }
 
-/** `traffic_monitor.cfg` with defaults applied: reference 1.2, and our own keys, docs/configuration.md. */
+/** `traffic_monitor.cfg` with defaults applied. monitor-keys.ts describes each key. */
 export interface MonitorSettings {
-  /** Ours: the assignment document; null: there is none, see `distributedPolling`. */
   readonly assignmentFile: string | null;
-  /** Ours: the ConfigMap with the assignment document; null: none is followed. */
   readonly assignmentConfigMap: string | null;
-  /** Ours: over how many polls bandwidth is averaged; 0: `history.count` of the profile. */
+  /** The number of polls over which bandwidth is averaged; 0 means the profile's `history.count`. */
   readonly bandwidthHistoryPolls: number;
-  /** Ours: authorities that may sign the certificates of caches; null: only those that the process trusts. */
+  /** Extra certificate authorities for caches, or null. */
   readonly cachePollingCaFile: string | null;
   readonly cachePollingProtocol: PollingProtocol;
   readonly crConfigBackupFile: string;
   readonly tmConfigBackupFile: string;
   readonly crConfigHistoryCount: number;
-  /** Ours: names of the only caches, or cachegroups, that a developer's monitor polls; empty: it is none. */
+  /** The only caches or cachegroups that a developer's monitor polls. Empty for a normal monitor. */
   readonly developerCaches: readonly string[];
-  /** Ours: whom a developer's monitor asks about all other caches; null: the monitors in Traffic Ops. */
+  /** The monitor that a developer's monitor queries, or null for those in Traffic Ops. */
   readonly developerMonitor: MonitorAddress | null;
-  /** Poll only the cachegroups of the own group. */
+  /** Also true if an assignment document or `developerCaches` is configured. */
   readonly distributedPolling: boolean;
-  /** Ours: after this long without an answer, another group's caches are polled here, in ms; 0: never. */
+  /** The time after which this monitor polls the caches of an unreachable group; 0 disables this. */
   readonly groupFailoverMs: number;
-  /** Ours: how long the new group of a cache may answer without reporting it before a warning, in ms. */
+  /** A warning is logged if a cache's new group answers for this long without reporting the cache. */
   readonly handoverTimeoutMs: number;
   readonly statPolling: boolean;
   readonly healthFlushIntervalMs: number;
   readonly statFlushIntervalMs: number;
   readonly statBufferIntervalMs: number;
-  /** `Accept` header of polls. */
+  /** The `Accept` header of polls. */
   readonly httpPollingFormat: string;
-  /** For polls of peers only; a cache has the timeout of its profile. */
+  /** Applies only to peers; a cache has the timeout of its profile. */
   readonly httpTimeoutMs: number;
   readonly logs: Readonly<Record<LogName, LogLocation>>;
   readonly maxEvents: number;
   readonly monitorConfigPollingIntervalMs: number;
-  /** Ours. */
   readonly healthProtocol: HealthProtocol;
-  /** 0 or negative: no quorum rule. */
+  /** Zero or less disables the quorum check. */
   readonly peerOptimisticQuorumMin: number;
-  /** Ours: how long other groups may take to say whether they reach a cache, in ms; 0: they are not asked. */
+  /** The timeout for second opinions from other groups; 0 disables them. */
   readonly secondOpinionMs: number;
   readonly serveReadTimeoutMs: number;
   readonly serveWriteTimeoutMs: number;
-  /** Ours: where the files for the Kubernetes API are. */
   readonly serviceAccountDir: string;
-  /** Empty: the operating system's short host name. */
+  /** Empty means the operating system's short hostname. */
   readonly shortHostnameOverride: string;
-  /** Ours: directory with a compressed snapshot, for a start without Traffic Ops or backup files; or null. */
+  /** A directory with a compressed snapshot, used to start without Traffic Ops or backup files. */
   readonly snapshotSeedDir: string | null;
   readonly snapshotShrinkHoldMs: number;
-  /** null: the built-in page. */
+  /** Null means the built-in web UI. */
   readonly staticFileDir: string | null;
   readonly trafficOpsDiskRetryMax: number;
-  /** Ours: a larger answer of Traffic Ops is refused. */
   readonly trafficOpsMaxBytes: number;
   readonly trafficOpsMinRetryIntervalMs: number;
   readonly trafficOpsMaxRetryIntervalMs: number;
-  /** Ours: the poll fails if the answer of a cache is larger than this, compressed or uncompressed. */
+  /** Limits a cache's response, both compressed and uncompressed. */
   readonly maxBodyBytes: number;
-  /** Ours: how long to answer requests after SIGTERM. */
+  /** The time for which requests are still served after SIGTERM. */
   readonly drainMs: number;
-  /** Ours: the operator treats this monitor as dead after this long without a renewal of its Lease. */
+  /** The operator considers this monitor dead if its Lease is not renewed for this long. */
   readonly leaseDurationMs: number;
-  /** Ours: for links in the web UI, without a slash at its end; null: there are no links. */
+  /** The base of links in the web UI, without a trailing slash, or null for no links. */
   readonly alertmanagerUrl: string | null;
-  /** Ours: report single caches in metrics. */
   readonly metricsPerCache: boolean;
-  /** Ours; null: nothing is sent. */
   readonly statsdAddress: StatsdAddress | null;
   readonly statsdIntervalMs: number;
-  /** Ours. */
   readonly statsdMdmAccount: string;
   readonly statsdMdmNamespace: string;
-  /** Ours: the Unix socket of Azure's metrics agent; null: nothing is sent there. */
+  /** The Unix socket of Azure's metrics agent, or null if it is not used. */
   readonly statsdMdmSocket: string | null;
 }
 
-/** `traffic_ops.cfg` with defaults applied: reference 1.3. */
+/** `traffic_ops.cfg` with defaults applied. */
 export interface OpsSettings {
   readonly username: string;
   readonly password: string;
-  /** Ours: directory with files for both, and `ca`; empty: none. */
+  /** A directory whose files set `username`, `password` and `ca`, or empty. */
   readonly credentialsDir: string;
-  /** PEM of the only authorities that Traffic Ops is trusted by; undefined: those that the process trusts. */
+  /** The only authorities trusted for Traffic Ops (PEM). If absent, the process's default ones are used. */
   readonly ca?: string;
-  /** Base URL without a trailing slash. */
+  /** The base URL, without a trailing slash. */
   readonly url: string;
   readonly insecure: boolean;
-  /** Empty: only Traffic Ops knows the CDN. */
+  /** May be empty, because Traffic Ops knows this monitor's CDN. */
   readonly cdnName: string;
-  /** As in the file, e.g. `:80` or `127.0.0.1:8080`. */
+  /** The address as written in the file, e.g. `:80` or `127.0.0.1:8080`. */
   readonly httpListener: string;
-  /** Empty: no HTTPS. */
+  /** Empty disables HTTPS. */
   readonly httpsListener: string;
   readonly certFile: string;
   readonly keyFile: string;
 }
 
-/** Everything that a start or a SIGHUP reads. It is never changed, only replaced. */
+/** Both files, as read at startup or on SIGHUP. The object is replaced, never changed. */
 export interface Settings {
   readonly monitor: MonitorSettings;
   readonly ops: OpsSettings;
+}
+
+/** Read once: if the host is renamed later, Traffic Ops and the peers still use the old name. */
+const hostnameAtStart = os.hostname();
+
+/** Returns this monitor's name in Traffic Ops or in the assignment document. */
+export function shortHostname({ monitor }: Settings): string {
+  if (monitor.shortHostnameOverride !== '') return monitor.shortHostnameOverride;
+  return hostnameAtStart.split('.', 1)[0] ?? '';
+}
+
+const isDeveloperMonitor = ({ monitor }: Settings): boolean => monitor.developerCaches.length > 0;
+
+/** Returns a changed key of `traffic_monitor.cfg` that needs a restart, or null. */
+export function fixedKey(inUse: Settings, wanted: Settings): string | null {
+  const { statPolling, distributedPolling, leaseDurationMs } = inUse.monitor;
+  if (wanted.monitor.statPolling !== statPolling) return 'stat_polling';
+  if (isDeveloperMonitor(wanted) !== isDeveloperMonitor(inUse)) return 'developer_caches';
+  if (wanted.monitor.distributedPolling !== distributedPolling) return 'distributed_polling';
+  if (distributedPolling && wanted.monitor.leaseDurationMs !== leaseDurationMs) return 'lease_duration_ms';
+  // The name decides which caches this monitor polls, and whose statistics it collects.
+  if (distributedPolling && shortHostname(wanted) !== shortHostname(inUse)) return 'short_hostname_override';
+  return null;
 }

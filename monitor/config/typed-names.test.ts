@@ -16,7 +16,7 @@ describe('a list of names that a person has typed', () => {
     });
   }
 
-  it('finds names in any case, unless it is not clear which one is meant', () => {
+  it('finds names in any case, unless the match is ambiguous', () => {
     const find = nameFinder(['Paris', 'lyon', 'LYON', 'lyon']);
     assert.equal(find('paris'), 'Paris');
     assert.equal(find('LYON'), 'LYON');

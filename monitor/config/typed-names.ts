@@ -1,11 +1,10 @@
-/** The names in a list that a person has typed, separated by commas or spaces. No name contains either. */
+/** Splits a user's list of names at commas and spaces. No name contains either. */
 export const typedNames = (text: string): readonly string[] =>
   text.split(/[\s,]+/).filter((name) => name !== '');
 
 /**
- * Finds typed names among `names`. Upper and lower case count only if names differ in nothing else.
- *
- * @returns a function that returns null if no name matches, or if it is not clear which one is meant
+ * Returns a function that looks up a user's spelling in `names`, ignoring case unless two names differ only in
+ * case. It returns null if there is no match or the match is ambiguous.
  */
 export function nameFinder<Name extends string>(names: Iterable<Name>): (typed: string) => Name | null {
   const exact = new Map<string, Name>();

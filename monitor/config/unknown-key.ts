@@ -1,9 +1,9 @@
 import type { Log } from '../../common/log.ts';
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { OPS_KEYS } from './ops-settings.ts';
-import type { DoubtfulKeys } from './read-keys.ts';
+import type { KeyWarnings } from './read-keys.ts';
 
-/** The settings files, by the names that documents use. */
+/** The known keys of each settings file. */
 const FILES = {
   'traffic_monitor.cfg': Object.keys(MONITOR_KEYS),
   'traffic_ops.cfg': Object.keys(OPS_KEYS),
@@ -11,8 +11,8 @@ const FILES = {
 
 export type SettingsFile = keyof typeof FILES;
 
-/** Keys of older Traffic Monitors and of their design documents, and what has the same effect today. */
-const FORMER: ReadonlyMap<string, string> = new Map([
+/** Keys from older Traffic Monitors and their design documents, each with what to do instead. */
+const OBSOLETE_KEYS: ReadonlyMap<string, string> = new Map([
   ['distributed_polling_enabled', 'use "distributed_polling" with the same value'],
   ['stat_polling_disabled', 'use "stat_polling" with the opposite value; false turns stat polling off'],
   [
@@ -33,15 +33,12 @@ function parameterFor(name: string): string {
   return `delete it, the parameter ${name} in Traffic Ops sets this`;
 }
 
-/** People write comments as keys, because JSON has none. */
+/** JSON has no comments, so users write them as keys. */
 const COMMENT = /^(?:[^a-z]|$)|comment/i;
 
-/** Unknown keys are ignored, as in Go, but one that is misspelt changes nothing: that is worth a warning. */
-export function logUnknownKeys(
-  { monitor, ops }: Readonly<Record<'monitor' | 'ops', DoubtfulKeys>>,
-  log: Log,
-) {
-  const files: [SettingsFile, DoubtfulKeys][] = [
+/** Warns about unknown keys. They are ignored, as in Go, so a misspelled key would silently have no effect. */
+export function logUnknownKeys({ monitor, ops }: Readonly<Record<'monitor' | 'ops', KeyWarnings>>, log: Log) {
+  const files: [SettingsFile, KeyWarnings][] = [
     ['traffic_monitor.cfg', monitor],
     ['traffic_ops.cfg', ops],
   ];
@@ -58,20 +55,20 @@ export function logUnknownKeys(
   }
 }
 
-/** What to write instead of an unknown key, which is ignored; null: nothing is known about it. */
+/** Suggests a replacement for an unknown key, or returns null. */
 export function adviceFor(key: string, file: SettingsFile): string | null {
-  const former = FORMER.get(key.toLowerCase());
-  if (former !== undefined) return former;
+  const obsolete = OBSOLETE_KEYS.get(key.toLowerCase());
+  if (obsolete !== undefined) return obsolete;
   const meant = sameLetters(key, file);
   if (meant !== undefined) return `did you mean "${meant}"?`;
   const other = file === 'traffic_ops.cfg' ? 'traffic_monitor.cfg' : 'traffic_ops.cfg';
-  const elsewhere = sameLetters(key, other);
-  if (elsewhere !== undefined) return `"${elsewhere}" belongs in ${other}`;
+  const inOtherFile = sameLetters(key, other);
+  if (inOtherFile !== undefined) return `"${inOtherFile}" belongs in ${other}`;
   const likely = nearest(key, file).map((known) => `"${known}"`);
   return likely.length === 0 ? null : `did you mean ${likely.join(' or ')}?`;
 }
 
-/** Whether a settings file, which must be valid, has keys of `traffic_ops.cfg` and none of `traffic_monitor.cfg`. */
+/** Returns true if a valid settings file has keys of `traffic_ops.cfg` and none of `traffic_monitor.cfg`. */
 export function isOpsFile(text: string): boolean {
   const keys = Object.keys(JSON.parse(text) as object).map((key) => key.toLowerCase());
   const has = (file: SettingsFile): boolean =>
@@ -79,23 +76,23 @@ export function isOpsFile(text: string): boolean {
   return has('traffic_ops.cfg') && !has('traffic_monitor.cfg');
 }
 
-/** Keys of one file have underscores, those of the other capitals: people mix them up. */
+/** One file uses snake_case and the other camelCase, which is easy to mix up. */
 const lettersOf = (key: string): string => key.toLowerCase().replace(/[^a-z\d]/g, '');
 
 const sameLetters = (key: string, file: SettingsFile): string | undefined =>
   FILES[file].find((known) => lettersOf(known) === lettersOf(key));
 
-/** The keys that differ least, if only as much as after a typing error. Usually one or none. */
+/** Returns the closest keys, if they are close enough for a typo. */
 function nearest(key: string, file: SettingsFile): readonly string[] {
   const near = FILES[file]
     .map((known) => ({ known, difference: differenceOf(lettersOf(known), lettersOf(key)) }))
-    // Two wrong letters of three, as in "uid" for "url", are another word.
+    // Two wrong letters out of three, as in "uid" for "url", make a different word.
     .filter(({ known, difference }) => difference <= Math.min(2, known.length / 3));
-  const least = Math.min(...near.map(({ difference }) => difference));
-  return near.filter(({ difference }) => difference === least).map(({ known }) => known);
+  const min = Math.min(...near.map(({ difference }) => difference));
+  return near.filter(({ difference }) => difference === min).map(({ known }) => known);
 }
 
-/** How many letters are between the common start and the common end of two texts, in the longer one. */
+/** Counts the letters between the common prefix and the common suffix, in the longer string. */
 function differenceOf(a: string, b: string): number {
   const longer = Math.max(a.length, b.length);
   let start = 0;

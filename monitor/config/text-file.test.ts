@@ -2,9 +2,33 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it, type TestContext, test } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { WatchedFile } from './watched-file.ts';
+import { decodeText, WatchedFile } from './text-file.ts';
+
+describe('a text file is read as editors save it', () => {
+  const text = '{"url": "https://straße.example.net"}\r\n';
+  const bigEndian = (bytes: Buffer): Buffer => Buffer.from(bytes).swap16();
+  const utf16 = Buffer.from(text, 'utf16le');
+  const marked = Buffer.from(`\uFEFF${text}`, 'utf16le');
+  const files: [encoding: string, bytes: Buffer][] = [
+    ['UTF-8', Buffer.from(text)],
+    ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${text}`)],
+    ['UTF-16', utf16],
+    ['UTF-16 with a byte order mark', marked],
+    ['UTF-16, big-endian', bigEndian(utf16)],
+    ['UTF-16, big-endian, with a byte order mark', bigEndian(marked)],
+  ];
+  for (const [encoding, bytes] of files) test(encoding, () => assert.equal(decodeText(bytes), text));
+
+  test('with any length', () => {
+    for (const short of ['', '{', '{}']) assert.equal(decodeText(Buffer.from(short)), short);
+  });
+
+  test('Latin-1, whose umlauts are lost', () => {
+    assert.equal(decodeText(Buffer.from('{"a": "ä"}', 'latin1')), '{"a": "\uFFFD"}');
+  });
+});
 
 interface Watched {
   readonly folder: string;
@@ -13,11 +37,11 @@ interface Watched {
   readonly problems: string[];
 }
 
-/** A file in a folder of its own, followed from its first content on. */
+/** Creates a file in its own folder and starts watching it. */
 async function follow(
   t: TestContext,
   prepare: (folder: string) => void,
-  lookEveryMs?: number,
+  checkIntervalMs?: number,
 ): Promise<Watched> {
   const folder = mkdtempSync(join(tmpdir(), 'watched-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -29,7 +53,7 @@ async function follow(
     path: file,
     onContent: (content) => contents.push(content),
     onProblem: (reason) => problems.push(reason),
-    ...(lookEveryMs === undefined ? {} : { lookEveryMs }),
+    ...(checkIntervalMs === undefined ? {} : { checkIntervalMs }),
   });
   t.after(() => watched.stop());
   await watched.start();
@@ -38,7 +62,7 @@ async function follow(
 
 const plainFile = (folder: string): void => writeFileSync(join(folder, 'assignment.json'), 'one');
 
-/** As the kubelet lays a ConfigMap out: the file is a link through `..data`, which is a link to a dated folder. */
+/** Lays out a ConfigMap as the kubelet does: the file links through `..data`, which links to a dated folder. */
 function configMap(folder: string): void {
   mkdirSync(join(folder, '..2026_1'));
   writeFileSync(join(folder, '..2026_1', 'assignment.json'), 'one');
@@ -54,7 +78,7 @@ function swapConfigMap(folder: string): void {
   rmSync(join(folder, '..2026_1'), { recursive: true });
 }
 
-describe('a followed file', { concurrency: true }, () => {
+describe('a watched file', { concurrency: true }, () => {
   const changes: readonly (readonly [
     how: string,
     prepare: (folder: string) => void,
@@ -93,7 +117,7 @@ describe('a followed file', { concurrency: true }, () => {
     const { file, contents } = await follow(t, plainFile, 10);
     for (let i = 0; i < 5; i++) writeFileSync(file, 'one');
     writeFileSync(file, 'two');
-    await until('the change is told', () => contents.includes('two'));
+    await until('the change is reported', () => contents.includes('two'));
     assert.deepEqual(
       contents.filter((content) => content === 'one'),
       ['one'],
@@ -107,10 +131,10 @@ describe('a followed file', { concurrency: true }, () => {
     writeFileSync(file, 'one');
     await until('it is read', () => contents.at(-1) === 'one');
     unlinkSync(file);
-    await until('its loss is told', () => problems.length === 2);
+    await until('its loss is reported', () => problems.length === 2);
     assert.deepEqual(contents, ['one']);
     writeFileSync(file, 'one');
-    await until('what it says is told again, as the problem was', () => contents.length === 2);
+    await until('what it says is reported again, as the problem was', () => contents.length === 2);
     assert.equal(problems.length, 2);
   });
 });
