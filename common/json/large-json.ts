@@ -2,19 +2,16 @@ import { messageOf } from '../message-of.ts';
 import type { Work } from '../work.ts';
 import { largeObjectKeys } from './fields.ts';
 import {
-  BACKSLASH,
-  CLOSE_ARRAY,
-  CLOSE_OBJECT,
-  COMMA,
+  BYTES,
   isSpace,
   JsonLimitError,
   type JsonLimits,
-  OPEN_ARRAY,
-  OPEN_OBJECT,
   STEP_BYTES,
   Tokenizer,
   type TokenListener,
 } from './tokenizer.ts';
+
+const { BACKSLASH, CLOSE_ARRAY, CLOSE_OBJECT, COMMA, OPEN_ARRAY, OPEN_OBJECT } = BYTES;
 
 /** `JSON.parse` reads this much in about a millisecond. Smaller documents need no steps. */
 export const PART_BYTES = 65_536;

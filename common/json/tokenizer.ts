@@ -1,13 +1,16 @@
 import type { Work } from '../work.ts';
 
-export const QUOTE = 0x22;
-export const COMMA = 0x2c;
-export const BACKSLASH = 0x5c;
-export const OPEN_ARRAY = 0x5b;
-export const CLOSE_ARRAY = 0x5d;
-export const OPEN_OBJECT = 0x7b;
-export const CLOSE_OBJECT = 0x7d;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 const COLON = 0x3a;
+
+/** Exported as a group, because V8 does not inline constants that are exported one by one. */
+export const BYTES = { QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT } as const;
 
 /** Bytes to scan between two yields. Parsing this many allocates up to about 250 KB. */
 export const STEP_BYTES = 16_384;
@@ -49,7 +52,7 @@ export class Tokenizer {
   at: number;
   #depth = 0;
   #values = 0;
-  /** Offset of the opening quote while the cursor is inside a string, otherwise -1. */
+  /** Offset of the opening quote if `skipNested` has paused inside a string, otherwise -1. */
   #stringStart = -1;
 
   constructor(bytes: Buffer, at = 0) {
@@ -99,9 +102,8 @@ export class Tokenizer {
     const isString = this.peek() === QUOTE;
     const { bytes, at: start } = this;
     if (isString) {
-      this.#stringStart = start;
-      this.at = Math.min(bytes.length, this.#skipString(start + 1, bytes.length, null));
-      if (this.#stringStart >= 0) throw this.error('the end of a string');
+      this.at = Math.min(bytes.length, closingQuote(bytes, start + 1, bytes.length));
+      this.expect(QUOTE, 'the end of a string');
     } else {
       while (!endsWord(bytes[this.at])) this.at++;
       if (this.at === start) throw this.error('a value');
@@ -150,13 +152,19 @@ export class Tokenizer {
   /** Advances to `until`. Stops early and returns true when the outermost bracket closes. */
   #scan(until: number, maxDepth: number, listener: TokenListener | null): boolean {
     const { bytes } = this;
-    let at = this.#stringStart < 0 ? this.at : this.#skipString(this.at, until, listener);
+    let at = this.#stringStart < 0 ? this.at : this.#resumeString(until, listener);
     let isClosed = false;
     while (at < until) {
       const byte = bytes[at++];
       if (byte === QUOTE) {
-        this.#stringStart = at - 1;
-        at = this.#skipString(at, until, listener);
+        const start = at - 1;
+        at = closingQuote(bytes, at, until);
+        if (at >= until) {
+          this.#stringStart = start;
+          break;
+        }
+        at++;
+        listener?.string(this.#depth - 1, start, at);
       } else if (byte === COMMA) {
         this.#values++;
         listener?.comma(this.#depth - 1, at - 1);
@@ -166,9 +174,8 @@ export class Tokenizer {
         listener?.open(this.#depth, at - 1);
         this.#depth++;
       } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
-        this.#depth--;
+        isClosed = --this.#depth <= 0;
         listener?.close(this.#depth, at - 1);
-        isClosed = this.#depth <= 0;
         if (isClosed) break;
       }
     }
@@ -176,20 +183,22 @@ export class Tokenizer {
     return isClosed;
   }
 
-  /** Returns the offset after the closing quote, or where to continue if the string goes beyond `until`. */
-  #skipString(from: number, until: number, listener: TokenListener | null): number {
-    const { bytes } = this;
-    let at = from;
-    while (at < until) {
-      const byte = bytes[at++];
-      if (byte === BACKSLASH) at++;
-      else if (byte === QUOTE) {
-        listener?.string(this.#depth - 1, this.#stringStart, at);
-        this.#stringStart = -1;
-        break;
-      }
-    }
-    return at;
+  #resumeString(until: number, listener: TokenListener | null): number {
+    const at = closingQuote(this.bytes, this.at, until);
+    if (at >= until) return at;
+    listener?.string(this.#depth - 1, this.#stringStart, at + 1);
+    this.#stringStart = -1;
+    return at + 1;
+  }
+}
+
+/** Returns the offset of the next unescaped quote. If there is none before `until`, returns where to continue. */
+function closingQuote(bytes: Buffer, from: number, until: number): number {
+  for (let at = from; ; at++) {
+    if (at >= until) return at;
+    const byte = bytes[at];
+    if (byte === BACKSLASH) at++;
+    else if (byte === QUOTE) return at;
   }
 }
 

@@ -22,7 +22,7 @@ test('the fields of stats are read, and the bytes are kept', () => {
   );
 });
 
-test('a document that is no snapshot is refused', () => {
+test('a document that is not a snapshot is refused', () => {
   for (const [text, message] of [
     ['<html>', /not JSON/],
     ['[]', /CRConfig is an array: must be an object/],
@@ -34,7 +34,7 @@ test('a document that is no snapshot is refused', () => {
   }
 });
 
-test('the rules of validity', () => {
+test('a snapshot is checked against the previous one', () => {
   const received = 'received at 2026-01-02T00:00:00.000Z';
   for (const [stats, before, problem] of [
     [{ date: 5 }, undefined, 'invalid CRConfig: CRConfig.Stats.CDN missing'],

@@ -9,7 +9,7 @@ const without = (field: string) =>
   Object.fromEntries(Object.entries(system).filter(([name]) => name !== field));
 
 describe('astats', () => {
-  it('says load, interface and traffic', () => {
+  it('reports load, interface and traffic', () => {
     const sample = sampleOf(astats, { ats: { server: '9.2.0', [OUT_BYTES]: 900 }, system });
     assert.deepEqual(sample.loadAverages, [0.3, 0.12, 0.21]);
     assert.deepEqual(interfacesOf(sample), { eth0: { speedMbps: 10_000, bytesIn: 1000n, bytesOut: 5000n } });
@@ -18,7 +18,7 @@ describe('astats', () => {
     assert.equal(sample.stats.get(OUT_BYTES), 900);
   });
 
-  it('has the statistics of ats, and system under names of its own', () => {
+  it('has the statistics of ats, and those of system with a prefix', () => {
     const body = {
       ats: { server: '9.2.0', flag: true, odd: [1] },
       system: { ...system, lastReload: 17, configReloads: 2 },
@@ -55,11 +55,11 @@ describe('astats', () => {
     assert.equal(sampleOf(astats, { ats: null, system }).stats.get('server'), undefined);
   });
 
-  it('may ask not to be used', () => {
+  it('may take itself out of service', () => {
     assert.equal(sampleOf(astats, { system: { ...system, notAvailable: true } }).notAvailable, true);
   });
 
-  it('takes field names in any case, but not names of statistics', () => {
+  it('accepts field names in any case, but not names of statistics', () => {
     const shouted = Object.fromEntries(
       Object.entries(system).map(([name, value]) => [name.toUpperCase(), value]),
     );
@@ -73,7 +73,7 @@ describe('astats', () => {
     assert.deepEqual([...sample.interfaces.keys()], ['eth0']);
   });
 
-  it('dates the sample by its time stamp', () => {
+  it('dates the sample by its timestamp', () => {
     const ats = { 'plugin.system_stats.timestamp_ms': 1_700_000_000_000 };
     assert.equal(sampleOf(astats, { ats, system }).timestampMs, 1_700_000_000_000);
   });
@@ -122,7 +122,7 @@ describe('astats', () => {
       { system: { ...system, 'proc.loadavg': '0.1 high 0.3 1/2 3' } },
       "failed to parse loadavg line for cache 'edge-1': Error parsing five-minute loadavg: 'high' is not a valid number",
     ],
-    ['system that is no object', { system: 'up' }, "field 'system' must be an object, got string"],
+    ['system is not an object', { system: 'up' }, "field 'system' must be an object, got string"],
   ];
   for (const [what, body, reason] of refused) {
     it(`cannot be read: ${what}`, () => assert.equal(reasonFor(astats, body), reason));
@@ -155,14 +155,14 @@ const csvWithout = (key: string) => csv(...SYSTEM_LINES.filter((line) => !line.s
 const sampleOfCsv = (body: string) => sampleOf(astats, body, 'text/csv');
 
 describe('astats in CSV', () => {
-  it('says load, interface and traffic', () => {
+  it('reports load, interface and traffic', () => {
     const sample = sampleOfCsv(csv('plugin.remap_stats.edge1.demo.cdn.test.out_bytes,900', ...SYSTEM_LINES));
     assert.deepEqual(sample.loadAverages, [0.3, 0.12, 0.21]);
     assert.deepEqual(interfacesOf(sample), { eth0: { speedMbps: 10_000, bytesIn: 1000n, bytesOut: 5000n } });
     assert.deepEqual(statsOf(sample), { 'plugin.remap_stats.edge1.demo.cdn.test.out_bytes': 900 });
   });
 
-  it('keeps numbers, texts of proc. and inf.name keys, and nothing of the system', () => {
+  it('keeps numbers, strings of proc. and inf.name keys, but no system entries', () => {
     const about = ['astatsLoad,1', 'lastReloadRequest,2', 'version,3', 'something,4', 'lastReload,5'];
     const more = [
       'configReloadRequests,6',
@@ -178,7 +178,7 @@ describe('astats in CSV', () => {
     });
   });
 
-  it('cannot ask not to be used', () => {
+  it('cannot take itself out of service', () => {
     assert.equal(sampleOfCsv(csv(...SYSTEM_LINES, 'notAvailable,1')).notAvailable, false);
   });
 

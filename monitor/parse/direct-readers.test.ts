@@ -14,8 +14,8 @@ const system = { 'inf.name': 'eth0', 'inf.speed': 1000, 'proc.net.dev': NET_DEV,
 const ats = Object.fromEntries(Array.from({ length: 150 }, (_, number) => [`stat${number}`, number]));
 const json = payloadOf(JSON.stringify({ ats, system }));
 
-// Released functions keep their form, although the monitor itself uses those that work in steps.
-describe('the readers without steps', () => {
+// The monitor itself uses the variants that work in steps.
+describe('the synchronous readers', () => {
   it('return the sample of astats', () => {
     const lines = Object.entries({ stat7: 7, ...system }).map(([name, value]) => `${name},${value}\n`);
     for (const sample of [readAstats(json), readAstatsJson(json), readAstatsCsv(payloadOf(lines.join('')))])

@@ -12,13 +12,13 @@ describe('the formats', () => {
     assert.equal(new Set(FORMATS.map((format) => format.name)).size, FORMATS.length);
   });
 
-  it('are those with which a new snapshot is accepted', () => {
+  it('match the formats that a new snapshot may use', () => {
     assert.deepEqual(POLLING_FORMATS, new Set(['', ...FORMATS.map(({ name }) => name)]));
   });
 
-  it('are astats if none is named', () => assert.equal(formatNamed('')?.name, 'astats'));
+  it('default to astats', () => assert.equal(formatNamed('')?.name, 'astats'));
 
-  it('are unknown by any other name', () => {
+  it('have no other names', () => {
     for (const name of ['nagios', 'ASTATS', 'constructor']) assert.equal(formatNamed(name), undefined);
     assert.equal(unknownFormatReason('nagios'), "No decoder registered for format 'nagios'");
   });

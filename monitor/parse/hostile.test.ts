@@ -55,7 +55,7 @@ const hostileNumbers = fc.constantFrom<unknown>(
 const bytes = (text: string) => Buffer.from(text);
 
 /** Replaces some values of a valid payload by wrong ones. */
-const spoilt = fc
+const corrupted = fc
   .tuple(fc.constantFrom(SYSTEM, GLOBAL), fc.array(fc.tuple(fc.nat(9), hostileNumbers), { minLength: 1 }))
   .map(([table, changes]) => {
     const entries: [string, unknown][] = Object.entries(table);
@@ -82,14 +82,14 @@ const bodies: Record<string, fc.Arbitrary<Buffer>> = {
   'any bytes': fc.uint8Array({ maxLength: 300 }).map((array) => Buffer.from(array)),
   'any text': fc.string({ unit: 'binary', maxLength: 300 }).map(bytes),
   'any JSON': fc.json({ maxDepth: 5 }).map(bytes),
-  'any JSON where an object is due': fc
+  'any JSON in place of an object': fc
     .tuple(fc.constantFrom('ats', 'system', 'global', 'stats', '__proto__'), fc.jsonValue())
     .map(([key, value]) => bytes(json({ [key]: value }))),
   'valid payloads with bytes changed and the end cut off': mutated,
-  'hostile numbers in JSON': spoilt.map((table) =>
+  'hostile numbers in JSON': corrupted.map((table) =>
     bytes(json({ ats: table, system: table, global: table, ...table })),
   ),
-  'hostile numbers in CSV': spoilt.map((table) => bytes(csv(table))),
+  'hostile numbers in CSV': corrupted.map((table) => bytes(csv(table))),
 };
 
 describe('a hostile body', () => {
@@ -116,7 +116,7 @@ describe('a hostile body', () => {
     });
   }
 
-  /** Reading takes milliseconds if the time is linear in the size, and so many minutes if not that no run ends. */
+  /** This size takes milliseconds in linear time, and would never finish in quadratic time. */
   const SIZE = 1 << 20;
   const global = json({ global: GLOBAL }).slice(0, -2);
   const counters = Array.from({ length: 5000 }, (_, i) => `"${PREFIX}.net.if${i}.rx_bytes":9007199254740993`);
@@ -125,7 +125,7 @@ describe('a hostile body', () => {
     'opening objects': '{"a":'.repeat(SIZE / 5),
     'flat brackets': `{"ats":{"a":[${'{},'.repeat(SIZE / 3)}0]}}`,
     'brackets in a string': `{"ats":"${'{'.repeat(SIZE)}"}`,
-    'a string without end': `{"${'\\"'.repeat(SIZE / 2)}`,
+    'an unterminated string': `{"${'\\"'.repeat(SIZE / 2)}`,
     'objects one after the other': '{}'.repeat(SIZE / 2),
     'lines without a comma': `${'a\n'.repeat(SIZE / 2)},`,
     commas: ','.repeat(SIZE),
@@ -138,7 +138,7 @@ describe('a hostile body', () => {
     'digits of a counter': `${global},"${PREFIX}.net.eth1.rx_bytes":${'9'.repeat(SIZE)}}}`,
     'inexact counters by the thousand': `${global},${counters.join()}}}`,
     'look-alikes of an inexact counter': `${global},"a":"${`${PREFIX}.net.`.repeat(SIZE / 24)}"}}`,
-    'look-alikes without end': `${global},"a":"${`\\"${PREFIX}.net.x`.repeat(SIZE / 27)}"}}`,
+    'escaped look-alikes': `${global},"a":"${`\\"${PREFIX}.net.x`.repeat(SIZE / 27)}"}}`,
   };
   for (const [what, body] of Object.entries(bulky)) {
     it(`is read or refused in linear time: ${what}`, () => {

@@ -32,13 +32,13 @@ const GLOBAL: Table = {
   [`${PLUGIN}.net.eth0.tx_bytes`]: 5000,
 };
 
-/** How each format writes a payload, given the values that differ from the usual ones. */
+/** Builds payloads of one format with some values replaced. */
 interface Written {
   readonly name: string;
   readonly format: PayloadFormat;
   readonly contentType: string;
   readonly withStat: (name: string, value: unknown) => unknown;
-  /** Payloads with one odd value each that a verdict can do without. */
+  /** Payloads that each have one odd value in a field that no verdict needs. */
   readonly odd: readonly unknown[];
 }
 
@@ -104,7 +104,7 @@ for (const { name, format, contentType, withStat, odd } of FORMATS) {
   describe(`an odd value in ${name}`, () => {
     const read = (body: unknown) => sampleOf(format, body, contentType);
 
-    it('costs the time stamp only, if it is one', () => {
+    it('is ignored as a timestamp', () => {
       for (const value of [Date.now() + 0.5, -1, 'now', '1.5', '', 1e300, null, true]) {
         const sample = read(withStat(TIMESTAMP_STAT, value));
         assert.equal(sample.timestampMs, null, JSON.stringify(value));
@@ -114,7 +114,7 @@ for (const { name, format, contentType, withStat, odd } of FORMATS) {
     });
 
     if (contentType !== 'text/csv') {
-      it('that is not even JSON costs only itself', () => {
+      it('that is invalid JSON does not affect other values', () => {
         const body = JSON.stringify(withStat('broken', 'HERE'));
         for (const bare of ['nan', '-nan', 'inf', 'unknown', '', ' ', '1.#IND']) {
           const sample = read(body.replace('"HERE"', bare));

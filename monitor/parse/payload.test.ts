@@ -78,7 +78,7 @@ describe('a known field', () => {
     assert.deepEqual(new PayloadFields({ ats: null }).dictionary('ats'), {});
   });
 
-  it('is never taken from the prototype that a payload names', () => {
+  it('is never read from a __proto__ in the payload', () => {
     const hostile = readJsonObject('{"__proto__":{"inf.name":"evil0"}}');
     assert.equal(new PayloadFields(hostile).string('inf.name'), '');
   });
@@ -89,7 +89,7 @@ describe('a known field', () => {
     for (const odd of [[], 'none', 7]) assert.deepEqual(new PayloadFields({ ats: odd }).stats('ats'), {});
   });
 
-  it('is a flag that is set unless it clearly is not: the cache asks not to be used', () => {
+  it('is a flag that is set unless it is clearly false', () => {
     for (const [value, isSet] of [
       [true, true],
       ['true', true],
@@ -177,7 +177,7 @@ describe('a large payload', () => {
     );
   });
 
-  it('stays readable if a text in it is far too long; the text is cut', () => {
+  it('stays readable if a string in it is far too long; the string is cut', () => {
     const stats = statsOf(sampleOf(astats, { ats: { text: 'x'.repeat(5_000_000), after: 7 }, system }));
     assert.ok(String(stats['text']).length <= MAX_STRING_BYTES);
     assert.equal(stats['after'], 7);
@@ -223,7 +223,7 @@ describe('the Content-Type', () => {
     'json',
     'text/csvx',
   ]) {
-    it(`'${contentType}' is refused, as it came`, () => {
+    it(`'${contentType}' is refused and quoted unchanged`, () => {
       assert.throws(() => bodyKind(contentType, 'statsOverHTTP'), {
         message: `stats Content-Type (${contentType}) can not be parsed by statsOverHTTP`,
       });
@@ -233,7 +233,7 @@ describe('the Content-Type', () => {
 
 const dated = (value: unknown) => new Map([[TIMESTAMP_STAT, value]]);
 
-describe('the time stamp of a payload', () => {
+describe('the timestamp of a payload', () => {
   it('is null if there is none', () => assert.equal(timestampOf(new Map()), null));
 
   for (const value of [1_700_000_000_123, '1700000000123']) {

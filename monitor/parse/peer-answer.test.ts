@@ -7,7 +7,7 @@ const edge1 = cacheName('edge-1');
 const ofCache = (entry: string) => readPeerAnswer(`{"caches":{"edge-1":${entry}}}`).caches.get(edge1);
 
 describe('the CrStates of a peer', () => {
-  it('has its verdicts on caches and delivery services', () => {
+  it('has verdicts for caches and delivery services', () => {
     const { caches, deliveryServices } = readPeerAnswer(
       '{"caches":{"edge-1":{"isAvailable":true,"ipv4Available":true,"ipv6Available":false,"status":"REPORTED - available","lastPoll":"2024-03-01T10:00:00.123456789Z"}},' +
         '"deliveryServices":{"one":{"disabledLocations":[],"isAvailable":true},"two":{"isAvailable":false}}}',
@@ -55,26 +55,26 @@ describe('the CrStates of a peer', () => {
   const refused: readonly [what: string, text: string, message: RegExp][] = [
     ['an empty body', '', /^EOF$/],
     ['no JSON', '<html>', /^invalid JSON/],
-    ['no object', '[]', /expected an object, got array/],
-    ['caches that are no object', '{"caches":7}', /field 'caches' must be an object, got number/],
+    ['not an object', '[]', /expected an object, got array/],
+    ['caches that are not an object', '{"caches":7}', /field 'caches' must be an object, got number/],
     [
-      'a cache that is no object',
+      'a cache that is not an object',
       '{"caches":{"edge-1":true}}',
       /^caches\["edge-1"\]: expected an object, got boolean$/,
     ],
     [
-      'a flag that is no boolean',
+      'a flag that is not a boolean',
       '{"caches":{"edge-1":{"isAvailable":"true"}}}',
       /edge-1.*isAvailable.*boolean, got string/,
     ],
     [
-      'a time that is none',
+      'an invalid time',
       '{"caches":{"edge-1":{"lastPoll":"yesterday"}}}',
-      /edge-1.*no RFC 3339 time: 'yesterday'/,
+      /edge-1.*not an RFC 3339 time: 'yesterday'/,
     ],
-    ['a day that is none', '{"caches":{"edge-1":{"lastPoll":"2024-13-01T10:00:00Z"}}}', /no RFC 3339 time/],
+    ['an invalid date', '{"caches":{"edge-1":{"lastPoll":"2024-13-01T10:00:00Z"}}}', /not an RFC 3339 time/],
     [
-      'a delivery service that is no object',
+      'a delivery service that is not an object',
       '{"deliveryServices":{"x":[]}}',
       /^deliveryServices\["x"\]: expected an object, got array$/,
     ],

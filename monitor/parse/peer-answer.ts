@@ -23,7 +23,7 @@ export interface PeerAnswer {
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, boolean>;
 }
 
-/** Stands in for a peer that has not answered, or whose response was unreadable. */
+/** The answer of a peer that has not responded, or whose response was unreadable. */
 export const NO_ANSWER: PeerAnswer = { caches: new Map(), deliveryServices: new Map() };
 
 /**
@@ -90,6 +90,6 @@ const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 function timeOf(text: string): number | null {
   if (text === '' || text === UNSET) return null;
   const timeMs = RFC_3339.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(timeMs)) throw new Unreadable(`lastPoll is no RFC 3339 time: '${quotable(text)}'`);
+  if (Number.isNaN(timeMs)) throw new Unreadable(`lastPoll is not an RFC 3339 time: '${quotable(text)}'`);
   return timeMs;
 }

@@ -29,7 +29,7 @@ const sampleOfCsv = (table: object) => sampleOf(statsOverHttp, csv(table), 'text
 describe('stats_over_http', () => {
   const kinds = { JSON: sampleWith({ ...ETH0, x: '9' }), CSV: sampleOfCsv({ ...LOAD, ...ETH0, x: '9' }) };
   for (const [kind, sample] of Object.entries(kinds)) {
-    it(`says load and interfaces in ${kind}`, () => {
+    it(`reports load and interfaces in ${kind}`, () => {
       assert.deepEqual(sample.loadAverages, [1.5, 1, 0.5]);
       assert.deepEqual(interfacesOf(sample), {
         eth0: { speedMbps: 10_000, bytesIn: 1000n, bytesOut: 5000n },
@@ -53,24 +53,24 @@ describe('stats_over_http', () => {
     assert.equal(stats.get('plugin.system_stats.current_processes'), undefined);
   });
 
-  it('takes global in any case', () => {
+  it('accepts global in any case', () => {
     assert.ok(sampleOf(statsOverHttp, { Global: { ...LOAD, ...ETH0 } }));
   });
 
-  it('dates the sample by its time stamp, a text or a number', () => {
+  it('dates the sample by its timestamp, a string or a number', () => {
     const at = 1_684_784_877_939;
     assert.equal(sampleWith({ ...ETH0, 'plugin.system_stats.timestamp_ms': `${at}` }).timestampMs, at);
     assert.equal(sampleOfCsv({ ...LOAD, ...ETH0, 'plugin.system_stats.timestamp_ms': at }).timestampMs, at);
   });
 
-  it('says how old its counters may be, unless they have a time stamp', () => {
+  it('reports the maximum age of its counters, unless they have a timestamp', () => {
     assert.equal(sampleWith(ETH0).refreshMs, 5000);
     assert.equal(sampleWith({ ...ETH0, 'plugin.system_stats.timestamp_ms': 1 }).refreshMs, 0);
   });
 });
 
 describe('an interface of stats_over_http', () => {
-  it('is known by any one usable value', () => {
+  it('exists if it has one usable value', () => {
     const global = {
       [`${NET}.lo.rx_bytes`]: 7,
       [`${NET}.bond0.tx_bytes`]: '8',
@@ -149,7 +149,7 @@ describe('an interface of stats_over_http', () => {
       assert.equal(sampleWith({ [`${NET}.eth0.speed`]: speed }).interfaces.get('eth0')?.speedMbps, -1);
   });
 
-  it('has the speed -1 if its value is odd, and is not known by an odd number or string alone', () => {
+  it('has the speed -1 if its value is odd, and does not exist with only an odd number or string', () => {
     for (const speed of ['fast', '1.5', '9223372036854775808', 1e300, true, null, {}]) {
       const sample = sampleWith({ ...ETH0, [`${NET}.eth0.speed`]: speed });
       assert.deepEqual(interfacesOf(sample), { eth0: { speedMbps: -1, bytesIn: 1000n, bytesOut: 5000n } });

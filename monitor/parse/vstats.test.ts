@@ -6,7 +6,7 @@ import { vstats } from './vstats.ts';
 describe('vstats', () => {
   const payload = { 'proc.net.dev': NET_DEV, 'proc.loadavg': LOADAVG, not_available: false, inf_speed: 15 };
 
-  it('says load, interface and statistics, whatever the Content-Type', () => {
+  it('reports load, interface and statistics, whatever the Content-Type', () => {
     const stats = { 'MAIN.sess_conn': 4000, 'VBE.boot.happy': 'ffff', 'MAIN.up': true };
     const sample = sampleOf(vstats, { ...payload, stats }, 'text/plain');
     assert.deepEqual(sample.loadAverages, [0.3, 0.12, 0.21]);
@@ -14,12 +14,12 @@ describe('vstats', () => {
     assert.deepEqual(statsOf(sample), stats);
   });
 
-  it('gives the speed to the interface that it names, and invents no eth0', () => {
+  it('gives the speed to the interface that it names, not to eth0', () => {
     const sample = sampleOf(vstats, { ...payload, 'proc.net.dev': NET_DEV.replace('eth0', 'ens3') });
     assert.deepEqual(interfacesOf(sample), { ens3: { speedMbps: 15, bytesIn: 1000n, bytesOut: 5000n } });
   });
 
-  it('may ask not to be used, may have no statistics, and may date itself', () => {
+  it('may take itself out of service, may have no statistics, and may have a timestamp', () => {
     const sample = sampleOf(vstats, { ...payload, NOT_AVAILABLE: true, not_available: undefined });
     assert.equal(sample.notAvailable, true);
     assert.deepEqual(statsOf(sample), {});

@@ -1,6 +1,8 @@
-import { BACKSLASH, QUOTE } from '../../../common/json/tokenizer.ts';
+import { BYTES } from '../../../common/json/tokenizer.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import { DIGITS, MAX_EXACT_DIGITS, NUMBER, type StatNames, StatTable } from '../payload-stats.ts';
+
+const { BACKSLASH, QUOTE } = BYTES;
 
 /** The names of a payload's values, and the bytes between them. */
 export interface ShapeParts {

@@ -21,7 +21,7 @@ const GLOBAL = {
 
 type FormatName = 'astats' | 'stats_over_http';
 
-/** A payload of that format, each statistic written as it is given. */
+/** Builds a payload in which each statistic is written exactly as given. */
 function payload(
   format: FormatName,
   stats: Iterable<readonly [name: string, json: string]>,
@@ -45,7 +45,7 @@ function parse(format: string, body: Buffer, shapes?: ShapeMemory, cache = 'edge
   return known.parse({ cache: cacheName(cache), body, contentType: '', ...memory });
 }
 
-/** All that an outcome says, in a form that can be compared. */
+/** Returns the whole outcome in a form that can be compared. */
 function comparable(outcome: ParseOutcome): unknown {
   if (outcome.kind === 'error') return outcome;
   const { stats, ...rest } = outcome.sample;
@@ -73,7 +73,7 @@ const json = fc.oneof(
   fc.string({ unit: 'binary' }).map((text) => JSON.stringify(text)),
   fc.bigInt({ min: 0n, max: 2n ** 60n }).map((value) => `"${value}"`),
   fc.constantFrom('true', 'false', 'null', '-0', '0', '"0"', '"00"', '"-1"', '1e5', '1E+05', '0.50', '1e999'),
-  // What is no JSON, or no statistic.
+  // Invalid JSON, and values that are not statistics.
   fc.constantFrom(
     '00',
     '01',
@@ -95,7 +95,7 @@ const json = fc.oneof(
 );
 
 describe('the shape of payloads', () => {
-  it('changes nothing in what is read: other values', () => {
+  it('does not change the result: other values', () => {
     let shaped = 0;
     const property = fc.property(
       formats,
@@ -116,7 +116,7 @@ describe('the shape of payloads', () => {
     assert.ok(shaped > (isFullRun ? 100 : 10), `only ${shaped} bodies were read by their shape`);
   });
 
-  it('changes nothing in what is read: bytes changed, left out and put in', () => {
+  it('does not change the result: changed, deleted and inserted bytes', () => {
     const property = fc.property(
       formats,
       fc.array(fc.tuple(fc.nat(8000), fc.integer({ min: -1, max: 255 }), fc.boolean()), {
@@ -164,7 +164,7 @@ describe('the shape of payloads', () => {
   ];
   for (const format of ['astats', 'stats_over_http'] as const) {
     for (const tail of tails) {
-      it(`changes nothing in what is read: ${format} that ends in ${JSON.stringify(tail.slice(0, 30))}`, () => {
+      it(`does not change the result: ${format} that ends in ${JSON.stringify(tail.slice(0, 30))}`, () => {
         const body = Buffer.from(payload(format, plain(7), tail));
         const shapes = memoryOf(format, payload(format, plain(1)));
         assert.deepEqual(comparable(parse(format, body, shapes)), comparable(parse(format, body)));

@@ -1,22 +1,22 @@
-/** What the tests of every format need. */
+/** Helpers for the tests of all formats. */
 import { cacheName } from '../../../common/ids.ts';
 import type { StatValue } from '../payload-stats.ts';
 import type { PayloadFormat, Sample } from '../sample.ts';
 
 export const CACHE = 'edge-1';
 
-/** Lines of a Linux machine that the tests of several formats use. */
+/** Typical /proc lines. */
 export const NET_DEV = 'eth0:1000 1 0 0 0 0 0 0 5000 1 0 0 0 0 0 0';
 export const LOADAVG = '0.30 0.12 0.21 8/863 1421';
 
-/** The sample that a format reads from a text, or from another value as JSON. Throws if it cannot. */
+/** Parses a string, or any other value as JSON, and returns the sample. Throws if the body is unreadable. */
 export function sampleOf(format: PayloadFormat, body: unknown, contentType = ''): Sample {
   const outcome = parsed(format, body, contentType);
   if (outcome.kind === 'error') throw new Error(`no sample: ${outcome.reason}`);
   return outcome.sample;
 }
 
-/** Why a format cannot read a body. Throws if it can. */
+/** Returns the reason why a body is unreadable. Throws if it is readable. */
 export function reasonFor(format: PayloadFormat, body: unknown, contentType = ''): string {
   const outcome = parsed(format, body, contentType);
   if (outcome.kind === 'sample') throw new Error('a sample, not a reason');
