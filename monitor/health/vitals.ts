@@ -260,7 +260,7 @@ export class TrafficWindow {
   }
 
   /** True if the counters have changed since the first reading. */
-  get hasMoved(): boolean {
+  get hasChanged(): boolean {
     return this.#hasChanged;
   }
 

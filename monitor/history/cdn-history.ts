@@ -9,7 +9,7 @@ import { type ChangeKind, ChangeLog } from './change-log.ts';
 import { Trends } from './trends.ts';
 
 /** The delivery services as published to routers. */
-export interface FollowedServices {
+export interface PublishedServices {
   readonly sorted: readonly DeliveryServiceId[];
   isAvailable(id: DeliveryServiceId): boolean;
 }
@@ -58,7 +58,7 @@ export class CdnHistory {
 
   /** Logs the delivery services that have changed since the last call. */
   *followServices(
-    services: FollowedServices,
+    services: PublishedServices,
     downReason: (id: DeliveryServiceId) => string,
     timeMs: number,
   ): Work {

@@ -4,18 +4,18 @@ import { cacheName } from '../../common/ids.ts';
 import { CacheTraffic, type SentTraffic } from './cache-traffic.ts';
 
 const [edge1, edge2] = [cacheName('edge-1'), cacheName('edge-2')];
-const sends = (bytesPerSecond: number) => ({ bytesPerSecond, hasMoved: bytesPerSecond > 0, hasSent: true });
+const sends = (bytesPerSecond: number) => ({ bytesPerSecond, hasChanged: bytesPerSecond > 0, hasSent: true });
 
 describe('the traffic of caches', () => {
   it('is the sum over all caches that report, and the capacity is that of all', () => {
     const traffic = new CacheTraffic();
-    traffic.take(edge1, sends(125), 20_000, 0);
-    traffic.take(edge2, sends(1250), 20_000, 0);
+    traffic.record(edge1, sends(125), 20_000, 0);
+    traffic.record(edge2, sends(1250), 20_000, 0);
     assert.equal(traffic.totalKbps, 11);
     assert.equal(traffic.totalCapacityKbps, 40_000);
-    traffic.fail(edge2);
+    traffic.recordFailure(edge2);
     assert.equal(traffic.totalKbps, 1);
-    traffic.take(edge2, sends(2500), 20_000, 0);
+    traffic.record(edge2, sends(2500), 20_000, 0);
     assert.equal(traffic.totalKbps, 21);
     traffic.apply(new Set([edge1]));
     assert.equal(traffic.totalKbps, 1);
@@ -24,10 +24,10 @@ describe('the traffic of caches', () => {
 
   it('has the last capacity while a Traffic Server that has just started has not read it', () => {
     const traffic = new CacheTraffic();
-    traffic.take(edge1, sends(1000), 20_000, 0);
-    traffic.take(edge1, sends(1000), null, 0);
+    traffic.record(edge1, sends(1000), 20_000, 0);
+    traffic.record(edge1, sends(1000), null, 0);
     assert.equal(traffic.totalCapacityKbps, 20_000);
-    traffic.take(edge1, sends(1000), 0, 0);
+    traffic.record(edge1, sends(1000), 0, 0);
     assert.equal(traffic.totalCapacityKbps, 0);
   });
 });
@@ -70,9 +70,9 @@ describe('whether stat polls suffice for the gate', () => {
       let lastMs = 0;
       for (const [sent, seconds] of polls) {
         lastMs = seconds * 1000;
-        traffic.take(edge1, sent, 0, lastMs);
+        traffic.record(edge1, sent, 0, lastMs);
       }
-      assert.equal(traffic.isEnough(edge1, lastMs), enough);
+      assert.equal(traffic.hasEnoughPolls(edge1, lastMs), enough);
     });
   }
 });

@@ -3,7 +3,7 @@ import { keepOnly } from '../../common/maps.ts';
 import type { TrafficWindow } from '../health/vitals.ts';
 
 /** The traffic sent by a cache's monitored interfaces. */
-export type SentTraffic = Pick<TrafficWindow, 'bytesPerSecond' | 'hasMoved' | 'hasSent'>;
+export type SentTraffic = Pick<TrafficWindow, 'bytesPerSecond' | 'hasChanged' | 'hasSent'>;
 
 /** Outgoing traffic and capacity of a cache. */
 export interface CacheBandwidth {
@@ -14,7 +14,7 @@ export interface CacheBandwidth {
   readonly isReporting: boolean;
 }
 
-export const NO_TRAFFIC: SentTraffic = { bytesPerSecond: 0, hasMoved: false, hasSent: false };
+export const NO_TRAFFIC: SentTraffic = { bytesPerSecond: 0, hasChanged: false, hasSent: false };
 
 const UNKNOWN: CacheBandwidth = { outBytesPerSecond: 0, capacityKbps: 0, isReporting: false };
 
@@ -48,19 +48,19 @@ export class CacheTraffic {
    * @param capacityKbps null if the cache has not read it yet, which keeps the last value
    * @param polledMs the end of the poll, on the monotonic clock
    */
-  take(cache: CacheName, traffic: SentTraffic, capacityKbps: number | null, polledMs: number): void {
+  record(cache: CacheName, traffic: SentTraffic, capacityKbps: number | null, polledMs: number): void {
     const before = this.#own.get(cache);
     this.#own.set(cache, {
       outBytesPerSecond: traffic.bytesPerSecond,
       capacityKbps: capacityKbps ?? before?.capacityKbps ?? 0,
       isReporting: true,
-      isKnown: traffic.hasMoved || !traffic.hasSent,
+      isKnown: traffic.hasChanged || !traffic.hasSent,
       firstPolledMs: before?.firstPolledMs ?? polledMs,
     });
   }
 
   /** Records that the cache has stopped responding to stat polls. */
-  fail(cache: CacheName): void {
+  recordFailure(cache: CacheName): void {
     const own = this.#own.get(cache);
     if (own !== undefined) this.#own.set(cache, { ...own, isReporting: false });
   }
@@ -104,7 +104,7 @@ export class CacheTraffic {
    * Returns true if the successful stat polls so far are enough for the readiness gate: the counters have
    * changed, or the cache has never sent anything, or it has been polled for ten seconds.
    */
-  isEnough(cache: CacheName, polledMs: number): boolean {
+  hasEnoughPolls(cache: CacheName, polledMs: number): boolean {
     const own = this.#own.get(cache);
     return own !== undefined && (own.isKnown || polledMs - own.firstPolledMs > MAX_GATE_WAIT_MS);
   }

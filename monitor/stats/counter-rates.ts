@@ -49,7 +49,7 @@ export class CounterRates {
    * Resets all rates if any of `values` is below its last recorded value. After an outage, that means the
    * cache has restarted and its old rates are meaningless (D151).
    */
-  resume(values: Float64Array): void {
+  resetIfRestarted(values: Float64Array): void {
     const last = this.#values;
     if (!values.some((value, index) => value < (last[index] ?? 0))) return;
     this.rates.fill(0);

@@ -99,9 +99,9 @@ describe('statistics of delivery services', () => {
     apply(two, [serviceWith('one')]);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 10n } }), 1000, 1000);
     statistics.take(edge1, figuresOf({ one: { out_bytes: 260n } }), 2000, 2000);
-    statistics.fail(edge1, 3000);
-    statistics.fail(edge1, 4000);
-    statistics.fail(edge2, 4000);
+    statistics.recordFailure(edge1, 3000);
+    statistics.recordFailure(edge1, 4000);
+    statistics.recordFailure(edge2, 4000);
     const service = statistics.get(deliveryServiceId('one'));
     assert.ok(service);
     const state = () => [service.total.sums.count(0), service.total.sums.kbps, service.reportingCaches];
@@ -150,7 +150,7 @@ describe('statistics of delivery services', () => {
     statistics.take(edge2, figuresOf({ one: {} }), 1, 1);
     statistics.take(edge2, figuresOf({ one: all }), 2, 2);
     statistics.take(edge2, figuresOf({}), 3, 3);
-    statistics.fail(edge2, 4);
+    statistics.recordFailure(edge2, 4);
     assert.deepEqual(everything(statistics), before);
   });
 });
@@ -203,7 +203,7 @@ describe('incremental statistics', () => {
               timeMs += step.stepMs;
               statistics.take(name, figuresOf(step.counted), timeMs, timeMs);
               last.set(name, step.counted);
-            } else if (step.kind === 'fail') statistics.fail(name, timeMs);
+            } else if (step.kind === 'fail') statistics.recordFailure(name, timeMs);
             else {
               up[step.cache] = step.up;
               statistics.cacheChanged({ name: name }, step.up, timeMs);
@@ -313,7 +313,7 @@ describe('availability of delivery services', () => {
       const last = events.at(-1);
       assert.equal(last?.description, error === '' ? 'Available caches' : `Unavailable err: ${error}`);
       if (error === '') return;
-      statistics.fail(edge1, 4000);
+      statistics.recordFailure(edge1, 4000);
       assert.equal(events.at(-1)?.description, 'Available caches');
       assert.equal(service?.error, '');
     });
@@ -356,7 +356,7 @@ describe('a config that is applied in steps', () => {
       nowMs += 1000;
       const counts = Object.fromEntries(reported.map((id) => [id, { out_bytes: BigInt(nowMs * nowMs) }]));
       if (kind === 'poll') statistics.take(name, figuresOf(counts), nowMs, nowMs);
-      else if (kind === 'fail') statistics.fail(name, nowMs);
+      else if (kind === 'fail') statistics.recordFailure(name, nowMs);
       else if (state.isAvailable !== (kind === 'up')) {
         state.isAvailable = kind === 'up';
         for (const one of [statistics, states]) one.cacheChanged(state.subject, state.isAvailable, nowMs);

@@ -6,9 +6,9 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import {
   type AssignmentChange,
-  Assignments,
+  AssignmentDiffer,
   type Contribution,
-  frozen,
+  copyContribution,
   NONE_ASSIGNED,
   ReportingCache,
   type Target,
@@ -84,7 +84,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
       hasNewService ||= known === undefined;
       yield;
     }
-    const assignments = new Assignments(wanted);
+    const assignments = new AssignmentDiffer(wanted);
     const gone = yield* setOf(this.#caches.keys(), (name) => name);
     for (const subject of subjects) {
       gone.delete(subject.name);
@@ -122,12 +122,12 @@ export class DsStatistics implements DeliveryServiceAvailability {
    * @param timeMs the time at which the counters were read, for rates
    */
   take(name: CacheName, counted: TrafficCounters, timeMs: number, nowMs: number): void {
-    this.#change(name, nowMs, (cache) => cache.take(counted, timeMs));
+    this.#change(name, nowMs, (cache) => cache.record(counted, timeMs));
   }
 
   /** Records a failed stat poll. */
-  fail(name: CacheName, nowMs: number): void {
-    this.#change(name, nowMs, (cache) => cache.fail());
+  recordFailure(name: CacheName, nowMs: number): void {
+    this.#change(name, nowMs, (cache) => cache.recordFailure());
   }
 
   /** Uses another monitor's result instead of local polls. Null switches back to local polls. */
@@ -231,7 +231,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
   #change(name: CacheName, nowMs: number, change: (cache: ReportingCache) => void): void {
     const cache = this.#caches.get(name);
     if (cache === undefined) return;
-    const before = frozen(cache.contribution);
+    const before = copyContribution(cache.contribution);
     change(cache);
     const now = cache.contribution;
     const isSameSet = before.deliveryServices === now.deliveryServices;

@@ -46,7 +46,7 @@ export class ReceivedReports {
    * Records a local poll, and returns true if that changed the stored report. Until a local poll succeeds,
    * the received counters stay, because there are no others.
    */
-  polled(cache: CacheName, isGood: boolean, polledMs: number): boolean {
+  recordOwnPoll(cache: CacheName, isGood: boolean, polledMs: number): boolean {
     const own = this.#own.get(cache) ?? { good: 0, isKnown: false, polledMs: 0 };
     this.#own.set(cache, own);
     if (isGood) own.good++;
@@ -62,7 +62,7 @@ export class ReceivedReports {
 
   /** Offers a report from another monitor. Returns true if it is accepted. */
   offer(report: CacheReport): boolean {
-    if (this.knows(report.cache)) return false;
+    if (this.hasOwnResult(report.cache)) return false;
     const held = this.#held.get(report.cache);
     // The same report arrives via several monitors, and must not look new when it comes back.
     if (held !== undefined && report.polledMs - held.polledMs <= CLOCK_TOLERANCE_MS) return false;
@@ -102,7 +102,7 @@ export class ReceivedReports {
   }
 
   /** Returns true if local polls have a result for the cache. */
-  knows(cache: CacheName): boolean {
+  hasOwnResult(cache: CacheName): boolean {
     return this.#own.get(cache)?.isKnown ?? false;
   }
 

@@ -30,7 +30,7 @@ const NOTHING: Contribution = {
 export const NONE_ASSIGNED: ReadonlySet<DeliveryServiceId> = new Set();
 
 /** Returns a copy that later polls do not modify. */
-export const frozen = (contribution: Contribution): Contribution => ({
+export const copyContribution = (contribution: Contribution): Contribution => ({
   ...contribution,
   rates: contribution.rates.slice(),
 });
@@ -73,7 +73,7 @@ export class ReportingCache {
   }
 
   /** Records a successful poll. Delivery services that are missing from it are dropped. */
-  take({ deliveryServices, counts }: TrafficCounters, timeMs: number): void {
+  record({ deliveryServices, counts }: TrafficCounters, timeMs: number): void {
     if (deliveryServices !== this.#own.deliveryServices) this.#remap(deliveryServices);
     const values = new Float64Array(deliveryServices.length * RATES);
     for (let service = 0; service < deliveryServices.length; service++) {
@@ -82,13 +82,13 @@ export class ReportingCache {
         values[service * RATES + counter] = (counts[at] ?? 0) * LIMB + (counts[at + 1] ?? 0);
       }
     }
-    if (!this.#own.isReporting) this.#rates.resume(values);
+    if (!this.#own.isReporting) this.#rates.resetIfRestarted(values);
     this.#rates.update(values, timeMs, REFRESH_MS);
     this.#own = { deliveryServices, counts, rates: this.#rates.rates, isReporting: true };
   }
 
   /** Records a failed stat poll: the counters stay, but the rates stop counting. */
-  fail(): void {
+  recordFailure(): void {
     this.#own = { ...this.#own, isReporting: false };
   }
 
@@ -126,7 +126,7 @@ export interface AssignmentChange {
 }
 
 /** Diffs the old and new delivery services of caches. Caches that share both lists are diffed only once. */
-export class Assignments {
+export class AssignmentDiffer {
   readonly #configured: IdSet;
   readonly #byList = new Map<Ids, { assigned: IdSet; readonly changes: Map<IdSet, AssignmentChange> }>();
 

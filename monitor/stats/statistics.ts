@@ -18,7 +18,7 @@ import {
 import { DsStatistics } from './ds-statistics.ts';
 import { historyLimitsInSteps, StatHistory } from './history/stat-history.ts';
 import { type CacheReport, ReceivedReports } from './received-reports.ts';
-import { frozen } from './reporting-cache.ts';
+import { copyContribution } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
 import { hasTraffic, TrafficReader } from './traffic-counters.ts';
 
@@ -121,14 +121,14 @@ export class Statistics {
     if (outcome.kind === 'error') {
       this.history.addInfo(cache, statInfoOf(endMs, durationMs, vitals, outcome.reason));
       if (vitals !== null) return true;
-      this.traffic.fail(cache);
-      this.services.fail(cache, endMs);
+      this.traffic.recordFailure(cache);
+      this.services.recordFailure(cache, endMs);
       this.#polled(cache, false, polledMs, endMs);
       return true;
     }
     const { sample } = outcome;
     const timeMs = resultTimeMs(sample, endMs);
-    const history = yield* this.history.takeInSteps(cache, sample, timeMs);
+    const history = yield* this.history.recordInSteps(cache, sample, timeMs);
     const lookup = this.#lookup;
     if (history !== null) yield* this.#reader.prepare(format, history, lookup);
     // The cache was removed from the config while the poll was running.
@@ -138,10 +138,10 @@ export class Statistics {
     // Both samples of a rate must use the same clock: the cache's or the monotonic one.
     const rateTimeMs = countersMsOf(sample, polledMs);
     const traffic = vitals !== null && hasTraffic(format) ? vitals.traffic : NO_TRAFFIC;
-    this.traffic.take(cache, traffic, counted.capacityKbps, polledMs);
+    this.traffic.record(cache, traffic, counted.capacityKbps, polledMs);
     this.services.take(cache, counted, rateTimeMs, endMs);
     this.#polled(cache, true, polledMs, endMs);
-    return sample.notAvailable || this.traffic.isEnough(cache, polledMs);
+    return sample.notAvailable || this.traffic.hasEnoughPolls(cache, polledMs);
   }
 
   /** Accepts a report from another monitor, unless there are local results or a newer report. */
@@ -164,10 +164,10 @@ export class Statistics {
     if (known !== undefined) return known;
     const contribution = this.services.contributionOf(cache);
     const polledMs = this.#received.ownPolledMs(cache);
-    if (contribution === undefined || polledMs === null || !this.#received.knows(cache)) return null;
+    if (contribution === undefined || polledMs === null || !this.#received.hasOwnResult(cache)) return null;
     const { outBytesPerSecond, capacityKbps } = this.traffic.of(cache);
     const own = { from: this.#self, polledMs, outBytesPerSecond, capacityKbps };
-    const report: CacheReport = { ...frozen(contribution), cache, ...own };
+    const report: CacheReport = { ...copyContribution(contribution), cache, ...own };
     this.#reports.set(cache, report);
     return report;
   }
@@ -187,7 +187,7 @@ export class Statistics {
 
   #polled(cache: CacheName, isGood: boolean, polledMs: number, nowMs: number): void {
     this.#reports.delete(cache);
-    if (!this.#received.polled(cache, isGood, polledMs)) return;
+    if (!this.#received.recordOwnPoll(cache, isGood, polledMs)) return;
     const held = this.#received.held(cache) ?? null;
     this.services.receive(cache, held, nowMs);
     this.traffic.receive(cache, held);

@@ -18,7 +18,7 @@ const interfaces = {
 function read(format: string, stats: Readonly<Record<string, unknown>>): TrafficCounters {
   const history = new CacheHistory(1, new StatLayouts());
   const sample = sampleOf(stats, interfaces);
-  history.take(sample, 1);
+  history.add(sample, 1);
   return new TrafficReader().read(format, sample, history, lookup);
 }
 
@@ -103,14 +103,14 @@ describe('the traffic counters of a stat poll', () => {
   it('follow a new config, and payloads that change their shape', () => {
     const history = new CacheHistory(1, new StatLayouts());
     const reader = new TrafficReader();
-    const take = (stats: Readonly<Record<string, unknown>>, by: DeliveryServiceLookup) => {
-      history.take(sampleOf(stats), 1);
+    const readWith = (stats: Readonly<Record<string, unknown>>, by: DeliveryServiceLookup) => {
+      history.add(sampleOf(stats), 1);
       return countsOf(reader.read('astats', sampleOf(stats), history, by));
     };
     const stats = { [`${P}.e.one.x.y.out_bytes`]: 1 };
-    assert.deepEqual(take(stats, lookup), { 'one out_bytes': 1n });
+    assert.deepEqual(readWith(stats, lookup), { 'one out_bytes': 1n });
     const other = new DeliveryServiceLookup([{ ...serviceWith('new'), regexes: ['.*\\.one\\..*'] }]);
-    assert.deepEqual(take(stats, other), { 'new out_bytes': 1n });
-    assert.deepEqual(take({ first: 0, ...stats }, other), { 'new out_bytes': 1n });
+    assert.deepEqual(readWith(stats, other), { 'new out_bytes': 1n });
+    assert.deepEqual(readWith({ first: 0, ...stats }, other), { 'new out_bytes': 1n });
   });
 });

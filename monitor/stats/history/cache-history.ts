@@ -75,8 +75,8 @@ export class CacheHistory {
     this.interfaces = new InterfaceHistory(limit);
   }
 
-  take(sample: Sample, timeMs: number): void {
-    finish(this.takeInSteps(sample, timeMs));
+  add(sample: Sample, timeMs: number): void {
+    finish(this.addInSteps(sample, timeMs));
   }
 
   /**
@@ -84,7 +84,7 @@ export class CacheHistory {
    *
    * @param budgetBytes the memory available for names and string values
    */
-  *takeInSteps(sample: Sample, timeMs: number, budgetBytes = Number.POSITIVE_INFINITY): Work {
+  *addInSteps(sample: Sample, timeMs: number, budgetBytes = Number.POSITIVE_INFINITY): Work {
     const { stats } = sample;
     const table = stats instanceof StatTable ? stats : yield* tabulatedInSteps(stats, MAX_STATS + 1);
     if (table.names !== this.#names?.deref()) yield* this.#adoptNames(table.names, budgetBytes);
@@ -99,7 +99,7 @@ export class CacheHistory {
     this.#objects.hasTruncated = false;
     this.#numberRings.isFull = false;
     this.#reserveRings(table);
-    this.interfaces.take(sample.interfaces, timeMs);
+    this.interfaces.add(sample.interfaces, timeMs);
     this.#times.set(++this.#samples, timeMs);
     for (let first = 0; first < count; first += STEP_ITEMS) {
       this.#updatedSlots = first;

@@ -134,7 +134,7 @@ export class InterfaceHistory {
     this.#limit = limit;
   }
 
-  take(interfaces: ReadonlyMap<string, InterfaceCounters>, timeMs: number): void {
+  add(interfaces: ReadonlyMap<string, InterfaceCounters>, timeMs: number): void {
     const lists = new Map<string, Lists>();
     for (const [name, { speedMbps, bytesIn, bytesOut }] of interfaces) {
       if (lists.size === MAX_INTERFACES) break;

@@ -82,18 +82,18 @@ export class StatHistory {
    * @returns the cache's updated history, or null if the cache is not configured
    */
   take(cache: CacheName, sample: Sample, timeMs: number): CacheHistory | null {
-    return finish(this.takeInSteps(cache, sample, timeMs));
+    return finish(this.recordInSteps(cache, sample, timeMs));
   }
 
   /** Runs `record` in steps. Also returns null if an earlier sample of the cache is still being added. */
-  *takeInSteps(cache: CacheName, sample: Sample, timeMs: number): Work<CacheHistory | null> {
+  *recordInSteps(cache: CacheName, sample: Sample, timeMs: number): Work<CacheHistory | null> {
     const entry = this.#caches.get(cache);
     if (entry === undefined || entry.isAdding) return null;
     entry.stats ??= new CacheHistory(entry.limit, this.#layouts);
     const { stats } = entry;
     entry.isAdding = true;
     try {
-      yield* stats.takeInSteps(sample, Math.round(timeMs), this.#memory.budgetFor(stats));
+      yield* stats.addInSteps(sample, Math.round(timeMs), this.#memory.budgetFor(stats));
     } finally {
       entry.isAdding = false;
     }
