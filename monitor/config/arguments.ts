@@ -28,8 +28,8 @@ The files of the Go Traffic Monitor work unchanged. Environment variables that o
 
 Signals: SIGHUP reads both files again and reopens the logs, SIGTERM stops the monitor.
 
-All keys are in docs/configuration.md, all messages in docs/errors.md. The folder docs/ is part of the sources and
-of the npm package.`,
+All keys are in docs/configuration.md, common problems in docs/troubleshooting.md. The folder docs/ is part of the
+sources and of the npm package.`,
 };
 
 /**

@@ -40,7 +40,7 @@ export const MONITOR_KEYS = {
     secret: true,
     as: webAddress,
     meaning:
-      "Alertmanager's http(s) URL, without credentials, query or fragment, for [links in the web UI](page.md#silences).",
+      "Alertmanager's http(s) URL, without credentials, query or fragment, for [links in the web UI](web-ui.md#silences).",
     isNew: true,
   }),
   assignment_config_map: optionalString({
