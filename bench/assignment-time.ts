@@ -1,6 +1,6 @@
 import { assign } from '../common/assignment/assign.ts';
-import type { AssignableGroup, Strategy } from '../common/assignment/assignable-group.ts';
 import { type GroupProgress, planHandover } from '../common/assignment/handover.ts';
+import type { AssignableGroup, Strategy } from '../common/assignment/plan.ts';
 import { cachegroupName, type GroupName, groupName } from '../common/ids.ts';
 
 export interface AssignmentTime {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type CachegroupName, type CacheName, groupName } from '../common/ids.ts';
 import { Fleet } from '../e2e/distributed/testing/fleet.ts';
 import { SiteNetwork } from '../e2e/distributed/testing/site-network.ts';
-import type { Behaviour } from '../sim/behaviours.ts';
+import type { Behaviour } from '../sim/simulated-cache.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
 import { StatesWatch } from './states-watch.ts';
 

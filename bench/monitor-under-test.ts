@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { writeMonitorFiles } from '../sim/monitor-files.ts';
+import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
 import type { LoopStats } from './loop-probe.ts';

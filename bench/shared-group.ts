@@ -5,10 +5,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AssignmentDocument } from '../common/assignment/document.ts';
-import { encodeAssignment } from '../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment } from '../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../common/ids.ts';
-import { writeMonitorFiles } from '../sim/monitor-files.ts';
+import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
 import { cpuSeconds, privateMb, residentMb } from './process-usage.ts';
 

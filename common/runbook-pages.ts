@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { projectFolder } from './project.ts';
+import { projectFolder } from './program-info.ts';
 
 /** The runbooks folder, both in a clone and in the built programs. */
 export const RUNBOOKS_FOLDER = 'docs/runbooks';

@@ -1,10 +1,10 @@
 import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { answersArguments, startedAs } from '../common/command-line.ts';
 import { allowFarAddresses } from '../common/http/connections.ts';
-import { messageOf } from '../common/message-of.ts';
-import { monotonicNow } from '../common/monotonic-clock.ts';
+import { messageOf } from '../common/log.ts';
+import { answersArguments, startedAs } from '../common/program-info.ts';
 import { withoutCredentials } from '../common/secrets.ts';
+import { monotonicNow } from '../common/time.ts';
 import { COMPARE, type CompareOptions, parseCompareArguments } from './compare/arguments.ts';
 import { ComparisonReport, comparisonMetrics, summaryOf } from './compare/comparison-report.ts';
 import { ComparisonRun, type ExitStatus, type SampleOutcome } from './compare/comparison-run.ts';

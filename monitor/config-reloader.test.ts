@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import type { Log } from '../common/log.ts';
 import { until } from '../common/testing/waiting.ts';
-import { fixedKey } from './config/fixed-key.ts';
 import { readSettings } from './config/read-settings.ts';
-import type { Settings } from './config/settings.ts';
+import { fixedKey, type Settings } from './config/settings.ts';
 import { ConfigReloader } from './config-reloader.ts';
 
 /** Records the reloads and errors of a monitor with these files. */

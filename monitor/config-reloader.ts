@@ -1,8 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../common/message-of.ts';
-import { connectionRisk } from '../common/traffic-ops/connection-risk.ts';
+import { messageOf } from '../common/log.ts';
+import { connectionRisk } from '../common/traffic-ops/session.ts';
 import type { Arguments } from './config/arguments.ts';
+import { SettingsError } from './config/read-keys.ts';
 import {
   type Environment,
   readOpsSettings,
@@ -10,9 +11,8 @@ import {
   type SettingsRead,
   urlMissing,
 } from './config/read-settings.ts';
-import { SettingsError } from './config/settings-error.ts';
+import { WatchedFile } from './config/text-file.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
-import { WatchedFile } from './config/watched-file.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { TrafficMonitor } from './traffic-monitor.ts';
 

@@ -1,4 +1,4 @@
-import { answersArguments } from '../common/command-line.ts';
+import { answersArguments } from '../common/program-info.ts';
 import { MONITOR } from './config/arguments.ts';
 
 // Loading takes a few hundred ms, during which SIGHUP would end the process and SIGUSR1 would open Node's

@@ -2,14 +2,13 @@ import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts'
 import { Slicer } from '../common/slicer.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import { filtered, type Work } from '../common/work.ts';
-import type { Settings } from './config/settings.ts';
-import { shortHostname } from './config/short-hostname.ts';
+import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
 import { GuestPolls } from './distributed/reachability/guest-polls.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
-import { type GateScope, ReadinessGate } from './health/gate.ts';
+import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import type { CachePlan } from './intake/cache-plan.ts';
 import { CachePolling } from './intake/cache-polling.ts';

@@ -1,6 +1,6 @@
 import type { MonitorName } from '../common/ids.ts';
+import type { Family } from '../common/traffic-ops/cache-probes.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
-import type { Family } from '../common/traffic-ops/service-addresses.ts';
 import type { Work } from '../common/work.ts';
 import type { MonitorSettings } from './config/settings.ts';
 import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';

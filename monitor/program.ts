@@ -1,7 +1,7 @@
-import { readBuildInfo } from '../common/build-info.ts';
-import { allowFarAddresses } from '../common/connection-attempts.ts';
+import { allowFarAddresses } from '../common/http/connections.ts';
+import { readBuildInfo } from '../common/program-info.ts';
 import { withoutCredentials } from '../common/secrets.ts';
-import { connectionRisk } from '../common/traffic-ops/connection-risk.ts';
+import { connectionRisk } from '../common/traffic-ops/session.ts';
 import { parseArguments } from './config/arguments.ts';
 import { readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
 import type { Settings } from './config/settings.ts';

@@ -1,23 +1,20 @@
-import { stackOf } from '../common/message-of.ts';
-import type { Settings } from './config/settings.ts';
-import { shortHostname } from './config/short-hostname.ts';
-import type { GateScope } from './health/gate.ts';
+import { stackOf } from '../common/log.ts';
+import { type Settings, shortHostname } from './config/settings.ts';
+import type { GateScope } from './health/readiness-gate.ts';
 import { accessLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
-import type { EventStream } from './serve/event-stream.ts';
+import type { EventStream } from './serve/events.ts';
 import { createApp } from './serve/http/app.ts';
-import { CertificateWatch } from './serve/http/certificate-watch.ts';
-import { Listeners } from './serve/http/listeners.ts';
-import { RequestTally } from './serve/http/request-tally.ts';
+import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
+import { RequestTally } from './serve/http/request-counters.ts';
 import type { StaticPages } from './serve/http/static-pages.ts';
-import { monitorFigures } from './serve/metrics/figures.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
-import { MetricsRegistry } from './serve/metrics/registry.ts';
+import { MetricsRegistry, monitorFigures } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
-import { HistoryRecorder } from './serve/page/history-recorder.ts';
 import { routesOf } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
 import type { VerdictNews } from './serve/verdict-news.ts';
+import { HistoryRecorder } from './serve/web-ui/history.ts';
 
 /** The time that responses in flight get to finish at shutdown. */
 const CLOSE_GRACE_MS = 1000;

@@ -1,13 +1,11 @@
-import type { Log } from '../common/log.ts';
-import { messageOf } from '../common/message-of.ts';
+import { parseDocument } from '../common/json/document.ts';
+import { type Log, messageOf } from '../common/log.ts';
 import { BackupFiles } from '../common/traffic-ops/backup-files.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/traffic-ops/feed.ts';
-import { parseDocument } from '../common/traffic-ops/json-document.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import { seedBackupFiles } from '../common/traffic-ops/snapshot-seed.ts';
 import type { Work } from '../common/work.ts';
-import type { MonitorSettings, Settings } from './config/settings.ts';
-import { shortHostname } from './config/short-hostname.ts';
+import { type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
 import { MissingAssignmentError } from './distributed/group-plan.ts';
 import { scheduleGc } from './garbage-collection.ts';
 import { needsSnapshot } from './health/assigned-caches.ts';

@@ -1,5 +1,10 @@
-import type { KubeObject, Lease, Stored } from '../common/kube/objects.ts';
-import { LEASES, type ResourceKind } from '../common/kube/resource.ts';
+import {
+  type KubeObject,
+  LEASES,
+  type Lease,
+  type ResourceKind,
+  type Stored,
+} from '../common/kube/objects.ts';
 import type { Change, Store } from '../common/kube/store.ts';
 import type { TrafficMonitorGroup } from './api/v1alpha1/trafficmonitorgroup.ts';
 import type { Informers } from './kube/informers.ts';

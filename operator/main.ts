@@ -1,7 +1,6 @@
-import { readBuildInfo } from '../common/build-info.ts';
-import { answersArguments, type Program, startedAs } from '../common/command-line.ts';
-import { allowFarAddresses } from '../common/connection-attempts.ts';
-import { messageOf, stackOf } from '../common/message-of.ts';
+import { allowFarAddresses } from '../common/http/connections.ts';
+import { messageOf, stackOf } from '../common/log.ts';
+import { answersArguments, type Program, readBuildInfo, startedAs } from '../common/program-info.ts';
 import { jsonLog } from './log.ts';
 import { type OperatorSettings, readSettings } from './settings.ts';
 

@@ -2,8 +2,15 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { cdnName } from '../common/ids.ts';
-import type { ConfigMap, KubeObject, Lease } from '../common/kube/objects.ts';
-import { CONFIG_MAPS, collectionPath, LEASES, type ResourceKind } from '../common/kube/resource.ts';
+import {
+  CONFIG_MAPS,
+  type ConfigMap,
+  collectionPath,
+  type KubeObject,
+  LEASES,
+  type Lease,
+  type ResourceKind,
+} from '../common/kube/objects.ts';
 import type { FakeApiServer } from '../common/kube/testing/fake-api-server.ts';
 import { fakeApi, NAMESPACE, plainCredentials } from '../common/kube/testing/harness.ts';
 import { until } from '../common/testing/waiting.ts';

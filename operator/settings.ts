@@ -1,5 +1,5 @@
 import { LISTEN_RULE, type ListenAddress, listenAddress } from '../common/listen-address.ts';
-import { MAX_ANSWER_BYTES } from '../common/traffic-ops/answer-body.ts';
+import { MAX_ANSWER_BYTES } from '../common/traffic-ops/response-body.ts';
 import type { GroupPlan, ServiceParameters } from './resources/group-plan.ts';
 import { dnsLabel } from './resources/names.ts';
 

@@ -1,6 +1,6 @@
 // Rules about connections that all our HTTP clients share. This file does not load undici.
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 
 /**
  * Time to try one address of a host before the next; the last address gets all the remaining time. It is enough

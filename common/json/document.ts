@@ -1,4 +1,4 @@
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import { finish, type Work } from '../work.ts';
 import { type LargeJsonOptions, PART_BYTES, parseLargeJson } from './large-json.ts';
 import { Tokenizer } from './tokenizer.ts';

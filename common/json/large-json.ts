@@ -1,4 +1,4 @@
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
 import type { Work } from '../work.ts';
 import { largeObjectKeys } from './fields.ts';
 import {

@@ -1,5 +1,5 @@
-import { type Clock, monotonicClock } from '../clock.ts';
 import { Deadline, type Method, retryIfStale } from '../http/client.ts';
+import { type Clock, monotonicClock } from '../time.ts';
 import { AbandonedError, ApiError, UnreachableError } from './api-error.ts';
 import { applyQuery, decodeList, decodeStored, listQuery, toApiError, withQuery } from './encoding.ts';
 import {

@@ -1,6 +1,5 @@
-import type { Clock } from '../clock.ts';
-import type { Log } from '../log.ts';
-import { messageOf } from '../message-of.ts';
+import { type Log, messageOf } from '../log.ts';
+import type { Clock } from '../time.ts';
 import { type KubeObject, keyOf } from './objects.ts';
 import type { Change } from './store.ts';
 

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Clock, monotonicClock } from '../clock.ts';
 import type { TlsOptions } from '../http/client.ts';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../log.ts';
+import { type Clock, monotonicClock } from '../time.ts';
 
 /** The headers and TLS settings for requests to the API server. */
 export interface Access {

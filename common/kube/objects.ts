@@ -1,4 +1,4 @@
-import { stableHash } from '../stable-hash.ts';
+import { stableHash } from '../strings.ts';
 
 /** The metadata of every Kubernetes object. Times are strings, as in JSON. */
 export interface ObjectMeta {

@@ -1,4 +1,4 @@
-import { type Clock, monotonicClock } from '../clock.ts';
+import { type Clock, monotonicClock } from '../time.ts';
 
 /**
  * A token bucket for `perSecond` requests a second, with bursts of `burst`. Requests proceed in order of

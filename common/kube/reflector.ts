@@ -1,7 +1,5 @@
-import { type Clock, monotonicClock } from '../clock.ts';
-import type { Log } from '../log.ts';
-import { LogThrottle } from '../log-throttle.ts';
-import { messageOf } from '../message-of.ts';
+import { type Log, LogThrottle, messageOf } from '../log.ts';
+import { type Clock, monotonicClock } from '../time.ts';
 import type { KubeApi } from './api.ts';
 import { AbandonedError, ApiError, isExpired, UnreadableError } from './api-error.ts';
 import { Backoff, ChangeDelivery, type ChangeHandler } from './change-delivery.ts';

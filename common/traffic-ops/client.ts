@@ -1,9 +1,9 @@
 import { type CdnName, cdnName } from '../ids.ts';
+import { parseDocument } from '../json/document.ts';
+import { Fields } from '../json/fields.ts';
 import { messageOf } from '../log.ts';
 import { TrafficOpsError } from './exchange.ts';
-import { Fields } from './fields.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import { parseDocument } from './json-document.ts';
 import { documentSlicer } from './response-body.ts';
 import { type Connection, TrafficOpsSession } from './session.ts';
 

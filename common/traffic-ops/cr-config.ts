@@ -1,12 +1,12 @@
 import { type CacheName, cacheName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
 import { FieldError, Fields, type JsonObject, keysOf } from '../json/fields.ts';
-import { messageOf } from '../message-of.ts';
-import { StringInterner } from '../string-interner.ts';
+import { messageOf } from '../log.ts';
+import { StringInterner } from '../strings.ts';
 import { finish, mapOf, type Work } from '../work.ts';
-import { documentSlicer } from './answer-body.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfig, CrConfigStats } from './monitoring.ts';
+import { documentSlicer } from './response-body.ts';
 
 /** The CDN snapshot cannot be used. */
 export class CrConfigError extends Error {

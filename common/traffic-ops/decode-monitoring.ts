@@ -1,14 +1,14 @@
 import { cachegroupName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
 import { FieldError, Fields, wrongType } from '../json/fields.ts';
-import { messageOf } from '../message-of.ts';
-import { StringInterner } from '../string-interner.ts';
+import { messageOf } from '../log.ts';
+import { StringInterner } from '../strings.ts';
 import { finish, mapOf, mapped, type Work } from '../work.ts';
-import { documentSlicer } from './answer-body.ts';
 import { decodeCache, decodeDeliveryService, decodeMonitor, decodeProfile } from './decode-servers.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
+import { documentSlicer } from './response-body.ts';
 
 /** The whole monitoring config is unusable. The message gives the reason. */
 export class MonitoringError extends Error {

@@ -8,7 +8,7 @@ import {
 } from '../ids.ts';
 import { Fields, wrongType } from '../json/fields.ts';
 import { withoutCredentials } from '../secrets.ts';
-import type { StringInterner } from '../string-interner.ts';
+import type { StringInterner } from '../strings.ts';
 import type {
   CacheServer,
   DeliveryService,

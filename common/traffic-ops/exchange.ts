@@ -3,7 +3,7 @@ import https from 'node:https';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import axios, { type AxiosResponse } from 'axios';
-import { requestProblem } from '../connection-attempts.ts';
+import { requestProblem } from '../http/connections.ts';
 import { withoutCredentials } from '../secrets.ts';
 import { bytesOf, MAX_ANSWER_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 

@@ -1,6 +1,6 @@
+import { topLevelValue } from '../json/document.ts';
+import { Fields } from '../json/fields.ts';
 import { withoutSecrets } from '../secrets.ts';
-import { Fields } from './fields.ts';
-import { topLevelValue } from './json-document.ts';
 
 export interface Alert {
   readonly level: string;

@@ -1,9 +1,9 @@
 import { CookieJar } from 'tough-cookie';
+import { topLevelValueInSteps } from '../json/document.ts';
 import { messageOf } from '../log.ts';
 import { withoutCredentials } from '../secrets.ts';
 import { HttpExchange, type HttpResponse, type Request, TrafficOpsError } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { topLevelValueInSteps } from './json-document.ts';
 import { documentSlicer } from './response-body.ts';
 import { alertsOf, quoteResponse, SessionSecrets } from './server-messages.ts';
 

@@ -1,9 +1,9 @@
 import type { CacheName } from '../ids.ts';
+import { parseDocument } from '../json/document.ts';
+import { Fields } from '../json/fields.ts';
 import { concatenated, finish, mapped, type Work } from '../work.ts';
 import { type PollingProtocol, pollingProblem } from './cache-probes.ts';
-import { Fields } from './fields.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { parseDocument } from './json-document.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
 
 /**

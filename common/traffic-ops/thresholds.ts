@@ -1,4 +1,4 @@
-import { Fields, wrongType } from './fields.ts';
+import { Fields, wrongType } from '../json/fields.ts';
 import type { Comparator, Threshold } from './monitoring.ts';
 import { THRESHOLD_PREFIX } from './parameters.ts';
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { decodeAssignment } from '../../common/assignment/decode-document.ts';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { encodeAssignment } from '../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import type { GroupName } from '../../common/ids.ts';
 import type { KubeObject, Rest } from './rest.ts';
 

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, type TestContext, test } from 'node:test';
 import type { KubeApi } from '../../common/kube/api.ts';
-import type { ConfigMap } from '../../common/kube/objects.ts';
+import { CONFIG_MAPS, type ConfigMap } from '../../common/kube/objects.ts';
 import { Reflector, type ReflectorOptions, type ReflectorTiming } from '../../common/kube/reflector.ts';
-import { CONFIG_MAPS } from '../../common/kube/resource.ts';
 import type { Change } from '../../common/kube/store.ts';
 import { keptLog } from '../../common/kube/testing/harness.ts';
 import type { KubeTransport } from '../../common/kube/transport.ts';

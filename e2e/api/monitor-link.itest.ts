@@ -6,7 +6,7 @@ import { keptLog } from '../../common/kube/testing/harness.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ClusterLink } from '../../monitor/kube/cluster-link.ts';
-import type { MemberReport } from '../../monitor/kube/member-report.ts';
+import type { MemberReport } from '../../monitor/kube/member-lease.ts';
 import { programSets } from '../tools/programs.ts';
 import { whyMissing } from '../tools/tools.ts';
 import { ControlPlane } from './control-plane.ts';

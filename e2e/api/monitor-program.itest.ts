@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { encodeAssignment } from '../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';

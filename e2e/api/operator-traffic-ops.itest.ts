@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { withoutHalf } from '../../sim/without-half.ts';
+import { withoutHalf } from '../../sim/traffic-ops.ts';
 import { buildWorld } from '../../sim/world.ts';
 import { describeOnGround } from './on-ground.ts';
 import type { OperatorProcess } from './operator-process.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { BUILD_FILE } from '../../common/build-info.ts';
+import { BUILD_FILE } from '../../common/program-info.ts';
 import { writeImageBase } from '../../scripts/image-base.ts';
 import { writeImageFiles } from '../../scripts/image-files.ts';
 import { cacheFolder } from '../tools/tool-cache.ts';

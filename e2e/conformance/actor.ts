@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import { Counter, type CounterSpec } from './counter.ts';
 import { LoopbackServer } from './loopback.ts';
 import { type BodySpec, renderBody } from './payloads.ts';

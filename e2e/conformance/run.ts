@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import { type CheckOptions, checkScenario, type ScenarioResult } from './check.ts';
 import { splitCommand } from './command-line.ts';
 import { type Options, parseOptions, usage } from './options.ts';

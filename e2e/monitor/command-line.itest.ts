@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { readBuildInfo } from '../../common/build-info.ts';
+import { readBuildInfo } from '../../common/program-info.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 

@@ -4,9 +4,8 @@ import { type CacheName, cacheName } from '../../common/ids.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
-import type { Behaviour } from '../../sim/behaviours.ts';
 import type { MonitoringDocument } from '../../sim/monitoring-document.ts';
-import type { CacheState } from '../../sim/simulated-cache.ts';
+import type { Behaviour, CacheState } from '../../sim/simulated-cache.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import type { World } from '../../sim/world.ts';
 

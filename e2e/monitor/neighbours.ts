@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
 import { onRequest, tcpServer } from '../../monitor/testing/servers.ts';
-import type { PayloadFormatName } from '../../sim/payloads/payload.ts';
+import type { PayloadFormatName } from '../../sim/payloads.ts';
 
 export interface CostlyKind {
   readonly name: string;

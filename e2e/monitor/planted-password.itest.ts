@@ -6,8 +6,8 @@ import { PlantedSecrets } from '../../common/testing/planted-secrets.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { everyAnswer } from '../../monitor/testing/every-answer.ts';
 import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
-import { REPETITIONS } from '../../sim/repeated-request.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import { REPETITIONS } from '../../sim/traffic-ops-http.ts';
 
 /** Collects everything that a monitor exposes, keyed by route or file. */
 async function shownBy(folder: MonitorFolder, child: MonitorChild): Promise<Map<string, string>> {

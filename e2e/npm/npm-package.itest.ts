@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { readBuildInfo } from '../../common/build-info.ts';
+import { readBuildInfo } from '../../common/program-info.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { commands } from '../../scripts/build/programs.ts';
 import { listProjectFiles, projectRoot } from '../../scripts/project-files.ts';

@@ -6,7 +6,7 @@ import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { readDashboard } from '../dashboards/dashboard.ts';
-import { drawDashboard } from '../dashboards/page.ts';
+import { drawDashboard } from '../dashboards/panel-queries.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
 import { missingPrometheus, Prometheus, targetsAsTheyAre } from './prometheus.ts';
 import { DASHBOARDS_DIRECTORY } from './rule-files.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
-import { monitorOf } from '../../monitor/serve/testing/figures.ts';
+import { monitorOf } from '../../monitor/serve/testing/monitor-state.ts';
 import { textOf } from '../../monitor/serve/testing/reply-text.ts';
 import { missingPromtool, promtool } from './promtool.ts';
 import {

@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { before, describe, it } from 'node:test';
-import { COMPARE_METRICS } from '../../monitor/compare/comparison-metrics.ts';
-import { CACHE_METRICS, METRICS } from '../../monitor/serve/metrics/declared.ts';
-import { MOST_NAMED_SERVICES } from '../../monitor/serve/metrics/named-failures.ts';
+import { COMPARE_METRICS } from '../../monitor/compare/comparison-report.ts';
+import {
+  CACHE_METRICS,
+  METRICS,
+  MOST_NAMED_SERVICES,
+  metricTable,
+} from '../../monitor/serve/metrics/definitions.ts';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
-import { metricTable } from '../../monitor/serve/metrics/table.ts';
 import { checkTable } from '../../monitor/serve/testing/checked-table.ts';
-import { monitorOf } from '../../monitor/serve/testing/figures.ts';
+import { monitorOf } from '../../monitor/serve/testing/monitor-state.ts';
 import { GroupMetrics } from '../../operator/serve/group-metrics.ts';
 import { OperatorMetrics } from '../../operator/serve/metrics.ts';
 import { metricNamesIn, metricOf } from './metric-names.ts';

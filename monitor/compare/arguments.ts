@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import type { Program } from '../../common/command-line.ts';
+import type { Program } from '../../common/program-info.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
 
 export interface CompareOptions {

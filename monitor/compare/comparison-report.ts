@@ -1,6 +1,5 @@
-import type { DeclaredMetric } from '../serve/metrics/declared.ts';
-import { one, shownMetrics } from '../serve/metrics/shown.ts';
-import { type MetricValue, metricsText } from '../serve/metrics/text.ts';
+import type { DeclaredMetric } from '../serve/metrics/definitions.ts';
+import { type MetricValue, metricsText, one, shownMetrics } from '../serve/metrics/text.ts';
 import {
   type ComparisonRun,
   type Disagreement,

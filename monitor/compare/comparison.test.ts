@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { metricTable } from '../serve/metrics/table.ts';
+import { metricTable } from '../serve/metrics/definitions.ts';
 import { checkTable } from '../serve/testing/checked-table.ts';
 import { COMPARE } from './arguments.ts';
 import { COMPARE_METRICS, ComparisonReport, summaryOf } from './comparison-report.ts';

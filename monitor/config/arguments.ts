@@ -1,4 +1,4 @@
-import { type Program, startedAs } from '../../common/command-line.ts';
+import { type Program, startedAs } from '../../common/program-info.ts';
 
 export interface Arguments {
   /** Path of `traffic_ops.cfg`. */

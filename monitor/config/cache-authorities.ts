@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
-import type { Log } from '../../common/log.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { type Log, messageOf } from '../../common/log.ts';
 import { WatchedFile } from './text-file.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs;

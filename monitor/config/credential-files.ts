@@ -1,7 +1,5 @@
 import path from 'node:path';
-import type { Log } from '../../common/log.ts';
-import { LogThrottle } from '../../common/log-throttle.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
 import type { OpsSettings } from './settings.ts';
 import { readText, UNDECODABLE } from './text-file.ts';
 

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { MAX_ANSWER_BYTES } from '../../common/traffic-ops/answer-body.ts';
+import { MAX_ANSWER_BYTES } from '../../common/traffic-ops/response-body.ts';
 import { SHRINK_HOLD_MS } from '../../common/traffic-ops/shrink-guard.ts';
 import {
   MONITOR_RULE,

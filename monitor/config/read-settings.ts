@@ -1,5 +1,5 @@
 import { access } from 'node:fs/promises';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import type { Arguments } from './arguments.ts';
 import { contextWith } from './cache-authorities.ts';
 import { type Credentials, readCredentials } from './credential-files.ts';

@@ -1,18 +1,16 @@
 import type { AssignedGroup } from '../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
-import type { Log } from '../../common/log.ts';
-import { LogThrottle } from '../../common/log-throttle.ts';
+import { type Log, LogThrottle } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
-import { monotonicNow } from '../../common/monotonic-clock.ts';
+import { monotonicNow } from '../../common/time.ts';
 import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { IsolationDetector } from '../health/isolation-detector.ts';
 import { PeerAnswers, polledPeerInSteps } from '../intake/peer-answers.ts';
-import { DISTRIBUTED_PEERS, PeerStates } from '../peers/peer-states.ts';
-import { type PeerContact, sinceAfter } from '../peers/since.ts';
+import { DISTRIBUTED_PEERS, type PeerContact, PeerStates, sinceAfter } from '../peers/peer-states.ts';
 import { type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
-import { newsLines } from '../poll/news-line.ts';
-import type { PeerPollOptions } from '../poll/peer-loop.ts';
+import { newsLines } from '../poll/news-listener.ts';
+import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
 
 export interface GroupPeeringOptions {

@@ -5,7 +5,7 @@ import type { Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { CachePlan } from '../intake/cache-plan.ts';
-import type { PeerPollOptions } from '../poll/peer-loop.ts';
+import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import { developerAssignment } from './assignment/developer.ts';
 import { computeAssignmentInSteps, NotInSnapshotError } from './assignment/from-snapshot.ts';

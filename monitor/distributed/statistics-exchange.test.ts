@@ -13,7 +13,7 @@ import {
 import { until } from '../../common/testing/waiting.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
-import { reportDocument } from '../stats/report-document.ts';
+import { reportDocument } from '../stats/group-statistics.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { subjectWith } from '../stats/testing/samples.ts';
 import { httpServer } from '../testing/servers.ts';

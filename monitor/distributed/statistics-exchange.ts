@@ -1,17 +1,21 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { type CacheName, groupName, type MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
-import { monotonicNow } from '../../common/monotonic-clock.ts';
 import { Slicer } from '../../common/slicer.ts';
+import { monotonicNow } from '../../common/time.ts';
 import type { Work } from '../../common/work.ts';
 import { type AskedGroup, type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
-import { LineSource } from '../poll/line-source.ts';
-import type { PeerPollOptions } from '../poll/peer-loop.ts';
+import { LineSource } from '../poll/monitor-client.ts';
+import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
-import { GROUP_STATISTICS, type OtherMonitors } from '../stats/other-monitors.ts';
-import { readReportBody } from '../stats/report-document.ts';
-import { ReportError, readReportLine } from '../stats/report-lines.ts';
+import {
+  GROUP_STATISTICS,
+  type OtherMonitors,
+  ReportError,
+  readReportBody,
+  readReportLine,
+} from '../stats/group-statistics.ts';
 import type { Statistics } from '../stats/statistics.ts';
 
 export interface StatisticsExchangeOptions {

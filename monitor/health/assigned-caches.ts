@@ -6,7 +6,7 @@ import {
   type DeliveryServiceId,
   deliveryServiceId,
 } from '../../common/ids.ts';
-import { StringInterner } from '../../common/string-interner.ts';
+import { StringInterner } from '../../common/strings.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 

@@ -1,7 +1,10 @@
 /** The data kept for each cache, and how a config change resets it. `CacheStates` owns these objects. */
 import type { CacheName, GroupName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/service-addresses.ts';
-import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
+import {
+  type Family,
+  POLLING_PROTOCOLS,
+  type PollingProtocol,
+} from '../../common/traffic-ops/cache-probes.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { onlineVerdict, type SecondOpinion, type Verdict } from './verdict.ts';

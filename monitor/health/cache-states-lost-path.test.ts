@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
-import { healthConfigOf } from '../intake/health-config.ts';
+import { healthConfigOf } from '../intake/cache-plan.ts';
 import { cacheServer, networkInterface, sample, snapshotOf, statesOf } from '../testing/configs.ts';
 import type { ParsedPoll } from './cache-state.ts';
 

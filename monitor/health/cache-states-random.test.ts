@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
-import type { PollingProtocol } from '../config/polling-protocol.ts';
 import type { HealthConfig } from './cache-states.ts';
 import { configOf, failedPoll, goodPoll, sampleOf, serviceIds, subject } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';

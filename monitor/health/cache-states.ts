@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import { finish, STEP_ITEMS, sorted, type Work } from '../../common/work.ts';
-import type { PollingProtocol } from '../config/polling-protocol.ts';
 import {
   type CacheState,
   FROM_CONFIG,

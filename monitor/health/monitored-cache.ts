@@ -1,4 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { serviceAddressesOf } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheServer,
   type CacheType,
@@ -9,7 +10,6 @@ import {
   statusOf,
   type Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
-import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
 import { type HealthRules, isBandwidthStat, isComputedStat, isTextualStat } from './verdict.ts';
 
 /** The settings of one cache, looked up in the monitoring config once per snapshot. */

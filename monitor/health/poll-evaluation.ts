@@ -1,6 +1,6 @@
 /** The steps of `CacheStates.record`: evaluate a poll, store it, and decide whether it counts for the verdict. */
-import type { Family } from '../../common/traffic-ops/service-addresses.ts';
-import { withSign } from '../parse/number-text.ts';
+import type { Family } from '../../common/traffic-ops/cache-probes.ts';
+import { withSign } from '../parse/numbers.ts';
 import type { Sample } from '../parse/sample.ts';
 import {
   type CacheState,

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
+import type { Family, PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { NetworkInterface, ServerStatus } from '../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../common/traffic-ops/service-addresses.ts';
-import type { PollingProtocol } from '../config/polling-protocol.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { networkInterface, subject, vitals } from './testing/builders.ts';
 import { DOWN, judge, onlineVerdict, type PollEvaluation, type Verdict } from './verdict.ts';

@@ -1,14 +1,17 @@
 /** Decides whether a cache is up or down after a poll, and why. Start at `judge`. */
 import type { GroupName } from '../../common/ids.ts';
+import {
+  type Family,
+  POLLING_PROTOCOLS,
+  type PollingProtocol,
+} from '../../common/traffic-ops/cache-probes.ts';
 import type {
   Comparator,
   NetworkInterface,
   ServerStatus,
   Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
-import type { Family } from '../../common/traffic-ops/service-addresses.ts';
-import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
-import { withSign } from '../parse/number-text.ts';
+import { withSign } from '../parse/numbers.ts';
 import type { PayloadStats } from '../parse/payload-stats.ts';
 import { twoDecimals } from './go-numbers.ts';
 import { interfaceVitals, type Load, type Vitals } from './vitals.ts';

@@ -4,7 +4,7 @@ import { cacheName, deliveryServiceId } from '../../common/ids.ts';
 import { finish } from '../../common/work.ts';
 import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
-import { healthConfigOf } from '../intake/health-config.ts';
+import { healthConfigOf } from '../intake/cache-plan.ts';
 import { CombinedStates } from '../peers/combined-states.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';

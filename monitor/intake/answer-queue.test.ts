@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { oneStep, type Work } from '../../common/work.ts';
+import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
-import { ShapeMemory } from '../parse/shape-memory.ts';
 import { LOADAVG, NET_DEV } from '../parse/testing/payloads.ts';
-import { BodyBudget } from '../poll/body-budget.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
+import { BodyBudget } from '../poll/exchange.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import { parseResult } from './cache-polling.ts';
 

@@ -1,8 +1,12 @@
 import type { CacheName } from '../../common/ids.ts';
+import {
+  type Family,
+  POLLING_PROTOCOLS,
+  type PollingProtocol,
+  serviceAddressesOf,
+} from '../../common/traffic-ops/cache-probes.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { type Family, serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
 import { finish, mapped, type Work } from '../../common/work.ts';
-import { POLLING_PROTOCOLS, type PollingProtocol } from '../config/polling-protocol.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import {
   deliveryServicesInSteps,
@@ -10,8 +14,8 @@ import {
   snapshotAssignmentsInSteps,
 } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
-import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/computed-stats.ts';
 import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
+import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/verdict.ts';
 import { type PollTarget, planTargetsInSteps } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 

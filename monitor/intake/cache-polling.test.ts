@@ -5,7 +5,7 @@ import { profileName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
-import { readReportLine } from '../stats/report-lines.ts';
+import { readReportLine } from '../stats/group-statistics.ts';
 import { measuring } from '../stats/testing/measured.ts';
 import { sample } from '../testing/configs.ts';
 

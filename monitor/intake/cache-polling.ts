@@ -1,20 +1,25 @@
 import type { CacheName } from '../../common/ids.ts';
-import { LogThrottle } from '../../common/log-throttle.ts';
+import { LogThrottle } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { finish, mapped, oneStep, setOf, type Work } from '../../common/work.ts';
 import type { CacheState, ParsedPoll, PollerName } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
-import { isBridged } from '../health/poll-finding.ts';
-import { RecentPolls } from '../health/recent-polls.ts';
+import { isBridged } from '../health/poll-evaluation.ts';
 import { hasLostFamily } from '../health/verdict.ts';
+import { RecentPolls } from '../history/recent-polls.ts';
+import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
-import { ShapeMemory } from '../parse/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
-import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
-import { PollCounters, type PollFailure } from '../poll/poll-counters.ts';
+import {
+  CachePoller,
+  PollCounters,
+  type PollFailure,
+  type PollResult,
+  SMALL_BYTES,
+} from '../poll/cache-poller.ts';
 import { statTarget } from '../poll/poll-targets.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';

@@ -1,12 +1,11 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import { monotonicNow } from '../../common/monotonic-clock.ts';
+import { monotonicNow } from '../../common/time.ts';
 import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
-import { newsLines } from '../poll/news-line.ts';
-import type { PeerPollOptions } from '../poll/peer-loop.ts';
-import { PeerPoller, type PeerResult } from '../poll/peer-poller.ts';
+import { newsLines } from '../poll/news-listener.ts';
+import { PeerPoller, type PeerPollOptions, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
 import { PeerAnswers, polledPeerInSteps } from './peer-answers.ts';
 

@@ -5,7 +5,7 @@ import { KubeApi } from '../../common/kube/api.ts';
 import { collectionPath, LEASES, type Lease } from '../../common/kube/objects.ts';
 import { fakeApi, keptLog, NAMESPACE, plainCredentials } from '../../common/kube/testing/harness.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
-import { ManualClock } from '../../common/testing/manual-clock.ts';
+import { ManualClock } from '../../common/testing/manual-time.ts';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { MemberLease, type MemberReport, reportMeta } from './member-lease.ts';

@@ -1,7 +1,6 @@
 import { closeSync, constants, openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Log } from '../../common/log.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { type Log, messageOf } from '../../common/log.ts';
 import type { LogLocation, LogName } from '../config/settings.ts';
 import { type Level, levelledLine } from './lines.ts';
 import { Sink } from './sink.ts';

@@ -1,7 +1,7 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { isJsonObject, type JsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
-import { StringInterner } from '../../common/string-interner.ts';
+import { StringInterner } from '../../common/strings.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { PayloadFields, readJsonObject, readLargeJsonObject } from './payload.ts';
 import { quotable, typeName, Unreadable, withPrefix } from './unreadable.ts';

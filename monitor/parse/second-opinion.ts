@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/service-addresses.ts';
+import type { Family } from '../../common/traffic-ops/cache-probes.ts';
 import { PayloadFields, readJsonObject } from './payload.ts';
 
 /** The route that makes a monitor poll a cache once and return the result. */

@@ -1,4 +1,4 @@
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 
 /** A payload cannot be read. Readers throw this, and `payloadFormat` turns it into an error outcome. */
 export class Unreadable extends Error {}

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { ManualTimers } from '../../common/testing/manual-timers.ts';
+import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { answered, failed, fetchOver, head, optionsFor } from '../testing/fetching.ts';
 import { freePort, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';

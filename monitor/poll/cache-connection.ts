@@ -1,8 +1,8 @@
 import net, { isIP, type OnReadOpts, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext, type ConnectionOptions as TlsOptions } from 'node:tls';
 import { isConnectionDropped } from '../../common/http/connections.ts';
-import { inNextTurn } from '../../common/next-turn.ts';
-import { systemTimers, type Timers } from '../../common/timers.ts';
+import { inNextTurn } from '../../common/slicer.ts';
+import { systemTimers, type Timers } from '../../common/time.ts';
 import {
   type BodyBudget,
   cacheBodies,

@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { cachegroupName, cacheName } from '../../common/ids.ts';
-import { ManualTimers } from '../../common/testing/manual-timers.ts';
+import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { CachePoller, HistogramTally, PollCounters } from './cache-poller.ts';
 import type { PollTarget } from './poll-targets.ts';
 

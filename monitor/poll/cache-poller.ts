@@ -1,7 +1,6 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
-import { monotonicNow } from '../../common/monotonic-clock.ts';
-import type { Timers } from '../../common/timers.ts';
+import { monotonicNow, type Timers } from '../../common/time.ts';
 import type { Work } from '../../common/work.ts';
 import { type ConnectionOptions, RetryingConnection } from './cache-connection.ts';
 import { Backlog, BatchedTimers, EventLoopStalls } from './event-loop.ts';

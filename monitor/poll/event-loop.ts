@@ -1,5 +1,5 @@
 import { SLICE_MS } from '../../common/slicer.ts';
-import type { Timers } from '../../common/timers.ts';
+import type { Timers } from '../../common/time.ts';
 
 /** A stall shorter than this may go unnoticed. */
 const CHECK_INTERVAL_MS = 100;

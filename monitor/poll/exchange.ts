@@ -1,6 +1,5 @@
 import { createGunzip, type Gunzip, gunzipSync } from 'node:zlib';
-import { monotonicNow } from '../../common/monotonic-clock.ts';
-import type { Timers } from '../../common/timers.ts';
+import { monotonicNow, type Timers } from '../../common/time.ts';
 import { MIN_STALL_MS } from './event-loop.ts';
 import {
   BodyLimitError,

@@ -1,5 +1,5 @@
 import type { GroupName, MonitorName } from '../../common/ids.ts';
-import { stableHash } from '../../common/stable-hash.ts';
+import { stableHash } from '../../common/strings.ts';
 import type { FetchOutcome } from './exchange.ts';
 import { EarlyTurns, earlySpacingMs, type Listen } from './news-listener.ts';
 import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';

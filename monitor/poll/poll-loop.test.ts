@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ManualTimers } from '../../common/testing/manual-timers.ts';
-import { systemTimers } from '../../common/timers.ts';
+import { ManualTimers } from '../../common/testing/manual-time.ts';
+import { systemTimers } from '../../common/time.ts';
 import { PollLoop, Schedule } from './poll-loop.ts';
 
 interface Turn {

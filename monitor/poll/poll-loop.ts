@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { monotonicNow } from '../../common/monotonic-clock.ts';
-import { stableHash } from '../../common/stable-hash.ts';
-import { systemTimers, type Timers } from '../../common/timers.ts';
+import { stableHash } from '../../common/strings.ts';
+import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 
 /** Everything that differs between the pollers of caches, peers and groups. */

@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import { type Probe, probesOf } from '../../common/traffic-ops/cache-probes.ts';
+import { type PollingProtocol, type Probe, probesOf } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheServer,
   type MonitoringConfig,
@@ -8,7 +8,6 @@ import {
   statusOf,
 } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
-import type { PollingProtocol } from '../config/polling-protocol.ts';
 
 export type { Probe } from '../../common/traffic-ops/cache-probes.ts';
 

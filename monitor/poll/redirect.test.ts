@@ -4,7 +4,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import { describe, it, test } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { cacheName } from '../../common/ids.ts';
-import { ManualTimers } from '../../common/testing/manual-timers.ts';
+import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { makeCertificates } from '../testing/certificates.ts';
 import { answered, connectTo, failed, fetchOver } from '../testing/fetching.ts';

@@ -1,7 +1,7 @@
 import type { NetworkInterface } from '../../common/traffic-ops/monitoring.ts';
 import type { CacheState } from '../health/cache-state.ts';
+import { float64, int64 } from '../health/go-numbers.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
-import { float64, int64 } from '../stats/go-numbers.ts';
 import { objectParts } from './http/pieces.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { withoutCredentials } from '../../common/secrets.ts';
 import type { CacheServer, MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
 import type { OpsSettings } from '../config/settings.ts';
-import { int64 } from '../stats/go-numbers.ts';
+import { int64 } from '../health/go-numbers.ts';
 import { objectParts } from './http/pieces.ts';
 
 /** Writes `/publish/ConfigDoc`, with user name and password masked. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { deliveryServiceId } from '../../common/ids.ts';
-import { healthConfigOf } from '../intake/health-config.ts';
+import { healthConfigOf } from '../intake/cache-plan.ts';
 import {
   cacheServer,
   networkInterface,

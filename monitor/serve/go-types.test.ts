@@ -14,7 +14,7 @@ import { EventRing } from '../health/events.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
-import { readReportLine } from '../stats/report-lines.ts';
+import { readReportLine } from '../stats/group-statistics.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { sampleOf } from '../stats/testing/samples.ts';
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, groupName } from '../../common/ids.ts';
-import type { SecondOpinion } from '../health/second-opinion.ts';
-import { SecondOpinions } from '../intake/second-opinions.ts';
+import { SecondOpinions } from '../distributed/reachability/second-opinions.ts';
+import type { SecondOpinion } from '../health/verdict.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../testing/configs.ts';
 import { lostPathsOf, upFromOf } from './lost-paths.ts';
 

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cdnName, groupName, monitorName } from '../../common/ids.ts';
-import type { Assignment } from '../groups/assignment-in-force.ts';
-import { groupsView } from '../groups/groups-view.ts';
-import { legacyView } from '../groups/legacy-view.ts';
+import type { Assignment } from '../distributed/assignment/offers.ts';
 import { NO_ANSWER } from '../parse/peer-answer.ts';
+import { groupsView, legacyView } from '../peers/groups-view.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { cacheServer, monitoringConfig, recordGood, statesOf } from '../testing/configs.ts';
 import { monitorGroups } from './monitor-groups.ts';

@@ -1,7 +1,7 @@
 import type { GroupName } from '../../common/ids.ts';
-import type { GroupsView, GroupView, MemberView } from '../groups/groups-view.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import type { PeerContact } from '../peers/since.ts';
+import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
+import type { PeerContact } from '../peers/peer-states.ts';
 import { rfc3339 } from './http/json-text.ts';
 import { objectParts } from './http/pieces.ts';
 import type { Served } from './served.ts';

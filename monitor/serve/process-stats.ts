@@ -1,7 +1,7 @@
 import { PerformanceObserver } from 'node:perf_hooks';
 import type { CacheState } from '../health/cache-state.ts';
+import { float64, int64, uint64 } from '../health/go-numbers.ts';
 import type { PeerState } from '../peers/peer-states.ts';
-import { float64, int64, uint64 } from '../stats/go-numbers.ts';
 import type { Identity } from './identity.ts';
 
 /** Values of the running process. */

@@ -5,7 +5,7 @@ import { Slicer } from '../../common/slicer.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import { SIGHTING } from '../parse/sighting.ts';
+import { SIGHTING } from '../parse/second-opinion.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';

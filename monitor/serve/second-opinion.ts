@@ -1,5 +1,5 @@
 import { cacheName } from '../../common/ids.ts';
-import type { Sighting } from '../parse/sighting.ts';
+import type { Sighting } from '../parse/second-opinion.ts';
 import { badRequest, json, type Reply, textError } from './http/reply.ts';
 import type { Query } from './http/url.ts';
 import type { ServedSecondOpinions } from './served.ts';

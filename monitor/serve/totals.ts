@@ -1,6 +1,6 @@
 import { finish, inBatches, oneStep, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import { int64 } from '../stats/go-numbers.ts';
+import { int64 } from '../health/go-numbers.ts';
 import { currentVitals } from './cache-statuses.ts';
 import type { Served } from './served.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { NewsLine } from '../poll/news-line.ts';
+import { NewsLine } from '../poll/news-listener.ts';
 import { ask } from '../testing/asking.ts';
 import { httpServer, type RunningServer } from '../testing/servers.ts';
 import { SPACING_MS, VerdictNews } from './verdict-news.ts';

@@ -1,6 +1,6 @@
 import { RE2JS } from 're2js';
 import { type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { detached } from './history/entries.ts';

@@ -8,7 +8,7 @@ import {
   type MonitorName,
   monitorName,
 } from '../../common/ids.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import type { CacheReport } from './received-reports.ts';
 import { COUNTERS, MAX_RATE, quantized, RATES } from './service-statistics.ts';
 import { COUNTS_PER_SERVICE } from './traffic-counters.ts';

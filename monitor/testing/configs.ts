@@ -7,6 +7,7 @@ import {
   groupName,
   profileName,
 } from '../../common/ids.ts';
+import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type {
   CacheServer,
@@ -17,12 +18,11 @@ import type {
 } from '../../common/traffic-ops/monitoring.ts';
 import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
-import type { PollingProtocol } from '../config/polling-protocol.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';
 import type { ParsedPoll } from '../health/cache-state.ts';
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
-import { healthConfigOf } from '../intake/health-config.ts';
+import { healthConfigOf } from '../intake/cache-plan.ts';
 import { NO_STATS } from '../parse/payload-stats.ts';
 import type { Sample } from '../parse/sample.ts';
 import { CombinedStates } from '../peers/combined-states.ts';

@@ -2,7 +2,7 @@
 
 import type { CachePoint } from '../history/trends.ts';
 
-export type { Change, ChangeKind, SubjectKind } from '../history/change.ts';
+export type { Change, ChangeKind, SubjectKind } from '../history/change-log.ts';
 export type { Incident } from '../history/incidents.ts';
 export type { CachePoint, CdnPoint } from '../history/trends.ts';
 

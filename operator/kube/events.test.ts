@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import type { FakeApiServer } from '../../common/kube/testing/fake-api-server.ts';
 import { fakeApi, keptLog } from '../../common/kube/testing/harness.ts';
-import { ManualClock } from '../../common/testing/manual-clock.ts';
+import { ManualClock } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { EventRecorder } from './events.ts';
 

@@ -1,11 +1,8 @@
-import { type Clock, systemClock } from '../../common/clock.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
 import { isAlreadyExists, isNotFound } from '../../common/kube/api-error.ts';
-import { microTime, type ObjectMeta } from '../../common/kube/objects.ts';
-import type { ResourceKind } from '../../common/kube/resource.ts';
-import type { Log } from '../../common/log.ts';
-import { LogThrottle } from '../../common/log-throttle.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { microTime, type ObjectMeta, type ResourceKind } from '../../common/kube/objects.ts';
+import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { type Clock, systemClock } from '../../common/time.ts';
 
 export const EVENTS: ResourceKind<KubeEvent> = {
   apiVersion: 'events.k8s.io/v1',

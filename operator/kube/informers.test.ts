@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CONFIG_MAPS, LEASES } from '../../common/kube/resource.ts';
+import { CONFIG_MAPS, LEASES } from '../../common/kube/objects.ts';
 import { configMap, fakeApi, keptLog, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { Informers } from './informers.ts';

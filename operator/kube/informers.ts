@@ -1,7 +1,6 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import type { KubeObject } from '../../common/kube/objects.ts';
+import type { KubeObject, ResourceKind } from '../../common/kube/objects.ts';
 import { Reflector, type ReflectorObserver, type ReflectorOptions } from '../../common/kube/reflector.ts';
-import type { ResourceKind } from '../../common/kube/resource.ts';
 import type { Store } from '../../common/kube/store.ts';
 import type { Log } from '../../common/log.ts';
 import type { WatchedKind } from '../serve/metrics.ts';

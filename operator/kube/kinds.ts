@@ -1,5 +1,4 @@
-import type { KubeObject } from '../../common/kube/objects.ts';
-import { CONFIG_MAPS, LEASES, type ResourceKind } from '../../common/kube/resource.ts';
+import { CONFIG_MAPS, type KubeObject, LEASES, type ResourceKind } from '../../common/kube/objects.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 
 const namespaced = (apiVersion: string, kind: string, plural: string): ResourceKind<KubeObject> => ({

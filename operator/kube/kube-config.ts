@@ -1,9 +1,14 @@
 import type { RequestOptions } from 'node:https';
 import path from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
-import type { Access, Credentials, TlsAccess } from '../../common/kube/credentials.ts';
-import { InClusterCredentials, ownNamespace } from '../../common/kube/in-cluster.ts';
-import { messageOf } from '../../common/message-of.ts';
+import {
+  type Access,
+  type Credentials,
+  InClusterCredentials,
+  ownNamespace,
+  type TlsAccess,
+} from '../../common/kube/credentials.ts';
+import { messageOf } from '../../common/log.ts';
 
 /** The cluster, our credentials for it, and our namespace. */
 export interface ClusterAccess {

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { KubeApi } from '../../common/kube/api.ts';
-import type { Lease, OwnerReference } from '../../common/kube/objects.ts';
-import { collectionPath, LEASES } from '../../common/kube/resource.ts';
+import { collectionPath, LEASES, type Lease, type OwnerReference } from '../../common/kube/objects.ts';
 import type { FakeApiServer } from '../../common/kube/testing/fake-api-server.ts';
 import { fakeApi, keptLog, NAMESPACE, plainCredentials } from '../../common/kube/testing/harness.ts';
 import { type Answer, type Exchange, KubeTransport } from '../../common/kube/transport.ts';
-import { ManualClock } from '../../common/testing/manual-clock.ts';
+import { ManualClock } from '../../common/testing/manual-time.ts';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { type ElectionTiming, LeaderElection } from './leader-election.ts';

@@ -1,11 +1,15 @@
-import { type Clock, monotonicClock, systemClock } from '../../common/clock.ts';
 import type { CallOptions, KubeApi } from '../../common/kube/api.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../common/kube/api-error.ts';
-import type { KubeObject, Lease, OwnerReference, Stored } from '../../common/kube/objects.ts';
-import { LEASES, type ResourceKind } from '../../common/kube/resource.ts';
-import type { Log } from '../../common/log.ts';
-import { LogThrottle } from '../../common/log-throttle.ts';
-import { messageOf } from '../../common/message-of.ts';
+import {
+  type KubeObject,
+  LEASES,
+  type Lease,
+  type OwnerReference,
+  type ResourceKind,
+  type Stored,
+} from '../../common/kube/objects.ts';
+import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { type Clock, monotonicClock, systemClock } from '../../common/time.ts';
 import { claimed, mayTake, type Observed, observe, released } from './lease-record.ts';
 
 export interface LeaderElectionOptions {

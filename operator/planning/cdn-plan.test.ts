@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { succession } from '../../common/assignment/encode-document.ts';
-import { leavesGap } from '../../common/assignment/plan-problem.ts';
+import { type AssignmentDocument, succession } from '../../common/assignment/document.ts';
+import { leavesGap } from '../../common/assignment/plan.ts';
 import { cachegroupName, type GroupName, groupName, monitorName } from '../../common/ids.ts';
 import { type CdnPlan, isReleased, planCdn } from './cdn-plan.ts';
 import type { GroupFacts } from './group-facts.ts';

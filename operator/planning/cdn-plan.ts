@@ -1,13 +1,11 @@
 import { assign } from '../../common/assignment/assign.ts';
-import type { AssignableGroup } from '../../common/assignment/assignable-group.ts';
 import { bucketOf, bucketOwners } from '../../common/assignment/buckets.ts';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { dutyChangesAtMs } from '../../common/assignment/duty.ts';
+import { dutyChangesAtMs } from '../../common/assignment/group-activity.ts';
 import { type Ownership, planHandover } from '../../common/assignment/handover.ts';
-import type { Plan } from '../../common/assignment/plan.ts';
-import type { PlanProblem } from '../../common/assignment/plan-problem.ts';
-import { byByteOrder } from '../../common/byte-order.ts';
+import type { AssignableGroup, Plan, PlanProblem } from '../../common/assignment/plan.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
+import { byByteOrder } from '../../common/strings.ts';
 import { type ChangeKind, changeKindOf, type SharedContent, sharedContent } from './draft-documents.ts';
 import type { GroupFacts, PlanFacts } from './group-facts.ts';
 import { movedGroups, pastWithout } from './moved-groups.ts';

@@ -1,9 +1,8 @@
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { encodeAssignment, sameContent } from '../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment, sameContent } from '../../common/assignment/document.ts';
 import type { Ownership } from '../../common/assignment/handover.ts';
 import type { Plan } from '../../common/assignment/plan.ts';
-import { byByteOrder } from '../../common/byte-order.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
+import { byByteOrder } from '../../common/strings.ts';
 import type { PlanFacts } from './group-facts.ts';
 
 /** The content that all documents of one revision share. */

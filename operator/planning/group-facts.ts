@@ -1,7 +1,7 @@
-import type { Strategy } from '../../common/assignment/assignable-group.ts';
 import type { CachegroupPlace } from '../../common/assignment/closest.ts';
 import type { AssignmentDocument, GroupMember, Redundancy } from '../../common/assignment/document.ts';
-import type { DutyTimes } from '../../common/assignment/duty.ts';
+import type { DutyTimes } from '../../common/assignment/group-activity.ts';
+import type { Strategy } from '../../common/assignment/plan.ts';
 import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
 import type { Coordinates } from '../../common/traffic-ops/monitoring.ts';
 

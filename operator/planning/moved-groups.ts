@@ -1,8 +1,6 @@
 import { assign } from '../../common/assignment/assign.ts';
-import type { Strategy } from '../../common/assignment/assignable-group.ts';
-import { inByteOrder } from '../../common/assignment/closest.ts';
-import { distanceKm, placeAt } from '../../common/assignment/distance.ts';
-import type { Plan, PlanInput } from '../../common/assignment/plan.ts';
+import { distanceKm, inByteOrder, placeAt } from '../../common/assignment/closest.ts';
+import type { Plan, PlanInput, Strategy } from '../../common/assignment/plan.ts';
 import type { GroupName } from '../../common/ids.ts';
 import type { GroupFacts } from './group-facts.ts';
 

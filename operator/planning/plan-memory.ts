@@ -1,6 +1,6 @@
 import type { CachegroupPlace } from '../../common/assignment/closest.ts';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { type GroupLiveness, isOnDuty } from '../../common/assignment/duty.ts';
+import { type GroupLiveness, isOnDuty } from '../../common/assignment/group-activity.ts';
 import { type Ownership, ownershipIn } from '../../common/assignment/handover.ts';
 import { type Plan, plannedIn } from '../../common/assignment/plan.ts';
 import type { GroupName } from '../../common/ids.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { decodeAssignment } from '../../common/assignment/decode-document.ts';
-import { encodeAssignment, succession } from '../../common/assignment/encode-document.ts';
+import { encodeAssignment, succession } from '../../common/assignment/document.ts';
 import { namedCachegroupPlaces } from '../../common/traffic-ops/cachegroup-places.ts';
 import { decodeMonitoring } from '../../common/traffic-ops/decode-monitoring.ts';
 import { monitoringDocument, monitoringWithCaches } from '../../common/traffic-ops/testing/fixtures.ts';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { groupName } from '../../common/ids.ts';
-import type { KubeObject, Stored } from '../../common/kube/objects.ts';
-import { CONFIG_MAPS, collectionPath } from '../../common/kube/resource.ts';
+import { CONFIG_MAPS, collectionPath, type KubeObject, type Stored } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { configMap, fakeApi, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { kindOf } from '../kube/kinds.ts';

@@ -1,10 +1,15 @@
 import { createHash } from 'node:crypto';
 import type { KubeApi, Named } from '../../common/kube/api.ts';
 import { isInvalid, isNotFound, isUntriable } from '../../common/kube/api-error.ts';
-import { type KubeObject, keyOf, type Stored } from '../../common/kube/objects.ts';
-import { CONFIG_MAPS, type ResourceKind } from '../../common/kube/resource.ts';
+import {
+  CONFIG_MAPS,
+  type KubeObject,
+  keyOf,
+  type ResourceKind,
+  type Stored,
+} from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import { kindOf } from '../kube/kinds.ts';
 import { isApplied } from '../resources/applied.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';

@@ -1,9 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CdnName } from '../../common/ids.ts';
 import { isConflict } from '../../common/kube/api-error.ts';
-import type { KubeObject } from '../../common/kube/objects.ts';
-import { CONFIG_MAPS, type ResourceKind } from '../../common/kube/resource.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { CONFIG_MAPS, type KubeObject, type ResourceKind } from '../../common/kube/objects.ts';
+import { messageOf } from '../../common/log.ts';
 import { POD_DISRUPTION_BUDGETS, SERVICES } from '../kube/kinds.ts';
 import {
   FIELD_MANAGER,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { keptLog } from '../../common/kube/testing/harness.ts';
-import { ManualClock, settle } from '../../common/testing/manual-clock.ts';
+import { ManualClock, settle } from '../../common/testing/manual-time.ts';
 import { Controller, type Reconcile, TerminalError } from './controller.ts';
 import { WorkQueue } from './work-queue.ts';
 

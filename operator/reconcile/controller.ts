@@ -1,6 +1,5 @@
-import { type Clock, monotonicClock } from '../../common/clock.ts';
-import type { Log } from '../../common/log.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { type Log, messageOf } from '../../common/log.ts';
+import { type Clock, monotonicClock } from '../../common/time.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** The result of a successful reconcile. */

@@ -1,10 +1,7 @@
 import type { KubeApi } from '../../common/kube/api.ts';
 import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
-import type { KubeObject, Stored } from '../../common/kube/objects.ts';
-import type { ResourceKind } from '../../common/kube/resource.ts';
-import type { Log } from '../../common/log.ts';
-import { LogThrottle } from '../../common/log-throttle.ts';
-import { messageOf } from '../../common/message-of.ts';
+import type { KubeObject, ResourceKind, Stored } from '../../common/kube/objects.ts';
+import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';

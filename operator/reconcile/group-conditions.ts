@@ -3,7 +3,7 @@ import {
   leavesGap,
   leavesUnassigned,
   type PlanProblem,
-} from '../../common/assignment/plan-problem.ts';
+} from '../../common/assignment/plan.ts';
 import type { Finding, Findings } from './conditions.ts';
 
 /** The last known state of one member. */

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { KubeObject, Stored } from '../../common/kube/objects.ts';
-import { CONFIG_MAPS, collectionPath, type ResourceKind } from '../../common/kube/resource.ts';
+import {
+  CONFIG_MAPS,
+  collectionPath,
+  type KubeObject,
+  type ResourceKind,
+  type Stored,
+} from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { fakeApi, NAMESPACE } from '../../common/kube/testing/harness.ts';
 import { plainSpec } from '../api/v1alpha1/testing/plain-spec.ts';

@@ -1,7 +1,7 @@
 import type { CdnName } from '../../common/ids.ts';
 import { ApiError, isConflict, isForbidden, isNotFound } from '../../common/kube/api-error.ts';
 import { type KubeObject, keyOf, type Stored } from '../../common/kube/objects.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { APPLIED_KINDS, GROUPS, PODS, type PodObject } from '../kube/kinds.ts';
 import { isReleased } from '../planning/cdn-plan.ts';

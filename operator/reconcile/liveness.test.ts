@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Lease, Stored } from '../../common/kube/objects.ts';
-import { collectionPath, LEASES } from '../../common/kube/resource.ts';
+import { collectionPath, LEASES, type Lease, type Stored } from '../../common/kube/objects.ts';
 import { fakeApi, keptLog } from '../../common/kube/testing/harness.ts';
 import { LeaseProbe, type LeaseReport, Liveness, leaseReport } from './liveness.ts';
 

@@ -1,6 +1,5 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import type { Lease, Stored } from '../../common/kube/objects.ts';
-import { LEASES } from '../../common/kube/resource.ts';
+import { LEASES, type Lease, type Stored } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
 
 /** The state that a monitor reports in its Lease. */

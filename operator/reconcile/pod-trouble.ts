@@ -1,6 +1,5 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import type { KubeObject, ObjectMeta, Stored } from '../../common/kube/objects.ts';
-import { LEASES } from '../../common/kube/resource.ts';
+import { type KubeObject, LEASES, type ObjectMeta, type Stored } from '../../common/kube/objects.ts';
 import { EVENTS } from '../kube/events.ts';
 import type { ContainerStatus, PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';

@@ -1,10 +1,9 @@
 import { isDeepStrictEqual, promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
-import { systemClock } from '../../common/clock.ts';
 import type { CdnName } from '../../common/ids.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
-import type { Log } from '../../common/log.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { type Log, messageOf } from '../../common/log.ts';
+import { systemClock } from '../../common/time.ts';
 import { type BackupDocuments, decodeBackup } from '../../common/traffic-ops/backup-files.ts';
 import {
   TrafficOpsFeed,
@@ -14,8 +13,7 @@ import {
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
-import { pieceNames } from '../../common/traffic-ops/snapshot-pieces.ts';
-import { SEED_FILES } from '../../common/traffic-ops/snapshot-seed.ts';
+import { pieceNames, SEED_FILES } from '../../common/traffic-ops/snapshot-seed.ts';
 import type { TrafficOpsFacts } from './group-conditions.ts';
 
 const gzipAsync = promisify(gzip);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { encodeAssignment } from '../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';

@@ -1,10 +1,9 @@
 import { decodeAssignment } from '../../common/assignment/decode-document.ts';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { encodeAssignment } from '../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import type { GroupName } from '../../common/ids.ts';
 import type { ConfigMap, KubeObject } from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import type { OperatorLog } from '../log.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { ASSIGNMENT_FILE } from '../resources/monitor-files.ts';

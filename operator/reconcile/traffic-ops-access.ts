@@ -1,7 +1,11 @@
 import type { V1StatefulSet } from '@kubernetes/client-node';
 import { isForbidden } from '../../common/kube/api-error.ts';
-import type { ConfigMap, KubeObject } from '../../common/kube/objects.ts';
-import { CONFIG_MAPS, type ResourceKind } from '../../common/kube/resource.ts';
+import {
+  CONFIG_MAPS,
+  type ConfigMap,
+  type KubeObject,
+  type ResourceKind,
+} from '../../common/kube/objects.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import type { Wire } from '../kube/wire.ts';

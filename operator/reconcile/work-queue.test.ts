@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
-import { ManualClock, settle } from '../../common/testing/manual-clock.ts';
+import { ManualClock, settle } from '../../common/testing/manual-time.ts';
 import { WorkQueue } from './work-queue.ts';
 
 function queueOf(options: { retryFirstMs?: number; retryMaxMs?: number } = {}) {

@@ -1,4 +1,4 @@
-import { type Clock, monotonicClock } from '../../common/clock.ts';
+import { type Clock, monotonicClock } from '../../common/time.ts';
 
 export interface WorkQueueOptions {
   /** Pause before the first retry of a key; it doubles with each retry. 5 ms by default, as in client-go. */

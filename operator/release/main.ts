@@ -4,11 +4,11 @@
  * would fail too.
  */
 import { readFileSync } from 'node:fs';
-import { monotonicClock } from '../../common/clock.ts';
-import { answersArguments, type Program, startedAs } from '../../common/command-line.ts';
 import { KubeApi } from '../../common/kube/api.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
+import { answersArguments, type Program, startedAs } from '../../common/program-info.ts';
+import { monotonicClock } from '../../common/time.ts';
 import { findCluster } from '../kube/kube-config.ts';
 import { labelsOf } from '../settings.ts';
 import { decodeGroups } from './desired-groups.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { collectionPath } from '../../common/kube/resource.ts';
+import { collectionPath } from '../../common/kube/objects.ts';
 import { type FakeApi, fakeApi } from '../../common/kube/testing/harness.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import type { DesiredGroup } from './desired-groups.ts';

@@ -1,8 +1,8 @@
-import type { Clock } from '../../common/clock.ts';
 import type { KubeApi } from '../../common/kube/api.ts';
 import { ApiError, isConflict, isNotFound, isUntriable } from '../../common/kube/api-error.ts';
 import type { Stored } from '../../common/kube/objects.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
+import type { Clock } from '../../common/time.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { unsetFinalizer } from '../reconcile/finalizer.ts';

@@ -1,5 +1,5 @@
-import type { Clock } from '../../common/clock.ts';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
+import type { Clock } from '../../common/time.ts';
 
 export interface RouterCheckOptions {
   /** CrStates at the Service that routers use. */

@@ -8,8 +8,7 @@ import type {
   V1ServiceAccount,
   V1StatefulSet,
 } from '@kubernetes/client-node';
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { encodeAssignment } from '../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, encodeAssignment } from '../../common/assignment/document.ts';
 import type { KubeObject } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';

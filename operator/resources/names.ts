@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
 import { type CdnName, type GroupName, groupName } from '../../common/ids.ts';
-import { labelValue } from '../../common/kube/label-value.ts';
+import { labelValue } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 

@@ -4,7 +4,7 @@ import type {
   V1PodDisruptionBudgetSpec,
 } from '@kubernetes/client-node';
 import type { CdnName, GroupName } from '../../common/ids.ts';
-import { labelValue } from '../../common/kube/label-value.ts';
+import { labelValue } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
 import {

@@ -1,5 +1,5 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { leavesGap } from '../../common/assignment/plan-problem.ts';
+import { leavesGap } from '../../common/assignment/plan.ts';
 import type { CdnName } from '../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../common/traffic-ops/feed.ts';
 import type { CdnPlan } from '../planning/cdn-plan.ts';

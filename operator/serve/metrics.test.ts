@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ManualClock } from '../../common/testing/manual-clock.ts';
+import { ManualClock } from '../../common/testing/manual-time.ts';
 import { WorkQueue } from '../reconcile/work-queue.ts';
 import { OperatorMetrics } from './metrics.ts';
 

@@ -1,6 +1,6 @@
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { messageOf } from '../../common/message-of.ts';
+import { messageOf } from '../../common/log.ts';
 import { RUNBOOK_HEADERS, RUNBOOKS_ROUTE, readRunbookPages } from '../../common/runbook-pages.ts';
 
 export interface OperatorServerOptions {

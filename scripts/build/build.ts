@@ -5,7 +5,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { rolldown } from 'rolldown';
-import { BUILD_FILE, readBuildInfo } from '../../common/build-info.ts';
+import { BUILD_FILE, readBuildInfo } from '../../common/program-info.ts';
 import { withoutOutsideLinks } from '../../common/runbook-html.ts';
 import { RUNBOOKS_FOLDER } from '../../common/runbook-pages.ts';
 import { projectRoot } from '../project-files.ts';

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { readBuildInfo } from '../../common/build-info.ts';
+import { readBuildInfo } from '../../common/program-info.ts';
 import { Buildah } from '../../e2e/cluster/buildah.ts';
 import { architecture } from '../build/platform.ts';
 import { writeImageBase } from '../image-base.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { messageOf } from '../../../common/message-of.ts';
+import { messageOf } from '../../../common/log.ts';
 import { findCluster } from '../../../operator/kube/kube-config.ts';
 import { type KubeObject, Rest } from '../../api/rest.ts';
 import { Helm } from '../../chart/helm.ts';

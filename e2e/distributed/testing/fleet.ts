@@ -1,8 +1,12 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { AssignmentDocument, Handover, Redundancy } from '../../../common/assignment/document.ts';
-import { encodeAssignment } from '../../../common/assignment/encode-document.ts';
+import {
+  type AssignmentDocument,
+  encodeAssignment,
+  type Handover,
+  type Redundancy,
+} from '../../../common/assignment/document.ts';
 import { type CachegroupName, cdnName, type GroupName, groupName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { type MonitorChild, MonitorFolder } from '../../../monitor/testing/monitor-child.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decodeAssignment } from '../../../common/assignment/decode-document.ts';
-import { encodeAssignment } from '../../../common/assignment/encode-document.ts';
+import { encodeAssignment } from '../../../common/assignment/document.ts';
 import { assignmentDecoderFor } from './sources.ts';
 
 const yaml = `

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cdnName, monitorName, profileName } from '../../../common/ids.ts';
 import type { MonitorServer } from '../../../common/traffic-ops/monitoring.ts';
-import type { MonitorAddress } from '../../config/monitor-address.ts';
+import type { MonitorAddress } from '../../config/settings.ts';
 import { cacheServer, monitoringConfig } from '../../testing/configs.ts';
 import { developerAssignment } from './developer.ts';
 

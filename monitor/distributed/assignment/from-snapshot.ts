@@ -1,6 +1,5 @@
 import { assignClosestInSteps } from '../../../common/assignment/closest.ts';
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
-import { byByteOrder } from '../../../common/byte-order.ts';
 import {
   type CachegroupName,
   type CdnName,
@@ -9,6 +8,7 @@ import {
   groupName,
   type MonitorName,
 } from '../../../common/ids.ts';
+import { byByteOrder } from '../../../common/strings.ts';
 import { cachegroupPlaces } from '../../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/traffic-ops/parameters.ts';

@@ -1,5 +1,4 @@
-import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import { succession } from '../../../common/assignment/encode-document.ts';
+import { type AssignmentDocument, succession } from '../../../common/assignment/document.ts';
 import type { CdnName, MonitorName } from '../../../common/ids.ts';
 
 /** The origin of an assignment: computed from the snapshot, a file, or a ConfigMap read through the API. */

@@ -1,13 +1,15 @@
-import { assignmentOf, decodeAssignment } from '../../../common/assignment/decode-document.ts';
+import {
+  AssignmentError,
+  assignmentOf,
+  decodeAssignment,
+} from '../../../common/assignment/decode-document.ts';
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import { AssignmentError } from '../../../common/assignment/document-reader.ts';
 import type { CdnName, MonitorName } from '../../../common/ids.ts';
-import type { Log } from '../../../common/log.ts';
-import { messageOf } from '../../../common/message-of.ts';
+import { type Log, messageOf } from '../../../common/log.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { WatchedFile } from '../../config/watched-file.ts';
+import { WatchedFile } from '../../config/text-file.ts';
 import type { ClusterLink } from '../../kube/cluster-link.ts';
-import type { MemberReport } from '../../kube/member-report.ts';
+import type { MemberReport } from '../../kube/member-lease.ts';
 import { AssignmentOffers, type AssignmentSource, type OfferOutcome, type Refusal } from './offers.ts';
 
 export interface AssignmentSourcesOptions {

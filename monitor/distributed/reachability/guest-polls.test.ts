@@ -5,8 +5,8 @@ import { until } from '../../../common/testing/waiting.ts';
 import { CacheFarm } from '../../../sim/cache-farm.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import { IsolationDetector } from '../../health/isolation-detector.ts';
-import { parseQuery } from '../../serve/http/query.ts';
-import { sighting as sightingRoute } from '../../serve/sighting.ts';
+import { parseQuery } from '../../serve/http/url.ts';
+import { sighting as sightingRoute } from '../../serve/second-opinion.ts';
 import {
   cacheServer,
   networkInterface,

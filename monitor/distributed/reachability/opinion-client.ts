@@ -1,10 +1,10 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import { monotonicNow } from '../../../common/monotonic-clock.ts';
-import { stableHash } from '../../../common/stable-hash.ts';
+import { stableHash } from '../../../common/strings.ts';
+import { monotonicNow } from '../../../common/time.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { readSighting, type Sighting, sightingPath } from '../../parse/sighting.ts';
-import { MonitorClient, StatusError } from '../../poll/monitor-request.ts';
+import { readSighting, type Sighting, sightingPath } from '../../parse/second-opinion.ts';
+import { MonitorClient, StatusError } from '../../poll/monitor-client.ts';
 import { monitorUrl } from '../../poll/peer-targets.ts';
 import type { UnreachableCache } from './opinion-memory.ts';
 import { SecondOpinions } from './second-opinions.ts';

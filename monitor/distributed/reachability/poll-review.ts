@@ -1,10 +1,10 @@
-import type { Family } from '../../../common/traffic-ops/service-addresses.ts';
+import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import { filtered, setOf, type Work } from '../../../common/work.ts';
 import type { CacheState, ParsedPoll } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import { isSameMachine } from '../../health/monitored-cache.ts';
-import { isLeftToHealth } from '../../health/poll-finding.ts';
+import { isLeftToHealth } from '../../health/poll-evaluation.ts';
 import { isUpOverBoth } from '../../health/verdict.ts';
 import { type CachePlan, missingFamily, type PollShares } from '../../intake/cache-plan.ts';
 import type { CachePolling, PollReview } from '../../intake/cache-polling.ts';

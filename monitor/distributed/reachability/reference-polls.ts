@@ -1,5 +1,5 @@
 import type { CacheName } from '../../../common/ids.ts';
-import { monotonicNow } from '../../../common/monotonic-clock.ts';
+import { monotonicNow } from '../../../common/time.ts';
 import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
 import { isSilence } from '../../poll/fetch-failure.ts';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import { cachegroupName, cacheName, type GroupName, groupName } from '../../../common/ids.ts';
-import { ManualTimers } from '../../../common/testing/manual-timers.ts';
-import type { Family } from '../../../common/traffic-ops/service-addresses.ts';
-import type { SecondOpinion } from '../../health/second-opinion.ts';
-import type { Sighting } from '../../parse/sighting.ts';
+import { ManualTimers } from '../../../common/testing/manual-time.ts';
+import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { SecondOpinion } from '../../health/verdict.ts';
+import type { Sighting } from '../../parse/second-opinion.ts';
 import { SecondOpinions } from './second-opinions.ts';
 
 const POLL_MS = 6000;

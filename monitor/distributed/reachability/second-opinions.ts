@@ -1,8 +1,8 @@
 import type { CacheName, GroupName } from '../../../common/ids.ts';
-import { systemTimers, type Timers } from '../../../common/timers.ts';
-import type { Family } from '../../../common/traffic-ops/service-addresses.ts';
-import type { SecondOpinion } from '../../health/second-opinion.ts';
-import type { Sighting } from '../../parse/sighting.ts';
+import { systemTimers, type Timers } from '../../../common/time.ts';
+import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { SecondOpinion } from '../../health/verdict.ts';
+import type { Sighting } from '../../parse/second-opinion.ts';
 import { keyOf, OpinionMemory, type OpinionTimes, type UnreachableCache } from './opinion-memory.ts';
 
 export interface SecondOpinionsOptions {

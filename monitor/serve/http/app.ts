@@ -1,9 +1,9 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import express, { type Request, type Response } from 'express';
-import { messageOf } from '../../../common/message-of.ts';
+import { messageOf } from '../../../common/log.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
-import type { GateScope } from '../../health/gate.ts';
+import type { GateScope } from '../../health/readiness-gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
 import { LargeResponses } from './large-responses.ts';
 import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout } from './reply.ts';

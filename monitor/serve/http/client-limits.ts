@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { countConnection } from '../../../common/next-turn.ts';
+import { countConnection } from '../../../common/slicer.ts';
 
 /** Request headers may be a megabyte long, but only this many connections may send long ones at a time. */
 const MAX_LONG_HEADS = 32;

@@ -4,9 +4,7 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import type { Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { parseListenAddress } from '../../../common/listen-address.ts';
-import type { Log } from '../../../common/log.ts';
-import { LogThrottle } from '../../../common/log-throttle.ts';
-import { messageOf } from '../../../common/message-of.ts';
+import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
 import { NO_SNIFFING } from './reply.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../../../common/message-of.ts';
-import { projectFolder } from '../../../common/project.ts';
+import { messageOf } from '../../../common/log.ts';
+import { projectFolder } from '../../../common/program-info.ts';
 import { RUNBOOK_HEADERS, type Runbook, readRunbooks } from '../../../common/runbook-pages.ts';
 import { type ResponseBody, responseBody } from './cached-response.ts';
 import type { Reply } from './reply.ts';

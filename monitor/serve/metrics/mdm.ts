@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { messageOf } from '../../../common/message-of.ts';
+import { messageOf } from '../../../common/log.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
 import { coalesced } from '../http/pieces.ts';
 import type { StatsdOptions } from './statsd.ts';

@@ -3,7 +3,7 @@ import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { Slicer } from '../../../common/slicer.ts';
 import { inBatches, oneStep, type Work } from '../../../common/work.ts';
 import type { PollerName } from '../../health/cache-state.ts';
-import type { PollCounters } from '../../poll/poll-counters.ts';
+import type { PollCounters } from '../../poll/cache-poller.ts';
 import type { Reply } from '../http/reply.ts';
 import type { RequestTally } from '../http/request-counters.ts';
 import type { Served } from '../served.ts';

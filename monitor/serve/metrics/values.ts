@@ -2,12 +2,16 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import { finish, mapped, type Work } from '../../../common/work.ts';
-import type { GroupView } from '../../groups/groups-view.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
+import type { GroupView } from '../../peers/groups-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
-import type { HistogramTally } from '../../poll/histogram-tally.ts';
-import { type CachegroupTally, POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
+import {
+  type CachegroupTally,
+  type HistogramTally,
+  POLL_FAILURES,
+  type PollCounters,
+} from '../../poll/cache-poller.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import type { RequestTally } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';

@@ -1,12 +1,12 @@
 import type { CacheName } from '../../../common/ids.ts';
+import { serviceAddressesOf } from '../../../common/traffic-ops/cache-probes.ts';
 import { type CacheType, statusOf } from '../../../common/traffic-ops/monitoring.ts';
-import { serviceAddressesOf } from '../../../common/traffic-ops/service-addresses.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import type { CacheHistory } from '../../stats/cache-history.ts';
-import type { ComputedContext } from '../../stats/computed-texts.ts';
-import type { StatHistory } from '../../stats/stat-history.ts';
+import type { ComputedContext } from '../../stats/computed-stats.ts';
+import type { CacheHistory } from '../../stats/history/cache-history.ts';
+import type { StatHistory } from '../../stats/history/stat-history.ts';
 import { commonDate } from '../http/json-text.ts';
 import { TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';

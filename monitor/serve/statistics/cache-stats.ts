@@ -1,10 +1,12 @@
-import type { CacheHistory } from '../../stats/cache-history.ts';
-import { type ComputedContext, computedNames, computedText } from '../../stats/computed-texts.ts';
-import { int64 } from '../../stats/go-numbers.ts';
-import { type HistoryEntry, numericValue } from '../../stats/history-value.ts';
-import { interfaceStats } from '../../stats/interface-history.ts';
-import type { StatInfo } from '../../stats/stat-info.ts';
-import { lossyNumber, valueText } from '../../stats/value-text.ts';
+import { int64, lossyNumber, valueText } from '../../health/go-numbers.ts';
+import {
+  type ComputedContext,
+  computedNames,
+  computedText,
+  type StatInfo,
+} from '../../stats/computed-stats.ts';
+import type { CacheHistory } from '../../stats/history/cache-history.ts';
+import { type HistoryEntry, interfaceStats, numericValue } from '../../stats/history/entries.ts';
 import { Members, type TextPieces } from '../http/pieces.ts';
 import { type CacheDocument, PAUSE, requestedSlots } from './cache-document.ts';
 import { type CacheFilter, passes } from './stat-filters.ts';

@@ -1,8 +1,7 @@
 import { sorted, type Work } from '../../../common/work.ts';
 import { counters } from '../../stats/delivery-service-lookup.ts';
 import type { DsStatistics } from '../../stats/ds-statistics.ts';
-import type { ServicePart } from '../../stats/service-part.ts';
-import type { ServiceStatistics } from '../../stats/service-statistics.ts';
+import type { ServicePart, ServiceStatistics } from '../../stats/service-statistics.ts';
 import { commonDate } from '../http/json-text.ts';
 import { Members, TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';

@@ -1,6 +1,6 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import type { CacheReport } from '../../stats/cache-report.ts';
-import { GROUP_STATISTICS, type OtherMonitors } from '../../stats/other-monitors.ts';
+import { GROUP_STATISTICS, type OtherMonitors } from '../../stats/group-statistics.ts';
+import type { CacheReport } from '../../stats/received-reports.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import type { CacheDocument, ServedCache } from './cache-document.ts';
 import type { RemoteMonitor } from './merged-pieces.ts';

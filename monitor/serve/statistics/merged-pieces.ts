@@ -1,4 +1,4 @@
-import { requestProblem } from '../../../common/connection-attempts.ts';
+import { requestProblem } from '../../../common/http/connections.ts';
 import type { CacheName } from '../../../common/ids.ts';
 import { TextPieces } from '../http/pieces.ts';
 

@@ -1,7 +1,6 @@
 import type { CdnName } from '../../../common/ids.ts';
-import { monotonicNow } from '../../../common/monotonic-clock.ts';
-import { GROUP_STATISTICS } from '../../stats/other-monitors.ts';
-import { reportDocument } from '../../stats/report-document.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import { GROUP_STATISTICS, reportDocument } from '../../stats/group-statistics.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
 import { coalesced } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';

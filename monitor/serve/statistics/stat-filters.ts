@@ -1,5 +1,5 @@
 import { type CacheType, cacheTypeOf } from '../../../common/traffic-ops/monitoring.ts';
-import { type DeliveryServiceType, typeOf } from '../../stats/snapshot-regexes.ts';
+import { type DeliveryServiceType, typeOf } from '../../stats/delivery-service-lookup.ts';
 import { type Query, queryProblem } from '../http/url.ts';
 
 /** Selects the statistics in a response. */

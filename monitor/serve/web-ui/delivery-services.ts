@@ -1,7 +1,7 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
 import { STEP_ITEMS } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import type { Since } from '../../peers/since.ts';
+import type { Since } from '../../peers/peer-states.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
 import { batchedArrayParts } from '../http/pieces.ts';
 

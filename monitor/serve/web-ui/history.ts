@@ -1,6 +1,6 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
-import { monotonicNow } from '../../../common/monotonic-clock.ts';
 import { Slicer } from '../../../common/slicer.ts';
+import { monotonicNow } from '../../../common/time.ts';
 import type { Work } from '../../../common/work.ts';
 import type { ChangeLog } from '../../history/change-log.ts';
 import { type ChangeFilter, findChanges, incidentsOf } from '../../history/incidents.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import { RecentPolls } from '../../health/recent-polls.ts';
+import { RecentPolls } from '../../history/recent-polls.ts';
 import {
   cacheServer,
   networkInterface,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName } from '../../../common/ids.ts';
-import { canonicalInteger } from '../../parse/stat-table.ts';
+import { canonicalInteger } from '../../parse/payload-stats.ts';
 import { sampleOf } from '../testing/samples.ts';
 import { CacheHistory, MAX_STATS } from './cache-history.ts';
 import { detached, type HistoryEntry } from './entries.ts';

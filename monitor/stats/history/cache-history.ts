@@ -1,7 +1,7 @@
 import { keepOnly } from '../../../common/maps.ts';
 import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { DIGITS, OTHER, type StatNames, StatTable, tabulatedInSteps } from '../../parse/payload-stats.ts';
 import type { Sample } from '../../parse/sample.ts';
-import { DIGITS, OTHER, type StatNames, StatTable, tabulatedInSteps } from '../../parse/stat-table.ts';
 import {
   type HistoryValue,
   InterfaceHistory,

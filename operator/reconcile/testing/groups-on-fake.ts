@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import type { KubeObject, Stored } from '../../../common/kube/objects.ts';
-import { collectionPath, type ResourceKind } from '../../../common/kube/resource.ts';
+import {
+  collectionPath,
+  type KubeObject,
+  type ResourceKind,
+  type Stored,
+} from '../../../common/kube/objects.ts';
 import { Store } from '../../../common/kube/store.ts';
 import type { FakeApiServer } from '../../../common/kube/testing/fake-api-server.ts';
 import { fakeApi, NAMESPACE } from '../../../common/kube/testing/harness.ts';

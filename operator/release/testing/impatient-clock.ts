@@ -1,4 +1,4 @@
-import type { Clock } from '../../../common/clock.ts';
+import type { Clock } from '../../../common/time.ts';
 
 /** A clock that jumps ahead whenever something sleeps on it. */
 export function impatient(): Clock {

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../../common/message-of.ts';
+import { messageOf } from '../../../../common/log.ts';
 import { type Filling, fillIn } from '../../../documents/placeholders.ts';
 import { commandsOf } from '../../../documents/runners.ts';
 import { runCommands, type Shell } from '../../../documents/shell.ts';

@@ -1,5 +1,5 @@
 import { cdnName } from '../../../../common/ids.ts';
-import { messageOf } from '../../../../common/message-of.ts';
+import { messageOf } from '../../../../common/log.ts';
 import { routerServiceName } from '../../../../operator/resources/names.ts';
 import { chartFolder, type Values } from '../../../chart/helm.ts';
 import { commandsOf } from '../../../documents/runners.ts';

@@ -1,4 +1,4 @@
-import { messageOf } from '../../../../common/message-of.ts';
+import { messageOf } from '../../../../common/log.ts';
 import { commandsOf } from '../../../documents/runners.ts';
 import { skipIfExternal } from '../../found/settings.ts';
 import type { CdnFixture } from '../cdn-fixture.ts';

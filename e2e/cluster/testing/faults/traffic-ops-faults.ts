@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SimulatedCdn } from '../../../../sim/simulated-cdn.ts';
-import type { SimulatedTrafficOps } from '../../../../sim/traffic-ops.ts';
-import { withoutHalf } from '../../../../sim/without-half.ts';
+import { type SimulatedTrafficOps, withoutHalf } from '../../../../sim/traffic-ops.ts';
 import { type Fault, noFailures } from './fault.ts';
 import { deletePod } from './pod-faults.ts';
 

@@ -1,11 +1,11 @@
 import type { AssignmentDocument } from '../../../../common/assignment/document.ts';
 import { type CacheName, cachegroupName, cacheName, groupName, monitorName } from '../../../../common/ids.ts';
-import { stableHash } from '../../../../common/stable-hash.ts';
+import { stableHash } from '../../../../common/strings.ts';
 import { CacheStates } from '../../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../../health/delivery-service-states.ts';
-import { ReadinessGate } from '../../../health/gate.ts';
 import { IsolationDetector } from '../../../health/isolation-detector.ts';
 import type { MonitoredCache } from '../../../health/monitored-cache.ts';
+import { ReadinessGate } from '../../../health/readiness-gate.ts';
 import { configOf, failedPoll, goodPoll, serverOf, subject } from '../../../health/testing/builders.ts';
 import { DOWN } from '../../../health/verdict.ts';
 import type { PeerOpinion } from '../../../parse/peer-answer.ts';

@@ -1,2 +1,0 @@
-// Moved.
-export * from '../../common/traffic-ops/cache-probes.ts';

@@ -1,2 +1,0 @@
-// Moved.
-export * from '../distributed/reachability/second-opinions.ts';

@@ -1,2 +1,0 @@
-// Moved.
-export * from './fast-json/shape-memory.ts';

@@ -1,2 +1,0 @@
-// Moved.
-export * from './peer-states.ts';

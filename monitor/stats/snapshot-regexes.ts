@@ -1,2 +1,0 @@
-// Moved.
-export * from './delivery-service-lookup.ts';

@@ -1,2 +1,0 @@
-// Moved.
-export * from './traffic-ops-http.ts';
