@@ -216,7 +216,7 @@ class ScaleRun {
     const end = performance.now() + LIMIT_MS;
     while (!(await check())) {
       if (performance.now() > end) {
-        const words = this.#ground.operators.map(({ lastWords }) => lastWords).join('\n');
+        const words = this.#ground.operators.map(({ logTail }) => logTail).join('\n');
         throw new Error(`timed out waiting for ${what}\n${words}`);
       }
       await sleep(CHECK_INTERVAL_MS);

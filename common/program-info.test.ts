@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { answersArguments, startedAs } from './program-info.ts';
+import { handleHelpAndVersion, startedAs } from './program-info.ts';
 
 describe('a program', () => {
   const program = { command: 'tool', module: 'tool', help: (command: string) => `usage: ${command}` };
   const printedFor = (t: TestContext, ...args: string[]): unknown => {
     const { mock } = t.mock.method(console, 'log', () => {});
-    const isAnswered = answersArguments(program, args);
+    const isAnswered = handleHelpAndVersion(program, args);
     mock.restore();
     assert.equal(isAnswered, mock.callCount() === 1);
     return mock.calls[0]?.arguments[0];

@@ -16,7 +16,7 @@ export interface Program {
  * Handles `--help`, `-h` and `--version`, with one dash or two. Returns false, and prints nothing, if none of
  * them is given.
  */
-export function answersArguments(program: Program, args: readonly string[]): boolean {
+export function handleHelpAndVersion(program: Program, args: readonly string[]): boolean {
   const isGiven = (pattern: RegExp): boolean => args.some((argument) => pattern.test(argument));
   if (isGiven(/^--?h(elp)?$/)) console.log(program.help(startedAs(program)).trimEnd());
   else if (isGiven(/^--?version$/)) console.log(versionLine(program));

@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { allowFarAddresses } from '../common/http/connections.ts';
 import { messageOf } from '../common/log.ts';
-import { answersArguments, startedAs } from '../common/program-info.ts';
+import { handleHelpAndVersion, startedAs } from '../common/program-info.ts';
 import { withoutCredentials } from '../common/secrets.ts';
 import { monotonicNow } from '../common/time.ts';
 import { COMPARE, type CompareOptions, parseCompareArguments } from './compare/arguments.ts';
@@ -63,7 +63,7 @@ async function serveMetrics(
 }
 
 async function main(args: readonly string[]): Promise<ExitStatus> {
-  if (answersArguments(COMPARE, args)) return 0;
+  if (handleHelpAndVersion(COMPARE, args)) return 0;
   try {
     const options = parseCompareArguments(args);
     allowFarAddresses();

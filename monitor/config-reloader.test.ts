@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import type { Log } from '../common/log.ts';
 import { until } from '../common/testing/waiting.ts';
 import { readSettings } from './config/read-settings.ts';
-import { fixedKey, type Settings } from './config/settings.ts';
+import { keyNeedingRestart, type Settings } from './config/settings.ts';
 import { ConfigReloader } from './config-reloader.ts';
 
 /** Records the reloads and errors of a monitor with these files. */
@@ -48,7 +48,7 @@ async function run(
     {
       monitor: {
         reload: async (wanted) => {
-          const key = fixedKey(applied.at(-1) ?? settings, wanted);
+          const key = keyNeedingRestart(applied.at(-1) ?? settings, wanted);
           if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
           applied.push(wanted);
         },

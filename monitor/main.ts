@@ -1,4 +1,4 @@
-import { answersArguments } from '../common/program-info.ts';
+import { handleHelpAndVersion } from '../common/program-info.ts';
 import { MONITOR } from './config/arguments.ts';
 
 // Loading takes a few hundred ms, during which SIGHUP would end the process and SIGUSR1 would open Node's
@@ -8,7 +8,7 @@ process.on('SIGUSR1', () => {});
 
 const args = process.argv.slice(2);
 try {
-  if (!answersArguments(MONITOR, args)) {
+  if (!handleHelpAndVersion(MONITOR, args)) {
     const { runMonitor } = await import('./program.ts');
     await runMonitor(args);
   }

@@ -76,7 +76,7 @@ export class Monitoring {
     const userAgent = userAgentOf(options.identity);
     // A monitor that polled this one while the gate is closed would only get a 503.
     const onNews = (): void => {
-      if (this.unavailableReason('direct') === null) options.onNews();
+      if (this.gateClosedReason('direct') === null) options.onNews();
     };
     this.states = new CacheStates(onEvent, (state, timeMs) => this.combined.localChanged(state, timeMs));
     this.peering = new Peering({
@@ -180,8 +180,8 @@ export class Monitoring {
   }
 
   /** Returns the reason why data routes answer 503, or null if the readiness gate is open. */
-  unavailableReason(scope: GateScope = 'all'): string | null {
-    const reason = this.#gate.closedBecause(scope);
+  gateClosedReason(scope: GateScope = 'all'): string | null {
+    const reason = this.#gate.notReadyReason(scope);
     if (reason === null || this.states.isConfigured) return reason;
     return this.distributed?.sources.waitingReason ?? reason;
   }

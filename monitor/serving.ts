@@ -6,10 +6,10 @@ import type { MonitorLogs } from './log/logs.ts';
 import type { EventStream } from './serve/events.ts';
 import { createApp } from './serve/http/app.ts';
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
-import { RequestTally } from './serve/http/request-counters.ts';
+import { RequestCounters } from './serve/http/request-counters.ts';
 import type { StaticPages } from './serve/http/static-pages.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
-import { MetricsRegistry, monitorFigures } from './serve/metrics/registry.ts';
+import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
 import { routesOf } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
@@ -23,9 +23,9 @@ export interface ServingOptions {
   readonly served: Served;
   readonly events: EventStream;
   readonly news: VerdictNews;
-  readonly counters: Parameters<typeof monitorFigures>[1];
+  readonly counters: Parameters<typeof monitorState>[1];
   readonly logs: MonitorLogs;
-  readonly unavailableReason: (scope: GateScope) => string | null;
+  readonly gateClosedReason: (scope: GateScope) => string | null;
   /** Returns the reason why this monitor is not ready, or null if it is. */
   readonly notReadyReason: () => string | null;
   readonly onError: (message: string) => void;
@@ -44,9 +44,9 @@ export class Serving {
   constructor(options: ServingOptions) {
     this.#options = options;
     const { served, counters, notReadyReason, logs } = options;
-    const answers = new RequestTally();
+    const requestCounters = new RequestCounters();
     const metrics = new MetricsRegistry({
-      figures: () => monitorFigures(served, counters, answers, notReadyReason() === null),
+      state: () => monitorState(served, counters, requestCounters, notReadyReason() === null),
       perCache: () => served.settings().monitor.metricsPerCache,
     });
     const statsd: StatsdOptions = {
@@ -56,7 +56,7 @@ export class Serving {
     };
     this.#statsd = new StatsdSender(statsd);
     this.#mdm = new MdmSender(statsd);
-    this.#listeners = new Listeners(this.#createApp(metrics, answers));
+    this.#listeners = new Listeners(this.#createApp(metrics, requestCounters));
     this.#certificates = new CertificateWatch(this.#listeners, logs.for('serve'));
     this.#recorder = new HistoryRecorder(served, (error) =>
       options.onError(
@@ -87,19 +87,19 @@ export class Serving {
     this.#mdm.stop();
   }
 
-  #createApp(metrics: MetricsRegistry, answers: RequestTally) {
-    const { served, events, news, logs, unavailableReason, notReadyReason, onError } = this.#options;
+  #createApp(metrics: MetricsRegistry, requestCounters: RequestCounters) {
+    const { served, events, news, logs, gateClosedReason, notReadyReason, onError } = this.#options;
     return createApp({
       routes: routesOf(served),
       metrics: () => metrics.reply(),
-      answers,
+      requestCounters,
       streams: new Map([
         ['/api/events', (request, response) => events.answer(request, response)],
         ['/api/verdict-news', (request, response) => news.answer(request, response)],
       ]),
       pages: () => this.#pages,
-      closedBecause: unavailableReason,
-      notReadyBecause: notReadyReason,
+      gateClosedReason,
+      notReadyReason: notReadyReason,
       onError,
       accessLog: () => (logs.accessEnabled ? (record) => logs.access(accessLine(record)) : null),
       writeTimeoutMs: () => served.settings().monitor.serveWriteTimeoutMs,

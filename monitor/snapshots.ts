@@ -56,7 +56,9 @@ export class Snapshots {
   }
 
   async #receive(snapshot: Snapshot): Promise<void> {
-    const bytes = needsSnapshot(snapshot.monitoring) ? await snapshot.crConfig.document.unpackAside() : null;
+    const bytes = needsSnapshot(snapshot.monitoring)
+      ? await snapshot.crConfig.document.decompressAsync()
+      : null;
     const document = bytes === null ? null : await this.#options.monitoring.changes.run(parseDocument(bytes));
     this.#latest = { snapshot, document };
     await this.applyLatest();

@@ -3,7 +3,7 @@ import { monitorName } from '../common/ids.ts';
 import { messageOf, stackOf } from '../common/log.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
-import { fixedKey, type Settings, shortHostname } from './config/settings.ts';
+import { keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import { eventLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
@@ -87,7 +87,7 @@ export class TrafficMonitor {
       news,
       counters: this.#monitoring.polling.counters,
       logs,
-      unavailableReason: (scope) => this.#monitoring.unavailableReason(scope),
+      gateClosedReason: (scope) => this.#monitoring.gateClosedReason(scope),
       notReadyReason: () => this.notReadyReason(),
       onError: (message) => onError('serve', message),
     });
@@ -105,7 +105,7 @@ export class TrafficMonitor {
 
   /** Applies new settings and keeps all states. If it throws, the old settings stay in use. */
   async reload(settings: Settings): Promise<void> {
-    const key = fixedKey(this.#settings, settings);
+    const key = keyNeedingRestart(this.#settings, settings);
     if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
     this.#logs.reopen(settings.monitor.logs);
     await this.#serving.listen(settings, await this.#pages(settings));
@@ -152,7 +152,7 @@ export class TrafficMonitor {
   /** Returns the reason why routers should use other monitors, or null if this one is ready. */
   notReadyReason(): string | null {
     if (this.#isDraining) return 'it is shutting down';
-    return this.#monitoring.unavailableReason() ?? this.#monitoring.peering.notReadyReason();
+    return this.#monitoring.gateClosedReason() ?? this.#monitoring.peering.notReadyReason();
   }
 
   /** The number of caches in the CDN, and of those that are available. */
@@ -194,15 +194,15 @@ export class TrafficMonitor {
       garbageCollection: watchGarbageCollection(),
       throttled: (poller) => monitoring.polling.costly.throttled(poller),
       recent: monitoring.polling.recent,
-      guests: monitoring.guests,
+      secondOpinions: monitoring.guests,
       monitorName: () => monitoring.self,
-      closedBecause: () => monitoring.unavailableReason(),
+      gateClosedReason: () => monitoring.gateClosedReason(),
     };
   }
 
   #publish(event: AvailabilityEvent): void {
     this.#eventStream.publish(this.#events.add(event));
-    this.#monitoring.history.takeEvent(event);
+    this.#monitoring.history.recordEvent(event);
     if (this.#logs.eventEnabled) this.#logs.event(eventLine(event));
   }
 

@@ -1,6 +1,6 @@
 import { allowFarAddresses } from '../common/http/connections.ts';
 import { messageOf, stackOf } from '../common/log.ts';
-import { answersArguments, type Program, readBuildInfo, startedAs } from '../common/program-info.ts';
+import { handleHelpAndVersion, type Program, readBuildInfo, startedAs } from '../common/program-info.ts';
 import { jsonLog } from './log.ts';
 import { type OperatorSettings, readSettings } from './settings.ts';
 
@@ -41,7 +41,7 @@ function startLine(
 }
 
 async function main(args: readonly string[]): Promise<void> {
-  if (answersArguments(OPERATOR, args)) return;
+  if (handleHelpAndVersion(OPERATOR, args)) return;
   if (args.length > 0)
     throw new Error(`unknown argument ${args[0]}; usage: ${startedAs(OPERATOR)}, without arguments`);
   // These load the Kubernetes client, which takes a second.

@@ -1,5 +1,5 @@
 import { LISTEN_RULE, type ListenAddress, listenAddress } from '../common/listen-address.ts';
-import { MAX_ANSWER_BYTES } from '../common/traffic-ops/response-body.ts';
+import { MAX_RESPONSE_BYTES } from '../common/traffic-ops/response-body.ts';
 import type { GroupPlan, ServiceParameters } from './resources/group-plan.ts';
 import { dnsLabel } from './resources/names.ts';
 
@@ -215,7 +215,7 @@ function maxBytesOf(mebibytes: string): { readonly trafficOpsMaxBytes?: number }
       `TRAFFIC_OPS_MAX_MEBIBYTES is "${mebibytes}": it has to be a whole number from 1 to 9999`,
     );
   const bytes = Number(mebibytes) * 2 ** 20;
-  return bytes === MAX_ANSWER_BYTES ? {} : { trafficOpsMaxBytes: bytes };
+  return bytes === MAX_RESPONSE_BYTES ? {} : { trafficOpsMaxBytes: bytes };
 }
 
 function leaseOf(name: string, value: string): number {

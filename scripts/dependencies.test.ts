@@ -17,7 +17,7 @@ const manifest = JSON.parse(readProjectFile('package.json')) as Manifest;
 const { packages } = JSON.parse(readProjectFile('package-lock.json')) as {
   readonly packages: Readonly<Record<string, LockedPackage>>;
 };
-const page = readProjectFile('docs/dependencies.md');
+const page = readProjectFile('CONTRIBUTING.md');
 
 /** The packages in the first column of the table below a title. */
 function packagesBelow(title: string): string[] {
@@ -28,8 +28,8 @@ function packagesBelow(title: string): string[] {
   );
 }
 
-test('docs/dependencies.md has every package, and no other', () => {
-  const named = ['In the programs', 'For development and tests'].flatMap(packagesBelow);
+test('CONTRIBUTING.md has every package, and no other', () => {
+  const named = ['Runtime packages', 'Development packages'].flatMap(packagesBelow);
   assert.deepEqual(named.sort(), Object.keys(manifest.devDependencies).sort());
 });
 

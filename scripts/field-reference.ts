@@ -48,18 +48,18 @@ function rulesOf(schema: Schema, path: string): string[] {
 }
 
 function kindOf(field: Schema): string {
-  if (field['x-kubernetes-int-or-string'] === true) return 'text or whole number';
+  if (field['x-kubernetes-int-or-string'] === true) return 'string or integer';
   if (field.enum !== undefined) return field.enum.map((choice) => `\`${choice}\``).join(', ');
-  if (field.type === 'array') return field.items?.type === 'object' ? 'list' : 'list of texts';
+  if (field.type === 'array') return field.items?.type === 'object' ? 'list' : 'list of strings';
   if (field.type === 'integer' && field.maximum !== undefined)
     return `${field.minimum ?? 0} to ${field.maximum}`;
-  if (field.type === 'integer') return 'whole number';
-  if (field.type === 'boolean') return 'flag';
-  return field.type === 'string' ? 'text' : 'object';
+  if (field.type === 'integer') return 'integer';
+  if (field.type === 'boolean') return 'boolean';
+  return field.type === 'string' ? 'string' : 'object';
 }
 
 function defaultOf(field: Schema, needed: boolean): string {
-  if (needed) return 'needed';
+  if (needed) return 'required';
   const value = field.default;
   const isEmpty = typeof value === 'object' && Object.keys(value ?? {}).length === 0;
   return value === undefined || isEmpty ? '' : `\`${String(value)}\``;

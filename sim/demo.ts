@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { answersArguments, moduleFile, type Program } from '../common/program-info.ts';
+import { handleHelpAndVersion, moduleFile, type Program } from '../common/program-info.ts';
 import { showGroups } from './demo/groups.ts';
 import type { DemoContext } from './demo/run-scenario.ts';
 import { showOneMonitor } from './demo/single-monitor.ts';
@@ -31,7 +31,7 @@ While it runs, k kills a group and b brings it back.
 
 /** Runs the demo until `ending` is aborted or the time is over; resolves with the exit code. */
 async function demo(ending: AbortController): Promise<number> {
-  if (answersArguments(PROGRAM, process.argv.slice(2))) return 0;
+  if (handleHelpAndVersion(PROGRAM, process.argv.slice(2))) return 0;
   const { values } = parseArgs({
     options: {
       legacy: { type: 'boolean', default: false },

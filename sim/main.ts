@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { cachegroupName, monitorName } from '../common/ids.ts';
-import { answersArguments, type Program } from '../common/program-info.ts';
+import { handleHelpAndVersion, type Program } from '../common/program-info.ts';
 import { writeMonitorFiles } from './monitor-process.ts';
 import { numberOption } from './number-option.ts';
 import type { PayloadFormatName } from './payloads.ts';
@@ -37,7 +37,7 @@ A simulated CDN for any Traffic Monitor: Traffic Ops and caches on loopback addr
 const formats: readonly string[] = ['astats', 'stats_over_http', 'vstats'] satisfies PayloadFormatName[];
 
 async function main(): Promise<void> {
-  if (answersArguments(PROGRAM, process.argv.slice(2))) return;
+  if (handleHelpAndVersion(PROGRAM, process.argv.slice(2))) return;
   const { values } = parseArgs({
     options: {
       caches: { type: 'string' },

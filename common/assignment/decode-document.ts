@@ -140,7 +140,7 @@ function invalid(place: string, value: unknown, wanted: string): AssignmentError
 
 function checkedName(value: unknown, place: string): string {
   if (typeof value === 'string' && value !== '') return value;
-  throw invalid(place, value, 'a text that is not empty');
+  throw invalid(place, value, 'a non-empty string');
 }
 
 const nameIn = (fields: Fields, key: string): string => checkedName(fields.raw(key), fields.place(key));

@@ -95,8 +95,8 @@ const malformed: readonly (readonly [what: string, value: unknown, message: stri
     { ...good, revision: 2 ** 53 },
     'revision is 9007199254740992: must be a whole number from 1 up',
   ],
-  ['no CDN', { ...good, cdn: '' }, 'cdn is "": must be a text that is not empty'],
-  ['no own group', withoutGroup, 'group is missing: must be a text that is not empty'],
+  ['no CDN', { ...good, cdn: '' }, 'cdn is "": must be a non-empty string'],
+  ['no own group', withoutGroup, 'group is missing: must be a non-empty string'],
   [
     'redundancy in lower case',
     { ...good, redundancy: 'all' },
@@ -113,7 +113,7 @@ const malformed: readonly (readonly [what: string, value: unknown, message: stri
   [
     'a cachegroup without a name',
     { ...good, groups: [{ ...emea, cachegroups: ['a', null] }] },
-    'groups[0] "emea" cachegroups[1] is null: must be a text that is not empty',
+    'groups[0] "emea" cachegroups[1] is null: must be a non-empty string',
   ],
   [
     'a cachegroup twice in a group',
@@ -138,13 +138,13 @@ const malformed: readonly (readonly [what: string, value: unknown, message: stri
   [
     'a handover to nobody',
     { ...good, handovers: [{ cachegroup: 'a', from: 'emea' }] },
-    'handovers[0] to is missing: must be a text that is not empty',
+    'handovers[0] to is missing: must be a non-empty string',
   ],
   ['handovers that are null', { ...good, handovers: null }, 'handovers is null: must be an array'],
   [
     'a failover of no cachegroup',
     { ...good, failovers: [{ home: 'emea', standIn: 'apac' }] },
-    'failovers[0] cachegroup is missing: must be a text that is not empty',
+    'failovers[0] cachegroup is missing: must be a non-empty string',
   ],
 ];
 

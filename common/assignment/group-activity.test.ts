@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { dutyChangesAtMs, isOnDuty } from './group-activity.ts';
+import { isOnDuty, nextActivityChangeMs } from './group-activity.ts';
 
 const times = { failoverAfterMs: 10_000, failbackAfterMs: 60_000 };
 
@@ -27,9 +27,9 @@ describe('a group', () => {
 
   it('reports when it will change, so that the caller can check again then', () => {
     const since = { sinceMs: 500 };
-    assert.equal(dutyChangesAtMs({ ...since, wasOnDuty: true, live: false }, times), 10_500);
-    assert.equal(dutyChangesAtMs({ ...since, wasOnDuty: false, live: true }, times), 60_500);
-    assert.equal(dutyChangesAtMs({ ...since, wasOnDuty: true, live: true }, times), null);
-    assert.equal(dutyChangesAtMs({ ...since, wasOnDuty: false, live: false }, times), null);
+    assert.equal(nextActivityChangeMs({ ...since, wasOnDuty: true, live: false }, times), 10_500);
+    assert.equal(nextActivityChangeMs({ ...since, wasOnDuty: false, live: true }, times), 60_500);
+    assert.equal(nextActivityChangeMs({ ...since, wasOnDuty: true, live: true }, times), null);
+    assert.equal(nextActivityChangeMs({ ...since, wasOnDuty: false, live: false }, times), null);
   });
 });

@@ -8,7 +8,7 @@ export interface GroupLiveness {
   readonly sinceMs: number;
 }
 
-export interface DutyTimes {
+export interface FailoverTimes {
   /** Other groups take over the cachegroups of a group that has been down this long. */
   readonly failoverAfterMs: number;
   /** A group gets its cachegroups back once it has been up this long. */
@@ -19,15 +19,15 @@ export interface DutyTimes {
  * Returns true if the group is active (`status.onDuty`). A brief outage or recovery changes nothing, so cachegroups do not
  * flap.
  */
-export function isOnDuty(group: GroupLiveness, times: DutyTimes, nowMs: number): boolean {
-  const changes = dutyChangesAtMs(group, times);
+export function isOnDuty(group: GroupLiveness, times: FailoverTimes, nowMs: number): boolean {
+  const changes = nextActivityChangeMs(group, times);
   return changes !== null && nowMs >= changes ? !group.wasOnDuty : group.wasOnDuty;
 }
 
 /** Returns the time at which `isOnDuty` will flip if nothing else happens, or null if it will not. */
-export function dutyChangesAtMs(
+export function nextActivityChangeMs(
   { wasOnDuty, live, sinceMs }: GroupLiveness,
-  times: DutyTimes,
+  times: FailoverTimes,
 ): number | null {
   if (wasOnDuty === live) return null;
   return sinceMs + (live ? times.failbackAfterMs : times.failoverAfterMs);

@@ -70,7 +70,7 @@ export const isConflict = (error: unknown): boolean =>
 export const isAlreadyExists = (error: unknown): boolean => hasStatus(error, 409, 'AlreadyExists');
 export const isBadRequest = (error: unknown): boolean => hasStatus(error, 400);
 /** A webhook does not support dry runs, so only the real request can show whether it is allowed. */
-export const isUntriable = (error: unknown): boolean =>
+export const isDryRunUnsupported = (error: unknown): boolean =>
   isBadRequest(error) && /does not support dry run/.test((error as ApiError).message);
 /** The spec fails validation, or changes an immutable field. */
 export const isInvalid = (error: unknown): boolean => hasStatus(error, 422);

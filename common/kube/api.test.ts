@@ -202,7 +202,7 @@ describe('an API server that fails', () => {
   test('or a proxy that repeats the request is quoted without the token', async (t) => {
     const { server } = await fakeApi(t);
     const access = { headers: { authorization: 'Bearer abc.def-123' }, tls: {} };
-    const credentials = { server: server.url, access: async () => access, forget: () => {} };
+    const credentials = { server: server.url, access: async () => access, invalidate: () => {} };
     const transport = new KubeTransport({ credentials, userAgent: 'test/1' });
     t.after(() => transport.close());
     server.fault = () => ({ kind: 'status', code: 403, message: 'sent Authorization: Bearer abc.def-123' });
@@ -268,7 +268,7 @@ describe('credentials', () => {
     return {
       server,
       access: async () => ({ headers: { authorization: `Bearer ${number}` }, tls }),
-      forget: () => {
+      invalidate: () => {
         number += 1;
       },
     };

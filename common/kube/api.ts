@@ -13,7 +13,7 @@ import {
   type Stored,
 } from './objects.ts';
 import type { RateLimit } from './rate-limit.ts';
-import { type Exchange, type KubeTransport, requestName, toFailure, wholeBody } from './transport.ts';
+import { type KubeRequest, type KubeTransport, requestName, toFailure, wholeBody } from './transport.ts';
 import { openWatch, type WatchOptions, type WatchStream } from './watch.ts';
 
 export interface ApiOptions {
@@ -202,7 +202,7 @@ export class KubeApi {
       const deadlineMs = options.deadlineMs ?? this.#options.deadlineMs ?? DEFAULT_DEADLINE_MS;
       deadline.start(deadlineMs);
       const endMs = this.#clock.now() + deadlineMs;
-      const exchange: Exchange = {
+      const exchange: KubeRequest = {
         method,
         path,
         signal: deadline.signal,
@@ -215,7 +215,7 @@ export class KubeApi {
   }
 
   /** Retries while the server sends Retry-After and the deadline allows it. */
-  async #sendWithRetries(request: string, exchange: Exchange, endMs: number): Promise<string> {
+  async #sendWithRetries(request: string, exchange: KubeRequest, endMs: number): Promise<string> {
     for (;;) {
       try {
         return await this.#send(request, exchange);
@@ -228,7 +228,7 @@ export class KubeApi {
     }
   }
 
-  async #send(request: string, exchange: Exchange): Promise<string> {
+  async #send(request: string, exchange: KubeRequest): Promise<string> {
     const response = await retryIfStale(exchange.method, () => this.#options.transport.send(exchange));
     let text: string;
     try {

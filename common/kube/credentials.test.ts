@@ -67,7 +67,7 @@ describe('the service account of a pod', () => {
     const { credentials, write } = await serviceAccount(t);
     await credentials.access();
     await write('token', 'two');
-    credentials.forget();
+    credentials.invalidate();
     assert.equal((await credentials.access()).headers['authorization'], 'Bearer two');
   });
 
@@ -75,7 +75,7 @@ describe('the service account of a pod', () => {
     const { credentials, directory } = await serviceAccount(t);
     await credentials.access();
     await rm(path.join(directory, 'token'));
-    credentials.forget();
+    credentials.invalidate();
     assert.equal((await credentials.access()).headers['authorization'], 'Bearer one');
     const fresh = new InClusterCredentials(IN_POD, directory);
     await assert.rejects(fresh.access(), /^Error: service account file .*\/token not read: ENOENT/);

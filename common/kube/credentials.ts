@@ -24,7 +24,7 @@ export interface Credentials {
    */
   access(): Promise<Access>;
   /** Reloads the credentials before the next request. Called after a 401. */
-  forget(): void;
+  invalidate(): void;
 }
 
 /** The directory in which Kubernetes mounts a pod's credentials. */
@@ -76,7 +76,7 @@ export class InClusterCredentials implements Credentials {
     return this.#access;
   }
 
-  forget(): void {
+  invalidate(): void {
     this.#readMs = null;
   }
 

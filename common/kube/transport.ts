@@ -16,7 +16,7 @@ export interface TransportOptions {
   }) => void;
 }
 
-export interface Exchange {
+export interface KubeRequest {
   readonly method: Method;
   /** Includes the query. */
   readonly path: string;
@@ -25,7 +25,7 @@ export interface Exchange {
   readonly signal: AbortSignal;
 }
 
-export interface Answer {
+export interface KubeResponse {
   readonly status: number;
   /** Returns undefined if there is no such header. */
   header(name: string): string | undefined;
@@ -66,11 +66,11 @@ export class KubeTransport {
    * reloads the credentials and retries once.
    * @throws UnreachableError if there is no response, AbandonedError if the signal was aborted
    */
-  async send(exchange: Exchange): Promise<Answer> {
+  async send(exchange: KubeRequest): Promise<KubeResponse> {
     const response = await this.#sendOnce(exchange);
     if (response.status !== UNAUTHORIZED) return response;
     await response.body.dump();
-    this.#options.credentials.forget();
+    this.#options.credentials.invalidate();
     return this.#sendOnce(exchange);
   }
 
@@ -80,7 +80,7 @@ export class KubeTransport {
     this.#client = null;
   }
 
-  async #sendOnce(exchange: Exchange): Promise<Answer> {
+  async #sendOnce(exchange: KubeRequest): Promise<KubeResponse> {
     const { method, path, signal } = exchange;
     const request = requestName(method, path);
     if (signal.aborted) throw new AbandonedError(request);
@@ -118,7 +118,7 @@ export class KubeTransport {
     }
   }
 
-  #headers({ contentType }: Exchange, access: Access): Record<string, string> {
+  #headers({ contentType }: KubeRequest, access: Access): Record<string, string> {
     return {
       accept: 'application/json',
       'user-agent': this.#options.userAgent,
@@ -189,7 +189,7 @@ const MAX_BODY_BYTES = 256 * 1024 * 1024;
 const LINE_FEED = 0x0a;
 
 /** Reads the whole body. @throws Error if it ends early or is too large */
-export async function wholeBody(request: string, response: Answer): Promise<string> {
+export async function wholeBody(request: string, response: KubeResponse): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response.body as AsyncIterable<Buffer>) {
@@ -207,7 +207,7 @@ export async function wholeBody(request: string, response: Answer): Promise<stri
  */
 export async function* linesOf(
   request: string,
-  response: Answer,
+  response: KubeResponse,
   onChunk: () => void,
 ): AsyncGenerator<string> {
   let pending: Buffer[] = [];

@@ -2,7 +2,14 @@ import { Deadline } from '../http/client.ts';
 import { ApiError, UnreachableError, UnreadableError } from './api-error.ts';
 import { isObject, listQuery, type Selection, storedOf, toApiError, withQuery } from './encoding.ts';
 import { collectionPath, type KubeObject, type ResourceKind, type WatchEvent } from './objects.ts';
-import { type Answer, type KubeTransport, linesOf, requestName, toFailure, wholeBody } from './transport.ts';
+import {
+  type KubeResponse,
+  type KubeTransport,
+  linesOf,
+  requestName,
+  toFailure,
+  wholeBody,
+} from './transport.ts';
 
 export interface WatchOptions extends Selection {
   /** If absent, watches the whole cluster. */
@@ -66,7 +73,7 @@ export async function openWatch<T extends KubeObject>(
 async function* eventsOf<T extends KubeObject>(
   resource: ResourceKind<T>,
   request: string,
-  response: Answer,
+  response: KubeResponse,
   deadline: Deadline,
   idleMs: number,
 ): WatchStream<T> {

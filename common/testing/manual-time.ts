@@ -88,7 +88,7 @@ export class ManualTimers implements Timers {
   }
 
   /** Simulates an event loop stall: the clock advances and due timers fire late. */
-  holdUp(ms: number): void {
+  stall(ms: number): void {
     this.#nowMs += ms;
     this.pass(0);
   }

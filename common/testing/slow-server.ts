@@ -76,7 +76,7 @@ const known = new Set<KnownName>();
 const { lookup } = dns;
 
 /** Makes `name` resolve to these addresses, in this order, until the test ends. */
-export function nameHas(t: TestContext, name: string, ...addresses: readonly string[]): void {
+export function resolveNameTo(t: TestContext, name: string, ...addresses: readonly string[]): void {
   const added = { name, addresses };
   known.add(added);
   // `mock` would not work here: concurrent tests would restore each other's mocks.

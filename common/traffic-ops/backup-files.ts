@@ -75,7 +75,7 @@ export class BackupFiles {
       const known = this.#written.get(file);
       if (known?.equals(document) && (await touchIfPresent(file, document.size))) return;
       this.#written.delete(file);
-      await replaceFile(file, await document.unpackAside());
+      await replaceFile(file, await document.decompressAsync());
       this.#written.set(file, document);
     } catch (error) {
       throw new Error(`backup file ${file} not written: ${messageOf(error)}`, { cause: error });
@@ -146,7 +146,9 @@ export function decodeBackup(
   crConfigDocument: GzippedDocument,
   names: { readonly monitoring: string; readonly crConfig: string },
 ): BackupDocuments {
-  const monitoring = decodeNamed(names.monitoring, () => decodeMonitoringBytes(monitoringDocument.unpack()));
+  const monitoring = decodeNamed(names.monitoring, () =>
+    decodeMonitoringBytes(monitoringDocument.decompress()),
+  );
   const crConfig = decodeNamed(names.crConfig, () => validated(decodeCrConfig(crConfigDocument)));
   return { monitoring, monitoringDocument, crConfig };
 }

@@ -83,16 +83,16 @@ interface Rule {
   /** The only family that is polled, or null for all that a cache has. */
   readonly only: Family | null;
   /** True if the result for one family also applies to the other. */
-  readonly tellsOfBoth: boolean;
+  readonly appliesToBoth: boolean;
 }
 
 /** The first three are the Go monitor's; the last two are additions (D144). */
 export const POLLING_PROTOCOLS: Readonly<Record<PollingProtocol, Rule>> = {
-  both: { only: null, tellsOfBoth: false },
-  ipv4only: { only: 'ipv4', tellsOfBoth: false },
-  ipv6only: { only: 'ipv6', tellsOfBoth: false },
-  ipv4forboth: { only: 'ipv4', tellsOfBoth: true },
-  ipv6forboth: { only: 'ipv6', tellsOfBoth: true },
+  both: { only: null, appliesToBoth: false },
+  ipv4only: { only: 'ipv4', appliesToBoth: false },
+  ipv6only: { only: 'ipv6', appliesToBoth: false },
+  ipv4forboth: { only: 'ipv4', appliesToBoth: true },
+  ipv6forboth: { only: 'ipv6', appliesToBoth: true },
 };
 
 const placeholders = /\$\{hostname\}|\$\{interface_name\}|application=(?:plugin\.remap|system)?/g;

@@ -8,7 +8,7 @@ import { CDN, MONITOR } from './testing/fixtures.ts';
 
 const never = new AbortController().signal;
 const cdn = cdnName(CDN);
-const asText = (document: GzippedDocument) => document.unpack().toString();
+const asText = (document: GzippedDocument) => document.decompress().toString();
 
 async function setUp(t: TestContext) {
   const trafficOps = new FakeTrafficOps();

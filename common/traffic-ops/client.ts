@@ -77,7 +77,11 @@ export class TrafficOpsClient {
     return this.#try(async (session, major) => {
       const { document, remoteAddress } = await session.get(path, signal);
       try {
-        return ownCdn(await documentSlicer.run(parseDocument(await document.unpackAside())), hostName, major);
+        return ownCdn(
+          await documentSlicer.run(parseDocument(await document.decompressAsync())),
+          hostName,
+          major,
+        );
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
         throw new TrafficOpsError('missing', `GET ${path}: ${reason}`, { remoteAddress });

@@ -10,7 +10,7 @@ test('the fields of stats are read, and the bytes are kept', () => {
     '{"Stats":{"cdn_name":"a","DATE":5,"tm_user":null,"x":1},"ContentServers":{"edge-1":{"status":"ADMIN_DOWN"},"edge-2":{"status":1},"edge-3":null},"n":1.0}',
   );
   const crConfig = decodeCrConfig(new GzippedDocument(bytes));
-  assert.deepEqual(crConfig.document.unpack(), bytes);
+  assert.deepEqual(crConfig.document.decompress(), bytes);
   assert.deepEqual(crConfig.stats, { CDN_name: 'a', date: 5 });
   assert.deepEqual(
     crConfig.caches,

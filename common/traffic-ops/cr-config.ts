@@ -19,11 +19,11 @@ export class CrConfigError extends Error {
  * @throws CrConfigError if it is not a JSON object, or a field of `stats` has the wrong type
  */
 export const decodeCrConfig = (document: GzippedDocument): CrConfig =>
-  finish(decode(document, document.unpack()));
+  finish(decode(document, document.decompress()));
 
 /** Decodes a CDN snapshot without blocking the event loop. */
 export const loadCrConfig = async (document: GzippedDocument): Promise<CrConfig> =>
-  documentSlicer.run(decode(document, await document.unpackAside()));
+  documentSlicer.run(decode(document, await document.decompressAsync()));
 
 /** Drops everything except `stats` and the cache statuses while the document is parsed. */
 function condense([top, ...below]: readonly string[], value: unknown): unknown {

@@ -29,7 +29,7 @@ export const decodeMonitoringBytes = (bytes: Buffer): MonitoringConfig => finish
 
 /** Decodes the monitoring config without blocking the event loop. */
 export const loadMonitoring = async (document: GzippedDocument): Promise<MonitoringConfig> =>
-  documentSlicer.run(decodeBytes(await document.unpackAside()));
+  documentSlicer.run(decodeBytes(await document.decompressAsync()));
 
 /** Marks a cache that was decoded during parsing. Keeping all caches as JSON would take ten times the memory. */
 class DecodedCache {

@@ -5,7 +5,7 @@ import https from 'node:https';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, it, test } from 'node:test';
-import { beforeConnected, nameHas, slowServer } from '../testing/slow-server.ts';
+import { beforeConnected, resolveNameTo, slowServer } from '../testing/slow-server.ts';
 import { HttpExchange, withoutCredentials } from './exchange.ts';
 
 const { signal } = new AbortController();
@@ -76,7 +76,7 @@ describe('a name with several addresses', { concurrency: true }, () => {
   it('is reached at the first one, even if connecting takes a second', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
-    nameHas(t, 'ops.test', '127.0.0.2', '127.0.0.3');
+    resolveNameTo(t, 'ops.test', '127.0.0.2', '127.0.0.3');
     const answer = send(server.port, 60_000);
     // The first packet has been dropped by then, or the client connects at once.
     setTimeout(server.wake, 100);
@@ -86,7 +86,7 @@ describe('a name with several addresses', { concurrency: true }, () => {
   it('fails with the duration and the error of each address', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
-    nameHas(t, 'ops.test', '127.0.0.2', '127.0.0.3');
+    resolveNameTo(t, 'ops.test', '127.0.0.2', '127.0.0.3');
     const { port } = server;
     await assert.rejects(send(port, 10_000), {
       kind: 'network',

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../http/connections.ts';
 import { withoutCredentials } from '../secrets.ts';
-import { bytesOf, MAX_ANSWER_BYTES, ResponseTooLarge, receive } from './response-body.ts';
+import { bytesOf, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 
 export { withoutCredentials } from '../secrets.ts';
 
@@ -100,7 +100,7 @@ export class HttpExchange {
       }),
     );
     this.#timeoutMs = timeoutMs;
-    this.#maxBytes = options.maxBytes ?? MAX_ANSWER_BYTES;
+    this.#maxBytes = options.maxBytes ?? MAX_RESPONSE_BYTES;
   }
 
   /** Closes idle connections; the exchange can still be used. */

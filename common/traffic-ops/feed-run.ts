@@ -282,7 +282,7 @@ export class FeedRun {
       changedStatusesInSteps(snapshot.monitoring, fresh, this.#pollingProtocol),
     );
     if (statuses.size > 0) {
-      const changing = bytesWithStatuses(await monitoringDocument.unpackAside(), statuses);
+      const changing = bytesWithStatuses(await monitoringDocument.decompressAsync(), statuses);
       monitoringDocument = await GzippedDocument.of(await documentSlicer.run(changing));
       const monitoring = await loadMonitoring(monitoringDocument);
       this.#state.accepted = { snapshot: { ...snapshot, monitoring }, monitoringDocument, acceptedAt };
@@ -318,7 +318,7 @@ export class FeedRun {
   }
 
   async #useSeed(): Promise<void> {
-    const seed = this.#state.accepted === undefined ? this.#options.takeSeed?.() : null;
+    const seed = this.#state.accepted === undefined ? this.#options.loadSeed?.() : null;
     if (seed === null || seed === undefined) return;
     try {
       await this.#acceptCopy(seed);

@@ -27,7 +27,7 @@ test('an unchanged snapshot is delivered once, and both backup files are written
   const [snapshot] = snapshots;
   assert.equal(snapshot?.cdn, CDN);
   assert.equal(snapshot?.source, 'traffic-ops');
-  assert.equal(snapshot?.crConfig.document.unpack().toString(), trafficOps.snapshot);
+  assert.equal(snapshot?.crConfig.document.decompress().toString(), trafficOps.snapshot);
   const acceptedAt = feed.status.acceptedAt ?? 0;
   await until(() => trafficOps.lines.filter((line) => line.endsWith('snapshot')).length > 3);
   assert.equal(snapshots.length, 1);
@@ -369,7 +369,7 @@ test('a seed is in force before the first request to Traffic Ops, and nothing ol
     monitoring: 'a',
     crConfig: 'b',
   });
-  const { trafficOps, snapshots, feed } = await started(t, { takeSeed: () => seed });
+  const { trafficOps, snapshots, feed } = await started(t, { loadSeed: () => seed });
   assert.equal(snapshots[0]?.source, 'backup');
   assert.equal(snapshots[0]?.crConfig.stats.date, 200);
   await until(() => feed.status.lastError !== null);

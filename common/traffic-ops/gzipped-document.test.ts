@@ -11,9 +11,9 @@ test('a document comes back byte for byte, whatever its bytes are', async () => 
     fc.asyncProperty(fc.uint8Array({ maxLength: 50_000 }), async (content) => {
       const bytes = Buffer.from(content);
       const document = new GzippedDocument(bytes);
-      assert.deepEqual(document.unpack(), bytes);
-      assert.deepEqual(await document.unpackAside(), bytes);
-      assert.deepEqual(gunzipSync(document.packed), bytes);
+      assert.deepEqual(document.decompress(), bytes);
+      assert.deepEqual(await document.decompressAsync(), bytes);
+      assert.deepEqual(gunzipSync(document.gzipped), bytes);
       assert.equal(document.size, bytes.length);
     }),
     { numRuns: 50 },
@@ -24,8 +24,8 @@ test('a document that came compressed is not compressed again', () => {
   const bytes = Buffer.from('{"a":1}');
   const gzipped = gzipSync(bytes);
   const document = new GzippedDocument(bytes, gzipped);
-  assert.equal(document.packed, gzipped);
-  assert.deepEqual(document.unpack(), bytes);
+  assert.equal(document.gzipped, gzipped);
+  assert.deepEqual(document.decompress(), bytes);
   assert.ok(document.equals(documentOf('{"a":1}')));
 });
 
@@ -45,7 +45,7 @@ test('a large document takes a small part of its size', () => {
     fqdn: `edge-${i}.test`,
   }));
   const document = documentOf(JSON.stringify(servers));
-  assert.ok(document.packed.length < document.size / 5);
+  assert.ok(document.gzipped.length < document.size / 5);
   // If the compressed bytes were a view of a larger buffer, that buffer would stay in memory.
-  assert.ok(document.packed.buffer.byteLength < document.size / 5);
+  assert.ok(document.gzipped.buffer.byteLength < document.size / 5);
 });

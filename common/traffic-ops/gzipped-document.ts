@@ -12,7 +12,7 @@ const gzipAsync = promisify(gzip);
  */
 export class GzippedDocument {
   /** The gzipped bytes, ready to be served. */
-  readonly packed: Buffer;
+  readonly gzipped: Buffer;
   /** The uncompressed size in bytes. */
   readonly size: number;
   readonly #digest: string;
@@ -26,7 +26,7 @@ export class GzippedDocument {
     gzipped: Buffer = gzipSync(bytes, { level: 1 }),
     digest = finish(digestOf(bytes)),
   ) {
-    this.packed = gzipped;
+    this.gzipped = gzipped;
     this.size = bytes.length;
     this.#digest = digest;
   }
@@ -52,13 +52,13 @@ export class GzippedDocument {
   }
 
   /** Returns the original bytes. Every call decompresses again. */
-  unpack(): Buffer {
-    return gunzipSync(this.packed);
+  decompress(): Buffer {
+    return gunzipSync(this.gzipped);
   }
 
   /** Returns the original bytes, decompressed in the thread pool. */
-  unpackAside(): Promise<Buffer> {
-    return decompress(this.packed, this.size);
+  decompressAsync(): Promise<Buffer> {
+    return decompress(this.gzipped, this.size);
   }
 }
 

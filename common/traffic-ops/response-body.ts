@@ -7,7 +7,7 @@ import { concatenated } from '../work.ts';
 /**
  * The default response size limit: twice the CDN snapshot of 10,000 caches with 200 delivery services each.
  */
-export const MAX_ANSWER_BYTES = 128 * 2 ** 20;
+export const MAX_RESPONSE_BYTES = 128 * 2 ** 20;
 
 /** The slicer for copying, comparing and decoding Traffic Ops documents. */
 export const documentSlicer = new Slicer();

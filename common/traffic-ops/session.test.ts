@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { nameHas } from '../testing/slow-server.ts';
+import { resolveNameTo } from '../testing/slow-server.ts';
 import { until } from '../testing/waiting.ts';
 import { TrafficOpsError } from './exchange.ts';
 import { connectionRisk, TrafficOpsSession } from './session.ts';
@@ -60,7 +60,7 @@ async function failure(action: Promise<unknown>): Promise<TrafficOpsError> {
 
 test('a host that ends in a dot gets its cookies back', async (t) => {
   const { trafficOps, session } = await setUp(t, { host: 'ops.test.' });
-  nameHas(t, 'ops.test.', '127.0.0.1');
+  resolveNameTo(t, 'ops.test.', '127.0.0.1');
   await session.login(never);
   await session.get(SNAPSHOT, never);
   assert.equal(trafficOps.requests.at(-1)?.headers.cookie, 'mojolicious=s1');
@@ -70,7 +70,7 @@ test('a request carries cookie and user agent, and its answer comes byte for byt
   const { trafficOps, session } = await setUp(t);
   await session.login(never);
   const { document, remoteAddress } = await session.get(SNAPSHOT, never);
-  assert.equal(document.unpack().toString(), trafficOps.snapshot);
+  assert.equal(document.decompress().toString(), trafficOps.snapshot);
   assert.equal(remoteAddress, trafficOps.address);
   const [login, get] = trafficOps.requests;
   assert.equal(login?.headers['content-type'], 'application/json');
@@ -289,7 +289,7 @@ test('a compressed answer is decompressed', async (t) => {
   const { trafficOps, session } = await setUp(t);
   trafficOps.gzip = gzipSync;
   await session.login(never);
-  assert.equal((await session.get(SNAPSHOT, never)).document.unpack().toString(), trafficOps.snapshot);
+  assert.equal((await session.get(SNAPSHOT, never)).document.decompress().toString(), trafficOps.snapshot);
 });
 
 test('a keep-alive connection that the server has closed causes no failure', async (t) => {

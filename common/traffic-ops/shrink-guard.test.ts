@@ -251,7 +251,7 @@ test('the monitoring config counts first, then the CDN snapshot; without both, t
     withStatuses(
       documentOf(monitoringWithCaches(2)),
       new Map([[cacheName('edge-1'), 'ADMIN_DOWN']]),
-    ).unpack(),
+    ).decompress(),
   );
   const forRouters = {
     'edge-1': 'ONLINE',
@@ -275,7 +275,7 @@ test('only the statuses in a document change, also in one of the Go Traffic Moni
     const before = decodeMonitoring(document);
     const name = cacheName('edge-1');
     const after = decodeMonitoringBytes(
-      withStatuses(documentOf(document), new Map([[name, 'OFFLINE']])).unpack(),
+      withStatuses(documentOf(document), new Map([[name, 'OFFLINE']])).decompress(),
     );
     assert.equal(after.caches.get(name)?.status, 'OFFLINE');
     const caches = new Map([...after.caches].map(([key, cache]) => [key, { ...cache, status: 'REPORTED' }]));

@@ -235,7 +235,7 @@ export function* changedStatusesInSteps(
 export const withStatuses = (
   document: GzippedDocument,
   statuses: ReadonlyMap<CacheName, string>,
-): GzippedDocument => new GzippedDocument(finish(bytesWithStatuses(document.unpack(), statuses)));
+): GzippedDocument => new GzippedDocument(finish(bytesWithStatuses(document.decompress(), statuses)));
 
 export function* bytesWithStatuses(bytes: Buffer, statuses: ReadonlyMap<CacheName, string>): Work<Buffer> {
   const parts: Buffer[] = [];

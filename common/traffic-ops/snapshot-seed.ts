@@ -62,7 +62,7 @@ function decodedSeed(
 ): Pick<BackupDocuments, 'monitoring' | 'crConfig'> {
   let file: string = SEED_FILES.monitoring;
   try {
-    const monitoring = decodeMonitoringBytes(monitoringFile.unpack());
+    const monitoring = decodeMonitoringBytes(monitoringFile.decompress());
     file = SEED_FILES.crConfig;
     const crConfig = decodeCrConfig(crConfigFile);
     const problem = crConfigProblem(crConfig.stats, undefined, 0);

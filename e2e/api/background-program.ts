@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const keptBytes = 3000;
-const lookEveryMs = 5;
+const checkIntervalMs = 5;
 
 /** A program that runs during the test, writes to a log file, and never outlives this process. */
 export class BackgroundProgram {
@@ -78,7 +78,7 @@ export class BackgroundProgram {
   /** Pauses it: connections stay open, and nothing answers. Resolves when its last thread has stopped. */
   async pause(): Promise<void> {
     this.#child?.kill('SIGSTOP');
-    while (this.running && !areStopped(this.pid)) await sleep(lookEveryMs);
+    while (this.running && !areStopped(this.pid)) await sleep(checkIntervalMs);
   }
 
   resume(): void {
@@ -86,7 +86,7 @@ export class BackgroundProgram {
   }
 
   /** The end of its log. */
-  get lastWords(): string {
+  get logTail(): string {
     return fs.existsSync(this.#log) ? fs.readFileSync(this.#log, 'utf8').slice(-keptBytes) : '';
   }
 }

@@ -17,7 +17,7 @@ export type UserName = (typeof userNames)[number];
 const sharedVariable = 'SHARED_CONTROL_PLANE';
 
 const startLimitMs = 120_000;
-const lookEveryMs = 50;
+const checkIntervalMs = 50;
 
 /**
  * A real etcd, kube-apiserver and kube-controller-manager on free ports of loopback, without root; for one
@@ -235,7 +235,7 @@ export class ControlPlane {
       }
       const ended = this.#programs?.ended ?? null;
       if (ended !== null) throw new Error(`waiting for ${what}: ${ended}`);
-      await sleep(lookEveryMs);
+      await sleep(checkIntervalMs);
     }
     throw new Error(`waited ${limitMs / 1000} s for ${what}`, { cause: last });
   }

@@ -111,7 +111,7 @@ export class ControlPrograms {
   /** Name and last output of a program that has ended, or null if all are running. */
   get ended(): string | null {
     const program = [this.#etcd, this.#apiServer].find(({ running }) => !running);
-    return program === undefined ? null : `${program.name} ended:\n${program.lastWords}`;
+    return program === undefined ? null : `${program.name} ended:\n${program.logTail}`;
   }
 
   /** Ends all programs and removes their files. Can be called again. */

@@ -4,7 +4,7 @@ import type { KubeApi } from '../../common/kube/api.ts';
 import { CONFIG_MAPS, type ConfigMap } from '../../common/kube/objects.ts';
 import { Reflector, type ReflectorOptions, type ReflectorTiming } from '../../common/kube/reflector.ts';
 import type { Change } from '../../common/kube/store.ts';
-import { keptLog } from '../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../common/kube/testing/harness.ts';
 import type { KubeTransport } from '../../common/kube/transport.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -57,7 +57,7 @@ describe('a reflector at a real API server', { skip: missing ?? false }, () => {
 
   function reflecting(t: TestContext, changed: Partial<ReflectorOptions<ConfigMap>> = {}) {
     const changes: string[] = [];
-    const log = keptLog();
+    const log = recordingLog();
     const reflector = new Reflector<ConfigMap>({
       api,
       resource: CONFIG_MAPS,

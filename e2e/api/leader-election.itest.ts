@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, type TestContext, test } from 'node:test';
-import { keptLog } from '../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { EventRecorder } from '../../operator/kube/events.ts';
 import { LeaderElection } from '../../operator/kube/leader-election.ts';
@@ -40,7 +40,7 @@ describe('at a real API server', { skip: missing ?? false }, () => {
     const proxy = await FaultProxy.start({ server, authority, certificate: plane.servingCertificate });
     const kubeconfig = plane.kubeconfigFile('operator', namespace, proxy.address);
     const { api, transport } = await kubeClient(kubeconfig);
-    const log = keptLog();
+    const log = recordingLog();
     const callbacks: string[] = [];
     const election = new LeaderElection({
       api,
@@ -103,7 +103,7 @@ describe('at a real API server', { skip: missing ?? false }, () => {
 
   test('kubectl shows events, and repeated ones as one with a count', async (t) => {
     const { api } = await candidate(t, 'a');
-    const log = keptLog();
+    const log = recordingLog();
     const reporter = { controller: 'trafficcontrol.cdn/operator', instance: 'operator-0' };
     const recorder = new EventRecorder({ api, reporter, log });
     const map = await plane.admin.create(`/api/v1/namespaces/${namespace}/configmaps`, {

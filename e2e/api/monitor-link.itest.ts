@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { cdnName, groupName } from '../../common/ids.ts';
 import type { Lease } from '../../common/kube/objects.ts';
-import { keptLog } from '../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ClusterLink } from '../../monitor/kube/cluster-link.ts';
@@ -52,7 +52,7 @@ describe('a monitor at a real API server, with only the rights that it needs', {
   /** @param leaseMs the Lease is renewed five times in this period; nothing here checks for expiry */
   async function linked(t: TestContext, podName: string, leaseMs = 5000) {
     const got: string[] = [];
-    const log = keptLog();
+    const log = recordingLog();
     const said: { report: MemberReport } = {
       report: {
         cdn: cdnName('cdn1'),
@@ -60,7 +60,7 @@ describe('a monitor at a real API server, with only the rights that it needs', {
         appliedRevision: 3,
         polledRevision: 2,
         unpolled: [],
-        notReadyBecause: null,
+        notReadyReason: null,
         trafficOpsProblem: null,
       },
     };
@@ -129,7 +129,7 @@ describe('a monitor at a real API server, with only the rights that it needs', {
     const { link, said } = await linked(t, 'emea-2', 300_000);
     const isReady = async () => (await lease('emea-2'))?.metadata?.annotations?.['trafficcontrol.cdn/ready'];
     await plane.until('the Lease', async () => (await isReady()) === 'true');
-    said.report = { ...said.report, notReadyBecause: 'it is shutting down' };
+    said.report = { ...said.report, notReadyReason: 'it is shutting down' };
     await link.stop();
     assert.equal(await isReady(), 'false');
   });

@@ -103,7 +103,7 @@ describeOnGround('two operators', (at) => {
     leading.resume();
     await changeIsMade();
     await plane.until('it to end', async () => !leading.running);
-    assert.match(leading.lastWords, /leadership lost/);
+    assert.match(leading.logTail, /leadership lost/);
     await ground.untilSettled('emea', 'apac');
     console.log(await recorder.stop());
   });

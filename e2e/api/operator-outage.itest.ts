@@ -53,7 +53,7 @@ describeOnGround(
         assert.doesNotMatch(message, /tm-apac-0/);
         assert.equal((await ground.condition('emea', 'Degraded'))?.reason, 'AsExpected');
       } catch (error) {
-        for (const operator of operators) console.log(operator.lastWords);
+        for (const operator of operators) console.log(operator.logTail);
         throw error;
       }
       console.log(await recorder.stop());

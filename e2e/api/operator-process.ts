@@ -71,8 +71,8 @@ export class OperatorProcess {
   }
 
   /** The end of its log. */
-  get lastWords(): string {
-    return this.#program.lastWords;
+  get logTail(): string {
+    return this.#program.logTail;
   }
 
   /** Starts it again after it has ended. */

@@ -152,7 +152,7 @@ function agentFor(tls: TlsAccess): Agent {
 
 function tokenCredentials({ server, authority, token }: Access): Credentials {
   const access = { headers: { authorization: `Bearer ${token}` }, tls: { ca: authority } };
-  return { server, access: async () => access, forget: () => {} };
+  return { server, access: async () => access, invalidate: () => {} };
 }
 
 /** The reason that the API server gives in a `Status`. */

@@ -7,7 +7,7 @@ import type { KubeObject } from '../api/rest.ts';
 import { kubeconfig } from '../api/users.ts';
 
 const root = path.join(import.meta.dirname, '../..');
-const lookEveryMs = 200;
+const checkIntervalMs = 200;
 const programLimitMs = 300_000;
 
 interface EnvironmentVariable {
@@ -54,7 +54,7 @@ export class ReleasePods {
   start(): void {
     this.#timer = setInterval(() => {
       this.#running = Promise.all([this.#running, this.#look().catch(() => {})]);
-    }, lookEveryMs);
+    }, checkIntervalMs);
   }
 
   async stop(): Promise<void> {

@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { DASHBOARDS_DIRECTORY, filesIn } from '../rules/rule-files.ts';
 import { decodeDashboard, readDashboard } from './dashboard.ts';
 import {
-  drawDashboard,
   type QueryPrometheus,
+  queryDashboard,
   resolveExpression,
   resolveVariables,
   type Span,
@@ -24,12 +24,12 @@ for (const file of filesIn(DASHBOARDS_DIRECTORY, '.json')) {
     const dashboard = readDashboard(file);
 
     it('uses only variables that it defines', async () => {
-      const { emptyPanels } = await drawDashboard(dashboard, fakePrometheus([{}]), span);
+      const { emptyPanels } = await queryDashboard(dashboard, fakePrometheus([{}]), span);
       assert.deepEqual(emptyPanels, []);
     });
 
     it('has empty panels if Prometheus has no data', async () => {
-      const { emptyPanels } = await drawDashboard(dashboard, fakePrometheus([]), span);
+      const { emptyPanels } = await queryDashboard(dashboard, fakePrometheus([]), span);
       assert.ok(emptyPanels.length > 0);
     });
 

@@ -18,7 +18,7 @@ type Variables = ReadonlyMap<string, string>;
  * Runs the queries of all panels as Grafana would.
  * @returns the titles of the panels that have neither data nor a `noValue` text
  */
-export async function drawDashboard(
+export async function queryDashboard(
   dashboard: Dashboard,
   prometheus: QueryPrometheus,
   span: Span,

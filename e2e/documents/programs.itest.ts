@@ -48,7 +48,7 @@ describe('without Kubernetes, as the documents say,', () => {
     const program = startCommand(`${started.length}`, command, shell);
     started.push(program);
     await until(`${command}: ${what}`, async () => !program.running || (await isReady(program)));
-    assert.ok(program.running, `${command}: exited: ${program.lastWords}`);
+    assert.ok(program.running, `${command}: exited: ${program.logTail}`);
     return program;
   };
   const answers = async (where: string): Promise<boolean> => {
@@ -69,7 +69,7 @@ describe('without Kubernetes, as the documents say,', () => {
   });
 
   test('the simulated CDN starts, and writes files for a monitor', async () => {
-    await start('sim/README.md', 'files', async ({ lastWords }) => lastWords.includes('Ctrl-C ends it'));
+    await start('sim/README.md', 'files', async ({ logTail }) => logTail.includes('Ctrl-C ends it'));
     assert.deepEqual(fs.readdirSync(path.join(shell.folder, 'cfg')).sort(), [
       'traffic_monitor.cfg',
       'traffic_ops.cfg',
@@ -93,7 +93,7 @@ describe('without Kubernetes, as the documents say,', () => {
       tmconfig_backup_file: path.join(shell.folder, 'tmconfig.backup'),
     });
     const monitor = await start('README.md', 'CrStates', () => answers('/publish/CrStates'));
-    await start('docs/web-ui.md', 'events', async ({ lastWords }) => /^data: /m.test(lastWords));
+    await start('docs/web-ui.md', 'events', async ({ logTail }) => /^data: /m.test(logTail));
     await monitor.stop(graceMs);
   });
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { EAGERNESS } from '../../monitor/poll/polling-parameters.ts';
+import { INTERVAL_FACTOR } from '../../monitor/poll/polling-parameters.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { COSTLY_KINDS, type CostlyKind, clientsThatDoNotRead, costlyCaches } from './neighbours.ts';
@@ -107,7 +107,8 @@ async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number
     assert.fail(`${error.message}; not reported: ${missing}; ${heads.length} clients have an answer`);
   });
 
-  const due = (HEALTHY * POLLS_PER_INTERVAL * (performance.now() - startMs)) / (INTERVAL_MS * EAGERNESS);
+  const due =
+    (HEALTHY * POLLS_PER_INTERVAL * (performance.now() - startMs)) / (INTERVAL_MS * INTERVAL_FACTOR);
   const missed = Math.max(0, 1 - (sum(polls()) - sum(before)) / due);
   const slowMs = times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)] ?? 0;
   reportTime(`CrStates at the 99th percentile ${t.name}`, slowMs);

@@ -41,7 +41,7 @@ export const COSTLY_KINDS: readonly CostlyKind[] = [
     caches: 1,
     format: 'astats',
     answer: (version) => astats(`"text":"${String(version).repeat(14_000_000)}"`),
-    notice: /texts of more than 1024 characters; they are cut/,
+    notice: /strings of more than 1024 characters; they are truncated/,
   },
   {
     name: '5 caches with 99,000 changing texts',

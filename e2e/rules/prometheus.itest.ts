@@ -6,7 +6,7 @@ import { groupName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { readDashboard } from '../dashboards/dashboard.ts';
-import { drawDashboard } from '../dashboards/panel-queries.ts';
+import { queryDashboard } from '../dashboards/panel-queries.ts';
 import { Fleet } from '../distributed/testing/fleet.ts';
 import { missingPrometheus, Prometheus, targetsAsTheyAre } from './prometheus.ts';
 import { DASHBOARDS_DIRECTORY } from './rule-files.ts';
@@ -97,7 +97,7 @@ it('Prometheus with our rules and two healthy groups of monitors', { skip }, asy
         const endSeconds = Math.floor(Date.now() / 1000);
         const span = { startSeconds: endSeconds - 10, endSeconds, scrapeSeconds: SCRAPE_SECONDS };
         // Panels that show only problems have a text for the case that there are none.
-        empty = (await drawDashboard(dashboard, ask, span)).emptyPanels;
+        empty = (await queryDashboard(dashboard, ask, span)).emptyPanels;
         return empty.length === 0;
       }).catch((error: Error) => assert.deepEqual(empty, [], error.message));
     });

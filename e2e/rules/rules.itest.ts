@@ -31,7 +31,7 @@ describe('promtool', { skip }, () => {
   }
 
   it('can read the metrics of a monitor, and has no complaint about our own', async () => {
-    const registry = new MetricsRegistry({ figures: monitorOf().figures, perCache: () => true });
+    const registry = new MetricsRegistry({ state: monitorOf().readState, perCache: () => true });
     const { status, output } = promtool(['check', 'metrics'], textOf(await registry.reply()));
     // 3: it has complaints, here about names that every Node.js process uses.
     assert.ok(status === 0 || status === 3, `${status}: ${output}`);

@@ -5,8 +5,8 @@ import { before, describe, it } from 'node:test';
 import { COMPARE_METRICS } from '../../monitor/compare/comparison-report.ts';
 import {
   CACHE_METRICS,
+  MAX_NAMED_SERVICES,
   METRICS,
-  MOST_NAMED_SERVICES,
   metricTable,
 } from '../../monitor/serve/metrics/definitions.ts';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
@@ -51,7 +51,7 @@ function operatorMetrics(): readonly {
 
 before(async () => {
   const monitor = await new MetricsRegistry({
-    figures: monitorOf().figures,
+    state: monitorOf().readState,
     perCache: () => false,
   }).collect();
   for (const { name } of [...monitor, ...operatorMetrics()]) known.add(name);
@@ -114,7 +114,7 @@ describe('an alert', () => {
 
   it('about delivery services knows how many of them a monitor names', () => {
     const { expr = '' } = alerts.find(({ alert }) => alert === 'TrafficMonitorDeliveryServicesDown') ?? {};
-    assert.ok(expr.includes(`) > ${MOST_NAMED_SERVICES}\n`), expr);
+    assert.ok(expr.includes(`) > ${MAX_NAMED_SERVICES}\n`), expr);
   });
 
   it('has no runbook page without an alert', () => {

@@ -1,5 +1,5 @@
 import type { DeclaredMetric } from '../serve/metrics/definitions.ts';
-import { type MetricValue, metricsText, one, shownMetrics } from '../serve/metrics/text.ts';
+import { type MetricValue, metricsText, one, withValues } from '../serve/metrics/text.ts';
 import {
   type ComparisonRun,
   type Disagreement,
@@ -158,5 +158,5 @@ export function comparisonMetrics(run: ComparisonRun, newest: SampleOutcome | nu
       one(disagreements.counts[kind].longestMs / 1000, { kind }),
     ),
   };
-  return [...metricsText(shownMetrics(COMPARE_METRICS, (name) => values[name]))].join('');
+  return [...metricsText(withValues(COMPARE_METRICS, (name) => values[name]))].join('');
 }

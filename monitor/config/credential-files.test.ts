@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { keptLog } from '../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { CredentialFiles } from './credential-files.ts';
 import { parseOpsSettings } from './ops-settings.ts';
@@ -14,7 +14,7 @@ function follow(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const text = JSON.stringify({ username: 'tm', password: 'old', credentialsDir: folder });
-  const log = keptLog();
+  const log = recordingLog();
   const taken: OpsSettings[] = [parseOpsSettings(text, 'traffic_ops.cfg')];
   const inUse = (): OpsSettings => taken.at(-1) ?? assert.fail();
   let looks = 0;

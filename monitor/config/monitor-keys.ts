@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { MAX_ANSWER_BYTES } from '../../common/traffic-ops/response-body.ts';
+import { MAX_RESPONSE_BYTES } from '../../common/traffic-ops/response-body.ts';
 import { SHRINK_HOLD_MS } from '../../common/traffic-ops/shrink-guard.ts';
 import {
   MONITOR_RULE,
@@ -237,7 +237,7 @@ export const MONITOR_KEYS = {
   traffic_ops_disk_retry_max: integer(2, {
     meaning: 'Failed login retries before the backup files are used, if both exist.',
   }),
-  traffic_ops_max_bytes: integer(MAX_ANSWER_BYTES, {
+  traffic_ops_max_bytes: integer(MAX_RESPONSE_BYTES, {
     min: 1,
     meaning: 'A larger Traffic Ops response, compressed or not, is refused; the next poll is a minute later.',
     isNew: true,

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { settings } from '../testing/configs.ts';
 import { parseMonitorSettings } from './monitor-settings.ts';
 import { parseOpsSettings } from './ops-settings.ts';
-import { fixedKey, shortHostname } from './settings.ts';
+import { keyNeedingRestart, shortHostname } from './settings.ts';
 
 test('the name of a monitor is its hostname up to the first dot, unless it is overridden', () => {
   assert.equal(shortHostname(settings()), os.hostname().split('.', 1)[0]);
@@ -24,7 +24,7 @@ const parsed = (monitor: object) => ({
 
 describe('while the monitor runs', () => {
   test('stat_polling cannot be changed, but other keys can', () => {
-    assert.equal(fixedKey(parsed({}), parsed({ stat_polling: false })), 'stat_polling');
-    assert.equal(fixedKey(parsed({}), parsed({ max_events: 1 })), null);
+    assert.equal(keyNeedingRestart(parsed({}), parsed({ stat_polling: false })), 'stat_polling');
+    assert.equal(keyNeedingRestart(parsed({}), parsed({ max_events: 1 })), null);
   });
 });

@@ -132,7 +132,7 @@ export function shortHostname({ monitor }: Settings): string {
 const isDeveloperMonitor = ({ monitor }: Settings): boolean => monitor.developerCaches.length > 0;
 
 /** Returns a changed key of `traffic_monitor.cfg` that needs a restart, or null. */
-export function fixedKey(inUse: Settings, wanted: Settings): string | null {
+export function keyNeedingRestart(inUse: Settings, wanted: Settings): string | null {
   const { statPolling, distributedPolling, leaseDurationMs } = inUse.monitor;
   if (wanted.monitor.statPolling !== statPolling) return 'stat_polling';
   if (isDeveloperMonitor(wanted) !== isDeveloperMonitor(inUse)) return 'developer_caches';

@@ -111,7 +111,7 @@ export class DistributedMode {
         ? new StatisticsExchange({
             ...options,
             log: logs.for('statistics'),
-            isGroupsWord: (cache) => this.isGroupsWord(cache),
+            hasGroupVerdict: (cache) => this.hasGroupVerdict(cache),
             groupOf: (cache) => this.#groupOf(cache) ?? 'unknown',
           })
         : null;
@@ -193,7 +193,7 @@ export class DistributedMode {
 
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
   get cutOffReason(): string | null {
-    return this.isolation.lostBecause(monotonicNow());
+    return this.isolation.isolationReason(monotonicNow());
   }
 
   /** A monitor that is cut off cannot take over the caches of others. */
@@ -202,13 +202,13 @@ export class DistributedMode {
   }
 
   /** Returns true if this monitor has polled the cache often enough to report it in `?raw`. */
-  isOwnWord(cache: CacheName): boolean {
+  hasOwnVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
     return state?.isDirect === true && state.polled;
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
-  isGroupsWord(cache: CacheName): boolean {
+  hasGroupVerdict(cache: CacheName): boolean {
     return this.ownership.hasGroupVerdict(cache);
   }
 
@@ -225,7 +225,7 @@ export class DistributedMode {
         isLive: (name) => (own.has(name) ? liveness.isLive(name) : groups.isAnswering(name)),
         lastSeenMs: (name) => (own.has(name) ? liveness.lastSeenMs(name) : groups.memberLastAnswerMs(name)),
         isReachable: (name) => groups.states.get(name)?.isAvailable ?? false,
-        lastHeardMs: (name) => groups.lastAnswerMs(name),
+        lastAnswerMs: (name) => groups.lastAnswerMs(name),
       },
       this.sources.lastRefusal,
       nowMs,
@@ -251,7 +251,7 @@ export class DistributedMode {
       group: document.group,
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
-      notReadyBecause: notReadyReason(),
+      notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
     };
   }

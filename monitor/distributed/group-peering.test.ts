@@ -69,7 +69,7 @@ describe("a developer's monitor", () => {
     } as Log;
     let asked = 0;
     const isolation = new IsolationDetector();
-    t.mock.method(isolation, 'groupAsked', () => {
+    t.mock.method(isolation, 'recordGroupRequest', () => {
       asked++;
     });
     const asking = new GroupPeering({

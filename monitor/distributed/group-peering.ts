@@ -8,8 +8,8 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import type { IsolationDetector } from '../health/isolation-detector.ts';
 import { PeerAnswers, polledPeerInSteps } from '../intake/peer-answers.ts';
 import { DISTRIBUTED_PEERS, type PeerContact, PeerStates, sinceAfter } from '../peers/peer-states.ts';
-import { type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
-import { newsLines } from '../poll/news-listener.ts';
+import { GroupPoller, type GroupResult } from '../poll/group-poller.ts';
+import { newsListeners } from '../poll/news-listener.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
 
@@ -52,8 +52,8 @@ export class GroupPeering {
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
       seed: `${options.self} groups`,
-      ...(options.isDeveloperMonitor === true ? {} : { listen: newsLines(options.userAgent) }),
-      onAnswer: (answer) => this.#answers.add(answer.member, this.#record(answer, monotonicNow())),
+      ...(options.isDeveloperMonitor === true ? {} : { listen: newsListeners(options.userAgent) }),
+      onResult: (answer) => this.#answers.add(answer.member, this.#record(answer, monotonicNow())),
     });
   }
 
@@ -109,17 +109,17 @@ export class GroupPeering {
   }
 
   *#record(
-    { group, member, url, endMs, durationMs, outcome, isGroupSilent }: GroupAnswer,
+    { group, member, url, endMs, durationMs, outcome, isGroupUnreachable }: GroupResult,
     arrivedMs: number,
   ): Work {
     const polled = yield* polledPeerInSteps(group, url, { endMs, monotonicMs: arrivedMs, outcome });
     const compared = yield* this.states.compare(polled);
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { isolation, onAnswer } = this.#options;
-    isolation.groupAsked({ group, durationMs, isAnswered: caches !== null });
+    isolation.recordGroupRequest({ group, durationMs, isAnswered: caches !== null });
     this.#noteContact(member, polled.outcome.kind === 'error' ? polled.outcome.reason : null, endMs);
     // One failed member does not make its group unreachable while there is another member to try.
-    if (outcome.kind === 'failure' && !isGroupSilent) return;
+    if (outcome.kind === 'failure' && !isGroupUnreachable) return;
     // An unreadable answer does not either. The last answer of another member counts until it expires.
     if (outcome.kind === 'answer' && caches === null && this.states.get(group)?.isAvailable === true) return;
     // A later answer of another member was parsed first.

@@ -95,7 +95,7 @@ async function exchangeWith(
     userAgent: 'test',
     statistics,
     log: { debug() {}, info() {}, warning: (text: string) => warnings.push(text), error() {} },
-    isGroupsWord: () => true,
+    hasGroupVerdict: () => true,
     groupOf: () => 'own',
     onFault: (error) => assert.fail(String(error)),
   });

@@ -4,7 +4,7 @@ import type { Log } from '../../common/log.ts';
 import { Slicer } from '../../common/slicer.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { Work } from '../../common/work.ts';
-import { type AskedGroup, type GroupAnswer, GroupPoller } from '../poll/group-poller.ts';
+import { GroupPoller, type GroupResult, type GroupTarget } from '../poll/group-poller.ts';
 import { LineSource } from '../poll/monitor-client.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
@@ -23,7 +23,7 @@ export interface StatisticsExchangeOptions {
   readonly userAgent: string;
   readonly statistics: Statistics;
   readonly log: Log;
-  readonly isGroupsWord: OtherMonitors['isGroupsWord'];
+  readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
@@ -50,7 +50,7 @@ export class StatisticsExchange implements OtherMonitors {
   readonly #asked = new Set<string>();
   /** Groups whose last answer is still being read. */
   readonly #reading = new Set<string>();
-  #groups: readonly AskedGroup[] = [];
+  #groups: readonly GroupTarget[] = [];
   #document: AssignmentDocument | null = null;
   #timeoutMs = 1000;
   #staleMs = Number.POSITIVE_INFINITY;
@@ -61,7 +61,7 @@ export class StatisticsExchange implements OtherMonitors {
     this.#poller = new GroupPoller({
       userAgent,
       seed: `${self} statistics`,
-      onAnswer: (answer) => void this.#record(answer).catch(options.onFault),
+      onResult: (answer) => void this.#record(answer).catch(options.onFault),
     });
     this.#source = new LineSource({ userAgent, timeoutMs: () => this.#timeoutMs });
   }
@@ -94,8 +94,8 @@ export class StatisticsExchange implements OtherMonitors {
     await this.#source.close();
   }
 
-  isGroupsWord(cache: CacheName): boolean {
-    return this.#options.isGroupsWord(cache);
+  hasGroupVerdict(cache: CacheName): boolean {
+    return this.#options.hasGroupVerdict(cache);
   }
 
   groupOf(cache: CacheName): string {
@@ -118,11 +118,11 @@ export class StatisticsExchange implements OtherMonitors {
     this.#options.log.warning(message);
   }
 
-  async #record({ group, member, url, endMs, outcome, isGroupSilent }: GroupAnswer): Promise<void> {
+  async #record({ group, member, url, endMs, outcome, isGroupUnreachable }: GroupResult): Promise<void> {
     const receivedMs = monotonicNow();
     this.#options.statistics.expire(receivedMs - this.#staleMs, endMs);
     if (outcome.kind === 'failure') {
-      if (isGroupSilent) this.#asked.add(group);
+      if (isGroupUnreachable) this.#asked.add(group);
       this.#logProblem(member, `cannot get its statistics from ${url}: ${outcome.failure.text}`);
       return;
     }
@@ -166,8 +166,8 @@ export class StatisticsExchange implements OtherMonitors {
  * Returns the monitors to poll. Any member of another group reports for that whole group. If this monitor's
  * group divides its caches among its members, each of them is polled too.
  */
-function monitorsToPoll({ group, groups, redundancy }: AssignmentDocument, self: MonitorName): AskedGroup[] {
-  const asked: AskedGroup[] = [];
+function monitorsToPoll({ group, groups, redundancy }: AssignmentDocument, self: MonitorName): GroupTarget[] {
+  const asked: GroupTarget[] = [];
   for (const { name, members } of groups) {
     const isOwn = name === group;
     const targets = members.flatMap((member) => {

@@ -19,15 +19,15 @@ import {
 import { type AvailabilityEvent, pollEvent } from './events.ts';
 import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
 import {
-  findingOf,
+  defersToHealthPolls,
+  evaluatePoll,
   hasEnoughPolls,
   isFailedFirstPoll,
-  isLeftToHealth,
   isOutdated,
   isWaitingForRates,
   lastEvaluation,
   startOf,
-  summarize,
+  storePoll,
   updateUpFrom,
   withHealthVitals,
 } from './poll-evaluation.ts';
@@ -110,9 +110,9 @@ export class CacheStates {
     this.#polls++;
 
     // Every poll is stored, and counts toward readiness.
-    const evaluation = findingOf(state, poll);
+    const evaluation = evaluatePoll(state, poll);
     const needsSecondPoll = this.#hasSharedPolling && isFailedFirstPoll(state, poller, evaluation);
-    summarize(state, poll, evaluation);
+    storePoll(state, poll, evaluation);
     if (!needsSecondPoll && hasEnoughPolls(state, poller, evaluation, this.#gatedBy)) this.#setPolled(state);
 
     // The verdict stays if there is a better source: a newer poll, the previous owner, or the health poller.
@@ -120,7 +120,7 @@ export class CacheStates {
     if (poller === 'health') state.wasOutdated = outdated;
     const keepsReceivedVerdict = !state.polled && state.source?.kind === 'received';
     const effective = withHealthVitals(state, poller, evaluation);
-    if (outdated || keepsReceivedVerdict || isLeftToHealth(state, poller, effective)) {
+    if (outdated || keepsReceivedVerdict || defersToHealthPolls(state, poller, effective)) {
       this.#revision++;
       return false;
     }

@@ -46,7 +46,7 @@ for (const timing of TIMINGS) {
                 assert.equal(simulation.downMs.size, 0, `at ${simulation.nowMs} ms`),
               );
               assert.ok(simulation.unanswered > 0);
-              assert.match(simulation.detector.lostBecause(simulation.nowMs) ?? '', /cut off/);
+              assert.match(simulation.detector.isolationReason(simulation.nowMs) ?? '', /cut off/);
             }
           });
         }
@@ -63,7 +63,7 @@ for (const timing of TIMINGS) {
             for (const simulation of simulations({ dies: { atMs, which }, failure })) {
               simulation.run(atMs + intervalMs + lastsMs + 20);
               assert.equal(simulation.downMs.size, count);
-              assert.equal(simulation.detector.lostBecause(simulation.nowMs), null);
+              assert.equal(simulation.detector.isolationReason(simulation.nowMs), null);
             }
           });
         }
@@ -84,7 +84,7 @@ for (const timing of TIMINGS) {
         for (const simulation of simulations({ forgetsMs })) {
           simulation.run(forgetsMs + 3 * intervalMs, () => assert.equal(simulation.downMs.size, 0));
           assert.equal(simulation.unanswered, 0);
-          assert.equal(simulation.detector.lostBecause(simulation.nowMs), null);
+          assert.equal(simulation.detector.isolationReason(simulation.nowMs), null);
         }
       });
     }

@@ -94,7 +94,7 @@ export class IsolationDetector {
   configure(config: IsolationConfig, nowMs: number): void {
     const isShorter = maxSilenceMs(config) < maxSilenceMs(this.#config);
     // A silence that was normal under the old limit must not count as isolation under the shorter one.
-    if (isShorter && Number.isFinite(this.#lastResponseMs) && this.lostBecause(nowMs) === null)
+    if (isShorter && Number.isFinite(this.#lastResponseMs) && this.isolationReason(nowMs) === null)
       // Large responses are reported only after parsing, so times can arrive out of order.
       this.#lastResponseMs = Math.max(this.#lastResponseMs, nowMs);
     this.#config = config;
@@ -106,8 +106,8 @@ export class IsolationDetector {
    *
    * @param timeoutMs the shortest poll timeout in the CDN, or null if no cache is polled over the network
    */
-  follow(caches: ReadonlySet<CacheName>, timeoutMs: number | null): void {
-    const wasDisabled = this.#hasSetCaches && !this.applies;
+  setCaches(caches: ReadonlySet<CacheName>, timeoutMs: number | null): void {
+    const wasDisabled = this.#hasSetCaches && !this.isEnabled;
     this.#hasSetCaches = true;
     this.#caches = caches;
     this.#toleratedSilenceMs = Math.max(
@@ -115,7 +115,7 @@ export class IsolationDetector {
       TOLERATED_TIMEOUT_FRACTION * (timeoutMs ?? Number.POSITIVE_INFINITY),
     );
     // There was no cache to poll until now, so the silence so far does not count.
-    if (wasDisabled && this.applies) this.#lastResponseMs = this.#configuredMs;
+    if (wasDisabled && this.isEnabled) this.#lastResponseMs = this.#configuredMs;
     keepOnly(this.#firstIgnoredMs, caches);
     // An isolated monitor takes over the caches of all other groups, and drops them when those respond again.
     const unpolled = this.#catchUp?.unpolled ?? [];
@@ -123,39 +123,39 @@ export class IsolationDetector {
   }
 
   /** True in distributed mode if any cache is polled over the network. */
-  get applies(): boolean {
+  get isEnabled(): boolean {
     return this.#config.pollIntervalMs > 0 && Number.isFinite(this.#toleratedSilenceMs);
   }
 
   /** Records a poll. Returns false if it must be ignored, because this monitor's network may be at fault. */
-  polled(poll: NetworkPoll): boolean {
+  recordPoll(poll: NetworkPoll): boolean {
     const { cache, endMs, stalledMs, isSilent, isUndecided = false } = poll;
-    if (!this.applies) return true;
+    if (!this.isEnabled) return true;
     if (!isSilent) {
       this.#recordResponse(endMs, stalledMs);
       this.#firstIgnoredMs.delete(cache);
     } else if (!this.#isCacheAtFault(poll)) return false;
-    if (!isUndecided) this.decided(poll);
+    if (!isUndecided) this.recordVerdict(poll);
     return true;
   }
 
   /** Records that a poll has produced a verdict. */
-  decided({ cache, stalledMs }: Pick<NetworkPoll, 'cache' | 'stalledMs'>): void {
+  recordVerdict({ cache, stalledMs }: Pick<NetworkPoll, 'cache' | 'stalledMs'>): void {
     if (stalledMs <= this.#config.pollIntervalMs) this.#catchUp?.unpolled.delete(cache);
     this.#endCatchUpIfDone();
   }
 
   /** The interval for checking whether to probe a reference cache, or null if the rules do not apply. */
-  get lookEveryMs(): number | null {
-    return this.applies ? this.#toleratedSilenceMs / PROBES_PER_SILENCE : null;
+  get probeCheckIntervalMs(): number | null {
+    return this.isEnabled ? this.#toleratedSilenceMs / PROBES_PER_SILENCE : null;
   }
 
   /**
    * Returns true if a reference cache should be probed now. `isPolling` returns true while any poll is
    * running.
    */
-  needsWitness(nowMs: number, isPolling: () => boolean): boolean {
-    if (!this.applies) return false;
+  shouldProbe(nowMs: number, isPolling: () => boolean): boolean {
+    if (!this.isEnabled) return false;
     const silenceMs = nowMs - this.#lastResponseMs;
     // A cache responded less than half a check interval ago.
     if (silenceMs < this.#toleratedSilenceMs / PROBES_PER_SILENCE / 2) return false;
@@ -168,25 +168,25 @@ export class IsolationDetector {
   }
 
   /** True while a poll is waiting and no cache responds: the monitor may have just lost its network. */
-  get isInDoubt(): boolean {
+  get suspectsOutage(): boolean {
     return this.#waitingSinceMs !== null;
   }
 
   /** Records a response from a reference cache, with any status. */
-  witnessHeard(nowMs: number): void {
+  recordProbeResponse(nowMs: number): void {
     this.#recordResponse(nowMs, 0);
   }
 
   /** Records a finished request to a member of another group. */
-  groupAsked({ group, durationMs, isAnswered }: GroupRequest): void {
+  recordGroupRequest({ group, durationMs, isAnswered }: GroupRequest): void {
     // A slower response may be stale: it may have been queued while this process was suspended.
     if (!isAnswered || durationMs <= this.#config.peerIntervalMs) this.#catchUp?.groups.add(group);
     this.#endCatchUpIfDone();
   }
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
-  lostBecause(nowMs: number): string | null {
-    if (!this.applies) return null;
+  isolationReason(nowMs: number): string | null {
+    if (!this.isEnabled) return null;
     const silenceMs = nowMs - this.#lastResponseMs;
     if (silenceMs > this.#maxSilenceMs) {
       const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';

@@ -33,7 +33,7 @@ function checkerOf() {
   const warnings: string[] = [];
   const missing = new MissingStatistics((message) => warnings.push(message));
   const checkMany = (subject: ReturnType<typeof subjectWith>, stats: Readonly<Record<string, unknown>>) => {
-    for (let answer = 0; answer < 40; answer++) missing.take(subject, answerWith(stats));
+    for (let answer = 0; answer < 40; answer++) missing.check(subject, answerWith(stats));
     return warnings.splice(0);
   };
   return { missing, warnings, checkMany };
@@ -57,7 +57,7 @@ it('warns once for all caches of a profile, and for each profile', () => {
 it('does not warn if one of the first caches reports the statistic', () => {
   const { missing, warnings } = checkerOf();
   for (let answer = 0; answer < 60; answer++)
-    missing.take(subjectWith(['late']), answerWith(answer === 20 ? { late: 1 } : {}));
+    missing.check(subjectWith(['late']), answerWith(answer === 20 ? { late: 1 } : {}));
   assert.deepEqual(warnings, []);
 });
 

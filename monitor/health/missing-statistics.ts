@@ -28,7 +28,7 @@ export class MissingStatistics {
   }
 
   /** Checks a successful stat poll. */
-  take({ server, rawThresholds }: MonitoredCache, { stats }: Sample): void {
+  check({ server, rawThresholds }: MonitoredCache, { stats }: Sample): void {
     if (rawThresholds.length === 0) return;
     const checked = this.#checked(server.profile, rawThresholds);
     if (checked.missing.length === 0) return;

@@ -9,7 +9,7 @@ import {
   type PollerName,
   type PollerState,
 } from './cache-state.ts';
-import { firstRawViolation, isFaultless, type PollEvaluation } from './verdict.ts';
+import { firstRawViolation, type PollEvaluation, passesAllChecks } from './verdict.ts';
 import { type Averaging, vitalsOf } from './vitals.ts';
 
 /** The rate error allowed for verdicts: a fifth of the headroom that the usual threshold leaves a full cache. */
@@ -33,7 +33,7 @@ const MAX_UNSENT_INTERVALS = 10;
 const OVERLOADED = 'overloaded when it last answered; ';
 
 /** Evaluates a poll. This advances the poller's traffic window, and a stat poll updates `state.rawViolation`. */
-export function findingOf(state: CacheState, poll: ParsedPoll): PollEvaluation {
+export function evaluatePoll(state: CacheState, poll: ParsedPoll): PollEvaluation {
   const { poller, outcome, endMs, monotonicMs, durationMs, second } = poll;
   if (outcome.kind === 'error') {
     if (second === undefined) return outcome;
@@ -77,11 +77,11 @@ function wasOverloaded({ subject, health, rawViolation }: CacheState): boolean {
   const { vitals, failures } = health;
   if (vitals === null || failures >= POLLS_TO_MEASURE_LOAD) return false;
   const healthy = { kind: 'vitals', notAvailable: false, queryTimeMs: 0 } as const;
-  return !isFaultless(subject, { ...healthy, vitals: { ...vitals, loadAverage: 0 }, rawViolation });
+  return !passesAllChecks(subject, { ...healthy, vitals: { ...vitals, loadAverage: 0 }, rawViolation });
 }
 
 /** Stores a poll in the state of its poller. Does not change the verdict. */
-export function summarize(state: CacheState, poll: ParsedPoll, evaluation: PollEvaluation): void {
+export function storePoll(state: CacheState, poll: ParsedPoll, evaluation: PollEvaluation): void {
   if (poll.isOvertaken === true) return;
   const { poller, outcome, family, endMs, durationMs } = poll;
   if (state[poller] === NEVER_POLLED) state[poller] = { ...NEVER_POLLED };
@@ -187,11 +187,15 @@ export function withHealthVitals(
  * Returns true if a stat poll must not change the verdict, because health polls decide. Stat responses are
  * large and can time out on a healthy cache, which would make it flap. Problems in the payload still count.
  */
-export function isLeftToHealth(state: CacheState, poller: PollerName, evaluation: PollEvaluation): boolean {
+export function defersToHealthPolls(
+  state: CacheState,
+  poller: PollerName,
+  evaluation: PollEvaluation,
+): boolean {
   if (poller === 'health' || state.health.last === null) return false;
   if (evaluation.kind === 'vitals' && (evaluation.notAvailable || evaluation.rawViolation !== null))
     return false;
-  if (!isFaultless(state.subject, evaluation))
+  if (!passesAllChecks(state.subject, evaluation))
     return state.stat.failures < MAX_STAT_POLLS_WITHOUT_HEALTH || !isHealthPollStale(state);
   // A good stat poll may undo one failed health poll. Undoing repeated failures would make the cache flap.
   return state.health.failures > 1 && !state.health.isAnswering && !isHealthPollStale(state);
@@ -205,7 +209,7 @@ const isHealthPollStale = ({ health, stat }: CacheState): boolean =>
   health.last.endMs < stat.last.endMs - MAX_STAT_POLLS_WITHOUT_HEALTH * stat.spanMs;
 
 /** Returns true if the last poll that was sent is recent enough to ignore one that could not be sent. */
-export const isBridged = ({ last }: PollerState, nowMs: number, intervalMs: number): boolean =>
+export const isLastSentPollRecent = ({ last }: PollerState, nowMs: number, intervalMs: number): boolean =>
   last !== null && last.isUnsent !== true && nowMs - last.endMs < MAX_UNSENT_INTERVALS * intervalMs;
 
 /** The latest time that RFC 3339 can represent. */

@@ -18,17 +18,17 @@ const named = (count: number) =>
 
 describe('the readiness gate', () => {
   it('is closed before there is a config', () => {
-    assert.equal(gated().gate.closedBecause(), 'service still starting, no config from Traffic Ops yet');
+    assert.equal(gated().gate.notReadyReason(), 'service still starting, no config from Traffic Ops yet');
   });
 
   it('names the caches that it waits for', () => {
     const { states, gate } = gated();
     states.apply(configOf([subject({ name: 'b' }), subject({ name: 'a' })]), 0);
-    assert.equal(gate.closedBecause(), 'service still starting, some caches unpolled: a, b');
+    assert.equal(gate.notReadyReason(), 'service still starting, some caches unpolled: a, b');
     states.record(failedPoll({ cache: 'a' }));
-    assert.equal(gate.closedBecause(), 'service still starting, some caches unpolled: b');
+    assert.equal(gate.notReadyReason(), 'service still starting, some caches unpolled: b');
     states.record(failedPoll({ cache: 'b' }));
-    assert.equal(gate.closedBecause(), null);
+    assert.equal(gate.notReadyReason(), null);
   });
 
   it('waits for other missing data too, but only until it opens', () => {
@@ -36,29 +36,29 @@ describe('the readiness gate', () => {
     let awaited: string | null = 'some peers not asked yet: tm-b';
     const gate = new ReadinessGate(states, () => awaited);
     states.apply(configOf([]), 0);
-    assert.equal(gate.closedBecause(), 'service still starting, some peers not asked yet: tm-b');
+    assert.equal(gate.notReadyReason(), 'service still starting, some peers not asked yet: tm-b');
     awaited = null;
-    assert.equal(gate.closedBecause(), null);
+    assert.equal(gate.notReadyReason(), null);
     awaited = 'some peers not asked yet: tm-c';
-    assert.equal(gate.closedBecause(), null);
+    assert.equal(gate.notReadyReason(), null);
   });
 
   it('names at most ten caches', () => {
     const { states, gate } = gated();
     const ten = 'edge-00, edge-01, edge-02, edge-03, edge-04, edge-05, edge-06, edge-07, edge-08, edge-09';
     states.apply(configOf(named(10)), 0);
-    assert.equal(gate.closedBecause(), `service still starting, some caches unpolled: ${ten}`);
+    assert.equal(gate.notReadyReason(), `service still starting, some caches unpolled: ${ten}`);
     states.apply(configOf(named(11)), 0);
-    assert.equal(gate.closedBecause(), `service still starting, some caches unpolled: ${ten} and more`);
+    assert.equal(gate.notReadyReason(), `service still starting, some caches unpolled: ${ten} and more`);
   });
 
   it('stays open once it is open, even if caches are added', () => {
     const { states, gate } = gated();
     states.apply(configOf([]), 0);
-    assert.equal(gate.closedBecause(), null);
+    assert.equal(gate.notReadyReason(), null);
     states.apply(configOf(named(3)), 0);
     assert.equal(states.isComplete, false);
-    assert.equal(gate.closedBecause(), null);
+    assert.equal(gate.notReadyReason(), null);
   });
 
   it('is closed while this monitor is cut off, whether it was open before or not', () => {
@@ -67,7 +67,7 @@ describe('the readiness gate', () => {
     states.apply(configOf([]), 0);
     for (const expected of ['cut off', null, 'cut off', null]) {
       lost = expected;
-      assert.equal(gate.closedBecause(), expected);
+      assert.equal(gate.notReadyReason(), expected);
     }
   });
 
@@ -79,16 +79,16 @@ describe('the readiness gate', () => {
       subject({ name: 'bad' }),
     ];
     states.apply(configOf(caches, { unpollable: { bad: 'cannot be polled' } }), 0);
-    assert.equal(gate.closedBecause(), null);
+    assert.equal(gate.notReadyReason(), null);
   });
 
   it('opens for locally polled caches before those of other monitors are known', () => {
     const { states, gate } = gated();
     const caches = [subject({ name: 'far' }), subject({ name: 'near' })];
     states.apply(configOf(caches, { polledElsewhere: new Set([cacheName('far')]) }), 0);
-    assert.match(gate.closedBecause('direct') ?? '', /unpolled: near$/);
+    assert.match(gate.notReadyReason('direct') ?? '', /unpolled: near$/);
     for (let polls = 0; polls < 2; polls++) states.record(failedPoll({ cache: 'near' }));
-    assert.equal(gate.closedBecause('direct'), null);
-    assert.match(gate.closedBecause() ?? '', /unpolled: far$/);
+    assert.equal(gate.notReadyReason('direct'), null);
+    assert.match(gate.notReadyReason() ?? '', /unpolled: far$/);
   });
 });

@@ -36,7 +36,7 @@ export class ReadinessGate {
   }
 
   /** Returns why the monitor is not ready, or null if it is. */
-  closedBecause(scope: GateScope = 'all'): string | null {
+  notReadyReason(scope: GateScope = 'all'): string | null {
     if (this.#open[scope]) return this.#isolationReason();
     if (scope === 'all' ? this.#states.isComplete : this.#states.isDirectComplete) {
       const pending = scope === 'all' ? this.#pendingReason() : null;

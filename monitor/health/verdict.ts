@@ -85,8 +85,8 @@ export function judge(
   const problems = interfaceProblems(cache, evaluation);
   const ok = server.ok && problems.length === 0;
   const last = cache.status === 'REPORTED' || cache.status === 'ONLINE' ? previous : null;
-  const { only, tellsOfBoth } = POLLING_PROTOCOLS[protocol];
-  const other = (before: boolean | undefined) => (tellsOfBoth ? ok : only === null && (before ?? false));
+  const { only, appliesToBoth } = POLLING_PROTOCOLS[protocol];
+  const other = (before: boolean | undefined) => (appliesToBoth ? ok : only === null && (before ?? false));
   const ipv4Available = family === 'ipv4' ? ok : cache.hasIpv4 && other(last?.ipv4Available);
   const ipv6Available = family === 'ipv6' ? ok : cache.hasIpv6 && other(last?.ipv6Available);
   return sharedVerdict({
@@ -98,7 +98,7 @@ export function judge(
 }
 
 /** Returns true if a poll found no problem with the cache. */
-export const isFaultless = (cache: HealthRules, evaluation: PollEvaluation): boolean =>
+export const passesAllChecks = (cache: HealthRules, evaluation: PollEvaluation): boolean =>
   judgeServer(cache, evaluation).ok && interfaceProblems(cache, evaluation).length === 0;
 
 /** Checks the cache as a whole. The first rule that matches decides. */

@@ -17,7 +17,7 @@ const EDGE = cacheName('edge-1');
 /** A monitor with the caches `edge-1` and `edge-2`, and the peer `tm-2`. */
 function monitor() {
   const history = new CdnHistory();
-  const onEvent = history.takeEvent.bind(history);
+  const onEvent = history.recordEvent.bind(history);
   const peers = new PeerStates<string>(PEERS, onEvent);
   peers.apply(['tm-2'], 60_000);
   const combined = new CombinedStates({
@@ -121,7 +121,7 @@ it('a delivery service has the time of its last change, until it is removed', ()
   const history = new CdnHistory();
   const id = deliveryServiceId('demo');
   const follow = (isAvailable: boolean, timeMs: number, sorted = [id]) =>
-    finish(history.followServices({ sorted, isAvailable: () => isAvailable }, () => 'too much', timeMs));
+    finish(history.recordServices({ sorted, isAvailable: () => isAvailable }, () => 'too much', timeMs));
   follow(true, 1);
   follow(true, 2);
   assert.deepEqual(history.serviceSince(id, true, 3), { timeMs: 1, isLonger: true });

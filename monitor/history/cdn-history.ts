@@ -49,7 +49,7 @@ export class CdnHistory {
   /**
    * Logs peer and group events. Cache and delivery service events are skipped: they are only the local view.
    */
-  takeEvent({ timeMs, type, name, isAvailable, description }: AvailabilityEvent): void {
+  recordEvent({ timeMs, type, name, isAvailable, description }: AvailabilityEvent): void {
     if (type !== 'PEER' && type !== 'DISTRIBUTED_PEER') return;
     const subject = type === 'PEER' ? 'peer' : 'group';
     const kind = isAvailable ? 'up' : 'down';
@@ -57,7 +57,7 @@ export class CdnHistory {
   }
 
   /** Logs the delivery services that have changed since the last call. */
-  *followServices(
+  *recordServices(
     services: PublishedServices,
     downReason: (id: DeliveryServiceId) => string,
     timeMs: number,

@@ -49,7 +49,7 @@ export interface AppliedConfig {
 /** Returns the caches of a snapshot, with their thresholds and polls. */
 export function healthConfigOf({ monitoring, crConfig }: Snapshot, settings: PollingSettings): AppliedConfig {
   const document: unknown = needsSnapshot(monitoring)
-    ? JSON.parse(crConfig.document.unpack().toString())
+    ? JSON.parse(crConfig.document.decompress().toString())
     : null;
   return finish(healthConfigInSteps(monitoring, document, settings));
 }

@@ -81,13 +81,13 @@ it('a cache is down if it could not be polled over either family for longer than
 it('a cache that fails over one family is polled over the other immediately: it may be dead', async (t) => {
   t.mock.method(net, 'connect', refused);
   const { polling, states, apply } = pollingOf(t);
-  const hasten = t.mock.method(CachePoller.prototype, 'hasten');
+  const pollSoon = t.mock.method(CachePoller.prototype, 'pollSoon');
   apply(at('192.0.2.1', '2001:db8::1'), { intervalMs: 500 });
   for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ family }));
   await until('it was polled twice', () => polling.recent.of(edge1).length === 2);
   const [first, second] = polling.recent.of(edge1);
   assert.deepEqual([first?.isAvailable, second?.isAvailable], [true, false]);
-  assert.deepEqual(hasten.mock.calls[0]?.arguments, [edge1]);
+  assert.deepEqual(pollSoon.mock.calls[0]?.arguments, [edge1]);
 });
 
 it('a refused connection counts immediately in legacy mode', async (t) => {

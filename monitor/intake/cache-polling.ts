@@ -5,7 +5,7 @@ import { finish, mapped, oneStep, setOf, type Work } from '../../common/work.ts'
 import type { CacheState, ParsedPoll, PollerName } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
-import { isBridged } from '../health/poll-evaluation.ts';
+import { isLastSentPollRecent } from '../health/poll-evaluation.ts';
 import { hasLostFamily } from '../health/verdict.ts';
 import { RecentPolls } from '../history/recent-polls.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
@@ -129,14 +129,14 @@ export class CachePolling {
   }
 
   /** Sends the next health poll of a cache immediately. */
-  pollNow(cache: CacheName): void {
-    this.#pollers.health.hasten(cache);
+  pollSoon(cache: CacheName): void {
+    this.#pollers.health.pollSoon(cache);
   }
 
   /**
    * Updates the verdict of a cache with a poll.
    *
-   * @param hasPolledOtherFamily true if `pollNow` was already called because of this poll
+   * @param hasPolledOtherFamily true if `pollSoon` was already called because of this poll
    */
   record(state: CacheState, poll: ParsedPoll, { target }: PollResult, hasPolledOtherFamily = false): void {
     const { states, onNews } = this.#options;
@@ -151,7 +151,7 @@ export class CachePolling {
     const { verdict, health } = state;
     // A dead cache stays up until both IP families have failed, so poll the other one now (D152).
     if (outcome.kind === 'error' && !hasPolledOtherFamily && hasLostFamily(before, verdict))
-      this.pollNow(cache);
+      this.pollSoon(cache);
     this.recent.record(cache, {
       timeMs: endMs,
       isAvailable: verdict?.isAvailable ?? false,
@@ -177,11 +177,11 @@ export class CachePolling {
       // The health poll and the stat poll of a cache run at different moments.
       seed: `${seed} ${poller}`,
       slotMs: SLOT_MS[poller],
-      welcomes: FIRST_POLLS[poller],
+      maxEarlyPolls: FIRST_POLLS[poller],
       onResult: (result) =>
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       turns: this.counters[poller],
-      doubtsRefusals: () => review?.retriesRefusals ?? false,
+      retriesRefusals: () => review?.retriesRefusals ?? false,
     });
   }
 
@@ -245,7 +245,8 @@ export class CachePolling {
     if (failure === 'out_of_files' || isCrowdedOut) {
       if (failure === 'out_of_files' && this.#throttle.shouldLog('files', '', monotonicNow()))
         onError(OUT_OF_FILES);
-      if (state !== undefined && isBridged(state[poller], poll.endMs, this.#intervalsMs[poller])) return;
+      if (state !== undefined && isLastSentPollRecent(state[poller], poll.endMs, this.#intervalsMs[poller]))
+        return;
       poll = { ...poll, isUnsent: true };
     }
     if (review !== null && !review.accepts(poll, result, this)) return;

@@ -109,16 +109,16 @@ it('an answer is not older than its request, if the event loop stalled before it
   const poller = new CachePoller({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
-    welcomes: 5,
+    maxEarlyPolls: 5,
     onResult: (result) => results.push(result),
-    turns: { taken: () => queueMicrotask(holdUp), missed: () => {} },
+    turns: { started: () => queueMicrotask(holdUp), missed: () => {} },
   });
   t.after(() => poller.stop());
   const url = `http://127.0.0.1:${port}/`;
   const probes = [{ kind: 'http', family: 'ipv4', url }] as const;
   const target = { cache: cacheName('edge-1'), fqdn: '', format: 'astats', timeoutMs: 60_000, probes };
   poller.apply([target], { intervalMs: 5000, keepAlive: true, accept: 'text/json', maxBodyBytes: 1000 });
-  poller.hasten(target.cache);
+  poller.pollSoon(target.cache);
   await until('it has answered', () => results.length > 0);
   poller.stop();
   const [result] = results;

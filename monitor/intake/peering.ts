@@ -4,7 +4,7 @@ import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
-import { newsLines } from '../poll/news-listener.ts';
+import { newsListeners } from '../poll/news-listener.ts';
 import { PeerPoller, type PeerPollOptions, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
 import { PeerAnswers, polledPeerInSteps } from './peer-answers.ts';
@@ -60,7 +60,7 @@ export class Peering {
     this.#poller = new PeerPoller({
       userAgent,
       seed,
-      listen: newsLines(userAgent),
+      listen: newsListeners(userAgent),
       onResult: (result) => this.#answers.add(result.target.peer, this.#read(result, monotonicNow())),
     });
   }
@@ -84,7 +84,7 @@ export class Peering {
 
   /** Returns the reason why the quorum makes this monitor not ready, or null if it does not. */
   notReadyReason(): string | null {
-    return this.#quorum.unreadyBecause(this.#expire());
+    return this.#quorum.notReadyReason(this.#expire());
   }
 
   /**

@@ -50,13 +50,13 @@ export class StatRecorder {
     const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
     const state = states.get(cache);
     if (state === undefined || !state.isDirect) return;
-    if (outcome.kind === 'sample') this.#missing.take(state.subject, outcome.sample);
+    if (outcome.kind === 'sample') this.#missing.check(state.subject, outcome.sample);
     const vitals = state.stat.isAnswering ? state.stat.vitals : null;
     const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
     const isEnough = yield* statistics.recordInSteps(poll);
     if (outcome.kind === 'error') return;
     if (isEnough) states.markPolled(cache);
-    const omission = statistics.history.of(cache)?.omission ?? null;
+    const omission = statistics.history.of(cache)?.truncationWarning ?? null;
     if (omission !== null) costly.warn(cache, 'history', omission, polledMs);
   }
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { fakeApi, keptLog, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
+import { fakeApi, MAPS_PATH, NAMESPACE, recordingLog } from '../../common/kube/testing/harness.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { AssignmentFeed } from './cluster-link.ts';
 
 async function feeding(t: TestContext, onDocument: (text: string) => void = () => {}) {
   const { server, api } = await fakeApi(t);
   const got: string[] = [];
-  const log = keptLog();
+  const log = recordingLog();
   const feed = new AssignmentFeed({
     api,
     namespace: NAMESPACE,

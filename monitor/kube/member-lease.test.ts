@@ -3,7 +3,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
 import { KubeApi } from '../../common/kube/api.ts';
 import { collectionPath, LEASES, type Lease } from '../../common/kube/objects.ts';
-import { fakeApi, keptLog, NAMESPACE, plainCredentials } from '../../common/kube/testing/harness.ts';
+import { fakeApi, NAMESPACE, plainCredentials, recordingLog } from '../../common/kube/testing/harness.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
 import { ManualClock } from '../../common/testing/manual-time.ts';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
@@ -19,14 +19,14 @@ const REPORT: MemberReport = {
   appliedRevision: 1,
   polledRevision: 0,
   unpolled: [],
-  notReadyBecause: null,
+  notReadyReason: null,
   trafficOpsProblem: null,
 };
 
 async function leasing(t: TestContext) {
   const { server, api } = await fakeApi(t);
   const clock = new ManualClock();
-  const log = keptLog();
+  const log = recordingLog();
   const state: { report: MemberReport | null } = { report: REPORT };
   const lease = new MemberLease({
     api,
@@ -129,7 +129,7 @@ describe("a monitor's Lease", () => {
     const { state, lease, idle, stored } = await leasing(t);
     lease.start();
     await idle();
-    if (state.report !== null) state.report = { ...state.report, notReadyBecause: 'it is shutting down' };
+    if (state.report !== null) state.report = { ...state.report, notReadyReason: 'it is shutting down' };
     await lease.stop();
     assert.equal(stored()?.metadata?.annotations?.['trafficcontrol.cdn/ready'], 'false');
   });
@@ -150,7 +150,7 @@ describe("a monitor's Lease", () => {
         return REPORT;
       },
       leaseMs: 500,
-      log: keptLog(),
+      log: recordingLog(),
     });
     t.after(async () => {
       await transport.close();
@@ -167,7 +167,7 @@ const STARTING_REPORT: MemberReport = {
   appliedRevision: 12,
   polledRevision: 11,
   unpolled: ['cg-b', 'cg-a'].map(cachegroupName),
-  notReadyBecause: 'service still starting, some caches unpolled: edge-1, edge-2',
+  notReadyReason: 'service still starting, some caches unpolled: edge-1, edge-2',
   trafficOpsProblem: 'status 401: Invalid username or password.',
 };
 

@@ -115,7 +115,7 @@ export interface MemberReport {
   /** Its cachegroups that are not fully polled yet. */
   readonly unpolled: readonly CachegroupName[];
   /** The reason why `/readyz` fails, or null if the monitor is ready. */
-  readonly notReadyBecause: string | null;
+  readonly notReadyReason: string | null;
   /**
    * The current problem with Traffic Ops, without secrets, or null if there is none or it has only just
    * begun.
@@ -131,8 +131,7 @@ const MAX_PROBLEM_LENGTH = 400;
 
 /** Returns all labels and annotations of the Lease. */
 export function reportMeta(report: MemberReport): Required<Pick<ObjectMeta, 'labels' | 'annotations'>> {
-  const { cdn, group, appliedRevision, polledRevision, unpolled, notReadyBecause, trafficOpsProblem } =
-    report;
+  const { cdn, group, appliedRevision, polledRevision, unpolled, notReadyReason, trafficOpsProblem } = report;
   const listed = {
     count: unpolled.length,
     cachegroups: [...unpolled].sort().slice(0, MAX_LISTED_CACHEGROUPS),
@@ -147,9 +146,9 @@ export function reportMeta(report: MemberReport): Required<Pick<ObjectMeta, 'lab
       [`${PREFIX}/applied-revision`]: String(appliedRevision),
       [`${PREFIX}/polled-revision`]: String(polledRevision),
       [`${PREFIX}/unpolled`]: JSON.stringify(listed),
-      [`${PREFIX}/ready`]: String(notReadyBecause === null),
+      [`${PREFIX}/ready`]: String(notReadyReason === null),
       // The names and times after the colon would make every renewal look like a change to the operator.
-      [`${PREFIX}/not-ready-because`]: notReadyBecause?.split(':', 1)[0] ?? '',
+      [`${PREFIX}/not-ready-because`]: notReadyReason?.split(':', 1)[0] ?? '',
       [`${PREFIX}/traffic-ops-problem`]: truncate(trafficOpsProblem ?? ''),
     },
   };

@@ -3,10 +3,10 @@ import type { Family } from '../../common/traffic-ops/cache-probes.ts';
 import { PayloadFields, readJsonObject } from './payload.ts';
 
 /** The route that makes a monitor poll a cache once and return the result. */
-export const SIGHTING = '/api/second-opinion';
+export const SECOND_OPINION_ROUTE = '/api/second-opinion';
 
 /** The result of one poll by a monitor of another group. */
-export interface Sighting {
+export interface RemotePollResult {
   /** True if the cache answered at all. */
   readonly isReached: boolean;
   readonly isHealthy: boolean;
@@ -15,11 +15,11 @@ export interface Sighting {
 }
 
 /** Returns the path and query for one cache. `timeoutMs` limits the poll. */
-export const sightingPath = (cache: CacheName, family: Family, timeoutMs: number): string =>
-  `${SIGHTING}?cache=${encodeURIComponent(cache)}&family=${family}&timeoutMs=${timeoutMs}`;
+export const secondOpinionPath = (cache: CacheName, family: Family, timeoutMs: number): string =>
+  `${SECOND_OPINION_ROUTE}?cache=${encodeURIComponent(cache)}&family=${family}&timeoutMs=${timeoutMs}`;
 
 /** @throws Unreadable */
-export function readSighting(text: string): Sighting {
+export function readRemotePollResult(text: string): RemotePollResult {
   const answer = new PayloadFields(readJsonObject(text));
   return {
     isReached: answer.boolean('isReached'),

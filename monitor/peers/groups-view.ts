@@ -56,7 +56,7 @@ export interface MonitorStatus {
   isLive(member: MonitorName): boolean;
   lastSeenMs(member: MonitorName): number | null;
   isReachable(group: GroupName): boolean;
-  lastHeardMs(group: GroupName): number | null;
+  lastAnswerMs(group: GroupName): number | null;
 }
 
 /** Returns the groups of an assignment, and which of their members are alive. */
@@ -90,7 +90,7 @@ function groupView(
   status: MonitorStatus,
   nowMs: number,
 ): GroupView {
-  const lastAnswerMs = own ? nowMs : status.lastHeardMs(name);
+  const lastAnswerMs = own ? nowMs : status.lastAnswerMs(name);
   return {
     name,
     own,
@@ -136,7 +136,7 @@ export function legacyView(
       lastSeenMs: nowMs,
     },
   ];
-  for (const { name: peer, isAvailable, heardMs } of peers.sorted) {
+  for (const { name: peer, isAvailable, lastSuccessMs } of peers.sorted) {
     const monitor = config?.monitors.get(peer);
     members.push({
       name: peer,
@@ -144,7 +144,7 @@ export function legacyView(
       port: monitor?.port ?? 0,
       self: false,
       live: isAvailable,
-      lastSeenMs: heardMs,
+      lastSeenMs: lastSuccessMs,
     });
   }
   return {

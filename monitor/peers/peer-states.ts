@@ -30,7 +30,7 @@ export interface PeerState<Name extends string> {
   /** The end of the last poll, in ms since the epoch, or null if there was none. */
   readonly lastMs: number | null;
   /** The end of the last successful poll, or null if there was none. */
-  readonly heardMs: number | null;
+  readonly lastSuccessMs: number | null;
   /** The error of the last poll, or null if it succeeded or there was none. */
   readonly error: string | null;
   /** The time of the last change of `isAvailable`. Absent until the first poll ends. */
@@ -127,7 +127,7 @@ export class PeerStates<Name extends string> {
     peer.monotonicMs = monotonicMs;
     peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, compared.checksum);
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
-    if (peer.error === null) peer.heardMs = endMs;
+    if (peer.error === null) peer.lastSuccessMs = endMs;
     this.#updateAvailability(peer, endMs);
     this.#revision++;
     // The old response may have expired or been replaced during the comparison, and the new one may not
@@ -237,7 +237,7 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
   answer: NO_ANSWER,
   isAvailable: false,
   lastMs: null,
-  heardMs: null,
+  lastSuccessMs: null,
   monotonicMs: 0,
   checksum: 0,
   checksumChangedMs: 0,

@@ -19,7 +19,7 @@ function secondsToReplaceBroken(replicas: number, minimum: number): number {
   let readySinceMs = Number.NEGATIVE_INFINITY;
   for (let nowMs = 0; nowMs < 3_600_000; nowMs += 1000) {
     for (const quorum of replaced) quorum.observe(replaced.length - 1, replicas - 1, nowMs);
-    if (replaced.some((quorum) => quorum.unreadyBecause(nowMs) !== null)) readySinceMs = nowMs;
+    if (replaced.some((quorum) => quorum.notReadyReason(nowMs) !== null)) readySinceMs = nowMs;
     if (nowMs - readySinceMs < 5000) continue;
     if (replaced.length === replicas) return nowMs / 1000;
     replaced.push(quorumOf(minimum));
@@ -94,17 +94,17 @@ describe('the quorum', () => {
   it('keeps a monitor from being ready while it is lost, but for a minute at most', () => {
     const quorum = quorumOf(1);
     quorum.observe(1, 2, 0);
-    assert.equal(quorum.unreadyBecause(0), null);
+    assert.equal(quorum.notReadyReason(0), null);
     quorum.observe(0, 2, 1000);
-    assert.match(quorum.unreadyBecause(1000) ?? '', /^number of peers available \(0\/2\)/);
+    assert.match(quorum.notReadyReason(1000) ?? '', /^number of peers available \(0\/2\)/);
     quorum.observe(0, 2, 60_999);
-    assert.notEqual(quorum.unreadyBecause(60_999), null);
-    assert.equal(quorum.unreadyBecause(61_000), null);
+    assert.notEqual(quorum.notReadyReason(60_999), null);
+    assert.equal(quorum.notReadyReason(61_000), null);
     assert.equal(isLost(quorum, 61_000), true, 'CrStates stays shut');
     quorum.observe(2, 2, 70_000);
     quorum.observe(2, 2, 70_000 + SETTLE_MS);
     quorum.observe(0, 2, 90_000);
-    assert.notEqual(quorum.unreadyBecause(90_000), null, 'each loss gets its own minute');
+    assert.notEqual(quorum.notReadyReason(90_000), null, 'each loss gets its own minute');
   });
 
   it('lets a StatefulSet replace monitors that are all broken, whatever the minimum', () => {

@@ -60,7 +60,7 @@ export class Quorum {
    * Returns the `problem` during its first minute, so that routers move to other monitors, and otherwise
    * null.
    */
-  unreadyBecause(nowMs: number): string | null {
+  notReadyReason(nowMs: number): string | null {
     return nowMs - (this.#problemSinceMs ?? nowMs) < MAX_NOT_READY_MS ? this.problem(nowMs) : null;
   }
 

@@ -10,7 +10,7 @@ import {
   type ExchangeConnection,
   type FetchOutcome,
 } from './exchange.ts';
-import { isSilence, ResponseError } from './fetch-failure.ts';
+import { isNoResponse, ResponseError } from './fetch-failure.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
 import { ResponseParser } from './response-parser.ts';
 
@@ -54,7 +54,7 @@ export class RetryingConnection {
       pending++;
       connection.fetch((outcome) => {
         pending--;
-        const isUnanswered = outcome.kind === 'failure' && isSilence(outcome.failure);
+        const isUnanswered = outcome.kind === 'failure' && isNoResponse(outcome.failure);
         const elapsedMs = this.#timers.now() - startMs;
         if (isUnanswered) {
           if (pending > 0) return;

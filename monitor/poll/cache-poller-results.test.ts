@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { cachegroupName, cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
-import { CachePoller, HistogramTally, PollCounters } from './cache-poller.ts';
+import { CachePoller, Histogram, PollCounters } from './cache-poller.ts';
 import type { PollTarget } from './poll-targets.ts';
 
 const pollOptions = { intervalMs: 100, keepAlive: true, accept: 'text/json', maxBodyBytes: 1000 };
@@ -25,7 +25,7 @@ function withWaitingResults(t: TestContext, names: readonly string[]) {
   const poller = new CachePoller({
     userAgent: 'tm',
     seed: 'tm-1',
-    welcomes: 0,
+    maxEarlyPolls: 0,
     timers,
     turns,
     onResult: (result) => reported.push(result.target.cache),
@@ -65,7 +65,7 @@ const paris = cachegroupName('cg-paris');
 
 describe('a histogram', () => {
   it('counts the values up to and including each bound', () => {
-    const histogram = new HistogramTally([1, 2.5]);
+    const histogram = new Histogram([1, 2.5]);
     for (const value of [0, 1, 1.1, 2.5, 3, 100]) histogram.observe(value);
     assert.deepEqual(histogram.cumulative(), [2, 4, 6]);
     assert.deepEqual([histogram.count, histogram.sum], [6, 107.6]);
@@ -74,7 +74,7 @@ describe('a histogram', () => {
   it('counts every value, in cumulative buckets', () => {
     fc.assert(
       fc.property(fc.array(fc.double({ min: 0, max: 20, noNaN: true })), (values) => {
-        const histogram = new HistogramTally([0.5, 1, 5, 10]);
+        const histogram = new Histogram([0.5, 1, 5, 10]);
         for (const value of values) histogram.observe(value);
         const counts = histogram.cumulative();
         assert.equal(counts.at(-1), values.length);
@@ -111,8 +111,8 @@ describe('the counters of a poller', () => {
 
   it('count both started and missed turns as due', () => {
     const counters = new PollCounters();
-    counters.taken(4);
-    counters.taken(30);
+    counters.started(4);
+    counters.started(30);
     counters.missed(1, 'slow');
     counters.missed(60, 'stalled');
     assert.deepEqual([counters.due, counters.lateness.count], [63, 2]);

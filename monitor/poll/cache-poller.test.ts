@@ -39,7 +39,7 @@ function pollerOf(t: TestContext, { turns = new PollCounters(), timers = systemT
   const poller = new CachePoller({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
-    welcomes: 5,
+    maxEarlyPolls: 5,
     onResult: (result) => results.push(result),
     turns,
     timers,

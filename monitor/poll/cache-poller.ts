@@ -32,13 +32,13 @@ export interface PollerOptions {
   /** Polls that are due within this time may be sent together. Defaults to 10. */
   readonly slotMs?: number;
   /** Maximum number of early polls per 10 ms, such as the first polls of new caches. The others wait. */
-  readonly welcomes: number;
+  readonly maxEarlyPolls: number;
   /** If it returns a promise, the poll counts as running until the promise settles. */
   readonly onResult: (result: PollResult) => unknown;
   /** Counts the turns for the metrics. */
   readonly turns?: TurnObserver;
   /** Returns true if a refusal counts only when it happens twice, half the timeout apart. Defaults to false. */
-  readonly doubtsRefusals?: () => boolean;
+  readonly retriesRefusals?: () => boolean;
   readonly secureContext?: ConnectionOptions['secureContext'];
   /** Drives turns, timeouts and durations. Defaults to the system timers. */
   readonly timers?: Timers;
@@ -86,7 +86,7 @@ export class CachePoller {
   readonly #loop: PollLoop<PollTarget, PollOptions, PolledTarget>;
 
   constructor(options: PollerOptions) {
-    const { seed, slotMs = 10, welcomes: maxEarlyTurns, turns, timers } = options;
+    const { seed, slotMs = 10, maxEarlyPolls: maxEarlyTurns, turns, timers } = options;
     this.#options = options;
     this.#timers = timers ?? new BatchedTimers();
     this.#stalls = new EventLoopStalls(this.#timers);
@@ -131,7 +131,7 @@ export class CachePoller {
   }
 
   /** Polls a cache before its regular turn, as soon as there is room. */
-  hasten(cache: CacheName): void {
+  pollSoon(cache: CacheName): void {
     this.#loop.pollSoon(cache);
   }
 
@@ -158,7 +158,7 @@ export class CachePoller {
       return;
     }
     if (polled.pausedUntilMs > 0 && this.#timers.now() < polled.pausedUntilMs) return;
-    this.#options.turns?.taken(lateMs);
+    this.#options.turns?.started(lateMs);
     this.#poll(polled, polled.turn++ % polled.target.probes.length);
   }
 
@@ -210,7 +210,7 @@ export class CachePoller {
       maxBodyBytes: options.maxBodyBytes,
       keepAlive: keepsConnections(target, options),
       idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),
-      retriesRefusals: this.#options.doubtsRefusals ?? (() => false),
+      retriesRefusals: this.#options.retriesRefusals ?? (() => false),
       secureContext: this.#options.secureContext,
       timers: this.#timers,
       hostNames: () => hostNamesOf(target),
@@ -255,9 +255,9 @@ const DURATION_BOUNDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 const LATENESS_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 /** The polls of one cachegroup's caches. */
-export interface CachegroupTally {
+export interface CachegroupCounters {
   /** Durations of all finished polls in seconds, including failed ones. */
-  readonly durations: HistogramTally;
+  readonly durations: Histogram;
   readonly failures: Map<PollFailure, number>;
 }
 
@@ -270,7 +270,7 @@ export type MissReason = 'stalled' | 'slow' | 'failing';
 /** Receives the started and missed turns of a poller. */
 export interface TurnObserver {
   /** A poll started, `lateMs` behind schedule. */
-  taken(lateMs: number): void;
+  started(lateMs: number): void;
   /** Turns that were missed because of a running poll are reported when that poll ends. */
   missed(count: number, reason: MissReason): void;
 }
@@ -280,10 +280,10 @@ export class PollCounters implements TurnObserver {
   due = 0;
   readonly missedTurns: Record<MissReason, number> = { stalled: 0, slow: 0, failing: 0 };
   /** Seconds. */
-  readonly lateness = new HistogramTally(LATENESS_BOUNDS);
-  readonly #byCachegroup = new Map<CachegroupName, CachegroupTally>();
+  readonly lateness = new Histogram(LATENESS_BOUNDS);
+  readonly #byCachegroup = new Map<CachegroupName, CachegroupCounters>();
 
-  taken(lateMs: number): void {
+  started(lateMs: number): void {
     this.due++;
     this.lateness.observe(Math.max(0, lateMs) / 1000);
   }
@@ -307,14 +307,14 @@ export class PollCounters implements TurnObserver {
     for (const name of cachegroups) this.#countersOf(name);
   }
 
-  get cachegroups(): ReadonlyMap<CachegroupName, CachegroupTally> {
+  get cachegroups(): ReadonlyMap<CachegroupName, CachegroupCounters> {
     return this.#byCachegroup;
   }
 
-  #countersOf(cachegroup: CachegroupName): CachegroupTally {
+  #countersOf(cachegroup: CachegroupName): CachegroupCounters {
     let counters = this.#byCachegroup.get(cachegroup);
     if (counters === undefined) {
-      counters = { durations: new HistogramTally(DURATION_BOUNDS), failures: new Map() };
+      counters = { durations: new Histogram(DURATION_BOUNDS), failures: new Map() };
       this.#byCachegroup.set(cachegroup, counters);
     }
     return counters;
@@ -322,7 +322,7 @@ export class PollCounters implements TurnObserver {
 }
 
 /** A histogram of plain numbers: an observation costs only a short loop over the bounds. */
-export class HistogramTally {
+export class Histogram {
   /** Upper bounds, ascending. */
   readonly bounds: readonly number[];
   sum = 0;

@@ -283,7 +283,7 @@ describe('a deadline that expires during an event loop stall', () => {
 
   it('is extended by the lost time', async (t) => {
     const { timers, outcomes, answer } = await slowPoll(t);
-    timers.holdUp(800);
+    timers.stall(800);
     timers.pass(299);
     answer();
     await until('the answer', () => outcomes.length === 1);
@@ -296,10 +296,10 @@ describe('a deadline that expires during an event loop stall', () => {
       [60_000, 500],
     ] as const) {
       const { timers, outcomes } = await slowPoll(t);
-      timers.holdUp(stalledMs);
+      timers.stall(stalledMs);
       timers.pass(thenMs - 1);
       assert.deepEqual(outcomes, []);
-      timers.holdUp(400);
+      timers.stall(400);
       assert.equal(failed(outcomes[0] ?? assert.fail()).class, 'timeout');
     }
   });

@@ -64,7 +64,7 @@ export interface FetchFailure {
  * Returns true if the cache sent no response, or timed out. A refusal is not a response: a firewall may send
  * it.
  */
-export const isSilence = ({ class: failureClass, status }: FetchFailure): boolean =>
+export const isNoResponse = ({ class: failureClass, status }: FetchFailure): boolean =>
   failureClass === 'timeout' || status === undefined;
 
 const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
@@ -76,7 +76,7 @@ const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
 ]);
 
 /** Returns true if the cause may be the network between this monitor and the cache. */
-export const isUnreached = ({ class: failureClass }: FetchFailure): boolean =>
+export const isNetworkFailure = ({ class: failureClass }: FetchFailure): boolean =>
   NETWORK_FAILURES.has(failureClass);
 
 /** The phase in which a request failed. */

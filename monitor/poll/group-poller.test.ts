@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { type AskedGroup, type GroupAnswer, GroupPoller, MemberTurns } from './group-poller.ts';
+import { GroupPoller, type GroupResult, type GroupTarget, MemberTurns } from './group-poller.ts';
 import type { Listen } from './news-listener.ts';
 
 const pollOptions = {
@@ -34,7 +34,7 @@ async function memberOf(t: TestContext, name: string): Promise<Member> {
   return Object.assign(member, { server });
 }
 
-const groupOf = (name: string, members: readonly Member[]): AskedGroup => ({
+const groupOf = (name: string, members: readonly Member[]): GroupTarget => ({
   name: groupName(name),
   members: members.map((member) => ({
     name: monitorName(member.name),
@@ -44,15 +44,15 @@ const groupOf = (name: string, members: readonly Member[]): AskedGroup => ({
 
 function pollerOf(
   t: TestContext,
-  onAnswer: (answer: GroupAnswer) => void = () => {},
+  onAnswer: (answer: GroupResult) => void = () => {},
   listen: Listen = () => ({ close() {} }),
-): { poller: GroupPoller; answers: GroupAnswer[] } {
-  const answers: GroupAnswer[] = [];
+): { poller: GroupPoller; answers: GroupResult[] } {
+  const answers: GroupResult[] = [];
   const poller = new GroupPoller({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
     listen,
-    onAnswer: (answer) => {
+    onResult: (answer) => {
       answers.push(answer);
       onAnswer(answer);
     },
@@ -97,7 +97,7 @@ describe('the members of another group', () => {
     poller.apply([groupOf('apac', members)], pollOptions);
     await until('the other one has answered often', () => members[1].asked >= 10);
     assert.ok(answers.some(({ outcome }) => outcome.kind === 'failure'));
-    assert.ok(answers.every(({ isGroupSilent }) => !isGroupSilent));
+    assert.ok(answers.every(({ isGroupUnreachable }) => !isGroupUnreachable));
     assert.ok(members[0].asked < members[1].asked);
     assert.equal(poller.isAnswering(monitorName('apac-0')), false);
     assert.equal(poller.isAnswering(monitorName('apac-1')), true);
@@ -108,7 +108,7 @@ describe('the members of another group', () => {
     for (const member of members) member.isHealthy = false;
     const { poller, answers } = pollerOf(t);
     poller.apply([groupOf('apac', members)], pollOptions);
-    await until('the group is unreachable', () => answers.at(-1)?.isGroupSilent === true);
+    await until('the group is unreachable', () => answers.at(-1)?.isGroupUnreachable === true);
     members[1].isHealthy = true;
     await until('it answers', () => answers.at(-1)?.outcome.kind === 'answer');
     assert.equal(answers.at(-1)?.member, 'apac-1');

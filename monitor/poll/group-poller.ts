@@ -6,13 +6,13 @@ import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
 import { PollLoop } from './poll-loop.ts';
 
 /** Another group, and the URLs of its members. */
-export interface AskedGroup {
+export interface GroupTarget {
   readonly name: GroupName;
   readonly members: readonly { readonly name: MonitorName; readonly url: string }[];
 }
 
 /** The result of one request to a member of another group. */
-export interface GroupAnswer {
+export interface GroupResult {
   readonly group: GroupName;
   readonly member: MonitorName;
   readonly url: string;
@@ -21,20 +21,20 @@ export interface GroupAnswer {
   readonly durationMs: number;
   readonly outcome: FetchOutcome;
   /** True if this request failed and the last request to every other member failed too. */
-  readonly isGroupSilent: boolean;
+  readonly isGroupUnreachable: boolean;
 }
 
 export interface GroupPollerOptions {
   readonly userAgent: string;
   /** Shifts the schedule, so that two monitors poll a group at different times. */
   readonly seed: string;
-  readonly onAnswer: (result: GroupAnswer) => void;
+  readonly onResult: (result: GroupResult) => void;
   /** If given, a member that announces news is polled before its turn. */
   readonly listen?: Listen;
 }
 
 interface PolledGroup {
-  target: AskedGroup;
+  target: GroupTarget;
   readonly options: PeerPollOptions;
   readonly turns: MemberTurns;
   /** Keyed by member name. */
@@ -50,7 +50,7 @@ const MAX_IDLE_INTERVALS = 20;
 /** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */
 export class GroupPoller {
   readonly #options: GroupPollerOptions;
-  readonly #loop = new PollLoop<AskedGroup, PeerPollOptions, PolledGroup>({
+  readonly #loop = new PollLoop<GroupTarget, PeerPollOptions, PolledGroup>({
     nameOf: (group) => group.name,
     isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
     open: (group, options) => this.#open(group, options),
@@ -71,7 +71,7 @@ export class GroupPoller {
   }
 
   /** Polls these groups from now on. Unchanged groups keep their connections and their slots. */
-  apply(groups: readonly AskedGroup[], options: PeerPollOptions): void {
+  apply(groups: readonly GroupTarget[], options: PeerPollOptions): void {
     const withMembers = groups.filter(({ members }) => members.length > 0);
     this.#loop.apply(withMembers, options);
   }
@@ -85,7 +85,7 @@ export class GroupPoller {
     this.#loop.stop();
   }
 
-  #open(target: AskedGroup, options: PeerPollOptions): PolledGroup {
+  #open(target: GroupTarget, options: PeerPollOptions): PolledGroup {
     const names = target.members.map(({ name }) => name);
     const turns = new MemberTurns(names, stableHash(`${this.#options.seed} ${target.name}`));
     // Each member reports the verdicts of its whole group, so the last one to announce news is the most current.
@@ -119,14 +119,14 @@ export class GroupPoller {
     connection.fetch((outcome) => {
       const substitute = outcome.kind === 'answer' ? null : turns.failed(memberName);
       if (outcome.kind === 'answer') turns.succeeded(memberName);
-      this.#options.onAnswer({
+      this.#options.onResult({
         group: target.name,
         member: member.name,
         url: member.url,
         endMs: Date.now(),
         durationMs: performance.now() - startMs,
         outcome,
-        isGroupSilent: !turns.hasHealthyMember,
+        isGroupUnreachable: !turns.hasHealthyMember,
       });
       if (substitute !== null) this.#poll(polled, substitute);
     });

@@ -22,10 +22,10 @@ const client = new HttpClient({
 export type Listen = (url: string, onNews: () => void) => { close(): void };
 
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
-export const newsLines =
+export const newsListeners =
   (userAgent: string): Listen =>
   (url, onNews) =>
-    new NewsLine({ url: new URL('/api/verdict-news', url).href, userAgent, onNews });
+    new NewsListener({ url: new URL('/api/verdict-news', url).href, userAgent, onNews });
 
 export interface NewsListenerOptions {
   /** The URL of another monitor's `/api/verdict-news`. */
@@ -36,7 +36,7 @@ export interface NewsListenerOptions {
 }
 
 /** Listens for another monitor's news of changed verdicts. It only saves time: the next poll finds them too. */
-export class NewsLine {
+export class NewsListener {
   readonly #options: NewsListenerOptions;
   readonly #closing = new AbortController();
 

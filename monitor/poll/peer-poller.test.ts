@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { allowFarAddresses } from '../../common/http/connections.ts';
 import { monitorName } from '../../common/ids.ts';
-import { nameHas, slowServer } from '../../common/testing/slow-server.ts';
+import { resolveNameTo, slowServer } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { makeCertificates } from '../testing/certificates.ts';
 import { failed } from '../testing/fetching.ts';
@@ -107,7 +107,7 @@ describe('polling peers', { concurrency: true }, () => {
   it('waits long enough for a distant address, but leaves time for the next one', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
-    nameHas(t, 'tm-far.test', '127.0.0.2', '127.0.0.3');
+    resolveNameTo(t, 'tm-far.test', '127.0.0.2', '127.0.0.3');
     const before = getDefaultAutoSelectFamilyAttemptTimeout();
     allowFarAddresses();
     t.after(() => setDefaultAutoSelectFamilyAttemptTimeout(before));

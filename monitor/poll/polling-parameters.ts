@@ -15,7 +15,7 @@ export interface PollingParameters {
 }
 
 /** Like the Go monitor, we poll slightly more often than configured, so that a late poll is still in time. */
-export const EAGERNESS = 0.97;
+export const INTERVAL_FACTOR = 0.97;
 
 /** Reads the intervals and keep-alive switches from the `config` section of the monitoring config. */
 export function pollingParameters({ parameters }: MonitoringConfig): PollingParameters {
@@ -26,11 +26,11 @@ export function pollingParameters({ parameters }: MonitoringConfig): PollingPara
   const wanted = isInterval(interval) ? interval : isInterval(fallback) ? fallback : DEFAULT_INTERVAL_MS;
   const bounded = clamp(wanted);
   return {
-    healthIntervalMs: bounded * EAGERNESS,
+    healthIntervalMs: bounded * INTERVAL_FACTOR,
     healthKeepAlive: keepsAlive(parameters.get('health.polling.keepalive')),
-    statIntervalMs: clamp(isInterval(fallback) ? fallback : DEFAULT_INTERVAL_MS) * EAGERNESS,
+    statIntervalMs: clamp(isInterval(fallback) ? fallback : DEFAULT_INTERVAL_MS) * INTERVAL_FACTOR,
     statKeepAlive: keepsAlive(parameters.get('stat.polling.keepalive')),
-    peerIntervalMs: clamp(isInterval(peers) ? peers : DEFAULT_INTERVAL_MS) * EAGERNESS,
+    peerIntervalMs: clamp(isInterval(peers) ? peers : DEFAULT_INTERVAL_MS) * INTERVAL_FACTOR,
     peerKeepAlive: keepsAlive(parameters.get('peer.polling.keepalive')),
     warnings: interval === bounded ? [] : [intervalWarning(interval, bounded)],
   };

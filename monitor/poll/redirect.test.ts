@@ -164,7 +164,7 @@ describe('a cache that redirects', () => {
     const server = await httpServer(t, redirecting());
     const results: PollResult[] = [];
     const onResult = (result: PollResult): void => void results.push(result);
-    const poller = new CachePoller({ userAgent: 'tm', seed: 'tm-1', welcomes: 5, onResult });
+    const poller = new CachePoller({ userAgent: 'tm', seed: 'tm-1', maxEarlyPolls: 5, onResult });
     t.after(() => poller.stop());
     const url = `http://127.0.0.1:${server.port}/`;
     const probes = [{ kind: 'http', family: 'ipv4', url }] as const;

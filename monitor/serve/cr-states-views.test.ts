@@ -11,8 +11,8 @@ function threeCaches() {
   const states = statesOf({ caches: ['far', 'mate', 'own'].map((name) => cacheServer(name)) });
   const known = new Set<string>(['own']);
   const views = crStatesViews(states, states.combined, {
-    isOwnWord: (cache) => known.has(cache),
-    isGroupsWord: (cache) => cache !== 'far',
+    hasOwnVerdict: (cache) => known.has(cache),
+    hasGroupVerdict: (cache) => cache !== 'far',
   });
   return { states, known, views };
 }

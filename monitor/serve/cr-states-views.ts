@@ -6,12 +6,12 @@ import type { CrStatesView } from './cr-states.ts';
 /** Selects the verdicts that other monitors get in distributed mode. */
 export interface GroupVerdicts {
   /** Returns true if this monitor polls the cache itself and has a verdict on it. */
-  isOwnWord(cache: CacheName): boolean;
+  hasOwnVerdict(cache: CacheName): boolean;
   /**
    * Returns true if this monitor's group polls the cache, or is still handing it over, and has a verdict on
    * it.
    */
-  isGroupsWord(cache: CacheName): boolean;
+  hasGroupVerdict(cache: CacheName): boolean;
 }
 
 /** The three views of `/publish/CrStates`. */
@@ -39,14 +39,14 @@ export function crStatesViews(
     raw: viewOf(
       stableFilter(
         () => states.sorted,
-        ({ subject }) => group.isOwnWord(subject.name),
+        ({ subject }) => group.hasOwnVerdict(subject.name),
       ),
       combined.localServices,
     ),
     local: viewOf(
       stableFilter(
         () => combined.sorted,
-        ({ subject }) => group.isGroupsWord(subject.name),
+        ({ subject }) => group.hasGroupVerdict(subject.name),
       ),
       combined.deliveryServices,
     ),

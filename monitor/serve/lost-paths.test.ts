@@ -20,8 +20,13 @@ const opinion = (): Promise<SecondOpinion | null> =>
       pollIntervalMs: 1000,
       waitMs: 1000,
     });
-    const about = { cache: edge, cachegroup: cachegroupName('cg-1'), family: 'ipv4', isFresh: true } as const;
-    opinions.unreached(about, resolve);
+    const about = {
+      cache: edge,
+      cachegroup: cachegroupName('cg-1'),
+      family: 'ipv4',
+      wasAvailable: true,
+    } as const;
+    opinions.request(about, resolve);
   });
 
 describe('the group that reaches a cache while its own monitors cannot', () => {

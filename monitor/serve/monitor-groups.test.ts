@@ -36,7 +36,7 @@ const view = groupsView(
     isLive: (name) => name === 'apac-0',
     lastSeenMs: () => NOW_MS - 2000,
     isReachable: () => true,
-    lastHeardMs: () => NOW_MS - 500,
+    lastAnswerMs: () => NOW_MS - 500,
   },
   { source: 'configmap', reason: 'too old', timeMs: Date.UTC(2026, 0, 2) },
   NOW_MS,

@@ -5,7 +5,7 @@ import { Slicer } from '../../common/slicer.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
-import { SIGHTING } from '../parse/second-opinion.ts';
+import { SECOND_OPINION_ROUTE } from '../parse/second-opinion.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
@@ -27,7 +27,7 @@ import { versionText } from './identity.ts';
 import { monitorGroupParts, withContacts } from './monitor-groups.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
-import { sighting } from './second-opinion.ts';
+import { secondOpinionReply } from './second-opinion.ts';
 import type { Served } from './served.ts';
 import { type ServedCache, servedCache } from './statistics/cache-document.ts';
 import { statisticsRoutes } from './statistics/routes.ts';
@@ -163,10 +163,10 @@ export function routesOf(served: Served): readonly Route[] {
         json((query.has('brief') ? groups.brief : groups.whole).current(performance.now())),
     },
     {
-      path: SIGHTING,
+      path: SECOND_OPINION_ROUTE,
       isUrgent: true,
       isUngated: true,
-      answer: ({ query }) => sighting(query, served.guests),
+      answer: ({ query }) => secondOpinionReply(query, served.secondOpinions),
     },
     ...webUiRoutes(served, values),
   ];

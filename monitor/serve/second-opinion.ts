@@ -1,5 +1,5 @@
 import { cacheName } from '../../common/ids.ts';
-import type { Sighting } from '../parse/second-opinion.ts';
+import type { RemotePollResult } from '../parse/second-opinion.ts';
 import { badRequest, json, type Reply, textError } from './http/reply.ts';
 import type { Query } from './http/url.ts';
 import type { ServedSecondOpinions } from './served.ts';
@@ -10,7 +10,7 @@ const DEFAULT_TIMEOUT_MS = '800';
  * Serves `/api/second-opinion?cache=NAME&family=ipv4&timeoutMs=800`: polls a cache once and returns the
  * result. Other groups request it when they cannot reach the cache (docs/distributed.md).
  */
-export function sighting(query: Query, guests: ServedSecondOpinions): Reply | Promise<Reply> {
+export function secondOpinionReply(query: Query, guests: ServedSecondOpinions): Reply | Promise<Reply> {
   const [cache] = query.get('cache') ?? [];
   const [family = 'ipv4'] = query.get('family') ?? [];
   if (cache === undefined) return badRequest('name the cache: /api/second-opinion?cache=NAME');
@@ -23,7 +23,7 @@ export function sighting(query: Query, guests: ServedSecondOpinions): Reply | Pr
   return typeof found === 'string' ? textError(503, found) : found.then(replyOf);
 }
 
-const replyOf = (found: Sighting | null): Reply =>
+const replyOf = (found: RemotePollResult | null): Reply =>
   found === null
     ? textError(503, 'the poll failed, perhaps because of this monitor or its network')
     : json(`${JSON.stringify(found)}\n`);

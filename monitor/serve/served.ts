@@ -8,7 +8,7 @@ import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
 import type { CdnHistory } from '../history/cdn-history.ts';
 import type { RecentPolls } from '../history/recent-polls.ts';
-import type { Sighting } from '../parse/second-opinion.ts';
+import type { RemotePollResult } from '../parse/second-opinion.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
@@ -47,7 +47,7 @@ export interface ServedSecondOpinions {
   /**
    * Polls a cache once; resolves to null if the poll is inconclusive. Returns a message if it cannot poll.
    */
-  poll(cache: CacheName, family: Family, withinMs: number): Promise<Sighting | null> | string;
+  poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string;
 }
 
 /** The assignment, and the group of each cache. */
@@ -86,8 +86,8 @@ export interface Served {
   readonly throttled: (poller: PollerName) => number;
   readonly recent: RecentPolls;
   /** Polls of caches that another group cannot reach. */
-  readonly guests: ServedSecondOpinions;
+  readonly secondOpinions: ServedSecondOpinions;
   readonly monitorName: () => string;
   /** Returns the reason why data routes respond 503, or null if the gate is open. */
-  readonly closedBecause: () => string | null;
+  readonly gateClosedReason: () => string | null;
 }

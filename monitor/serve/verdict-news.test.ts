@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { NewsLine } from '../poll/news-listener.ts';
+import { NewsListener } from '../poll/news-listener.ts';
 import { ask } from '../testing/asking.ts';
 import { httpServer, type RunningServer } from '../testing/servers.ts';
 import { SPACING_MS, VerdictNews } from './verdict-news.ts';
@@ -17,10 +17,10 @@ async function served(
 }
 
 /** Starts another monitor that listens, and counts its notifications. */
-function listener(t: TestContext, { port }: RunningServer): { seen: number; line: NewsLine } {
+function listener(t: TestContext, { port }: RunningServer): { seen: number; line: NewsListener } {
   const listening = {
     seen: 0,
-    line: new NewsLine({
+    line: new NewsListener({
       url: `http://127.0.0.1:${port}/api/verdict-news`,
       userAgent: 'traffic_monitor/1.2.3',
       onNews: () => listening.seen++,

@@ -9,7 +9,7 @@ import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { counters } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
 import type { ServiceConfig } from './service-statistics.ts';
-import { figuresOf, ids, polledOf, type SubjectParts, serviceWith, subjectWith } from './testing/samples.ts';
+import { countersOf, ids, polledOf, type SubjectParts, serviceWith, subjectWith } from './testing/samples.ts';
 import { everything } from './testing/service-values.ts';
 
 interface Fixture {
@@ -53,9 +53,9 @@ describe('statistics of delivery services', () => {
       [edge1, 1n],
       [edge2, 10n],
     ] as const) {
-      statistics.take(cache, figuresOf({ one: { out_bytes: 0n, status_2xx: 5n } }), 1000, 1001);
+      statistics.record(cache, countersOf({ one: { out_bytes: 0n, status_2xx: 5n } }), 1000, 1001);
       const later = { out_bytes: 250n * factor, status_2xx: 5n + 4n * factor, in_bytes: 2n ** 53n + factor };
-      statistics.take(cache, figuresOf({ one: later }), 3000, 3001);
+      statistics.record(cache, countersOf({ one: later }), 3000, 3001);
     }
     const service = statistics.get(deliveryServiceId('one'));
     assert.ok(service);
@@ -86,8 +86,8 @@ describe('statistics of delivery services', () => {
   it('include the counters of an unassigned cache, but not its rates', () => {
     const { statistics, apply } = fixture();
     apply([{ name: 'edge-1', up: true }], [serviceWith('one')]);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 10n } }), 1000, 1000);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 1000n } }), 2000, 2000);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 10n } }), 1000, 1000);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 1000n } }), 2000, 2000);
     const service = statistics.get(deliveryServiceId('one'));
     assert.ok(service);
     assert.deepEqual([service.total.sums.count(0), service.total.sums.kbps], [1000n, 0]);
@@ -97,8 +97,8 @@ describe('statistics of delivery services', () => {
   it('keep the counters of a cache whose polls fail, but not its rates (D39)', () => {
     const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 10n } }), 1000, 1000);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 260n } }), 2000, 2000);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 10n } }), 1000, 1000);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 260n } }), 2000, 2000);
     statistics.recordFailure(edge1, 3000);
     statistics.recordFailure(edge1, 4000);
     statistics.recordFailure(edge2, 4000);
@@ -106,7 +106,7 @@ describe('statistics of delivery services', () => {
     assert.ok(service);
     const state = () => [service.total.sums.count(0), service.total.sums.kbps, service.reportingCaches];
     assert.deepEqual(state(), [260n, 0, 0]);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 760n } }), 4000, 5000);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 760n } }), 4000, 5000);
     assert.deepEqual(state(), [760n, 2, 1]);
   });
 
@@ -114,7 +114,7 @@ describe('statistics of delivery services', () => {
     const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
     for (const cache of [edge1, edge2]) {
-      statistics.take(cache, figuresOf({ one: { out_bytes: 1n }, unknown: { out_bytes: 1n } }), 1, 1);
+      statistics.record(cache, countersOf({ one: { out_bytes: 1n }, unknown: { out_bytes: 1n } }), 1, 1);
     }
     apply([{ name: 'edge-1', services: ['one'], status: 'ONLINE', up: true }], [serviceWith('one')]);
     const service = statistics.get(deliveryServiceId('one'));
@@ -134,8 +134,8 @@ describe('statistics of delivery services', () => {
   it('drop counters that disappear from a payload', () => {
     const { statistics, apply } = fixture();
     apply(two, [serviceWith('one')]);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 5n } }), 1, 1);
-    statistics.take(edge1, figuresOf({}), 2, 2);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 5n } }), 1, 1);
+    statistics.record(edge1, countersOf({}), 2, 2);
     assert.equal(statistics.get(deliveryServiceId('one'))?.total.sums.count(0), 0n);
   });
 
@@ -144,12 +144,12 @@ describe('statistics of delivery services', () => {
     apply(two, [serviceWith('one')]);
     const huge = 2n ** 64n - 1n;
     const all = { out_bytes: huge, in_bytes: huge, status_2xx: huge, status_5xx: huge };
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 3n } }), 1000, 1);
-    statistics.take(edge1, figuresOf({ one: { out_bytes: 253n } }), 2000, 1);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 3n } }), 1000, 1);
+    statistics.record(edge1, countersOf({ one: { out_bytes: 253n } }), 2000, 1);
     const before = everything(statistics);
-    statistics.take(edge2, figuresOf({ one: {} }), 1, 1);
-    statistics.take(edge2, figuresOf({ one: all }), 2, 2);
-    statistics.take(edge2, figuresOf({}), 3, 3);
+    statistics.record(edge2, countersOf({ one: {} }), 1, 1);
+    statistics.record(edge2, countersOf({ one: all }), 2, 2);
+    statistics.record(edge2, countersOf({}), 3, 3);
     statistics.recordFailure(edge2, 4);
     assert.deepEqual(everything(statistics), before);
   });
@@ -201,7 +201,7 @@ describe('incremental statistics', () => {
             const name = cacheName(caches[step.cache] ?? '');
             if (step.kind === 'take') {
               timeMs += step.stepMs;
-              statistics.take(name, figuresOf(step.counted), timeMs, timeMs);
+              statistics.record(name, countersOf(step.counted), timeMs, timeMs);
               last.set(name, step.counted);
             } else if (step.kind === 'fail') statistics.recordFailure(name, timeMs);
             else {
@@ -235,7 +235,7 @@ describe('availability of delivery services', () => {
       for (let ms = 0; ms < 600_000; ms += everyMs) {
         if (ms < 60_000) events.length = 0;
         const counted = BigInt(Math.floor(ms / 5000) * 5000);
-        statistics.take(edge1, figuresOf({ one: { out_bytes: 100n * counted } }), ms, ms);
+        statistics.record(edge1, countersOf({ one: { out_bytes: 100n * counted } }), ms, ms);
       }
       assert.deepEqual(events, []);
     });
@@ -300,10 +300,10 @@ describe('availability of delivery services', () => {
     it(`follows thresholds: ${name}`, () => {
       const { statistics, events, apply } = fixture();
       apply(two, [serviceWith('one', config)]);
-      statistics.take(edge1, figuresOf({ one: {} }), 1000, 1000);
-      statistics.take(
+      statistics.record(edge1, countersOf({ one: {} }), 1000, 1000);
+      statistics.record(
         edge1,
-        figuresOf({ one: { out_bytes: 2000n, status_2xx: 4000n, status_5xx: 1n } }),
+        countersOf({ one: { out_bytes: 2000n, status_2xx: 4000n, status_5xx: 1n } }),
         3000,
         3000,
       );
@@ -355,7 +355,7 @@ describe('a config that is applied in steps', () => {
       const state = known.get(name) ?? assert.fail();
       nowMs += 1000;
       const counts = Object.fromEntries(reported.map((id) => [id, { out_bytes: BigInt(nowMs * nowMs) }]));
-      if (kind === 'poll') statistics.take(name, figuresOf(counts), nowMs, nowMs);
+      if (kind === 'poll') statistics.record(name, countersOf(counts), nowMs, nowMs);
       else if (kind === 'fail') statistics.recordFailure(name, nowMs);
       else if (state.isAvailable !== (kind === 'up')) {
         state.isAvailable = kind === 'up';

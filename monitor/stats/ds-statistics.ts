@@ -121,7 +121,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
    *
    * @param timeMs the time at which the counters were read, for rates
    */
-  take(name: CacheName, counted: TrafficCounters, timeMs: number, nowMs: number): void {
+  record(name: CacheName, counted: TrafficCounters, timeMs: number, nowMs: number): void {
     this.#change(name, nowMs, (cache) => cache.record(counted, timeMs));
   }
 

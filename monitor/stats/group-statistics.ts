@@ -19,7 +19,7 @@ export const GROUP_STATISTICS = '/api/group-statistics';
 /** The other monitors of a CDN, which have the statistics of the caches that they poll. */
 export interface OtherMonitors {
   /** Returns true if this monitor reports the cache to other groups on behalf of its own. */
-  isGroupsWord(cache: CacheName): boolean;
+  hasGroupVerdict(cache: CacheName): boolean;
   /** Returns the name of the group that should poll a cache, for messages. */
   groupOf(cache: CacheName): string;
   /** Returns a monitor's base URL without a trailing slash, or null if it is not in the CDN. */

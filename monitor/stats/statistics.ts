@@ -139,7 +139,7 @@ export class Statistics {
     const rateTimeMs = countersMsOf(sample, polledMs);
     const traffic = vitals !== null && hasTraffic(format) ? vitals.traffic : NO_TRAFFIC;
     this.traffic.record(cache, traffic, counted.capacityKbps, polledMs);
-    this.services.take(cache, counted, rateTimeMs, endMs);
+    this.services.record(cache, counted, rateTimeMs, endMs);
     this.#polled(cache, true, polledMs, endMs);
     return sample.notAvailable || this.traffic.hasEnoughPolls(cache, polledMs);
   }

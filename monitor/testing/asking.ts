@@ -9,7 +9,7 @@ export interface Answer {
   readonly text: string;
 }
 
-export interface Question {
+export interface TestRequest {
   readonly port: number;
   /** Sent verbatim, without normalization. */
   readonly path?: string;
@@ -23,7 +23,7 @@ export interface Question {
 }
 
 /** Sends one request over a new connection. Rejects as a client would. Does not follow redirects. */
-export function ask(question: Question): Promise<Answer> {
+export function ask(question: TestRequest): Promise<Answer> {
   const {
     port,
     path = '/',

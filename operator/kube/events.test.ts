@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import type { FakeApiServer } from '../../common/kube/testing/fake-api-server.ts';
-import { fakeApi, keptLog } from '../../common/kube/testing/harness.ts';
+import { fakeApi, recordingLog } from '../../common/kube/testing/harness.ts';
 import { ManualClock } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { EventRecorder } from './events.ts';
@@ -18,7 +18,7 @@ const FACTS = { type: 'Normal', reason: 'Assigned', action: 'Assign', note: '3 c
 async function recording(t: TestContext) {
   const { server, api } = await fakeApi(t);
   const clock = new ManualClock(Date.UTC(2026, 0, 1));
-  const log = keptLog();
+  const log = recordingLog();
   const reporter = { controller: 'trafficcontrol.cdn/operator', instance: 'operator-0' };
   const recorder = new EventRecorder({ api, reporter, log, clock });
   t.after(() => recorder.stop());

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CONFIG_MAPS, LEASES } from '../../common/kube/objects.ts';
-import { configMap, fakeApi, keptLog, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
+import { configMap, fakeApi, MAPS_PATH, NAMESPACE, recordingLog } from '../../common/kube/testing/harness.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { Informers } from './informers.ts';
 
@@ -11,7 +11,7 @@ test('informers know which kinds are still missing, and fill one store for each 
   let isForbidden = true;
   server.fault = ({ path }) =>
     isForbidden && path.endsWith('/leases') ? { kind: 'status', code: 403, reason: 'Forbidden' } : null;
-  const informers = new Informers({ api, log: keptLog() });
+  const informers = new Informers({ api, log: recordingLog() });
   t.after(() => informers.stop());
   const selection = { namespace: NAMESPACE };
   const changed: string[] = [];

@@ -85,7 +85,7 @@ describe('a kubeconfig', () => {
     assert.equal((await credentials.access()).headers['authorization'], 'Bearer one');
     await writeFile(token, 'two');
     assert.equal((await credentials.access()).headers['authorization'], 'Bearer one');
-    credentials.forget();
+    credentials.invalidate();
     assert.equal((await credentials.access()).headers['authorization'], 'Bearer two');
   });
 
@@ -106,10 +106,10 @@ describe('a kubeconfig', () => {
     await writeFile(caFile, 'one');
     const credentials = credentialsOf({ token: 't' }, { caFile });
     const { tls } = await credentials.access();
-    credentials.forget();
+    credentials.invalidate();
     assert.equal((await credentials.access()).tls, tls);
     await writeFile(caFile, 'two');
-    credentials.forget();
+    credentials.invalidate();
     assert.deepEqual((await credentials.access()).tls, { ca: Buffer.from('two') });
   });
 

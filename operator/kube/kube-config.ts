@@ -103,7 +103,7 @@ export class KubeConfigCredentials implements Credentials {
     return this.#access;
   }
 
-  forget(): void {
+  invalidate(): void {
     this.#access = null;
   }
 

@@ -3,8 +3,8 @@ import { describe, type TestContext, test } from 'node:test';
 import { KubeApi } from '../../common/kube/api.ts';
 import { collectionPath, LEASES, type Lease, type OwnerReference } from '../../common/kube/objects.ts';
 import type { FakeApiServer } from '../../common/kube/testing/fake-api-server.ts';
-import { fakeApi, keptLog, NAMESPACE, plainCredentials } from '../../common/kube/testing/harness.ts';
-import { type Answer, type Exchange, KubeTransport } from '../../common/kube/transport.ts';
+import { fakeApi, NAMESPACE, plainCredentials, recordingLog } from '../../common/kube/testing/harness.ts';
+import { type KubeRequest, type KubeResponse, KubeTransport } from '../../common/kube/transport.ts';
 import { ManualClock } from '../../common/testing/manual-time.ts';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -21,7 +21,7 @@ function candidate(
   timing: Partial<ElectionTiming> = {},
 ) {
   const clock = new ManualClock();
-  const log = keptLog();
+  const log = recordingLog();
   const callbacks: string[] = [];
   const transport = new KubeTransport({ credentials: plainCredentials(server.url), userAgent: identity });
   const election = new LeaderElection({
@@ -189,7 +189,7 @@ describe('leader election', () => {
     });
     let isCutOff = false;
     class Network extends KubeTransport {
-      override send(exchange: Exchange): Promise<Answer> {
+      override send(exchange: KubeRequest): Promise<KubeResponse> {
         return isCutOff ? nowhere.send(exchange) : super.send(exchange);
       }
     }
@@ -200,7 +200,7 @@ describe('leader election', () => {
       namespace: NAMESPACE,
       name: 'leader',
       identity: 'a',
-      log: keptLog(),
+      log: recordingLog(),
       timing: { leaseMs: 1500, renewMs: 1000, retryMs: 100 },
       onElected: () => {
         isCutOff = true;

@@ -1,7 +1,7 @@
 import { assign } from '../../common/assignment/assign.ts';
 import { bucketOf, bucketOwners } from '../../common/assignment/buckets.ts';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { dutyChangesAtMs } from '../../common/assignment/group-activity.ts';
+import { nextActivityChangeMs } from '../../common/assignment/group-activity.ts';
 import { type Ownership, planHandover } from '../../common/assignment/handover.ts';
 import type { AssignableGroup, Plan, PlanProblem } from '../../common/assignment/plan.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
@@ -87,7 +87,7 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
     wakeAtMs: earliest([
       step.wakeAtMs,
       isNew ? null : releaseMs,
-      ...groups.map((group) => dutyChangesAtMs(livenessOf(group, onDuty.get(group.name)), group.times)),
+      ...groups.map((group) => nextActivityChangeMs(livenessOf(group, onDuty.get(group.name)), group.times)),
     ]),
     memory: {
       // A change that has to wait is not remembered as applied.

@@ -1,6 +1,6 @@
 import type { CachegroupPlace } from '../../common/assignment/closest.ts';
 import type { AssignmentDocument, GroupMember, Redundancy } from '../../common/assignment/document.ts';
-import type { DutyTimes } from '../../common/assignment/group-activity.ts';
+import type { FailoverTimes } from '../../common/assignment/group-activity.ts';
 import type { Strategy } from '../../common/assignment/plan.ts';
 import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
 import type { Coordinates } from '../../common/traffic-ops/monitoring.ts';
@@ -25,7 +25,7 @@ export interface GroupFacts {
   readonly wasOnDuty: boolean;
   /** The highest revision that every live member has polled completely, or null if there is none. */
   readonly polledRevision: number | null;
-  readonly times: DutyTimes & { readonly handoverTimeoutMs: number };
+  readonly times: FailoverTimes & { readonly handoverTimeoutMs: number };
 }
 
 /** All input for the plan of a CDN. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { KubeApi, Named } from '../../common/kube/api.ts';
-import { isInvalid, isNotFound, isUntriable } from '../../common/kube/api-error.ts';
+import { isDryRunUnsupported, isInvalid, isNotFound } from '../../common/kube/api-error.ts';
 import {
   CONFIG_MAPS,
   type KubeObject,
@@ -282,7 +282,7 @@ async function recreateOrphaning(
   try {
     await api.apply(kind, other, { fieldManager: FIELD_MANAGER, force: true, isDryRun: true, signal });
   } catch (error) {
-    if (!isUntriable(error)) throw error;
+    if (!isDryRunUnsupported(error)) throw error;
   }
   try {
     await api.delete(

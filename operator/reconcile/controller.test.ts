@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { keptLog } from '../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { ManualClock, settle } from '../../common/testing/manual-time.ts';
 import { Controller, type Reconcile, TerminalError } from './controller.ts';
 import { WorkQueue } from './work-queue.ts';
 
 function controllerOf(t: TestContext, reconcile: Reconcile, workers = 1) {
   const clock = new ManualClock();
-  const log = keptLog();
+  const log = recordingLog();
   const observed: string[] = [];
   const queue = new WorkQueue({ clock, retryFirstMs: 100 });
   const controller = new Controller({

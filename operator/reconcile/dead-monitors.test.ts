@@ -8,7 +8,7 @@ import { cdnName } from '../../common/ids.ts';
 import { collectionPath, type KubeObject, type Stored } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import type { Fault } from '../../common/kube/testing/fake-api-server.ts';
-import { fakeApi, keptLog } from '../../common/kube/testing/harness.ts';
+import { fakeApi, recordingLog } from '../../common/kube/testing/harness.ts';
 import { beforeConnected } from '../../common/testing/slow-server.ts';
 import { PODS, type PodObject } from '../kube/kinds.ts';
 import type { OperatorLog } from '../log.ts';
@@ -66,7 +66,7 @@ async function looked(
   if (fault !== undefined) server.fault = () => fault;
   const pods = new Store<PodObject>();
   const liveness = new Liveness(10_000);
-  const log = keptLog();
+  const log = recordingLog();
   let marked = 0;
   for (const name of ['tm-emea-0', 'tm-emea-1']) {
     const pod = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { collectionPath, LEASES, type Lease, type Stored } from '../../common/kube/objects.ts';
-import { fakeApi, keptLog } from '../../common/kube/testing/harness.ts';
+import { fakeApi, recordingLog } from '../../common/kube/testing/harness.ts';
 import { LeaseProbe, type LeaseReport, Liveness, leaseReport } from './liveness.ts';
 
 const renewed = (renewTime: string, polledRevision = 1): LeaseReport => ({
@@ -107,7 +107,7 @@ const PATH = collectionPath(LEASES, 'cdn');
 async function probing(t: TestContext) {
   const { server, api } = await fakeApi(t);
   const liveness = new Liveness(10_000);
-  const log = keptLog();
+  const log = recordingLog();
   const time = { nowMs: 0 };
   let missed = 0;
   const observe = ({ metadata, spec }: Stored<Lease>): void =>

@@ -165,7 +165,7 @@ export class SnapshotKeeper {
       maxBytes: this.#options.maxBytes,
       historyCount: 1,
       log,
-      takeSeed: () => {
+      loadSeed: () => {
         const seed = this.#seed;
         this.#seed = null;
         return seed;
@@ -181,8 +181,8 @@ export class SnapshotKeeper {
     const isUnchanged = before?.monitoring === snapshot.monitoring && before.crConfig === snapshot.crConfig;
     if (this.#gzipped !== null && isUnchanged) return;
     // Keeps the documents as Traffic Ops sent them: monitors start from these while Traffic Ops is down.
-    const monitoring = await gzipAsync(await monitoringDocument.unpackAside(), { level: 9 });
-    const crConfig = await gzipAsync(await snapshot.crConfig.document.unpackAside(), { level: 9 });
+    const monitoring = await gzipAsync(await monitoringDocument.decompressAsync(), { level: 9 });
+    const crConfig = await gzipAsync(await snapshot.crConfig.document.decompressAsync(), { level: 9 });
     this.#gzipped = { monitoring, crConfig };
     this.#options.onChange();
   }

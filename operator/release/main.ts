@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { KubeApi } from '../../common/kube/api.ts';
 import { KubeTransport } from '../../common/kube/transport.ts';
 import { messageOf } from '../../common/log.ts';
-import { answersArguments, type Program, startedAs } from '../../common/program-info.ts';
+import { handleHelpAndVersion, type Program, startedAs } from '../../common/program-info.ts';
 import { monotonicClock } from '../../common/time.ts';
 import { findCluster } from '../kube/kube-config.ts';
 import { labelsOf } from '../settings.ts';
@@ -48,7 +48,7 @@ const deadlineMs = (): number => {
 };
 
 async function main(args: readonly string[]): Promise<void> {
-  if (answersArguments(RELEASE, args)) return;
+  if (handleHelpAndVersion(RELEASE, args)) return;
   switch (args.join(' ')) {
     case 'apply':
       return withGroups((groups) =>

@@ -1,5 +1,5 @@
 import type { KubeApi } from '../../common/kube/api.ts';
-import { ApiError, isConflict, isNotFound, isUntriable } from '../../common/kube/api-error.ts';
+import { ApiError, isConflict, isDryRunUnsupported, isNotFound } from '../../common/kube/api-error.ts';
 import type { Stored } from '../../common/kube/objects.ts';
 import { messageOf } from '../../common/log.ts';
 import type { Clock } from '../../common/time.ts';
@@ -168,7 +168,7 @@ export class ReleaseGroups {
       try {
         await this.#write(group, true);
       } catch (error) {
-        if (isUntriable(error)) continue;
+        if (isDryRunUnsupported(error)) continue;
         if (!isRefusal(error)) throw error;
         refusals.push(`group ${group.name}: ${messageOf(error)}`);
       }

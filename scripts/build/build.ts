@@ -12,7 +12,7 @@ import { projectRoot } from '../project-files.ts';
 import { licencesOf } from './licences.ts';
 import { commandFile, commands, type ProgramName, programs } from './programs.ts';
 
-/** Code that several programs share. `common/project.ts` needs it one folder below the top. */
+/** Code that several programs share. `common/program-info.ts` needs it one folder below the top. */
 const SHARED = 'shared';
 
 /**

@@ -35,11 +35,11 @@ export async function fakeApi(t: TestContext): Promise<FakeApi> {
 
 export function plainCredentials(server: string): Credentials {
   const access: Access = { headers: { authorization: 'Bearer test' }, tls: {} };
-  return { server, access: async () => access, forget: () => {} };
+  return { server, access: async () => access, invalidate: () => {} };
 }
 
 /** Returns a log that records its lines. */
-export function keptLog(): Log & { readonly lines: string[] } {
+export function recordingLog(): Log & { readonly lines: string[] } {
   const lines: string[] = [];
   const write = (level: string) => (message: string) => void lines.push(`${level}: ${message}`);
   return {

@@ -4,7 +4,7 @@ import { CONFIG_MAPS, type ConfigMap } from '../objects.ts';
 import { Reflector, type ReflectorOptions } from '../reflector.ts';
 import type { Change } from '../store.ts';
 import type { FakeApiServer } from './fake-api-server.ts';
-import { fakeApi, keptLog, NAMESPACE } from './harness.ts';
+import { fakeApi, NAMESPACE, recordingLog } from './harness.ts';
 
 /** Timing for tests: short pauses after failures. */
 export const QUICK = { backoffFirstMs: 2, backoffMaxMs: 20, idleMs: 10_000 };
@@ -15,7 +15,7 @@ export interface Seen {
   readonly reflector: Reflector<ConfigMap>;
   /** Each change as type, name and value: `added a 1`. */
   readonly changes: string[];
-  readonly log: ReturnType<typeof keptLog>;
+  readonly log: ReturnType<typeof recordingLog>;
 }
 
 /** Creates a reflector without starting it. */
@@ -25,7 +25,7 @@ export async function reflecting(
 ): Promise<Seen> {
   const { server, api } = await fakeApi(t);
   const changes: string[] = [];
-  const log = keptLog();
+  const log = recordingLog();
   const reflector = new Reflector<ConfigMap>({
     api,
     resource: CONFIG_MAPS,

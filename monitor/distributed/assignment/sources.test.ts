@@ -5,7 +5,7 @@ import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { type AssignmentDocument, encodeAssignment } from '../../../common/assignment/document.ts';
 import { cdnName, groupName, monitorName } from '../../../common/ids.ts';
-import { keptLog } from '../../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../../common/kube/testing/harness.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { AssignmentSources } from './sources.ts';
 
@@ -37,7 +37,7 @@ async function sourcesOf(t: TestContext, uses: { file?: boolean; configMap?: str
     cdn: () => null,
     userAgent: 'test/1',
     startedMs: 0,
-    log: keptLog(),
+    log: recordingLog(),
     onError: (message) => void errors.push(message),
     onAccepted: () => {
       accepted += 1;

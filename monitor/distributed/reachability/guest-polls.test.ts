@@ -6,7 +6,7 @@ import { CacheFarm } from '../../../sim/cache-farm.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
 import { IsolationDetector } from '../../health/isolation-detector.ts';
 import { parseQuery } from '../../serve/http/url.ts';
-import { sighting as sightingRoute } from '../../serve/second-opinion.ts';
+import { secondOpinionReply as sightingRoute } from '../../serve/second-opinion.ts';
 import {
   cacheServer,
   networkInterface,
@@ -115,7 +115,7 @@ describe('a poll for another group', { concurrency: true }, () => {
     assert.equal(guests.poll(cacheName('edge-9'), 'ipv4', LONG_MS), 'no cache is called "edge-9"');
     assert.match(String(guests.poll(edge1, 'ipv6', LONG_MS)), /does not poll cache "edge-1" over ipv6/);
     isolation.configure({ otherGroups: 1, pollIntervalMs: 1000, peerIntervalMs: 1000 }, 0);
-    isolation.follow(new Set(), 1000);
+    isolation.setCaches(new Set(), 1000);
     assert.match(String(guests.poll(edge1, 'ipv4', LONG_MS)), /cut off from the caches/);
   });
 });

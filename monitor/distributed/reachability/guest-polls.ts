@@ -7,16 +7,16 @@ import type { MonitorSettings } from '../../config/settings.ts';
 import { type CacheState, newCacheState, type ParsedPoll } from '../../health/cache-state.ts';
 import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import { findingOf, summarize } from '../../health/poll-evaluation.ts';
-import { isFaultless, judge } from '../../health/verdict.ts';
+import { evaluatePoll, storePoll } from '../../health/poll-evaluation.ts';
+import { judge, passesAllChecks } from '../../health/verdict.ts';
 import { AnswerQueue } from '../../intake/answer-queue.ts';
 import { parseResult, pollOf } from '../../intake/cache-polling.ts';
 import { ShapeMemory } from '../../parse/fast-json/shape-memory.ts';
-import type { Sighting } from '../../parse/second-opinion.ts';
+import type { RemotePollResult } from '../../parse/second-opinion.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import type { FetchOutcome } from '../../poll/exchange.ts';
-import { isUnreached } from '../../poll/fetch-failure.ts';
+import { isNetworkFailure } from '../../poll/fetch-failure.ts';
 import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
 import { hostNamesOf } from '../../poll/redirect.ts';
 
@@ -62,7 +62,7 @@ interface Guest {
   polledMs: number;
   isRunning: boolean;
   /** The result of the last poll, or null if it was inconclusive. */
-  result: Promise<Sighting | null>;
+  result: Promise<RemotePollResult | null>;
   /** Ends a running poll. */
   abandon: () => void;
 }
@@ -93,11 +93,11 @@ export class GuestPolls {
    * @returns the result, which is null if the poll was inconclusive, or the reason why the cache cannot be
    * polled
    */
-  poll(cache: CacheName, family: Family, withinMs: number): Promise<Sighting | null> | string {
+  poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
     const { isolation, cacheNamed } = this.#options;
     const subject = cacheNamed(cache);
     if (this.#config === null || subject === undefined) return `no cache is called "${cache}"`;
-    const lost = isolation?.lostBecause(monotonicNow()) ?? null;
+    const lost = isolation?.isolationReason(monotonicNow()) ?? null;
     if (lost !== null) return lost;
     const guest = this.#guestFor(subject, family, this.#config);
     if (typeof guest === 'string') return guest;
@@ -163,7 +163,7 @@ export class GuestPolls {
     this.#running++;
     guest.isRunning = true;
     guest.polledMs = startMs;
-    const { promise, resolve } = Promise.withResolvers<Sighting | null>();
+    const { promise, resolve } = Promise.withResolvers<RemotePollResult | null>();
     guest.result = promise;
     guest.abandon = () => resolve(null);
     const done = (outcome: FetchOutcome): void => {
@@ -183,21 +183,21 @@ export class GuestPolls {
   }
 
   /** Evaluates the poll like one of this monitor's own. The bandwidth is known from the second poll on. */
-  #judge({ state, config }: Guest, polled: ParsedPoll, result: PollResult): Sighting | null {
-    const finding = findingOf(state, polled);
-    summarize(state, polled, finding);
+  #judge({ state, config }: Guest, polled: ParsedPoll, result: PollResult): RemotePollResult | null {
+    const finding = evaluatePoll(state, polled);
+    storePoll(state, polled, finding);
     const { outcome } = result;
     if (outcome.kind === 'failure') {
       const { failure } = outcome;
-      const isReached = !isUnreached(failure);
+      const isReached = !isNetworkFailure(failure);
       const isOwnFault = failure.class === 'out_of_files' || failure.isCrowdedOut === true;
-      if (isOwnFault || (!isReached && this.#options.isolation?.isInDoubt === true)) return null;
+      if (isOwnFault || (!isReached && this.#options.isolation?.suspectsOutage === true)) return null;
       return { isReached, isHealthy: false, reason: failure.text };
     }
     const { cachePollingProtocol } = config.settings;
     const { status } = judge(state.subject, polled.family, finding, null, cachePollingProtocol);
     const reason = status.replace(/^REPORTED - /, '');
-    return { isReached: true, isHealthy: isFaultless(state.subject, finding), reason };
+    return { isReached: true, isHealthy: passesAllChecks(state.subject, finding), reason };
   }
 
   #forget(key: string): void {

@@ -42,9 +42,9 @@ async function askingOf(
   });
   t.after(() => asking.stop());
   asking.apply(document, settings({}, { secondOpinionMs: 60_000, ...changes }).monitor, 1000);
-  const about = { cachegroup: cachegroupName('cg-1'), family: 'ipv4', isFresh: true } as const;
+  const about = { cachegroup: cachegroupName('cg-1'), family: 'ipv4', wasAvailable: true } as const;
   const askAbout = (cache: string): Promise<SecondOpinion | null> =>
-    new Promise((resolve) => asking.opinions.unreached({ ...about, cache: cacheName(cache) }, resolve));
+    new Promise((resolve) => asking.opinions.request({ ...about, cache: cacheName(cache) }, resolve));
   return { askAbout, requests, silent };
 }
 

@@ -3,7 +3,11 @@ import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { readSighting, type Sighting, sightingPath } from '../../parse/second-opinion.ts';
+import {
+  type RemotePollResult,
+  readRemotePollResult,
+  secondOpinionPath,
+} from '../../parse/second-opinion.ts';
 import { MonitorClient, StatusError } from '../../poll/monitor-client.ts';
 import { monitorUrl } from '../../poll/peer-targets.ts';
 import type { UnreachableCache } from './opinion-memory.ts';
@@ -81,15 +85,15 @@ export class OpinionClient {
     group: GroupName,
     { cache, family }: UnreachableCache,
     isUrgent: boolean,
-  ): Promise<Sighting | null> {
+  ): Promise<RemotePollResult | null> {
     const signal = AbortSignal.timeout(this.#waitMs);
-    const path = sightingPath(cache, family, Math.ceil(POLL_SHARE * this.#waitMs));
+    const path = secondOpinionPath(cache, family, Math.ceil(POLL_SHARE * this.#waitMs));
     for (const { name, url } of this.#membersFor(group, cache)) {
       const running = this.#running.get(name) ?? 0;
       if (running >= (isUrgent ? MAX_REQUESTS : MAX_ROUTINE_REQUESTS)) continue;
       this.#running.set(name, running + 1);
       try {
-        return readSighting(await this.#client.text(`${url}${path}`, signal));
+        return readRemotePollResult(await this.#client.text(`${url}${path}`, signal));
       } catch (error) {
         if (signal.aborted) {
           this.#lateMs.set(name, monotonicNow());

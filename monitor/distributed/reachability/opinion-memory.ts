@@ -1,7 +1,7 @@
 import { type CachegroupName, type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { SecondOpinion } from '../../health/verdict.ts';
-import type { Sighting } from '../../parse/second-opinion.ts';
+import type { RemotePollResult } from '../../parse/second-opinion.ts';
 
 /** A cache that this monitor cannot reach over one IP family. */
 export interface UnreachableCache {
@@ -9,7 +9,7 @@ export interface UnreachableCache {
   readonly cachegroup: CachegroupName;
   readonly family: Family;
   /** True if it was available over this family until now. */
-  readonly isFresh: boolean;
+  readonly wasAvailable: boolean;
 }
 
 interface RememberedOpinion {
@@ -70,7 +70,7 @@ export class OpinionMemory {
   recordResult(
     { family, cachegroup }: UnreachableCache,
     from: GroupName,
-    result: Sighting,
+    result: RemotePollResult,
     nowMs: number,
   ): void {
     if (!result.isReached) return;
@@ -109,7 +109,7 @@ export class OpinionMemory {
   /** Combines the results of the groups that have answered. Returns the opinion, or null if there is none. */
   conclude(
     unreachable: UnreachableCache,
-    results: ReadonlyMap<GroupName, Sighting>,
+    results: ReadonlyMap<GroupName, RemotePollResult>,
     nowMs: number,
   ): SecondOpinion | null {
     const found = results.size === 0 ? null : opinionOf(this.#own, results);
@@ -131,7 +131,7 @@ export class OpinionMemory {
    */
   #assumed(
     unreachable: UnreachableCache,
-    results: ReadonlyMap<GroupName, Sighting>,
+    results: ReadonlyMap<GroupName, RemotePollResult>,
     nowMs: number,
   ): SecondOpinion | null {
     const before = this.#opinions.get(keyOf(unreachable));
@@ -170,7 +170,7 @@ const upFrom = (own: GroupName, other: GroupName): SecondOpinion => ({
   text: `down from ${own}, up from ${other}`,
 });
 
-function opinionOf(own: GroupName, results: ReadonlyMap<GroupName, Sighting>): SecondOpinion {
+function opinionOf(own: GroupName, results: ReadonlyMap<GroupName, RemotePollResult>): SecondOpinion {
   const groups = [...results.keys()].sort();
   const healthy = groups.find((group) => results.get(group)?.isHealthy === true);
   if (healthy !== undefined) return upFrom(own, healthy);

@@ -37,13 +37,13 @@ it('a refused connection counts only while other caches answer', async (t) => {
   t.mock.method(net, 'connect', refused);
   const { states, isolation, apply } = reviewedPolling(t);
   isolation.configure({ otherGroups: 1, pollIntervalMs: 60_000, peerIntervalMs: 1000 }, 0);
-  const polled = t.mock.method(isolation, 'polled');
+  const polled = t.mock.method(isolation, 'recordPoll');
   apply(at('192.0.2.1'));
   await until('a poll has ended', () => polled.mock.callCount() > 0);
   assert.equal(states.polls, 0);
-  assert.match(isolation.lostBecause(monotonicNow()) ?? '', /cut off from the caches/);
+  assert.match(isolation.isolationReason(monotonicNow()) ?? '', /cut off from the caches/);
   await until('the cache has a verdict', () => {
-    isolation.witnessHeard(monotonicNow());
+    isolation.recordProbeResponse(monotonicNow());
     return states.polls > 0;
   });
 });

@@ -4,14 +4,14 @@ import type { CacheState, ParsedPoll } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import { isSameMachine } from '../../health/monitored-cache.ts';
-import { isLeftToHealth } from '../../health/poll-evaluation.ts';
+import { defersToHealthPolls } from '../../health/poll-evaluation.ts';
 import { isUpOverBoth } from '../../health/verdict.ts';
 import { type CachePlan, missingFamily, type PollShares } from '../../intake/cache-plan.ts';
 import type { CachePolling, PollReview } from '../../intake/cache-polling.ts';
 import { familiesOfHost } from '../../intake/host-families.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
-import { isSilence, isUnreached } from '../../poll/fetch-failure.ts';
+import { isNetworkFailure, isNoResponse } from '../../poll/fetch-failure.ts';
 import { type PollTarget, planTargetsInSteps } from '../../poll/poll-targets.ts';
 import { ReferencePolls, sampleOf } from './reference-polls.ts';
 import type { SecondOpinions } from './second-opinions.ts';
@@ -45,7 +45,7 @@ export class FailedPollReview implements PollReview {
   }
 
   get retriesRefusals(): boolean {
-    return this.#options.isolation.applies;
+    return this.#options.isolation.isEnabled;
   }
 
   *apply({ monitoring, settings }: CachePlan, { own, others }: PollShares, polling: CachePolling): Work {
@@ -53,7 +53,7 @@ export class FailedPollReview implements PollReview {
     const online = yield* planTargetsInSteps(monitoring, settings.cachePollingProtocol, ['ONLINE']);
     const timeoutMs = yield* shortestTimeoutMs(own.concat(others));
     const requested = yield* filtered(own, sendsRequests);
-    this.#options.isolation.follow(yield* setOf(requested, ({ cache }) => cache), timeoutMs);
+    this.#options.isolation.setCaches(yield* setOf(requested, ({ cache }) => cache), timeoutMs);
     this.#references.apply({
       pools: [requested, sampleOf(others.concat(online.targets))],
       accept: settings.httpPollingFormat,
@@ -69,15 +69,15 @@ export class FailedPollReview implements PollReview {
     const { outcome, stalledMs } = result;
     const failure = outcome.kind === 'failure' ? outcome.failure : null;
     const state = states.get(cache);
-    const isReached = failure === null || !isUnreached(failure);
+    const isReached = failure === null || !isNetworkFailure(failure);
     // A host without an address of this family reaches no cache over it. That is not a lost path.
     const isExpected = isReached || family === this.#missingFamily;
     const isUndecided = !isExpected && state !== undefined && needsOpinion(state, poll);
     if (result.probe.kind === 'http') {
       const durationMs = result.durationMs + stalledMs;
-      const isSilent = failure !== null && isSilence(failure);
+      const isSilent = failure !== null && isNoResponse(failure);
       const endMs = result.monotonicMs;
-      if (!isolation.polled({ cache, endMs, durationMs, stalledMs, isSilent, isUndecided })) return false;
+      if (!isolation.recordPoll({ cache, endMs, durationMs, stalledMs, isSilent, isUndecided })) return false;
     }
     if (isReached && failure?.class !== 'out_of_files' && poll.poller === 'health')
       opinions.cancel(cache, family);
@@ -100,18 +100,18 @@ export class FailedPollReview implements PollReview {
       result.target.probes.length > 1 &&
       upFrom[family] === null &&
       isUpOverBoth(verdict);
-    if (pollsOtherFamily) polling.pollNow(cache);
+    if (pollsOtherFamily) polling.pollSoon(cache);
     const { cachegroup } = subject.server;
-    const isFresh = verdict?.[`${family}Available`] !== false;
+    const wasAvailable = verdict?.[`${family}Available`] !== false;
     const { last } = state[poller];
-    opinions.unreached({ cache, cachegroup, family, isFresh }, (second) => {
+    opinions.request({ cache, cachegroup, family, wasAvailable }, (second) => {
       // The cache may have moved to another monitor, or been replaced by another machine.
       if (states.get(cache) !== state || !state.isDirect || !isSameMachine(subject, state.subject)) return;
       let reviewed = second === null ? poll : { ...poll, second };
       if (state[poller].last !== last) reviewed = { ...reviewed, isOvertaken: true };
       try {
         polling.record(state, reviewed, result, pollsOtherFamily);
-        isolation.decided({ cache, stalledMs: result.stalledMs });
+        isolation.recordVerdict({ cache, stalledMs: result.stalledMs });
       } catch (error) {
         onFault(error);
       }
@@ -121,7 +121,9 @@ export class FailedPollReview implements PollReview {
 
 /** Returns true if this failed poll would decide the verdict. */
 const needsOpinion = (state: CacheState, { poller, outcome }: ParsedPoll): boolean =>
-  state.subject.status === 'REPORTED' && outcome.kind === 'error' && !isLeftToHealth(state, poller, outcome);
+  state.subject.status === 'REPORTED' &&
+  outcome.kind === 'error' &&
+  !defersToHealthPolls(state, poller, outcome);
 
 /** Returns false for caches with the polling type `noop`. */
 const sendsRequests = ({ probes }: PollTarget): boolean => probes[0]?.kind === 'http';

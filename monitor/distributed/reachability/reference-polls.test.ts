@@ -26,7 +26,7 @@ function waiting(
 ) {
   const isolation = new IsolationDetector();
   isolation.configure({ otherGroups: 1, pollIntervalMs: 60_000, peerIntervalMs: 60_000 }, 0);
-  isolation.follow(new Set(), 100);
+  isolation.setCaches(new Set(), 100);
   const polls = new ReferencePolls({
     userAgent: 'traffic_monitor/1.2.3',
     isolation,
@@ -34,7 +34,7 @@ function waiting(
   });
   t.after(() => polls.stop());
   polls.apply({ pools, accept: 'text/json', maxBodyBytes: 1000, isPolling: () => isPolling });
-  return { polls, hasAnswer: () => isolation.lostBecause(monotonicNow()) === null };
+  return { polls, hasAnswer: () => isolation.isolationReason(monotonicNow()) === null };
 }
 
 describe('a reference cache', { concurrency: true }, () => {

@@ -2,7 +2,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
-import { isSilence } from '../../poll/fetch-failure.ts';
+import { isNoResponse } from '../../poll/fetch-failure.ts';
 import type { PollTarget, Probe } from '../../poll/poll-targets.ts';
 
 export interface ReferencePollsOptions {
@@ -51,14 +51,14 @@ export class ReferencePolls {
   apply(caches: ReferenceCaches): void {
     this.#caches = caches;
     const { isolation } = this.#options;
-    const everyMs = isolation.lookEveryMs;
+    const everyMs = isolation.probeCheckIntervalMs;
     if (everyMs === this.#everyMs) return;
     this.stop();
     this.#everyMs = everyMs;
     if (everyMs === null) return;
     this.#timer = setInterval(() => {
       const { isPolling } = this.#caches;
-      if (!isolation.needsWitness(monotonicNow(), isPolling)) return;
+      if (!isolation.shouldProbe(monotonicNow(), isPolling)) return;
       for (const index of this.#caches.pools.keys()) {
         const target = this.#nextOf(index);
         // A monitor that polls nothing tries both families, because it may have no IPv4.
@@ -105,7 +105,8 @@ export class ReferencePolls {
     connection.fetch((outcome) => {
       this.#running.delete(connection);
       connection.close();
-      if (outcome.kind === 'answer' || !isSilence(outcome.failure)) isolation.witnessHeard(monotonicNow());
+      if (outcome.kind === 'answer' || !isNoResponse(outcome.failure))
+        isolation.recordProbeResponse(monotonicNow());
     });
   }
 }

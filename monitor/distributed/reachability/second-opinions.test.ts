@@ -5,20 +5,20 @@ import { cachegroupName, cacheName, type GroupName, groupName } from '../../../c
 import { ManualTimers } from '../../../common/testing/manual-time.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { SecondOpinion } from '../../health/verdict.ts';
-import type { Sighting } from '../../parse/second-opinion.ts';
+import type { RemotePollResult } from '../../parse/second-opinion.ts';
 import { SecondOpinions } from './second-opinions.ts';
 
 const POLL_MS = 6000;
 const [emea, amer, apac] = [groupName('emea'), groupName('amer'), groupName('apac')];
-const up: Sighting = { isReached: true, isHealthy: true, reason: 'available' };
-const dead: Sighting = { isReached: false, isHealthy: false, reason: 'refused' };
-const busy: Sighting = { isReached: true, isHealthy: false, reason: 'loadavg too high' };
+const up: RemotePollResult = { isReached: true, isHealthy: true, reason: 'available' };
+const dead: RemotePollResult = { isReached: false, isHealthy: false, reason: 'refused' };
+const busy: RemotePollResult = { isReached: true, isHealthy: false, reason: 'loadavg too high' };
 
 /**
  * The answer of a group about a cache. It is undefined if the group never answers, and null if it cannot
  * poll.
  */
-type Answers = (group: GroupName, cache: string) => Sighting | null | undefined;
+type Answers = (group: GroupName, cache: string) => RemotePollResult | null | undefined;
 
 /** A monitor of emea that cannot reach caches. */
 function opinionsWith(answers: Answers, others: readonly GroupName[] = [amer, apac]) {
@@ -45,9 +45,12 @@ function opinionsWith(answers: Answers, others: readonly GroupName[] = [amer, ap
       answer = next;
     },
     /** A poll of this cache fails. */
-    fail: async (name: string, { cachegroup = 'cg-1', isFresh = true, family = 'ipv4' as Family } = {}) => {
-      const about = { cache: cacheName(name), cachegroup: cachegroupName(cachegroup), isFresh, family };
-      opinions.unreached(about, (opinion) => delivered.push(opinion));
+    fail: async (
+      name: string,
+      { cachegroup = 'cg-1', wasAvailable = true, family = 'ipv4' as Family } = {},
+    ) => {
+      const about = { cache: cacheName(name), cachegroup: cachegroupName(cachegroup), wasAvailable, family };
+      opinions.request(about, (opinion) => delivered.push(opinion));
       await settled();
     },
   };
@@ -222,17 +225,17 @@ describe('when 500 caches of a cachegroup fail within a second', () => {
     const isOld = (name: string): boolean => Number(name.split('-')[1]) < 20;
     const { fail, delivered, timers } = opinionsWith((_, name) => (isOld(name) ? dead : up), [amer]);
     for (let poll = 0; poll < 20; poll++) {
-      for (const name of names(20)) await fail(name, { isFresh: poll === 0 });
+      for (const name of names(20)) await fail(name, { wasAvailable: poll === 0 });
       timers.pass(POLL_MS);
     }
     delivered.length = 0;
-    for (const name of names(500)) await fail(name, { isFresh: !isOld(name) });
+    for (const name of names(500)) await fail(name, { wasAvailable: !isOld(name) });
     assert.equal(delivered.filter((opinion) => opinion?.upFrom === amer).length, 480);
   });
 
   it('just after others have reached them, they are down immediately', async () => {
     const { fail, delivered, timers, change } = opinionsWith(() => up, [amer]);
-    for (const name of names(500)) await fail(name, { isFresh: false });
+    for (const name of names(500)) await fail(name, { wasAvailable: false });
     change(() => dead);
     timers.pass(POLL_MS);
     delivered.length = 0;

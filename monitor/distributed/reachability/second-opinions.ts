@@ -2,7 +2,7 @@ import type { CacheName, GroupName } from '../../../common/ids.ts';
 import { systemTimers, type Timers } from '../../../common/time.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { SecondOpinion } from '../../health/verdict.ts';
-import type { Sighting } from '../../parse/second-opinion.ts';
+import type { RemotePollResult } from '../../parse/second-opinion.ts';
 import { keyOf, OpinionMemory, type OpinionTimes, type UnreachableCache } from './opinion-memory.ts';
 
 export interface SecondOpinionsOptions {
@@ -15,7 +15,7 @@ export interface SecondOpinionsOptions {
     group: GroupName,
     unreachable: UnreachableCache,
     isUrgent: boolean,
-  ) => Promise<Sighting | null>;
+  ) => Promise<RemotePollResult | null>;
   readonly timers?: Timers;
 }
 
@@ -33,7 +33,7 @@ interface Inquiry {
   readonly waiting: Done[];
   readonly deadline: object;
   readonly asked: Set<GroupName>;
-  readonly results: Map<GroupName, Sighting>;
+  readonly results: Map<GroupName, RemotePollResult>;
   /** The number of groups that have not answered yet. */
   open: number;
   /** The timer after which the remaining groups are asked too, or null if all have been asked. */
@@ -98,7 +98,7 @@ export class SecondOpinions {
   /**
    * Requests a second opinion. `done` gets it, or null, after at most `waitMs`, unless `cancel` comes first.
    */
-  unreached(unreachable: UnreachableCache, done: Done): void {
+  request(unreachable: UnreachableCache, done: Done): void {
     const inquiry = this.#inquiries.get(keyOf(unreachable));
     const settled = this.#memory.validOpinion(unreachable, this.#timers.now());
     if (this.#others.length === 0) done(null);
@@ -182,7 +182,7 @@ export class SecondOpinions {
     }
   }
 
-  #recordResult(inquiry: Inquiry, group: GroupName, result: Sighting | null): void {
+  #recordResult(inquiry: Inquiry, group: GroupName, result: RemotePollResult | null): void {
     const { unreachable, results } = inquiry;
     if (this.#inquiries.get(keyOf(unreachable)) !== inquiry) return;
     inquiry.open--;
@@ -215,8 +215,8 @@ export class SecondOpinions {
     if (!batch.queue.delete(inquiry)) batch.running--;
   }
 
-  #batchOf({ cachegroup, family, isFresh }: UnreachableCache): Batch {
-    const key = `${isFresh} ${family} ${cachegroup}`;
+  #batchOf({ cachegroup, family, wasAvailable }: UnreachableCache): Batch {
+    const key = `${wasAvailable} ${family} ${cachegroup}`;
     let batch = this.#batches.get(key);
     if (batch === undefined) {
       batch = { queue: new Set(), running: 0, sampleMs: Number.NEGATIVE_INFINITY, sampled: 0 };

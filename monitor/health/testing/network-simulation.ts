@@ -60,12 +60,12 @@ export class NetworkSimulation {
     }
     this.#turns = turns;
     this.detector.configure({ otherGroups: 2, pollIntervalMs: intervalMs, peerIntervalMs: intervalMs }, 0);
-    this.detector.follow(new Set(this.#names), timeoutMs);
+    this.detector.setCaches(new Set(this.#names), timeoutMs);
   }
 
   /** Runs the simulation, calling `eachSecond` once per simulated second. */
   run(untilMs: number, eachSecond: () => void = () => {}): void {
-    const everyMs = this.detector.lookEveryMs ?? Number.POSITIVE_INFINITY;
+    const everyMs = this.detector.probeCheckIntervalMs ?? Number.POSITIVE_INFINITY;
     for (; this.nowMs < untilMs; this.nowMs += STEP_MS) {
       const turn = this.#turns[(this.nowMs / STEP_MS) % this.#turns.length];
       for (const cache of turn ?? []) if (!this.#polling.has(cache)) this.#poll(cache);
@@ -73,8 +73,7 @@ export class NetworkSimulation {
       this.#due.delete(this.nowMs);
       if (this.nowMs >= (this.#checks + 1) * everyMs) {
         this.#checks++;
-        if (this.detector.needsWitness(this.nowMs, () => this.#polling.size > 0))
-          this.#probeReferenceCaches();
+        if (this.detector.shouldProbe(this.nowMs, () => this.#polling.size > 0)) this.#probeReferenceCaches();
       }
       if (this.nowMs % 1000 === 0) eachSecond();
     }
@@ -116,7 +115,7 @@ export class NetworkSimulation {
     const name = this.#names[cache] ?? cacheName('');
     const durationMs = this.nowMs - startMs;
     const poll = { cache: name, endMs: this.nowMs, durationMs, stalledMs: 0, isSilent };
-    if (!this.detector.polled(poll)) return;
+    if (!this.detector.recordPoll(poll)) return;
     if (!isSilent) this.downMs.delete(cache);
     else if (!this.downMs.has(cache)) this.downMs.set(cache, this.nowMs);
   }
@@ -126,7 +125,7 @@ export class NetworkSimulation {
     const { caches, timeoutMs } = this.#options;
     for (const reference of [this.#checks % caches, caches + (this.#checks % OTHERS)]) {
       this.#request(reference, 'new', timeoutMs, (isSilent) => {
-        if (!isSilent) this.detector.witnessHeard(this.nowMs);
+        if (!isSilent) this.detector.recordProbeResponse(this.nowMs);
       });
     }
   }

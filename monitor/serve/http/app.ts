@@ -7,7 +7,7 @@ import type { GateScope } from '../../health/readiness-gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
 import { LargeResponses } from './large-responses.ts';
 import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout } from './reply.ts';
-import type { RequestTally } from './request-counters.ts';
+import type { RequestCounters } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
 import { cleanPath, parseQuery, pathOf, type Query, queryOf, routedPath, targetOf } from './url.ts';
 
@@ -35,12 +35,12 @@ export interface AppOptions {
   readonly streams: ReadonlyMap<string, RequestListener>;
   readonly pages: () => StaticPages;
   /** Returns the reason why data routes respond 503, or null if the gate is open. */
-  readonly closedBecause: (scope: GateScope) => string | null;
+  readonly gateClosedReason: (scope: GateScope) => string | null;
   /** Returns the reason why `/readyz` fails, or null if routers may use this monitor. */
-  readonly notReadyBecause: () => string | null;
+  readonly notReadyReason: () => string | null;
   /** Builds the response to `/metrics`, which ignores the gate. */
   readonly metrics: () => Promise<Reply>;
-  readonly answers: RequestTally;
+  readonly requestCounters: RequestCounters;
   readonly onError: (message: string) => void;
   /** Returns null while the access log is off. */
   readonly accessLog: () => ((record: AccessRecord) => void) | null;
@@ -61,7 +61,7 @@ export function createApp(options: AppOptions): RequestListener {
   }
   router.use('/healthz', (_request, response) => sendText(response, 200, 'ok'));
   router.use('/readyz', (_request, response) => {
-    const reason = options.notReadyBecause();
+    const reason = options.notReadyReason();
     if (reason === null) sendText(response, 200, 'ready');
     else sendText(response, 503, `not ready: ${reason}`);
   });
@@ -103,7 +103,7 @@ const REFUSAL_LOG_INTERVAL_MS = 1000;
 type DataHandler = (request: IncomingMessage, response: ServerResponse, url: string) => void;
 
 function dataHandler(route: Route, options: AppOptions): DataHandler {
-  const count = options.answers.counterOf(route.path);
+  const count = options.requestCounters.counterOf(route.path);
   const large = new LargeResponses();
   let loggedMs = Number.NEGATIVE_INFINITY;
   const logError = (url: string, refusal: string): void => {
@@ -196,11 +196,11 @@ const endConnection = (response: ServerResponse): void => {
 };
 
 /** Other monitors (`?raw`, `?local`) need only the caches polled here, so their gate opens earlier. */
-function gateClosedReasonFor(url: string, { closedBecause }: AppOptions): string | null {
-  const closed = closedBecause('all');
+function gateClosedReasonFor(url: string, { gateClosedReason }: AppOptions): string | null {
+  const closed = gateClosedReason('all');
   if (closed === null) return null;
   const query = parseQuery(queryOf(url));
-  return query.has('raw') || query.has('local') ? closedBecause('direct') : closed;
+  return query.has('raw') || query.has('local') ? gateClosedReason('direct') : closed;
 }
 
 function replyOf(route: Route, url: string, options: AppOptions): Reply | Promise<Reply> {

@@ -89,7 +89,7 @@ describe('the body of a document that is kept compressed', () => {
   const document = new GzippedDocument(bytes);
 
   it('is sent as it is to clients that accept gzip', () => {
-    assert.equal(documentBody(document, '').gzipped(), document.packed);
+    assert.equal(documentBody(document, '').gzipped(), document.gzipped);
   });
 
   it('is uncompressed once for all simultaneous requests without gzip', async () => {

@@ -131,7 +131,7 @@ export function documentBody(document: GzippedDocument, etag: string): ResponseB
   let pending: Promise<Buffer> | null = null;
   const decompress = async (): Promise<Buffer> => {
     try {
-      const bytes = await document.unpackAside();
+      const bytes = await document.decompressAsync();
       cached = new WeakRef(bytes);
       return bytes;
     } finally {
@@ -147,6 +147,6 @@ export function documentBody(document: GzippedDocument, etag: string): ResponseB
       pending ??= decompress();
       return pending;
     },
-    gzipped: () => document.packed,
+    gzipped: () => document.gzipped,
   };
 }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { keptLog } from '../../../common/kube/testing/harness.ts';
+import { recordingLog } from '../../../common/kube/testing/harness.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { ask, askRaw } from '../../testing/asking.ts';
 import { makeCertificates } from '../../testing/certificates.ts';
@@ -186,7 +186,7 @@ describe('HTTPS', () => {
     await listeners.apply(settings({ httpListener: ANY, httpsListener: ANY, certFile, keyFile }));
     const { secure } = portsOf(listeners);
     const before = await fingerprint(secure);
-    const log = keptLog();
+    const log = recordingLog();
     const watch = new CertificateWatch(listeners, log, 10);
     t.after(() => watch.stop());
     writeFileSync(certFile, second.cert);

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { sleep, until } from '../../../common/testing/waiting.ts';
-import { ask, type Question } from '../../testing/asking.ts';
+import { ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { type Pieces, withPauses } from './pieces.ts';
 import { json, send, sentBytes, setWriteTimeout } from './reply.ts';
@@ -29,7 +29,7 @@ async function serve(t: TestContext, pieces: () => Generator<string>) {
     });
     send(request, response, json({ pieces: counted() }), () => {});
   });
-  return { progress, port, get: (question: Omit<Question, 'port'> = {}) => ask({ port, ...question }) };
+  return { progress, port, get: (question: Omit<TestRequest, 'port'> = {}) => ask({ port, ...question }) };
 }
 
 function* times(count: number, piece: string): Generator<string> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { type Answer, ask, type Question } from '../../testing/asking.ts';
+import { type Answer, ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { responseBody } from './cached-response.ts';
 import { acceptsGzip, badRequest, json, type Reply, send, sentBytes } from './reply.ts';
@@ -12,7 +12,7 @@ const body = '{"a":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}';
 async function replied(
   t: TestContext,
   reply: Reply,
-  question: Omit<Question, 'port'> = {},
+  question: Omit<TestRequest, 'port'> = {},
 ): Promise<Answer & { sent: number }> {
   let sent = Number.NaN;
   const { port } = await httpServer(t, (request, response) => {

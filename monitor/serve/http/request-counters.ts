@@ -1,5 +1,5 @@
 /** Counts the responses of data routes since the process started. */
-export class RequestTally {
+export class RequestCounters {
   readonly #byRoute = new Map<string, Map<number, number>>();
 
   /**

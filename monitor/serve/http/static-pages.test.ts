@@ -4,22 +4,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { ask, type Question } from '../../testing/asking.ts';
+import { ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { createApp } from './app.ts';
-import { RequestTally } from './request-counters.ts';
+import { RequestCounters } from './request-counters.ts';
 import { readStaticPages } from './static-pages.ts';
 
 async function serve(t: TestContext, directory: string | null) {
   const errors: string[] = [];
   const pages = await readStaticPages(directory, (message) => errors.push(message));
   const app = createApp({
-    answers: new RequestTally(),
+    requestCounters: new RequestCounters(),
     routes: [],
     streams: new Map(),
     pages: () => pages,
-    closedBecause: () => null,
-    notReadyBecause: () => null,
+    gateClosedReason: () => null,
+    notReadyReason: () => null,
     metrics: async () => ({ status: 200, contentType: 'text/plain', body: '' }),
     onError: () => {},
     accessLog: () => null,
@@ -29,7 +29,8 @@ async function serve(t: TestContext, directory: string | null) {
   return {
     pages,
     errors,
-    get: (path: string, question: Omit<Question, 'port' | 'path'> = {}) => ask({ port, path, ...question }),
+    get: (path: string, question: Omit<TestRequest, 'port' | 'path'> = {}) =>
+      ask({ port, path, ...question }),
   };
 }
 

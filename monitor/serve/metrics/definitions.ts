@@ -1,7 +1,7 @@
 /**
  * Limits the series of `tm_delivery_service_down`. TrafficMonitorDeliveryServicesDown uses the same number.
  */
-export const MOST_NAMED_SERVICES = 50;
+export const MAX_NAMED_SERVICES = 50;
 /** Limits the series of `tm_flapping_cache_changes`. */
 export const MAX_NAMED_CACHES = 20;
 /** A cache flaps if its availability has changed this often in 15 minutes. One or two reboots stay below. */
@@ -107,7 +107,7 @@ export const METRICS = {
   tm_delivery_services_available: gauge('Delivery services available in CrStates.'),
   tm_delivery_services_down: gauge('Unavailable delivery services that have caches.'),
   tm_delivery_service_down: gauge(
-    `1 for each of the first ${MOST_NAMED_SERVICES} down delivery services by name.`,
+    `1 for each of the first ${MAX_NAMED_SERVICES} down delivery services by name.`,
     'delivery_service',
   ),
   tm_bandwidth_kbps: gauge('Outgoing traffic of all caches.'),

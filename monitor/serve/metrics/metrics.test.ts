@@ -14,7 +14,7 @@ const london = cachegroupName('cg-london');
 const paris = cachegroupName('cg-paris');
 
 const registryOf = (readState: () => MonitorState, perCache = false): MetricsRegistry =>
-  new MetricsRegistry({ figures: readState, perCache: () => perCache });
+  new MetricsRegistry({ state: readState, perCache: () => perCache });
 
 const textOfAll = async (registry: MetricsRegistry): Promise<string> => textOf(await registry.reply());
 
@@ -97,7 +97,7 @@ function wholeMonitor(): MonitorState {
   const { states, readState } = twoCachegroups();
   recordPathLost(states, 'edge-2', NOW_MS, 'amer');
   const peers = [
-    { name: 'tm-2', isAvailable: true, lastMs: NOW_MS, heardMs: null, answer: NO_ANSWER, error: null },
+    { name: 'tm-2', isAvailable: true, lastMs: NOW_MS, lastSuccessMs: null, answer: NO_ANSWER, error: null },
   ];
   const deliveryServices = { sorted: [deliveryServiceId('ds-1')], isAvailable: () => false };
   return { ...readState(), peers, groups: threeGroups, deliveryServices, recentChanges: () => 6 };
@@ -219,8 +219,8 @@ describe('metrics of polls', () => {
 
   it('count missed turns and late ones', async () => {
     const { health, readState } = monitorOf();
-    health.taken(3);
-    health.taken(300);
+    health.started(3);
+    health.started(300);
     health.missed(2, 'slow');
     assert.deepEqual(await samplesOf('tm_polls_due_total', readState), ['{poller="health"} 4']);
     assert.deepEqual(await samplesOf('tm_polls_missed_total', readState), [
@@ -253,16 +253,23 @@ describe('metrics of the snapshot', () => {
 
 describe('metrics of peers', () => {
   const peers: MonitorState['peers'] = [
-    { name: 'tm-2', isAvailable: true, lastMs: NOW_MS - 1500, heardMs: null, answer: NO_ANSWER, error: null },
+    {
+      name: 'tm-2',
+      isAvailable: true,
+      lastMs: NOW_MS - 1500,
+      lastSuccessMs: null,
+      answer: NO_ANSWER,
+      error: null,
+    },
     {
       name: 'tm-3',
       isAvailable: false,
       lastMs: NOW_MS - 9000,
-      heardMs: null,
+      lastSuccessMs: null,
       answer: NO_ANSWER,
       error: 'timeout',
     },
-    { name: 'tm-4', isAvailable: false, lastMs: null, heardMs: null, answer: NO_ANSWER, error: null },
+    { name: 'tm-4', isAvailable: false, lastMs: null, lastSuccessMs: null, answer: NO_ANSWER, error: null },
   ];
   const { readState } = monitorOf(undefined, { peers, quorum: false, quorumMinimum: 2 });
   const rows: readonly [name: string, lines: readonly string[]][] = [

@@ -12,7 +12,7 @@ import { MetricsRegistry, processMetrics } from './registry.ts';
 import type { MonitorState } from './values.ts';
 
 const registryOf = (readState: () => MonitorState): MetricsRegistry =>
-  new MetricsRegistry({ figures: readState, perCache: () => true });
+  new MetricsRegistry({ state: readState, perCache: () => true });
 
 const countOf = (text: string, name: string): number => text.split(`\n${name}{`).length - 1;
 

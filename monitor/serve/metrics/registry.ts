@@ -5,16 +5,16 @@ import { inBatches, oneStep, type Work } from '../../../common/work.ts';
 import type { PollerName } from '../../health/cache-state.ts';
 import type { PollCounters } from '../../poll/cache-poller.ts';
 import type { Reply } from '../http/reply.ts';
-import type { RequestTally } from '../http/request-counters.ts';
+import type { RequestCounters } from '../http/request-counters.ts';
 import type { Served } from '../served.ts';
 import { bandwidthKbps, capacityKbps } from '../totals.ts';
 import { CACHE_METRICS, METRICS } from './definitions.ts';
-import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, shownMetrics } from './text.ts';
+import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, withValues } from './text.ts';
 import { cacheValues, type GroupState, type MonitorState, metricValuesInSteps } from './values.ts';
 
 /** The monitor's input to the metrics. */
 export interface MetricsSource {
-  readonly figures: () => MonitorState;
+  readonly state: () => MonitorState;
   /** `metrics_per_cache`. */
   readonly perCache: () => boolean;
 }
@@ -46,15 +46,15 @@ export class MetricsRegistry {
   }
 
   *#withOwn(processValues: readonly CollectedMetric[]): Work<readonly CollectedMetric[]> {
-    const state = this.#source.figures();
+    const state = this.#source.state();
     yield;
     const values = yield* metricValuesInSteps(state);
     const { caches, isAvailable } = state;
     return [
-      ...shownMetrics(METRICS, (name) => values[name]),
+      ...withValues(METRICS, (name) => values[name]),
       ...processValues,
       ...(this.#source.perCache()
-        ? shownMetrics(CACHE_METRICS, (name) => cacheValues(name, caches, isAvailable))
+        ? withValues(CACHE_METRICS, (name) => cacheValues(name, caches, isAvailable))
         : []),
     ];
   }
@@ -73,10 +73,10 @@ function collectedMetric({ name, type, help, values }: LibraryMetric): Collected
 }
 
 /** Collects the state of the monitor for one scrape. */
-export function monitorFigures(
+export function monitorState(
   served: Served,
   pollCounters: Readonly<Record<PollerName, PollCounters>>,
-  requestCounters: RequestTally,
+  requestCounters: RequestCounters,
   ready: boolean,
 ): MonitorState {
   const { identity, states, combined, peering, statistics } = served;
@@ -90,7 +90,7 @@ export function monitorFigures(
     identity,
     nodeVersion: process.version,
     cdn: trafficOps.cdn ?? ops.cdnName,
-    gateOpen: served.closedBecause() === null,
+    gateOpen: served.gateClosedReason() === null,
     ready,
     errors: served.errors(),
     events: served.events.revision,
@@ -107,7 +107,7 @@ export function monitorFigures(
     capacityKbps: monitor.statPolling ? traffic.totalCapacityKbps : Number(capacityKbps(states.sorted)),
     answers: requestCounters.routes,
     polls: new Map(pollers.map((poller) => [poller, pollCounters[poller]])),
-    pollsForOthers: served.guests.total,
+    pollsForOthers: served.secondOpinions.total,
     throttled: served.throttled,
     pollIntervalMs: served.healthIntervalMs(),
     snapshot: served.snapshot(),

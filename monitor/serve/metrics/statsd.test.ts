@@ -59,7 +59,7 @@ describe('statsd', { concurrency: true }, () => {
     const london = cachegroupName('cg-london');
     const { health, readState } = monitorOf([cacheServer('edge-1', { cachegroup: london })]);
     health.ended(london, 2000, 'timeout');
-    const registry = new MetricsRegistry({ figures: readState, perCache: () => true });
+    const registry = new MetricsRegistry({ state: readState, perCache: () => true });
     const { sender } = senderOf(t, () => registry.collect());
     await sender.apply({ statsdAddress: address, statsdIntervalMs: 100 });
     const awaited = [

@@ -53,7 +53,7 @@ const escaped = (value: string): string =>
   SPECIAL.test(value) ? value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"') : value;
 
 /** Pairs the declared metrics with their current values. */
-export const shownMetrics = <Name extends string>(
+export const withValues = <Name extends string>(
   declared: Readonly<Record<Name, DeclaredMetric>>,
   valuesOf: (name: Name) => Iterable<MetricValue>,
 ): readonly CollectedMetric[] =>

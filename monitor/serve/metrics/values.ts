@@ -7,13 +7,13 @@ import type { DeliveryServiceAvailability } from '../../health/delivery-service-
 import type { GroupView } from '../../peers/groups-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import {
-  type CachegroupTally,
-  type HistogramTally,
+  type CachegroupCounters,
+  type Histogram,
   POLL_FAILURES,
   type PollCounters,
 } from '../../poll/cache-poller.ts';
 import { currentVitals } from '../cache-statuses.ts';
-import type { RequestTally } from '../http/request-counters.ts';
+import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
 import { lostPathsOf } from '../lost-paths.ts';
 import {
@@ -27,8 +27,8 @@ import {
   type CacheMetricName,
   FLAPPING_CHANGES,
   MAX_NAMED_CACHES,
+  MAX_NAMED_SERVICES,
   type MetricName,
-  MOST_NAMED_SERVICES,
 } from './definitions.ts';
 import { flag, type MetricValue, one } from './text.ts';
 
@@ -81,7 +81,7 @@ export interface MonitorState {
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
   /** Route path → status → count. */
-  readonly answers: RequestTally['routes'];
+  readonly answers: RequestCounters['routes'];
   /** The pollers that are in use. */
   readonly polls: ReadonlyMap<PollerName, PollCounters>;
   /** The number of second opinions given to other groups. */
@@ -128,7 +128,7 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
   const servicesDown = yield* failuresOf(
     services.sorted,
     (id) => assigned.has(id) && !services.isAvailable(id),
-    MOST_NAMED_SERVICES,
+    MAX_NAMED_SERVICES,
   );
   const changesOf = (cache: CacheState): number => monitor.recentChanges?.(cache) ?? 0;
   const flapping = yield* failuresOf(
@@ -263,7 +263,7 @@ function unassigned({ groups }: GroupState, cachegroups: readonly (readonly [str
 function* pollValues(
   polls: ReadonlyMap<PollerName, PollCounters>,
   isIncluded: (cachegroup: string) => boolean,
-  valuesOf: (counters: CachegroupTally, labels: MetricValue['labels']) => readonly MetricValue[],
+  valuesOf: (counters: CachegroupCounters, labels: MetricValue['labels']) => readonly MetricValue[],
 ): Generator<MetricValue> {
   for (const [poller, { cachegroups }] of polls) {
     for (const [cachegroup, counters] of cachegroups) {
@@ -272,7 +272,7 @@ function* pollValues(
   }
 }
 
-function histogramValues(counters: HistogramTally, labels: MetricValue['labels']): MetricValue[] {
+function histogramValues(counters: Histogram, labels: MetricValue['labels']): MetricValue[] {
   const counts = counters.cumulative();
   const buckets = counts.map((value, index): MetricValue => {
     const bound = counters.bounds[index];

@@ -114,7 +114,9 @@ export function cacheLines(document: CacheDocument, request: CacheRequest): Repl
   const filter = cacheFilter(request.query, request.argument);
   if ('problem' in filter) return badRequest(filter.problem);
   const { history } = request;
-  const caches = request.caches.filter((cache) => isRequested(cache, filter) && history.knows(cache.name));
+  const caches = request.caches.filter(
+    (cache) => isRequested(cache, filter) && history.hasResults(cache.name),
+  );
   const members = cacheMembers(document, { caches, history }, filter, { separator: '}\n{', leftOut: 'null' });
   return { status: 200, contentType: 'application/x-ndjson', body: { pieces: linesOf(members) } };
 }

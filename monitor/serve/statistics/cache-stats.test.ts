@@ -55,10 +55,10 @@ function pastOf(): StatHistory {
       eth0: { speedMbps: 10, bytesIn: BigInt(poll), bytesOut: FULL },
       lo: { speedMbps: -1, bytesIn: 0n, bytesOut: 0n },
     };
-    history.take(edge1, sampleOf(stats, interfaces), poll * 1000);
+    history.record(edge1, sampleOf(stats, interfaces), poll * 1000);
     history.addInfo(edge1, statInfoOf(poll * 1000, 12.7, vitals, null));
   }
-  history.take(edge2, sampleOf({}, { eth0: { speedMbps: 1, bytesIn: 1n, bytesOut: 1n } }), 1000);
+  history.record(edge2, sampleOf({}, { eth0: { speedMbps: 1, bytesIn: 1n, bytesOut: 1n } }), 1000);
   history.addInfo(mid1, statInfoOf(2000, 1, null, 'no answer'));
   return history;
 }
@@ -285,7 +285,7 @@ describe('/publish/StatSummary', () => {
     const name = cacheName('edge-1');
     history.apply(new Map([[name, 3]]));
     for (const value of [Number.NaN, 1])
-      history.take(name, sampleOf({ value, infinite: Number.POSITIVE_INFINITY }), 1);
+      history.record(name, sampleOf({ value, infinite: Number.POSITIVE_INFINITY }), 1);
     const reply = ask(statSummary, '', { history });
     assert.deepEqual(bodyOf<{ stats: unknown }>(reply).caches['edge-1']?.stats, {});
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import { DsStatistics } from '../../stats/ds-statistics.ts';
-import { figuresOf, polledOf, serviceWith, subjectWith } from '../../stats/testing/samples.ts';
+import { countersOf, polledOf, serviceWith, subjectWith } from '../../stats/testing/samples.ts';
 import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { dsStats } from './ds-stats.ts';
@@ -26,12 +26,12 @@ statistics.apply(
   subjects.filter(({ type }) => type === 'EDGE'),
   0,
 );
-statistics.take(cacheName('edge-1'), figuresOf({ web: { out_bytes: 2n ** 53n }, names: {} }), 1000, 1000);
+statistics.record(cacheName('edge-1'), countersOf({ web: { out_bytes: 2n ** 53n }, names: {} }), 1000, 1000);
 const later = {
   web: { out_bytes: 2n ** 53n + 1000n, status_2xx: 3n, status_4xx: 1n },
   guest: { in_bytes: 2n ** 53n + 1n },
 };
-statistics.take(cacheName('edge-1'), figuresOf(later), 3000, 3005);
+statistics.record(cacheName('edge-1'), countersOf(later), 3000, 3005);
 
 type Lists = Readonly<Record<string, readonly { time: number; value: unknown }[]>>;
 type Body = { deliveryService: Readonly<Record<string, Lists>>; pp: string; date: string };

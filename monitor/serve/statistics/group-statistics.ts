@@ -36,7 +36,7 @@ export function remoteMonitors(
         `${document.path} is incomplete: ${monitor} did not send all ${names.length} caches that it was asked for: ${reason}`,
       ),
   });
-  const unknown = caches.map(({ name }) => name).filter((name) => !statistics.history.knows(name));
+  const unknown = caches.map(({ name }) => name).filter((name) => !statistics.history.hasResults(name));
   const bySource = Map.groupBy(unknown, (name) => statistics.report(name)?.from ?? self());
   return [...bySource].flatMap(([source, names]) => {
     const base = source === self() ? null : others.urlOf(source);
@@ -64,7 +64,7 @@ export function* outgoingReports(
 ): Generator<CacheReport> {
   for (const report of statistics.reports()) {
     const isIncluded =
-      isLocal && others !== null ? others.isGroupsWord(report.cache) : report.from === self();
+      isLocal && others !== null ? others.hasGroupVerdict(report.cache) : report.from === self();
     if (isIncluded) yield report;
   }
 }

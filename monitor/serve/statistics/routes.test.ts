@@ -44,7 +44,7 @@ function routes(url: string | null = 'http://tm-2') {
     self: () => monitorName('tm-1'),
     cdn: () => cdnName('cdn'),
     others: {
-      isGroupsWord: (cache) => cache !== edge3,
+      hasGroupVerdict: (cache) => cache !== edge3,
       groupOf: () => groupName('apac'),
       urlOf: () => url,
       async *lines() {

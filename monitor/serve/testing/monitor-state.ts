@@ -56,5 +56,5 @@ export function monitorOf(
     },
     ...changes,
   });
-  return { states, health, readState, figures: readState };
+  return { states, health, readState };
 }

@@ -1,10 +1,10 @@
 import type { TestContext } from 'node:test';
 import type { AccessRecord } from '../../log/lines.ts';
-import { type Answer, ask, type Question } from '../../testing/asking.ts';
+import { type Answer, ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { createApp, type Route, type RouteRequest } from '../http/app.ts';
 import { json, type Reply } from '../http/reply.ts';
-import { RequestTally } from '../http/request-counters.ts';
+import { RequestCounters } from '../http/request-counters.ts';
 
 const PAGE: Reply = {
   status: 200,
@@ -25,7 +25,7 @@ export async function serveApp(t: TestContext, answer: Route['answer'] = () => j
     errors: [] as string[],
     records: [] as AccessRecord[],
     requests: [] as RouteRequest[],
-    answers: new RequestTally(),
+    answers: new RequestCounters(),
   };
   const route: Route = {
     path: '/publish/CrStates',
@@ -50,16 +50,16 @@ export async function serveApp(t: TestContext, answer: Route['answer'] = () => j
       ],
     ]),
     pages: () => new Map([['/', PAGE]]),
-    closedBecause: () => state.closed,
-    notReadyBecause: () => state.notReady,
+    gateClosedReason: () => state.closed,
+    notReadyReason: () => state.notReady,
     metrics: async () => ({ status: 200, contentType: 'text/plain', body: state.metrics() }),
-    answers: state.answers,
+    requestCounters: state.answers,
     onError: (message) => state.errors.push(message),
     accessLog: () => (state.logging ? (record) => state.records.push(record) : null),
     writeTimeoutMs: () => state.writeTimeoutMs,
   });
   const { port } = await httpServer(t, app);
-  const get = (path: string, question: Omit<Question, 'port' | 'path'> = {}): Promise<Answer> =>
+  const get = (path: string, question: Omit<TestRequest, 'port' | 'path'> = {}): Promise<Answer> =>
     ask({ port, path, ...question });
   return { state, port, get };
 }

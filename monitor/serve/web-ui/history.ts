@@ -103,10 +103,10 @@ export class HistoryRecorder {
 
   /** Records what is due. */
   *record(nowMs: number, monotonicNowMs: number): Work {
-    const { cdnHistory, combined, closedBecause } = this.#served;
+    const { cdnHistory, combined, gateClosedReason } = this.#served;
     // A monitor that is starting or cut off does not know the state of the CDN. The trends get a gap.
-    if (closedBecause() !== null) return;
-    yield* cdnHistory.followServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
+    if (gateClosedReason() !== null) return;
+    yield* cdnHistory.recordServices(combined.deliveryServices, (id) => this.#whyDown(id), nowMs);
     if (monotonicNowMs < this.#dueMs.cdn) return;
     this.#dueMs.cdn = monotonicNowMs + CDN_STEP_MS - TICK_MS / 2;
     yield* cdnHistory.trends.sampleCdn(combined.sorted, yield* totalsOf(sharedValues(this.#served)), nowMs);

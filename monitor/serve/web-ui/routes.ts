@@ -94,7 +94,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
         settings: served.settings(),
         snapshot: served.snapshot(),
         trafficOps: served.trafficOps(),
-        gateClosedReason: served.closedBecause(),
+        gateClosedReason: served.gateClosedReason(),
         quorumProblem: served.peering.quorumProblem(),
         healthIntervalMs: served.healthIntervalMs(),
         nowMs: Date.now(),

@@ -170,7 +170,7 @@ describe('the memory of a history', () => {
     const history = new CacheHistory(30, new StatLayouts());
     history.add(sampleOf({ text: 'x'.repeat(100_000) }), 1000);
     assert.equal(entriesOf(history, 'text')[0]?.value, `${'x'.repeat(1024)}…`);
-    assert.match(history.omission ?? '', /texts of more than 1024 characters/);
+    assert.match(history.truncationWarning ?? '', /strings of more than 1024 characters/);
   });
 
   it('holds 4 MiB of texts, and drops earlier values before new ones', () => {
@@ -183,7 +183,7 @@ describe('the memory of a history', () => {
       );
     assert.ok(history.textBytes <= 4 * 2 ** 20);
     assert.equal(entriesOf(history, 'stat.1999')[0]?.value, text(9));
-    assert.match(history.omission ?? '', /too many texts/);
+    assert.match(history.truncationWarning ?? '', /too many strings/);
   });
 
   it('holds 24 MiB of earlier numbers; the remaining statistics keep only their newest value', () => {
@@ -195,7 +195,7 @@ describe('the memory of a history', () => {
       );
     const values = (name: string) => entriesOf(history, name).map(({ value }) => value);
     assert.deepEqual([values('stat.0'), values('stat.4999')], [[2, 1], [2]]);
-    assert.match(history.omission ?? '', /too many changing statistics/);
+    assert.match(history.truncationWarning ?? '', /too many changing statistics/);
   });
 
   it('is divided fairly: caches with many unique names leave room for a normal one', () => {
@@ -203,7 +203,8 @@ describe('the memory of a history', () => {
     const caches = ['a', 'b', 'c', 'usual'].map(cacheName);
     histories.apply(new Map(caches.map((name) => [name, 30])));
     const omissions = caches.map(
-      (name) => histories.take(name, many(name === 'usual' ? 2000 : 90_000, Number, name), 1000)?.omission,
+      (name) =>
+        histories.record(name, many(name === 'usual' ? 2000 : 90_000, Number, name), 1000)?.truncationWarning,
     );
     assert.equal(omissions.pop(), null);
     for (const omission of omissions) assert.match(omission ?? '', /too many statistics; only the first/);

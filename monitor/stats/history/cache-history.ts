@@ -128,13 +128,13 @@ export class CacheHistory {
   }
 
   /** A warning about the parts of the latest sample that were dropped, or null if all of it was kept. */
-  get omission(): string | null {
+  get truncationWarning(): string | null {
     if (this.#hasDroppedNames)
       return `it reports too many statistics; only the first ${this.#layout.names.length} are kept and summed`;
-    if (this.#objects.isFull) return 'it reports too many texts; some have no history or are not kept';
+    if (this.#objects.isFull) return 'it reports too many strings; some have no history or are not kept';
     if (this.#numberRings.isFull) return 'it reports too many changing statistics; some have no history';
     return this.#objects.hasTruncated
-      ? `it reports texts of more than ${MAX_TEXT_LENGTH} characters; they are cut`
+      ? `it reports strings of more than ${MAX_TEXT_LENGTH} characters; they are truncated`
       : null;
   }
 

@@ -50,8 +50,8 @@ describe('the histories of all caches', () => {
   it('drop caches that are removed from the config, and ignore their polls', () => {
     const history = new StatHistory();
     history.apply(new Map([[edge1, 2]]));
-    assert.notEqual(history.take(edge1, sampleOf({ a: 1 }), 1), null);
-    assert.equal(history.take(edge2, sampleOf({ a: 1 }), 1), null);
+    assert.notEqual(history.record(edge1, sampleOf({ a: 1 }), 1), null);
+    assert.equal(history.record(edge2, sampleOf({ a: 1 }), 1), null);
     history.apply(new Map([[edge2, 2]]));
     assert.equal(history.of(edge1), null);
   });

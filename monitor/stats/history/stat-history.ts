@@ -81,7 +81,7 @@ export class StatHistory {
    *
    * @returns the cache's updated history, or null if the cache is not configured
    */
-  take(cache: CacheName, sample: Sample, timeMs: number): CacheHistory | null {
+  record(cache: CacheName, sample: Sample, timeMs: number): CacheHistory | null {
     return finish(this.recordInSteps(cache, sample, timeMs));
   }
 
@@ -116,7 +116,7 @@ export class StatHistory {
   }
 
   /** Returns true if any local stat poll of the cache has finished. */
-  knows(cache: CacheName): boolean {
+  hasResults(cache: CacheName): boolean {
     return this.infos(cache).length > 0;
   }
 

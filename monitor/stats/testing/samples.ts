@@ -34,7 +34,7 @@ type Counts = Partial<Record<(typeof counters)[number], bigint>>;
 const idLists = new Map<string, DeliveryServiceId[]>();
 
 /** Builds the counters of a good stat poll, keyed by delivery service. */
-export function figuresOf(services: Readonly<Record<string, Counts>>): TrafficCounters {
+export function countersOf(services: Readonly<Record<string, Counts>>): TrafficCounters {
   const key = Object.keys(services).join(' ');
   const ids = idLists.get(key) ?? Object.keys(services).map(deliveryServiceId);
   idLists.set(key, ids);

@@ -75,7 +75,7 @@ export class SimulatedMonitor {
     this.#gate = new ReadinessGate(
       this.#states,
       () => null,
-      () => this.#isolation.lostBecause(this.#nowMs),
+      () => this.#isolation.isolationReason(this.#nowMs),
     );
     const sources = { members: this.#members, groups: this.#groups };
     this.ownership = new CacheOwnership({ self: monitorName(name), states: this.#states, sources });
@@ -118,7 +118,7 @@ export class SimulatedMonitor {
 
   /** True if routers get an answer. */
   get answers(): boolean {
-    return this.isAlive && this.#gate.closedBecause() === null;
+    return this.isAlive && this.#gate.notReadyReason() === null;
   }
 
   isAvailable(cache: CacheName): boolean {
@@ -137,7 +137,7 @@ export class SimulatedMonitor {
   /** Ends polls, and begins those that are due in this step. An answer takes one step. */
   pollCaches(nowMs: number, stepMs: number): void {
     this.#nowMs = nowMs;
-    this.#isolation.follow(new Set(this.#states.direct.map(({ subject }) => subject.name)), TIMEOUT_MS);
+    this.#isolation.setCaches(new Set(this.#states.direct.map(({ subject }) => subject.name)), TIMEOUT_MS);
     this.#pollReferences();
     for (const [cache, startMs] of this.#underWay) {
       const durationMs = nowMs - startMs;
@@ -145,7 +145,7 @@ export class SimulatedMonitor {
       if (!isAnswered && durationMs < TIMEOUT_MS) continue;
       this.#underWay.delete(cache);
       const poll = { cache, endMs: nowMs, durationMs };
-      if (this.#isolation.polled({ ...poll, stalledMs: 0, isSilent: !isAnswered }))
+      if (this.#isolation.recordPoll({ ...poll, stalledMs: 0, isSilent: !isAnswered }))
         this.#states.record(isAnswered ? goodPoll(poll) : failedPoll(poll));
     }
     for (const { name } of this.#caches.values()) {
@@ -176,7 +176,7 @@ export class SimulatedMonitor {
 
   pass(nowMs: number): void {
     this.#groups.expire(nowMs, nowMs);
-    if (this.#isolation.lostBecause(nowMs) !== null) return;
+    if (this.#isolation.isolationReason(nowMs) !== null) return;
     const { hasChanged, overdue } = this.ownership.tick(nowMs);
     this.overdue.push(...overdue);
     if (hasChanged) this.#states.setPolledElsewhere(this.ownership.polledElsewhere);
@@ -184,7 +184,7 @@ export class SimulatedMonitor {
 
   /** Returns the answer to `?raw`, or null if the gate is closed. */
   raw(): Map<CacheName, PeerOpinion> | null {
-    if (this.#gate.closedBecause('direct') !== null) return null;
+    if (this.#gate.notReadyReason('direct') !== null) return null;
     const own = this.#states.direct.filter(({ polled }) => polled);
     return new Map(
       own.map(({ subject: { name }, verdict, lastPollMs }) => [name, { ...(verdict ?? DOWN), lastPollMs }]),
@@ -193,7 +193,7 @@ export class SimulatedMonitor {
 
   /** Returns the answer to `?local`, or null if the gate is closed. */
   local(): Map<CacheName, PeerOpinion> | null {
-    if (this.#gate.closedBecause('direct') !== null) return null;
+    if (this.#gate.notReadyReason('direct') !== null) return null;
     const reported = this.#combined.sorted.filter(({ subject: { name } }) =>
       this.ownership.hasGroupVerdict(name),
     );
@@ -207,14 +207,15 @@ export class SimulatedMonitor {
 
   /** Asks one cache that is polled here, and one that others poll. */
   #pollReferences(): void {
-    if (!this.#isolation.needsWitness(this.#nowMs, () => this.#underWay.size > 0)) return;
+    if (!this.#isolation.shouldProbe(this.#nowMs, () => this.#underWay.size > 0)) return;
     this.#referencePolls++;
     for (const isOwn of [true, false]) {
       const pool = this.#states.sorted.filter(
         ({ isDirect, verdict }) => isDirect === isOwn && verdict?.isAvailable === true,
       );
       const reference = pool[this.#referencePolls % pool.length]?.subject.name;
-      if (reference !== undefined && this.#reachesCache(reference)) this.#isolation.witnessHeard(this.#nowMs);
+      if (reference !== undefined && this.#reachesCache(reference))
+        this.#isolation.recordProbeResponse(this.#nowMs);
     }
   }
 
@@ -235,7 +236,7 @@ export class SimulatedMonitor {
     this.#combined.peersChanged(change, nowMs);
     const sign = caches !== null ? 'answered' : this.#reaches(member) ? 'starting' : 'failed';
     const isOther =
-      this.#isolation.lostBecause(nowMs) === null && this.ownership.memberPolled(peer, sign, nowMs);
+      this.#isolation.isolationReason(nowMs) === null && this.ownership.memberPolled(peer, sign, nowMs);
     const hasGivenUp = this.ownership.recordReport(
       { kind: 'member', name: peer },
       caches?.keys() ?? [],
@@ -258,7 +259,7 @@ export class SimulatedMonitor {
       const member = members[turn % members.length];
       caches = member !== undefined && this.#reaches(member) ? member.local() : null;
       if (member === undefined) continue;
-      this.#isolation.groupAsked({
+      this.#isolation.recordGroupRequest({
         group: name,
         durationMs: 0,
         isAnswered: caches !== null,
