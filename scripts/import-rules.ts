@@ -2,10 +2,10 @@ import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { type ModuleImport, type ScannedModule, scanModule } from './module-scanner.ts';
 
-/** All modules by their path in the project, with `/`. */
+/** The text of all modules, keyed by their path in the project. */
 export type Modules = ReadonlyMap<string, string>;
 
-/** Folder → our other folders that it may import. Folders that are not listed may import anything. */
+/** The other top-level folders that each one may import. Folders that are not listed may import anything. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   common: [],
   monitor: ['common'],
@@ -13,23 +13,28 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   sim: ['common'],
 };
 
-/** Poll → parse → health → peers → groups → serve: an earlier stage must not import a later one. */
+/** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
+const lastStages = ['intake', 'distributed', 'serve', 'ui'];
+
+/** The monitor's folders, each with the later stages that it must not import. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
-  'monitor/config': ['poll', 'parse', 'health', 'peers', 'groups', 'stats', 'intake', 'serve', 'ui'],
-  'monitor/kube': ['poll', 'parse', 'health', 'peers', 'groups', 'stats', 'intake', 'serve', 'ui'],
-  'monitor/poll': ['health', 'peers', 'groups', 'stats', 'intake', 'serve', 'ui'],
-  'monitor/parse': ['poll', 'health', 'peers', 'groups', 'stats', 'intake', 'serve', 'ui'],
-  'monitor/health': ['poll', 'peers', 'groups', 'intake', 'serve', 'ui'],
-  'monitor/stats': ['poll', 'peers', 'groups', 'intake', 'serve', 'ui'],
-  'monitor/peers': ['poll', 'groups', 'intake', 'serve', 'ui'],
-  'monitor/groups': ['poll', 'intake', 'serve', 'ui'],
-  'monitor/history': ['poll', 'groups', 'intake', 'serve', 'ui'],
-  'monitor/intake': ['serve', 'ui'],
+  'monitor/config': ['poll', 'parse', 'health', 'peers', 'stats', ...lastStages],
+  'monitor/poll': ['health', 'peers', 'stats', ...lastStages],
+  'monitor/parse': ['poll', 'health', 'peers', 'stats', ...lastStages],
+  'monitor/health': ['poll', 'peers', ...lastStages],
+  'monitor/stats': ['poll', 'peers', ...lastStages],
+  'monitor/peers': ['poll', ...lastStages],
+  'monitor/history': ['poll', ...lastStages],
+  'monitor/intake': ['distributed', 'serve', 'ui'],
+  'monitor/distributed': ['serve', 'ui'],
 };
 
-/** Package → the only folders that may load it, because it needs 60 MB of memory in every process. */
+/** Packages that only some folders may load. */
 const packagesOnlyIn: Readonly<Record<string, readonly string[]>> = {
+  // It needs 60 MB of memory in every process.
   '@kubernetes/client-node': ['operator', 'e2e'],
+  // Deadlines and retries are written once, in `HttpClient`.
+  undici: ['common/http', 'e2e', 'bench'],
 };
 
 /** Folders that do no I/O and read no clock, and use nothing that does: time is an argument. */
@@ -46,7 +51,13 @@ const pureFolders: readonly string[] = [
 ];
 
 /** Single files with the same rule. */
-const pureFiles: readonly string[] = ['monitor/plan.ts', 'monitor/distributed/assignment/offers.ts'];
+const pureFiles: readonly string[] = [
+  'monitor/plan.ts',
+  'monitor/distributed/assignment/offers.ts',
+  'monitor/distributed/reachability/isolation-detector.ts',
+  'monitor/distributed/reachability/opinion-format.ts',
+  'monitor/distributed/statistics-format.ts',
+];
 
 /** Node's own modules that do neither I/O nor read a clock. */
 const pureBuiltins: ReadonlySet<string> = new Set([
@@ -73,15 +84,15 @@ const impureCode: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['fetch', /(?<![.\w#])fetch\s*\(/],
 ];
 
-/** Whether a file is a test, to which the rules do not apply, or help for tests. */
+/** Returns true for tests and test helpers, to which the rules do not apply. */
 export function isTest(file: string): boolean {
   return /\.i?test\.ts$/.test(file) || /(^|\/)testing\//.test(file);
 }
 
-/** Folders that are no part of the product. */
+/** Folders that are not part of the product. */
 const usesTestHelp = /^(bench|e2e)\//;
 
-/** All breaches of the import rules, one line each. */
+/** Returns one line for each violation of the import rules. */
 export function findBreaches(modules: Modules): string[] {
   const scanned = new Map([...modules].map(([file, text]) => [file, scanModule(text)]));
   const breaches: string[] = [];
@@ -96,7 +107,7 @@ export function findBreaches(modules: Modules): string[] {
         continue;
       }
       if (isTest(target) && !usesTestHelp.test(file))
-        breaches.push(`${file} imports ${target}, which is there for tests`);
+        breaches.push(`${file} imports ${target}, which is only for tests`);
       const rule = brokenRule(file, target, one.typeOnly);
       if (rule !== null) breaches.push(`${file} imports ${target}: ${rule}`);
     }
@@ -106,7 +117,7 @@ export function findBreaches(modules: Modules): string[] {
   return [...breaches, ...findCircles(scanned)];
 }
 
-/** The file of ours that an import names; null for a package or one of Node's own modules. */
+/** Returns the imported file, or null for a package or one of Node's own modules. */
 function resolve(file: string, { specifier }: ModuleImport): string | null {
   return specifier.startsWith('.') ? path.posix.join(path.posix.dirname(file), specifier) : null;
 }
@@ -120,14 +131,14 @@ function brokenRule(file: string, target: string, typeOnly: boolean): string | n
   const stage = file.split('/').slice(0, 2).join('/');
   const next = target.split('/').slice(0, 2).join('/');
   const later = mayNotImport[stage]?.some((name) => next === `monitor/${name}`) ?? false;
-  // Every stage may know the types of the settings.
+  // Every stage may import the types of the settings.
   if (!later || (typeOnly && target === 'monitor/config/settings.ts')) return null;
-  return `${stage}/ comes before ${next}/ and may not know of it`;
+  return `${stage}/ comes before ${next}/ and may not import it`;
 }
 
 /**
- * Modules that import each other in a circle, even if only for types: to understand one of them you have to
- * read them all.
+ * Finds modules that import each other in a circle, even if only for types. To understand one of them, you
+ * have to read them all.
  */
 function findCircles(scanned: ReadonlyMap<string, ScannedModule>): string[] {
   const circles: string[] = [];
@@ -146,7 +157,7 @@ function findCircles(scanned: ReadonlyMap<string, ScannedModule>): string[] {
   return circles;
 }
 
-/** I/O and clocks in a module of a pure folder, or in any of our modules that it needs at run time. */
+/** Finds I/O and clocks in a pure module, and in the modules that it needs at run time. */
 function findImpurities(start: string, scanned: ReadonlyMap<string, ScannedModule>): string[] {
   const breaches: string[] = [];
   const seen = new Set<string>([start]);
@@ -155,16 +166,16 @@ function findImpurities(start: string, scanned: ReadonlyMap<string, ScannedModul
     const file = chain.at(-1) ?? start;
     const module = scanned.get(file);
     if (module === undefined) continue;
-    const told = chain.join(' → ');
+    const trail = chain.join(' → ');
     for (const [name, pattern] of impureCode) {
-      if (pattern.test(module.code)) breaches.push(`${told} uses ${name}: ${start} has to be pure`);
+      if (pattern.test(module.code)) breaches.push(`${trail} uses ${name}: ${start} has to be pure`);
     }
     for (const one of module.imports) {
       if (one.typeOnly) continue;
       const target = resolve(file, one);
       if (target === null) {
         if (isImpure(one.specifier))
-          breaches.push(`${told} imports ${one.specifier}: ${start} has to be pure`);
+          breaches.push(`${trail} imports ${one.specifier}: ${start} has to be pure`);
       } else if (!seen.has(target)) {
         seen.add(target);
         chains.push([...chain, target]);

@@ -4,9 +4,9 @@ import { groupName, monitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { IsolationDetector } from '../health/isolation-detector.ts';
 import { httpServer } from '../testing/servers.ts';
 import { GroupPeering } from './group-peering.ts';
+import { IsolationDetector } from './reachability/isolation-detector.ts';
 
 const options = {
   intervalMs: 50,

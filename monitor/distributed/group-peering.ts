@@ -5,13 +5,13 @@ import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import type { IsolationDetector } from '../health/isolation-detector.ts';
 import { PeerAnswers, polledPeerInSteps } from '../intake/peer-answers.ts';
 import { DISTRIBUTED_PEERS, type PeerContact, PeerStates, sinceAfter } from '../peers/peer-states.ts';
-import { GroupPoller, type GroupResult } from '../poll/group-poller.ts';
 import { newsListeners } from '../poll/news-listener.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
+import { GroupPoller, type GroupResult } from './group-poller.ts';
+import type { IsolationDetector } from './reachability/isolation-detector.ts';
 
 export interface GroupPeeringOptions {
   readonly userAgent: string;

@@ -13,11 +13,11 @@ import {
 import { until } from '../../common/testing/waiting.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
-import { reportDocument } from '../stats/group-statistics.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { subjectWith } from '../stats/testing/samples.ts';
 import { httpServer } from '../testing/servers.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
+import { reportDocument } from './statistics-format.ts';
 
 const CACHES = ['edge-1', 'edge-2'].map(cacheName);
 const web = deliveryServiceId('web');

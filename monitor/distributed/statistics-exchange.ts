@@ -4,19 +4,19 @@ import type { Log } from '../../common/log.ts';
 import { Slicer } from '../../common/slicer.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { Work } from '../../common/work.ts';
-import { GroupPoller, type GroupResult, type GroupTarget } from '../poll/group-poller.ts';
-import { LineSource } from '../poll/monitor-client.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
+import type { Statistics } from '../stats/statistics.ts';
+import { GroupPoller, type GroupResult, type GroupTarget } from './group-poller.ts';
+import { LineSource } from './monitor-client.ts';
 import {
   GROUP_STATISTICS,
   type OtherMonitors,
   ReportError,
   readReportBody,
   readReportLine,
-} from '../stats/group-statistics.ts';
-import type { Statistics } from '../stats/statistics.ts';
+} from './statistics-format.ts';
 
 export interface StatisticsExchangeOptions {
   readonly self: MonitorName;

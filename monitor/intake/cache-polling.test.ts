@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
+import { readReportLine } from '../distributed/statistics-format.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
-import { readReportLine } from '../stats/group-statistics.ts';
 import { measuring } from '../stats/testing/measured.ts';
 import { sample } from '../testing/configs.ts';
 

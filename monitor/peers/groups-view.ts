@@ -1,10 +1,4 @@
-import type {
-  AssignedGroup,
-  Failover,
-  GroupMember,
-  Handover,
-  Redundancy,
-} from '../../common/assignment/document.ts';
+import type { Failover, GroupMember, Handover, Redundancy } from '../../common/assignment/document.ts';
 import {
   type CachegroupName,
   type CdnName,
@@ -13,9 +7,18 @@ import {
   type MonitorName,
 } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { COMPUTED_REVISION } from '../distributed/assignment/from-snapshot.ts';
-import type { Assignment, AssignmentSource, Refusal } from '../distributed/assignment/offers.ts';
 import type { PeerStates } from './peer-states.ts';
+
+/** The origin of an assignment: computed from the snapshot, a file, or a ConfigMap read through the API. */
+export type AssignmentSource = 'snapshot' | 'file' | 'configmap';
+
+/** An assignment document that was refused. */
+export interface Refusal {
+  readonly source: AssignmentSource;
+  readonly reason: string;
+  /** The time in ms since the epoch. */
+  readonly timeMs: number;
+}
 
 /** The groups and what they poll, as `/api/monitor-groups` shows them. */
 export interface GroupsView {
@@ -49,70 +52,6 @@ export interface MemberView extends GroupMember {
   readonly live: boolean;
   /** The time of its last answer in ms since the epoch, or null if it has never answered. */
   readonly lastSeenMs: number | null;
-}
-
-/** The state of the other monitors. Times are ms since the epoch, or null if there was no answer yet. */
-export interface MonitorStatus {
-  isLive(member: MonitorName): boolean;
-  lastSeenMs(member: MonitorName): number | null;
-  isReachable(group: GroupName): boolean;
-  lastAnswerMs(group: GroupName): number | null;
-}
-
-/** Returns the groups of an assignment, and which of their members are alive. */
-export function groupsView(
-  { document, source }: Assignment,
-  self: MonitorName,
-  status: MonitorStatus,
-  refused: Refusal | null,
-  nowMs: number,
-): GroupsView {
-  const { cdn, group, revision, redundancy, handovers, failovers } = document;
-  const groups = document.groups.map((one) => groupView(one, one.name === group, self, status, nowMs));
-  return {
-    cdn,
-    mode: 'distributed',
-    group,
-    revision,
-    source,
-    redundancy,
-    refused,
-    groups,
-    handovers,
-    failovers,
-  };
-}
-
-function groupView(
-  { name, cachegroups, members }: AssignedGroup,
-  own: boolean,
-  self: MonitorName,
-  status: MonitorStatus,
-  nowMs: number,
-): GroupView {
-  const lastAnswerMs = own ? nowMs : status.lastAnswerMs(name);
-  return {
-    name,
-    own,
-    cachegroups: [...cachegroups].sort(),
-    members: members.map((member) => memberView(member, self, status, nowMs)),
-    reachable: own || status.isReachable(name),
-    ageMs: lastAnswerMs === null ? null : Math.max(0, nowMs - lastAnswerMs),
-  };
-}
-
-function memberView(
-  member: GroupMember,
-  self: MonitorName,
-  status: MonitorStatus,
-  nowMs: number,
-): MemberView {
-  const { name, host, port } = member;
-  const seen =
-    name === self
-      ? { self: true, live: true, lastSeenMs: nowMs }
-      : { self: false, live: status.isLive(name), lastSeenMs: status.lastSeenMs(name) };
-  return { name, host, port, ...seen };
 }
 
 /** Returns the view of legacy mode, where this monitor and its peers are one group that polls everything. */
@@ -151,7 +90,7 @@ export function legacyView(
     cdn,
     mode: 'legacy',
     group: name,
-    revision: COMPUTED_REVISION,
+    revision: 0,
     source: 'snapshot',
     redundancy: 'All',
     refused: null,

@@ -9,12 +9,12 @@ import {
   profileName,
 } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { readReportLine } from '../distributed/statistics-format.ts';
 import type { PollerName } from '../health/cache-state.ts';
 import { EventRing } from '../health/events.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
-import { readReportLine } from '../stats/group-statistics.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { sampleOf } from '../stats/testing/samples.ts';
 import {

@@ -10,9 +10,9 @@ import {
   monitorName,
 } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { readReportDocument, readReportLine, reportDocument } from '../distributed/statistics-format.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { counters } from './delivery-service-lookup.ts';
-import { readReportDocument, readReportLine, reportDocument } from './group-statistics.ts';
 import { Statistics } from './statistics.ts';
 import { measuring } from './testing/measured.ts';
 import { sampleOf, stateWith, subjectWith } from './testing/samples.ts';

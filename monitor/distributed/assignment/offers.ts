@@ -1,8 +1,7 @@
 import { type AssignmentDocument, succession } from '../../../common/assignment/document.ts';
 import type { CdnName, MonitorName } from '../../../common/ids.ts';
 
-/** The origin of an assignment: computed from the snapshot, a file, or a ConfigMap read through the API. */
-export type AssignmentSource = 'snapshot' | 'file' | 'configmap';
+import type { AssignmentSource, Refusal } from '../../peers/groups-view.ts';
 
 /** The assignment document that this monitor uses. */
 export interface Assignment {
@@ -17,13 +16,6 @@ export type OfferOutcome =
   /** The document is the current one. */
   | { readonly kind: 'unchanged' }
   | { readonly kind: 'refused'; readonly reason: string };
-
-export interface Refusal {
-  readonly source: AssignmentSource;
-  readonly reason: string;
-  /** The time in ms since the epoch. */
-  readonly timeMs: number;
-}
 
 /** Keeps the acceptable assignment document with the highest revision, from any source. */
 export class AssignmentOffers {

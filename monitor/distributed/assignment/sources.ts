@@ -8,9 +8,10 @@ import type { CdnName, MonitorName } from '../../../common/ids.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
 import { WatchedFile } from '../../config/text-file.ts';
-import type { ClusterLink } from '../../kube/cluster-link.ts';
-import type { MemberReport } from '../../kube/member-lease.ts';
-import { AssignmentOffers, type AssignmentSource, type OfferOutcome, type Refusal } from './offers.ts';
+import type { AssignmentSource, Refusal } from '../../peers/groups-view.ts';
+import type { ClusterLink } from './cluster-link.ts';
+import type { MemberReport } from './member-lease.ts';
+import { AssignmentOffers, type OfferOutcome } from './offers.ts';
 
 export interface AssignmentSourcesOptions {
   readonly self: MonitorName;
@@ -127,7 +128,7 @@ export class AssignmentSources {
     const { self, settings, userAgent, startedMs, log, report } = this.#options;
     try {
       // Only a monitor in a cluster needs this module.
-      const { ClusterLink } = await import('../../kube/cluster-link.ts');
+      const { ClusterLink } = await import('./cluster-link.ts');
       this.#link = await ClusterLink.open({
         configMap,
         podName: self,

@@ -4,9 +4,8 @@ import { cacheName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { CacheFarm } from '../../../sim/cache-farm.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
-import { IsolationDetector } from '../../health/isolation-detector.ts';
+import { secondOpinionReply as sightingRoute } from '../../serve/distributed/second-opinion.ts';
 import { parseQuery } from '../../serve/http/url.ts';
-import { secondOpinionReply as sightingRoute } from '../../serve/second-opinion.ts';
 import {
   cacheServer,
   networkInterface,
@@ -16,6 +15,7 @@ import {
   statesOf,
 } from '../../testing/configs.ts';
 import { GuestPolls } from './guest-polls.ts';
+import { IsolationDetector } from './isolation-detector.ts';
 
 const edge1 = cacheName('edge-1');
 const ADDRESS = '127.0.0.1';

@@ -5,20 +5,20 @@ import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts
 import { oneStep } from '../../../common/work.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
 import { type CacheState, newCacheState, type ParsedPoll } from '../../health/cache-state.ts';
-import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { evaluatePoll, storePoll } from '../../health/poll-evaluation.ts';
 import { judge, passesAllChecks } from '../../health/verdict.ts';
 import { AnswerQueue } from '../../intake/answer-queue.ts';
 import { parseResult, pollOf } from '../../intake/cache-polling.ts';
 import { ShapeMemory } from '../../parse/fast-json/shape-memory.ts';
-import type { RemotePollResult } from '../../parse/second-opinion.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import type { FetchOutcome } from '../../poll/exchange.ts';
 import { isNetworkFailure } from '../../poll/fetch-failure.ts';
 import { type PollTarget, type Probe, planTarget } from '../../poll/poll-targets.ts';
 import { hostNamesOf } from '../../poll/redirect.ts';
+import type { IsolationDetector } from './isolation-detector.ts';
+import type { RemotePollResult } from './opinion-format.ts';
 
 export interface GuestPollsOptions {
   readonly userAgent: string;

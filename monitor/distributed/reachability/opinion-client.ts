@@ -3,13 +3,9 @@ import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import {
-  type RemotePollResult,
-  readRemotePollResult,
-  secondOpinionPath,
-} from '../../parse/second-opinion.ts';
-import { MonitorClient, StatusError } from '../../poll/monitor-client.ts';
 import { monitorUrl } from '../../poll/peer-targets.ts';
+import { MonitorClient, StatusError } from '../monitor-client.ts';
+import { type RemotePollResult, readRemotePollResult, secondOpinionPath } from './opinion-format.ts';
 import type { UnreachableCache } from './opinion-memory.ts';
 import { SecondOpinions } from './second-opinions.ts';
 

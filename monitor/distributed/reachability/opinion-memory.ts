@@ -1,7 +1,7 @@
 import { type CachegroupName, type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { SecondOpinion } from '../../health/verdict.ts';
-import type { RemotePollResult } from '../../parse/second-opinion.ts';
+import type { RemotePollResult } from './opinion-format.ts';
 
 /** A cache that this monitor cannot reach over one IP family. */
 export interface UnreachableCache {

@@ -4,9 +4,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { groupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { IsolationDetector } from '../../health/isolation-detector.ts';
 import { at, edge1, goodPoll, pollingOf, refused } from '../../intake/testing/polling.ts';
 import { httpServer } from '../../testing/servers.ts';
+import { IsolationDetector } from './isolation-detector.ts';
 
 import { FailedPollReview } from './poll-review.ts';
 import { SecondOpinions } from './second-opinions.ts';

@@ -2,7 +2,6 @@ import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import { filtered, setOf, type Work } from '../../../common/work.ts';
 import type { CacheState, ParsedPoll } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
-import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import { isSameMachine } from '../../health/monitored-cache.ts';
 import { defersToHealthPolls } from '../../health/poll-evaluation.ts';
 import { isUpOverBoth } from '../../health/verdict.ts';
@@ -13,6 +12,7 @@ import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { isNetworkFailure, isNoResponse } from '../../poll/fetch-failure.ts';
 import { type PollTarget, planTargetsInSteps } from '../../poll/poll-targets.ts';
+import type { IsolationDetector } from './isolation-detector.ts';
 import { ReferencePolls, sampleOf } from './reference-polls.ts';
 import type { SecondOpinions } from './second-opinions.ts';
 

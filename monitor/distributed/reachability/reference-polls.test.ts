@@ -4,9 +4,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import { sleep, until } from '../../../common/testing/waiting.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { IsolationDetector } from '../../health/isolation-detector.ts';
 import type { PollTarget } from '../../poll/poll-targets.ts';
 import { httpServer, tcpServer } from '../../testing/servers.ts';
+import { IsolationDetector } from './isolation-detector.ts';
 import { ReferencePolls, sampleOf } from './reference-polls.ts';
 
 const target = (name: string, port: number): PollTarget => ({

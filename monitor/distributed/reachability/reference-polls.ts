@@ -1,9 +1,9 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import type { IsolationDetector } from '../../health/isolation-detector.ts';
 import { CacheConnection, type ConnectionOptions } from '../../poll/cache-connection.ts';
 import { isNoResponse } from '../../poll/fetch-failure.ts';
 import type { PollTarget, Probe } from '../../poll/poll-targets.ts';
+import type { IsolationDetector } from './isolation-detector.ts';
 
 export interface ReferencePollsOptions {
   readonly userAgent: string;

@@ -5,7 +5,7 @@ import { cachegroupName, cacheName, type GroupName, groupName } from '../../../c
 import { ManualTimers } from '../../../common/testing/manual-time.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { SecondOpinion } from '../../health/verdict.ts';
-import type { RemotePollResult } from '../../parse/second-opinion.ts';
+import type { RemotePollResult } from './opinion-format.ts';
 import { SecondOpinions } from './second-opinions.ts';
 
 const POLL_MS = 6000;

@@ -13,9 +13,9 @@ import {
   type PollCounters,
 } from '../../poll/cache-poller.ts';
 import { currentVitals } from '../cache-statuses.ts';
+import { lostPathsOf } from '../distributed/lost-paths.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
-import { lostPathsOf } from '../lost-paths.ts';
 import {
   assignedServices,
   type CachegroupSums,

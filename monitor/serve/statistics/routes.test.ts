@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, cdnName, groupName, monitorName } from '../../../common/ids.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
-import { readReportDocument, readReportLine } from '../../stats/group-statistics.ts';
+import { readReportDocument, readReportLine } from '../../distributed/statistics-format.ts';
 import { Statistics, type StatPoll } from '../../stats/statistics.ts';
 import { stateWith, subjectWith } from '../../stats/testing/samples.ts';
 import { parseQuery } from '../http/url.ts';

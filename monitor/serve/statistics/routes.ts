@@ -1,6 +1,11 @@
 import type { CdnName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { GROUP_STATISTICS, reportDocument } from '../../stats/group-statistics.ts';
+import { GROUP_STATISTICS, reportDocument } from '../../distributed/statistics-format.ts';
+import {
+  type GroupStatisticsSource,
+  outgoingReports,
+  remoteMonitors,
+} from '../distributed/group-statistics.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
 import { coalesced } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
@@ -13,7 +18,6 @@ import {
 } from './cache-document.ts';
 import { cacheStats, cacheStatsNew, statSummary } from './cache-stats.ts';
 import { dsStats } from './ds-stats.ts';
-import { type GroupStatisticsSource, outgoingReports, remoteMonitors } from './group-statistics.ts';
 import { StatisticsCache } from './response-cache.ts';
 
 export interface StatisticsServed extends GroupStatisticsSource {

@@ -7,10 +7,10 @@ import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import { currentVitals, interfaceStatus, statusText } from '../cache-statuses.ts';
+import { upFromOf } from '../distributed/lost-paths.ts';
 import { arrayParts, batchedArrayParts } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
-import { upFromOf } from '../lost-paths.ts';
 
 /** Columns of `/api/caches`, in their order. */
 export const cacheTableFields = [

@@ -3,7 +3,6 @@ import { type CacheName, cachegroupName, cacheName, groupName, monitorName } fro
 import { stableHash } from '../../../../common/strings.ts';
 import { CacheStates } from '../../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../../health/delivery-service-states.ts';
-import { IsolationDetector } from '../../../health/isolation-detector.ts';
 import type { MonitoredCache } from '../../../health/monitored-cache.ts';
 import { ReadinessGate } from '../../../health/readiness-gate.ts';
 import { configOf, failedPoll, goodPoll, serverOf, subject } from '../../../health/testing/builders.ts';
@@ -11,6 +10,7 @@ import { DOWN } from '../../../health/verdict.ts';
 import type { PeerOpinion } from '../../../parse/peer-answer.ts';
 import { CombinedStates } from '../../../peers/combined-states.ts';
 import { DISTRIBUTED_PEERS, PEERS, PeerStates } from '../../../peers/peer-states.ts';
+import { IsolationDetector } from '../../reachability/isolation-detector.ts';
 import { CacheOwnership } from '../cache-ownership.ts';
 
 export const POLL_MS = 1000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type CacheName, cacheName } from '../../common/ids.ts';
+import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { IsolationDetector } from './isolation-detector.ts';
 
 // Network outages and cache failures are simulated in isolation-detector-simulation.test.ts.

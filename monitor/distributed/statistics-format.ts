@@ -9,9 +9,9 @@ import {
   monitorName,
 } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
-import type { CacheReport } from './received-reports.ts';
-import { COUNTERS, MAX_RATE, quantized, RATES } from './service-statistics.ts';
-import { COUNTS_PER_SERVICE } from './traffic-counters.ts';
+import type { CacheReport } from '../stats/received-reports.ts';
+import { COUNTERS, MAX_RATE, quantized, RATES } from '../stats/service-statistics.ts';
+import { COUNTS_PER_SERVICE } from '../stats/traffic-counters.ts';
 
 /** The route over which monitors exchange the statistics of the caches they poll. */
 export const GROUP_STATISTICS = '/api/group-statistics';

@@ -1,11 +1,11 @@
-import { KubeApi } from '../../common/kube/api.ts';
-import { InClusterCredentials, ownNamespace } from '../../common/kube/credentials.ts';
-import { CONFIG_MAPS, type ConfigMap } from '../../common/kube/objects.ts';
-import { Reflector, type ReflectorTiming } from '../../common/kube/reflector.ts';
-import type { Change } from '../../common/kube/store.ts';
-import { KubeTransport } from '../../common/kube/transport.ts';
-import type { Log } from '../../common/log.ts';
-import type { Clock } from '../../common/time.ts';
+import { KubeApi } from '../../../common/kube/api.ts';
+import { InClusterCredentials, ownNamespace } from '../../../common/kube/credentials.ts';
+import { CONFIG_MAPS, type ConfigMap } from '../../../common/kube/objects.ts';
+import { Reflector, type ReflectorTiming } from '../../../common/kube/reflector.ts';
+import type { Change } from '../../../common/kube/store.ts';
+import { KubeTransport } from '../../../common/kube/transport.ts';
+import type { Log } from '../../../common/log.ts';
+import type { Clock } from '../../../common/time.ts';
 import { MemberLease, type MemberLeaseOptions } from './member-lease.ts';
 
 export interface ClusterLinkOptions

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, cdnName, deliveryServiceId, monitorName } from '../../common/ids.ts';
+import type { CacheReport } from '../stats/received-reports.ts';
+import { quantized } from '../stats/service-statistics.ts';
 import {
   ReportError,
   readReportDocument,
   readReportLine,
   reportDocument,
   reportLine,
-} from './group-statistics.ts';
-import type { CacheReport } from './received-reports.ts';
-import { quantized } from './service-statistics.ts';
+} from './statistics-format.ts';
 
 const limb = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const rate = fc.oneof(fc.constant(0), fc.double({ min: 0, max: 2 ** 40, noNaN: true })).map(quantized);

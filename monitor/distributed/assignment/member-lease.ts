@@ -1,9 +1,9 @@
-import type { CachegroupName, CdnName, GroupName } from '../../common/ids.ts';
-import type { CallOptions, KubeApi } from '../../common/kube/api.ts';
-import { AbandonedError, isNotFound } from '../../common/kube/api-error.ts';
-import { LEASES, type Lease, labelValue, microTime, type ObjectMeta } from '../../common/kube/objects.ts';
-import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
-import { type Clock, monotonicClock, systemClock } from '../../common/time.ts';
+import type { CachegroupName, CdnName, GroupName } from '../../../common/ids.ts';
+import type { CallOptions, KubeApi } from '../../../common/kube/api.ts';
+import { AbandonedError, isNotFound } from '../../../common/kube/api-error.ts';
+import { LEASES, type Lease, labelValue, microTime, type ObjectMeta } from '../../../common/kube/objects.ts';
+import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import { type Clock, monotonicClock, systemClock } from '../../../common/time.ts';
 
 export interface MemberLeaseOptions {
   readonly api: KubeApi;

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Deadline, HttpClient, type HttpResponse, type RequestOptions } from '../../common/http/client.ts';
-import { secureUrl } from './redirect.ts';
+import { secureUrl } from '../poll/redirect.ts';
 
 const MAX_RESPONSE_BYTES = 65_536;
 

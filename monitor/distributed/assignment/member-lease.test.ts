@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { cachegroupName, cdnName, groupName } from '../../common/ids.ts';
-import { KubeApi } from '../../common/kube/api.ts';
-import { collectionPath, LEASES, type Lease } from '../../common/kube/objects.ts';
-import { fakeApi, NAMESPACE, plainCredentials, recordingLog } from '../../common/kube/testing/harness.ts';
-import { KubeTransport } from '../../common/kube/transport.ts';
-import { ManualClock } from '../../common/testing/manual-time.ts';
-import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
-import { until } from '../../common/testing/waiting.ts';
+import { cachegroupName, cdnName, groupName } from '../../../common/ids.ts';
+import { KubeApi } from '../../../common/kube/api.ts';
+import { collectionPath, LEASES, type Lease } from '../../../common/kube/objects.ts';
+import { fakeApi, NAMESPACE, plainCredentials, recordingLog } from '../../../common/kube/testing/harness.ts';
+import { KubeTransport } from '../../../common/kube/transport.ts';
+import { ManualClock } from '../../../common/testing/manual-time.ts';
+import { beforeConnected, slowServer } from '../../../common/testing/slow-server.ts';
+import { until } from '../../../common/testing/waiting.ts';
 import { MemberLease, type MemberReport, reportMeta } from './member-lease.ts';
 
 const PATH = collectionPath(LEASES, NAMESPACE);

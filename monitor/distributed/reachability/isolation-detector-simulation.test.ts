@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isFullRun } from '../../common/testing/full-run.ts';
+import { isFullRun } from '../../../common/testing/full-run.ts';
 import { NetworkSimulation, type SimulationOptions } from './testing/network-simulation.ts';
 
 const SIZES = [1, 2, 4, 8, 15, 30, 45, 200, ...(isFullRun ? [2000, 6000] : [])];

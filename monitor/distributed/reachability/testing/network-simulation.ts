@@ -1,5 +1,5 @@
-import { type CacheName, cacheName } from '../../../common/ids.ts';
-import { stableHash } from '../../../common/strings.ts';
+import { type CacheName, cacheName } from '../../../../common/ids.ts';
+import { stableHash } from '../../../../common/strings.ts';
 import { IsolationDetector } from '../isolation-detector.ts';
 
 export interface SimulationOptions {

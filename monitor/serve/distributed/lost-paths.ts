@@ -1,6 +1,6 @@
-import type { CacheState } from '../health/cache-state.ts';
+import type { CacheState } from '../../health/cache-state.ts';
 
-export { upFromOf } from '../health/cache-state.ts';
+export { upFromOf } from '../../health/cache-state.ts';
 
 /** Caches of one cachegroup that this monitor cannot reach, while the group `upFrom` can. */
 export interface LostPath {

@@ -1,8 +1,8 @@
-import { cacheName } from '../../common/ids.ts';
-import type { RemotePollResult } from '../parse/second-opinion.ts';
-import { badRequest, json, type Reply, textError } from './http/reply.ts';
-import type { Query } from './http/url.ts';
-import type { ServedSecondOpinions } from './served.ts';
+import { cacheName } from '../../../common/ids.ts';
+import type { RemotePollResult } from '../../distributed/reachability/opinion-format.ts';
+import { badRequest, json, type Reply, textError } from '../http/reply.ts';
+import type { Query } from '../http/url.ts';
+import type { ServedSecondOpinions } from '../served.ts';
 
 const DEFAULT_TIMEOUT_MS = '800';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cachegroupName, cacheName, groupName } from '../../common/ids.ts';
-import { SecondOpinions } from '../distributed/reachability/second-opinions.ts';
-import type { SecondOpinion } from '../health/verdict.ts';
-import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../testing/configs.ts';
+import { cachegroupName, cacheName, groupName } from '../../../common/ids.ts';
+import { SecondOpinions } from '../../distributed/reachability/second-opinions.ts';
+import type { SecondOpinion } from '../../health/verdict.ts';
+import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../../testing/configs.ts';
 import { lostPathsOf, upFromOf } from './lost-paths.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 7);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { fakeApi, MAPS_PATH, NAMESPACE, recordingLog } from '../../common/kube/testing/harness.ts';
-import { until } from '../../common/testing/waiting.ts';
+import { fakeApi, MAPS_PATH, NAMESPACE, recordingLog } from '../../../common/kube/testing/harness.ts';
+import { until } from '../../../common/testing/waiting.ts';
 import { AssignmentFeed } from './cluster-link.ts';
 
 async function feeding(t: TestContext, onDocument: (text: string) => void = () => {}) {

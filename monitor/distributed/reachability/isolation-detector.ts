@@ -1,5 +1,5 @@
-import type { CacheName } from '../../common/ids.ts';
-import { keepOnly } from '../../common/maps.ts';
+import type { CacheName } from '../../../common/ids.ts';
+import { keepOnly } from '../../../common/maps.ts';
 
 export interface IsolationConfig {
   readonly otherGroups: number;

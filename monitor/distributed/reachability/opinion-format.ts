@@ -1,6 +1,6 @@
-import type { CacheName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/cache-probes.ts';
-import { PayloadFields, readJsonObject } from './payload.ts';
+import type { CacheName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import { PayloadFields, readJsonObject } from '../../parse/payload.ts';
 
 /** The route that makes a monitor poll a cache once and return the result. */
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';

@@ -1,9 +1,9 @@
 import type { GroupName, MonitorName } from '../../common/ids.ts';
 import { stableHash } from '../../common/strings.ts';
-import type { FetchOutcome } from './exchange.ts';
-import { EarlyTurns, earlySpacingMs, type Listen } from './news-listener.ts';
-import { PeerConnection, type PeerPollOptions } from './peer-poller.ts';
-import { PollLoop } from './poll-loop.ts';
+import type { FetchOutcome } from '../poll/exchange.ts';
+import { EarlyTurns, earlySpacingMs, type Listen } from '../poll/news-listener.ts';
+import { PeerConnection, type PeerPollOptions } from '../poll/peer-poller.ts';
+import { PollLoop } from '../poll/poll-loop.ts';
 
 /** Another group, and the URLs of its members. */
 export interface GroupTarget {

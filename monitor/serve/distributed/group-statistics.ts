@@ -1,10 +1,10 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import { GROUP_STATISTICS, type OtherMonitors } from '../../stats/group-statistics.ts';
+import { GROUP_STATISTICS, type OtherMonitors } from '../../distributed/statistics-format.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
 import type { Statistics } from '../../stats/statistics.ts';
-import type { CacheDocument, ServedCache } from './cache-document.ts';
+import type { CacheDocument, ServedCache } from '../statistics/cache-document.ts';
+import { type CacheFilter, filterQuery } from '../statistics/stat-filters.ts';
 import type { RemoteMonitor } from './merged-pieces.ts';
-import { type CacheFilter, filterQuery } from './stat-filters.ts';
 
 /** The state needed to exchange statistics with other monitors. */
 export interface GroupStatisticsSource {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
+import type { Listen } from '../poll/news-listener.ts';
 import { onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
 import { GroupPoller, type GroupResult, type GroupTarget, MemberTurns } from './group-poller.ts';
-import type { Listen } from './news-listener.ts';
 
 const pollOptions = {
   intervalMs: 40,
