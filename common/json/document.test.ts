@@ -62,8 +62,8 @@ test('an error about JSON does not quote it', () => {
   assert.throws(() => parseJson('{"a": <b>}'), { message: "Unexpected token '<'" });
 });
 
-test('it agrees with JSON.parse on any object', () => {
-  fc.assert(
+test('it agrees with JSON.parse on any object', async () => {
+  await fc.assert(
     fc.property(
       fc.dictionary(fc.string(), fc.jsonValue()),
       fc.jsonValue(),

@@ -33,17 +33,17 @@ const document = fc.tuple(container, fc.nat(1)).map(([value, indent]) => JSON.st
 const partBytes = fc.nat(40);
 
 describe('JSON that is parsed in parts', () => {
-  it('equals what JSON.parse reads, whatever the size of the parts', () => {
+  it('equals what JSON.parse reads, whatever the size of the parts', async () => {
     const property = fc.property(document, partBytes, (json, size) => {
       const { value, end } = parsed(` ${json} and more`, size);
       assert.equal(end, Buffer.byteLength(json) + 1);
       assert.deepEqual(JSON.parse(JSON.stringify(value)), JSON.parse(json));
       assert.deepEqual(keysOf(value as object).toSorted(), Object.keys(value as object).sort());
     });
-    fc.assert(property, { seed: 1, ...randomRuns(500, 50_000) });
+    await fc.assert(property, { seed: 1, ...randomRuns(500, 50_000) });
   });
 
-  it('is refused exactly if JSON.parse refuses it', () => {
+  it('is refused exactly if JSON.parse refuses it', async () => {
     const added = fc.constantFrom('', ',', ':', '"', '[', ']', '{', '}', ' ', '0', '\\', '[]', '"":');
     const property = fc.property(
       document,
@@ -65,7 +65,7 @@ describe('JSON that is parsed in parts', () => {
         );
       },
     );
-    fc.assert(property, { seed: 2, ...randomRuns(3000, 300_000) });
+    await fc.assert(property, { seed: 2, ...randomRuns(3000, 300_000) });
   });
 
   it('has long strings cut, but never within an escape', () => {

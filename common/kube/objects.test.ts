@@ -14,8 +14,8 @@ describe('a name as the value of a label', () => {
     assert.notEqual(labelValue('my cdn'), labelValue('my/cdn'));
   });
 
-  test('is always allowed', () => {
-    fc.assert(
+  test('is always allowed', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 100 }), (name) => {
         const value = labelValue(name);
         assert.ok(value.length <= 63, value);

@@ -50,8 +50,8 @@ describe('a store', () => {
     assert.throws(() => store.find('colour', 'red'), /no index colour/);
   });
 
-  test('equals the last list, whatever it had before, and so do its indexes', () => {
-    fc.assert(
+  test('equals the last list, whatever it had before, and so do its indexes', async () => {
+    await fc.assert(
       fc.property(fc.array(objects), objects, (before, last) => {
         const store = new Store<ConfigMap>(byOwner);
         const toObject = (one: (typeof last)[number]) => object(one.name, one.version, one.owner);

@@ -226,7 +226,7 @@ test('keys with a special meaning in JavaScript are plain data', () => {
   assert.equal('trafficServers' in {}, false);
 });
 
-test('any JSON is decoded or refused with a MonitoringError', () => {
+test('any JSON is decoded or refused with a MonitoringError', async () => {
   const paths = [
     'trafficServers',
     'trafficMonitors',
@@ -241,7 +241,7 @@ test('any JSON is decoded or refused with a MonitoringError', () => {
     anything,
   );
   const value = fc.oneof(anything, fc.array(item));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.constantFrom(...paths, 'config'), value), anything, (changes, other) => {
       for (const document of [other, changes, monitoringDocument(changes)]) {
         try {

@@ -90,7 +90,7 @@ describe('the output of two monitors', () => {
     );
   });
 
-  it('has the same differences if the two monitors are swapped', () => {
+  it('has the same differences if the two monitors are swapped', async () => {
     const one = fc.record({
       isAvailable: fc.boolean(),
       ipv4Available: fc.option(fc.boolean()),
@@ -98,7 +98,7 @@ describe('the output of two monitors', () => {
       status: fc.constant(''),
     });
     const some = fc.record({ a: one, b: one, c: one }, { requiredKeys: [] });
-    fc.assert(
+    await fc.assert(
       fc.property(some, some, (left, right) => {
         const [l, r] = [
           states(left as Record<string, ComparedCache>),

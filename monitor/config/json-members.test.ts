@@ -17,8 +17,8 @@ describe('the members of a JSON object', () => {
     assert.equal(jsonMembers(`{"deep": ${'['.repeat(depth)}${']'.repeat(depth)}}`).length, 1);
   });
 
-  test('are those of JSON.parse, for every text that JSON.parse accepts', () => {
-    fc.assert(
+  test('are those of JSON.parse, for every text that JSON.parse accepts', async () => {
+    await fc.assert(
       fc.property(
         fc.dictionary(fc.string({ unit: 'binary' }), fc.jsonValue()),
         fc.nat(4),
@@ -31,9 +31,9 @@ describe('the members of a JSON object', () => {
     );
   });
 
-  test('are refused exactly where JSON.parse refuses the text', () => {
+  test('are refused exactly where JSON.parse refuses the text', async () => {
     const pieces = fc.constantFrom(...'{}[]:,"\\ \n01-.e+at', '"a"', 'true', 'null', '{"a":', '{"a":1');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pieces), (parts) => {
         const text = `{${parts.join('')}`;
         assert.equal(outcome(jsonMembers, text), outcome(JSON.parse, text), text);

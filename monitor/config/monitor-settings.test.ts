@@ -368,12 +368,12 @@ describe('arbitrary content of traffic_monitor.cfg', () => {
       assert.ok(!error.message.includes('\n'), 'a message is one line');
     }
   };
-  test('text gives settings or a SettingsError', () => {
-    fc.assert(fc.property(fc.oneof(fc.string({ unit: 'binary' }), fc.json()), settle));
+  test('text gives settings or a SettingsError', async () => {
+    await fc.assert(fc.property(fc.oneof(fc.string({ unit: 'binary' }), fc.json()), settle));
   });
-  test('any value of any key gives settings or a SettingsError', () => {
+  test('any value of any key gives settings or a SettingsError', async () => {
     const key = fc.constantFrom(...Object.keys(MONITOR_KEYS), '__proto__', 'constructor');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(key, fc.jsonValue())), (members) => {
         settle(`{${members.map(([name, value]) => `"${name}":${JSON.stringify(value)}`).join(',')}}`);
       }),

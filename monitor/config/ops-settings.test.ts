@@ -112,10 +112,10 @@ describe('traffic_ops.cfg is refused', () => {
   });
 });
 
-test('arbitrary content of traffic_ops.cfg gives settings or a SettingsError', () => {
+test('arbitrary content of traffic_ops.cfg gives settings or a SettingsError', async () => {
   const key = fc.constantFrom('url', 'httpListener', 'httpsListener', 'insecure', 'password', 'x');
   const file = fc.dictionary(key, fc.oneof(fc.jsonValue(), fc.webUrl(), fc.string()));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string({ unit: 'binary' }),

@@ -42,8 +42,8 @@ const reports = fc
 const close = (a: number, b: number): boolean => Math.abs(a - b) <= 1e-6 + a * 1e-15;
 
 describe('a report of a cache', () => {
-  it('survives a round trip: counters exactly, rates to six decimals', () => {
-    fc.assert(
+  it('survives a round trip: counters exactly, rates to six decimals', async () => {
+    await fc.assert(
       fc.property(reports, fc.nat(), fc.nat(), (report, ageMs, receivedMs) => {
         const read = readReportLine(reportLine(report), report.polledMs + ageMs, receivedMs);
         const names = new Map(report.deliveryServices.map((id, index) => [id, index]));
@@ -71,8 +71,8 @@ describe('a report of a cache', () => {
     assert.equal(readReportLine(line, 1000, 500).polledMs, 500);
   });
 
-  it('is one line of a JSON document', () => {
-    fc.assert(
+  it('is one line of a JSON document', async () => {
+    await fc.assert(
       fc.property(fc.array(reports, { maxLength: 5 }), (all) => {
         const head = { cdn: cdnName('cdn-1'), monitor: monitorName('tm-1'), nowMs: 1234 };
         const text = [...reportDocument(head, all)].join('');

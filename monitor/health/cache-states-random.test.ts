@@ -143,8 +143,8 @@ function checkServiceEvents(states: WatchedStates, lastEvents: Map<string, boole
 const isUp = (states: WatchedStates, name: string): boolean =>
   states.sorted.find((state) => state.subject.name === name)?.verdict?.isAvailable ?? false;
 
-test('after any configs and polls, counts are correct and the last events show the present state', () => {
-  fc.assert(
+test('after any configs and polls, counts are correct and the last events show the present state', async () => {
+  await fc.assert(
     fc.property(steps, (history) => {
       const states = new WatchedStates();
       const count = new PolledCount();

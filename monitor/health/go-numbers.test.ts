@@ -21,8 +21,8 @@ describe('a number for Go clients', () => {
     });
   }
 
-  it('is always in the range of 64 bits, without an exponent', () => {
-    fc.assert(
+  it('is always in the range of 64 bits, without an exponent', async () => {
+    await fc.assert(
       fc.property(fc.double(), (value) => {
         const whole = BigInt(String(int64(value)));
         return BigInt.asIntN(64, whole) === whole;
@@ -67,11 +67,11 @@ describe('a number with two decimals', () => {
     it(`${Object.is(value, -0) ? '-0' : value} is ${text}`, () => assert.equal(twoDecimals(value), text));
   }
 
-  it('is the exact binary value rounded half to even, whatever the value', () => {
+  it('is the exact binary value rounded half to even, whatever the value', async () => {
     const eighths = fc.maxSafeInteger().map((n) => n / 8);
     const thousandths = fc.integer().map((n) => n / 1000);
     const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(eighths, thousandths, finite), (value) => {
         assert.equal(twoDecimals(value), exactly(value));
       }),
@@ -124,8 +124,8 @@ describe('the CacheStats text', () => {
   for (const [value, text] of cases)
     it(`of ${String(value)} is ${text}`, () => assert.equal(valueText(value), text));
 
-  it('reads back as the same number', () => {
-    fc.assert(
+  it('reads back as the same number', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) =>
         Object.is(Number(floatText(value)), value),
       ),
@@ -149,8 +149,8 @@ describe('the StatSummary text', () => {
   for (const [value, text] of cases)
     it(`of ${value} is ${text}`, () => assert.equal(lossyNumber(value), text));
 
-  it('is always valid JSON, and close to the value', () => {
-    fc.assert(
+  it('is always valid JSON, and close to the value', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
         const read: unknown = JSON.parse(lossyNumber(value));
         return typeof read === 'number' && Math.abs(read - value) <= 1e-6;

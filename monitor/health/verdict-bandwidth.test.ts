@@ -125,13 +125,13 @@ const none = fc.constant(0);
 const numRuns = process.env['FULL'] === 'yes' ? 3000 : 300;
 
 describe('a threshold on free bandwidth', () => {
-  it('follows the mean over the last polls, whatever the traffic, the polls and the counters', () => {
+  it('follows the mean over the last polls, whatever the traffic, the polls and the counters', async () => {
     const cache = fc.record({ ...polls, pattern: bursts, restart: none, failing: none });
-    fc.assert(fc.property(cache, check), { seed: 1, numRuns });
+    await fc.assert(fc.property(cache, check), { seed: 1, numRuns });
   });
 
-  it('holds when the machine restarts, and when polls fail', () => {
+  it('holds when the machine restarts, and when polls fail', async () => {
     const cache = fc.record({ ...polls, pattern: steady, restart: integer(0, 90), failing: integer(2, 20) });
-    fc.assert(fc.property(cache, check), { seed: 1, numRuns });
+    await fc.assert(fc.property(cache, check), { seed: 1, numRuns });
   });
 });

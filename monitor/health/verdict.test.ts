@@ -164,8 +164,8 @@ describe('the families of a cache', () => {
     protocol: fc.constantFrom('both', 'ipv4only', 'ipv6only'),
   });
 
-  it('follow the poll of one and the last verdict on the other, and are combined according to the protocol', () => {
-    fc.assert(
+  it('follow the poll of one and the last verdict on the other, and are combined according to the protocol', async () => {
+    await fc.assert(
       fc.property(cases, ({ hasIpv4, hasIpv6, family, isGood, previous, protocol }) => {
         const before = previous === null ? null : { ...upAlready, ...previous };
         const after = judge(subject({ hasIpv4, hasIpv6 }), family, isGood ? good : failed, before, protocol);

@@ -176,10 +176,10 @@ describe('the vitals of a cache', () => {
     });
   }
 
-  it('never have a rate that is negative or NaN, for any input', () => {
+  it('never have a rate that is negative or NaN, for any input', async () => {
     const counter = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
     const polls = fc.array(fc.record({ timeMs: fc.nat(), bond0: counter, bond1: fc.option(counter) }));
-    fc.assert(
+    await fc.assert(
       fc.property(polls, (list) => {
         let last: Vitals | null = null;
         for (const { timeMs, bond0, bond1 } of list) {

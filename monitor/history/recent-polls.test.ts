@@ -33,8 +33,8 @@ describe('recent polls', () => {
     assert.deepEqual(new RecentPolls().of(edge), []);
   });
 
-  it('are the newest ones, in order, whatever their number', () => {
-    fc.assert(
+  it('are the newest ones, in order, whatever their number', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 100_000 }), { maxLength: 200 }), (gaps) => {
         const recent = new RecentPolls();
         let timeMs = T;
@@ -80,13 +80,13 @@ describe('recent polls', () => {
     assert.deepEqual([recent.of(edge).length, recent.of(cacheName('edge-2')).length], [0, 1]);
   });
 
-  it('are kept separately for each cache, however many come and go', () => {
+  it('are kept separately for each cache, however many come and go', async () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f'].map(cacheName);
     const step = fc.oneof(
       fc.record({ cache: fc.constantFrom(...names), polls: fc.integer({ min: 1, max: 70 }) }),
       fc.subarray(names),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const recent = new RecentPolls();
         const expected = new Map<string, number[]>();

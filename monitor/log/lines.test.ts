@@ -81,8 +81,8 @@ describe('a levelled line', () => {
   });
 });
 
-test('no text can break a line, and quoted text is a JSON string', () => {
-  fc.assert(
+test('no text can break a line, and quoted text is a JSON string', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const line = eventLine({ ...EVENT, description: text });
       assert.doesNotMatch(line, /[\p{Cc}\u2028\u2029]/u);

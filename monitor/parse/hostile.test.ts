@@ -103,7 +103,7 @@ describe('a hostile body', () => {
   });
 
   for (const [what, body] of Object.entries(bodies)) {
-    it(`causes no more than an error outcome: ${what}`, () => {
+    it(`causes no more than an error outcome: ${what}`, async () => {
       const anyParse = fc.property(
         body,
         contentTypes,
@@ -112,7 +112,7 @@ describe('a hostile body', () => {
           checkOutcome(parse(format, payload, contentType));
         },
       );
-      fc.assert(anyParse, randomRuns(100, 600));
+      await fc.assert(anyParse, randomRuns(100, 600));
     });
   }
 

@@ -270,8 +270,8 @@ const step = fc.oneof(
   }),
 );
 
-it('after any history, the combined states are the same as if computed from scratch', () => {
-  fc.assert(
+it('after any history, the combined states are the same as if computed from scratch', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (history) => {
       const monitor = new TestMonitor();
       let protocol: HealthProtocol = 'optimistic';

@@ -116,9 +116,9 @@ describe('the quorum', () => {
     }
   });
 
-  it('is always lost while there are too few peers, and never when there have been enough for a while', () => {
+  it('is always lost while there are too few peers, and never when there have been enough for a while', async () => {
     const steps = fc.array(fc.record({ available: fc.nat(3), waitMs: fc.nat(6000) }), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (history) => {
         const quorum = quorumOf(2);
         let nowMs = 0;

@@ -71,8 +71,8 @@ describe('a histogram', () => {
     assert.deepEqual([histogram.count, histogram.sum], [6, 107.6]);
   });
 
-  it('counts every value, in cumulative buckets', () => {
-    fc.assert(
+  it('counts every value, in cumulative buckets', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ min: 0, max: 20, noNaN: true })), (values) => {
         const histogram = new Histogram([0.5, 1, 5, 10]);
         for (const value of values) histogram.observe(value);

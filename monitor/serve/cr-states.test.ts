@@ -84,7 +84,7 @@ describe('CrStates', () => {
     assert.equal(JSON.parse(String(writer.write())).caches['edge-1'].isAvailable, false);
   });
 
-  it('equals a fresh document after any sequence of polls', () => {
+  it('equals a fresh document after any sequence of polls', async () => {
     const names = ['edge-1', 'edge-2', 'edge-3', 'edge-4'];
     const states = statesOf({
       caches: names.map((name) => cacheServer(name, { deliveryServices: [deliveryServiceId('demo')] })),
@@ -96,7 +96,7 @@ describe('CrStates', () => {
       ms: fc.nat(5000),
       reason: fc.constantFrom(null, 'gone', 'away', 'é', 'a longer reason'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(poll, { maxLength: 6 }), (polls) => {
         for (const { cache, ms, reason } of polls) {
           if (reason === null) recordGood(states, cache, T + ms);

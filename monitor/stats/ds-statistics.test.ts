@@ -175,8 +175,8 @@ describe('incremental statistics', () => {
   const turn = fc.record({ kind: fc.constant('turn' as const), cache: fc.nat(3), up: fc.boolean() });
   const members = fc.array(fc.subarray(services), { minLength: 4, maxLength: 4 });
 
-  it('equal those that are computed from scratch, for any sequence of changes', () => {
-    fc.assert(
+  it('equal those that are computed from scratch, for any sequence of changes', async () => {
+    await fc.assert(
       fc.property(
         members,
         fc.array(fc.oneof(take, take, fail, turn), { maxLength: 40 }),
@@ -366,9 +366,9 @@ describe('a config that is applied in steps', () => {
     return { apply, make, result };
   }
 
-  it('has the same result if polls come between the steps as if they come after them', () => {
+  it('has the same result if polls come between the steps as if they come after them', async () => {
     const changes = fc.array(change, { maxLength: 20, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(config, changes, config, changes, (first, early, second, late) => {
         const [mixed, ordered] = [fed(), fed()];
         for (const one of [mixed, ordered]) {

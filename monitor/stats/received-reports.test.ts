@@ -149,7 +149,7 @@ function exchanged(
 const someCaches = fc.subarray([...CACHES], { minLength: 1 });
 
 describe('statistics of several monitors', () => {
-  it('equal those of a single monitor that polls everything, however many poll each cache', () => {
+  it('equal those of a single monitor that polls everything, however many poll each cache', async () => {
     const property = fc.property(
       fc.array(someCaches, { minLength: 1, maxLength: 4 }),
       fc.array(fc.nat(3), { maxLength: 6 }),
@@ -165,7 +165,7 @@ describe('statistics of several monitors', () => {
         for (const monitor of monitors) assert.deepEqual(monitor.published, alone.published, monitor.name);
       },
     );
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 
   it('apply thresholds to the sum: no share exceeds the limit alone', () => {

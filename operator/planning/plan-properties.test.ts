@@ -10,10 +10,10 @@ import { planCdn } from './cdn-plan.ts';
 import type { PlanMemory } from './plan-memory.ts';
 import { cachegroups, facts, group, times } from './testing/plans.ts';
 
-test('monitors can read the documents, whatever cachegroup names Traffic Ops sends', () => {
+test('monitors can read the documents, whatever cachegroup names Traffic Ops sends', async () => {
   const [pattern] = monitoringWithCaches(1)['trafficServers'] as readonly object[];
   const cachegroup = fc.oneof(fc.constantFrom(null, undefined, '', 'cg-1'), fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(cachegroup, { minLength: 1, maxLength: 5 }), (names) => {
       const trafficServers = names.map((name, i) => ({
         ...pattern,
@@ -33,7 +33,7 @@ test('monitors can read the documents, whatever cachegroup names Traffic Ops sen
   );
 });
 
-test('after all changes every cachegroup has an owner, soon a live one, and no revision ever changes its content', () => {
+test('after all changes every cachegroup has an owner, soon a live one, and no revision ever changes its content', async () => {
   const step = fc.record({
     states: fc.array(fc.constantFrom('active' as const, 'active', 'paused', 'leaving'), {
       minLength: 4,
@@ -45,7 +45,7 @@ test('after all changes every cachegroup has an owner, soon a live one, and no r
     lost: fc.boolean(),
     waitMs: fc.integer({ min: 0, max: 30_000 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), (steps) => {
       const start = planCdn(facts(['a', 'b', 'c', 'd'].map((name) => group(name))), null);
       let { documents } = start;

@@ -37,8 +37,8 @@ test('CDN names that differ only in forbidden characters give different object n
   assert.equal(new Set(names).size, names.length);
 });
 
-test('object names are valid for every CDN name', () => {
-  fc.assert(
+test('object names are valid for every CDN name', async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1, maxLength: 200 }), (text) => {
       assert.match(dnsLabel(text, 40), /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/);
       for (const name of [routerServiceName(cdnName(text)), snapshotConfigMapName(cdnName(text), 7)]) {

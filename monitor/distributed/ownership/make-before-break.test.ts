@@ -60,9 +60,9 @@ describe('monitors whose assignment changes at any moment, while caches fail and
   ];
   for (const [redundancy, kinds] of cases) {
     const what = kinds.includes(kill) ? 'one monitor dies' : 'assignments change';
-    it(`report no healthy cache as down and no failed one as up for long: redundancy ${redundancy}, ${what}`, () => {
+    it(`report no healthy cache as down and no failed one as up for long: redundancy ${redundancy}, ${what}`, async () => {
       let samples = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(fc.oneof(...kinds), { maxLength: 25 }), (happenings) => {
           const simulation = started(redundancy);
           for (const happening of happenings) happen(simulation, happening, redundancy);
@@ -75,8 +75,8 @@ describe('monitors whose assignment changes at any moment, while caches fail and
     });
   }
 
-  it('end a handover: each cache is polled by its new group only', () => {
-    fc.assert(
+  it('end a handover: each cache is polled by its new group only', async () => {
+    await fc.assert(
       fc.property(assign, ({ owners }) => {
         const simulation = started('All');
         simulation.assign(documentOf(owners, 'All'));
@@ -117,8 +117,8 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
   });
   const ages = fc.array(age, { minLength: 6, maxLength: 6 });
 
-  it('all open in the end, and know the state of each cache of their snapshot', () => {
-    fc.assert(
+  it('all open in the end, and know the state of each cache of their snapshot', async () => {
+    await fc.assert(
       fc.property(ages, fc.constantFrom<Redundancy>('All', 1), (monitors, redundancy) => {
         const simulation = new Simulation(documentOf(START, redundancy));
         // A monitor reports a cache that it does not know as down.

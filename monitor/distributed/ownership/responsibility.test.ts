@@ -96,8 +96,8 @@ describe('who polls a cache', () => {
     for (const self of all) assert.equal(shareOf(self, {}).size, caches.length);
   });
 
-  it('is as many live members as the redundancy says, whichever member dies', () => {
-    fc.assert(
+  it('is as many live members as the redundancy says, whichever member dies', async () => {
+    await fc.assert(
       fc.property(fc.subarray(all, { minLength: 1 }), fc.constantFrom(1, 2, 3), (live, redundancy) => {
         const shares = live.map((self) => shareOf(self, { redundancy, live }));
         for (const cache of caches) {

@@ -95,7 +95,7 @@ const json = fc.oneof(
 );
 
 describe('the shape of payloads', () => {
-  it('does not change the result: other values', () => {
+  it('does not change the result: other values', async () => {
     let shaped = 0;
     const property = fc.property(
       formats,
@@ -112,11 +112,11 @@ describe('the shape of payloads', () => {
         assert.deepEqual(comparable(parse(format, body, shapes)), comparable(parse(format, body)));
       },
     );
-    fc.assert(property, randomRuns(100, 1000));
+    await fc.assert(property, randomRuns(100, 1000));
     assert.ok(shaped > (isFullRun ? 100 : 10), `only ${shaped} bodies were read by their shape`);
   });
 
-  it('does not change the result: changed, deleted and inserted bytes', () => {
+  it('does not change the result: changed, deleted and inserted bytes', async () => {
     const property = fc.property(
       formats,
       fc.array(fc.tuple(fc.nat(8000), fc.integer({ min: -1, max: 255 }), fc.boolean()), {
@@ -141,7 +141,7 @@ describe('the shape of payloads', () => {
         );
       },
     );
-    fc.assert(property, randomRuns(100, 1500));
+    await fc.assert(property, randomRuns(100, 1500));
   });
 
   const tails: readonly string[] = [

@@ -39,7 +39,7 @@ class NaiveHistory {
 }
 
 describe('the history of a cache', () => {
-  it('equals that of a simple implementation, whatever happens', () => {
+  it('equals that of a simple implementation, whatever happens', async () => {
     const value = fc.oneof(
       fc.integer({ min: 0, max: 3 }),
       fc.integer({ min: 0, max: 3 }).map(String),
@@ -55,7 +55,7 @@ describe('the history of a cache', () => {
       { weight: 9, arbitrary: stats },
       { weight: 1, arbitrary: fc.integer({ min: 1, max: 5 }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), fc.array(step, { maxLength: 40 }), (limit, steps) => {
         const history = new CacheHistory(limit, new StatLayouts());
         const naive = new NaiveHistory(limit);
@@ -234,8 +234,8 @@ describe('the memory of a history', () => {
 });
 
 describe('strings in histories', () => {
-  it('of digits are stored as numbers if these print as exactly the same text', () => {
-    fc.assert(
+  it('of digits are stored as numbers if these print as exactly the same text', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(fc.string({ unit: fc.constantFrom(...'0123456789-.e ') }), fc.nat().map(String)),
         (text) => {
@@ -247,9 +247,9 @@ describe('strings in histories', () => {
     );
   });
 
-  it('are copied without change, names too', () => {
-    fc.assert(fc.property(fc.string(), (text) => detached(text) === text));
-    fc.assert(
+  it('are copied without change, names too', async () => {
+    await fc.assert(fc.property(fc.string(), (text) => detached(text) === text));
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.string(), fc.constantFrom('__proto__', '7', '\ud800'))), (names) => {
         assert.deepEqual(interned(names), names);
       }),
