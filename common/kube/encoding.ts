@@ -1,3 +1,4 @@
+import { isJsonObject } from '../json/fields.ts';
 import { ApiError, UnreadableError } from './api-error.ts';
 import type { KubeList, KubeObject, ResourceKind, Stored } from './objects.ts';
 
@@ -34,7 +35,7 @@ export function decodeStored<T extends KubeObject>(resource: ResourceKind<T>, te
 /** @throws UnreadableError if it is not a list */
 export function decodeList<T extends KubeObject>(resource: ResourceKind<T>, text: string): KubeList<T> {
   const list = jsonObject(`${resource.kind}List`, text);
-  const meta = isObject(list['metadata']) ? list['metadata'] : {};
+  const meta = isJsonObject(list['metadata']) ? list['metadata'] : {};
   const { resourceVersion, continue: token } = meta;
   if (!Array.isArray(list['items']) && list['items'] !== null)
     throw invalidResponse(`${resource.kind}List`, 'it has no items');
@@ -52,7 +53,7 @@ export function decodeList<T extends KubeObject>(resource: ResourceKind<T>, text
  * apiVersion, so they get those of the request.
  */
 export function storedOf<T extends KubeObject>(resource: ResourceKind<T>, value: unknown): Stored<T> {
-  if (!isObject(value) || !isObject(value['metadata']))
+  if (!isJsonObject(value) || !isJsonObject(value['metadata']))
     throw invalidResponse(resource.kind, 'it has no metadata');
   const { managedFields: _, ...metadata } = value['metadata'];
   return { apiVersion: resource.apiVersion, kind: resource.kind, ...value, metadata } as unknown as Stored<T>;
@@ -83,7 +84,7 @@ export function toApiError(
 function statusOf(text: string, clean: (text: string) => string): { reason: string; message: string } {
   try {
     const status: unknown = JSON.parse(text);
-    if (isObject(status)) {
+    if (isJsonObject(status)) {
       const { reason, message } = status;
       return {
         reason: typeof reason === 'string' ? clean(reason) : '',
@@ -103,12 +104,9 @@ function jsonObject(what: string, text: string): Record<string, unknown> {
   } catch (error) {
     throw invalidResponse(what, 'it is not JSON', error);
   }
-  if (!isObject(value)) throw invalidResponse(what, 'it is not a JSON object');
+  if (!isJsonObject(value)) throw invalidResponse(what, 'it is not a JSON object');
   return value;
 }
 
 const invalidResponse = (what: string, reason: string, cause?: unknown): UnreadableError =>
   new UnreadableError(`invalid ${what} response: ${reason}; is this an API server?`, { cause });
-
-export const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -1,6 +1,7 @@
 import { Deadline } from '../http/client.ts';
+import { isJsonObject } from '../json/fields.ts';
 import { ApiError, UnreachableError, UnreadableError } from './api-error.ts';
-import { isObject, listQuery, type Selection, storedOf, toApiError, withQuery } from './encoding.ts';
+import { listQuery, type Selection, storedOf, toApiError, withQuery } from './encoding.ts';
 import { collectionPath, type KubeObject, type ResourceKind, type WatchEvent } from './objects.ts';
 import {
   type KubeResponse,
@@ -106,7 +107,7 @@ function decodeEvent<T extends KubeObject>(
   } catch (error) {
     throw new UnreadableError(`${request}: a line of the watch is not JSON`, { cause: error });
   }
-  if (!isObject(event) || !isObject(event['object'])) {
+  if (!isJsonObject(event) || !isJsonObject(event['object'])) {
     throw new UnreadableError(`${request}: a line of the watch is not an event`);
   }
   const { type, object } = event;

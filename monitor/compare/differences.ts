@@ -1,3 +1,4 @@
+import { isJsonObject } from '../../common/json/fields.ts';
 /** The things that two monitors can disagree about. */
 export const DIFFERENCE_KINDS = [
   'cache',
@@ -150,8 +151,7 @@ function parseJson(text: string): unknown {
 }
 
 function objectOf(value: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value))
-    return value as Readonly<Record<string, unknown>>;
+  if (isJsonObject(value)) return value;
   throw new NotCrStatesError(`${what} is not a JSON object`);
 }
 

@@ -6,6 +6,7 @@ import {
   type DeliveryServiceId,
   deliveryServiceId,
 } from '../../common/ids.ts';
+import { isJsonObject } from '../../common/json/fields.ts';
 import { StringInterner } from '../../common/strings.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
@@ -99,12 +100,9 @@ export function* snapshotAssignmentsInSteps(document: unknown): Work<SnapshotAss
 
 const isString = (value: unknown): value is string => typeof value === 'string';
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+const members = (value: unknown): [string, unknown][] => (isJsonObject(value) ? Object.entries(value) : []);
 
-const members = (value: unknown): [string, unknown][] => (isObject(value) ? Object.entries(value) : []);
-
-const field = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
+const field = (value: unknown, name: string): unknown => (isJsonObject(value) ? value[name] : undefined);
 
 function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
   const list = lists.get(key);

@@ -1,3 +1,4 @@
+import { isJsonObject } from '../../common/json/fields.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 
 /** A group from the values of the chart. The API server validates its spec. */
@@ -22,8 +23,7 @@ export function decodeGroups(text: string): DesiredGroup[] {
   return value.map((entry: unknown, index) => {
     const { name, spec } = (entry ?? {}) as Partial<DesiredGroup>;
     if (typeof name !== 'string' || name === '') throw new Error(`groups[${index}] has no name`);
-    if (typeof spec !== 'object' || spec === null || Array.isArray(spec))
-      throw new Error(`group ${name} has no spec`);
+    if (!isJsonObject(spec)) throw new Error(`group ${name} has no spec`);
     return { name, spec: withoutEmptyParts(withoutNulls(spec)) };
   });
 }
@@ -36,7 +36,7 @@ function withoutNulls(value: Readonly<Record<string, unknown>>): Readonly<Record
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, inner]) => inner !== null)
-      .map(([key, inner]) => [key, isObject(inner) && key !== 'spec' ? withoutNulls(inner) : inner]),
+      .map(([key, inner]) => [key, isJsonObject(inner) && key !== 'spec' ? withoutNulls(inner) : inner]),
   );
 }
 
@@ -51,16 +51,12 @@ const holders: readonly string[] = ['podTemplate', 'metadata', 'service'];
  */
 function withoutEmptyParts(value: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const entries = Object.entries(value).flatMap(([key, inner]): [string, unknown][] => {
-    if (!isObject(inner)) return [[key, inner]];
+    if (!isJsonObject(inner)) return [[key, inner]];
     const kept = holders.includes(key) ? withoutEmptyParts(inner) : inner;
     const isLeftOut = Object.keys(kept).length === 0 && [...parts, ...holders].includes(key);
     return isLeftOut ? [] : [[key, kept]];
   });
   return Object.fromEntries(entries);
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export interface ReleaseChange {

@@ -1,4 +1,5 @@
 import Type from 'typebox';
+import { isJsonObject } from '../../../common/json/fields.ts';
 
 /** A CEL rule that the API server checks, and its error message. */
 export interface Rule {
@@ -133,15 +134,11 @@ export function openApi(schema: unknown): unknown {
   if (typeof schema !== 'object' || schema === null) return schema;
   const plain = Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, openApi(value)]));
   const { properties, required } = plain;
-  if (!isRecord(properties) || !Array.isArray(required)) return plain;
+  if (!isJsonObject(properties) || !Array.isArray(required)) return plain;
   const needed = required.filter((name) => {
     const property = properties[name];
-    return !isRecord(property) || !('default' in property);
+    return !isJsonObject(property) || !('default' in property);
   });
   const { required: _, ...others } = plain;
   return needed.length === 0 ? others : { ...others, required: needed };
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
