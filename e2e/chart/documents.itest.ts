@@ -31,7 +31,7 @@ describe('the commands in the documents work', { skip: missing ?? false }, () =>
       const printed = await ground.run(text);
       if (text.startsWith('helm install')) await operators.start('my-cdn');
       if (text.startsWith('kubectl auth can-i')) assertNarrow(printed);
-      if (title.endsWith('Is it well?')) await assertPlaced(ground.plane);
+      if (title.endsWith('Check the monitors')) await assertPlaced(ground.plane);
     });
   }
 
