@@ -7,7 +7,7 @@
 ARG BASE
 ARG BUILDER=node:24-bookworm-slim@sha256:dc26ae92c9fb15cf6b1d63e20f0944b2efe0f115b20e00be48fb23fceb061c54
 
-# Makes the content of the image: /base, and /image on top. The end-to-end tests replace this stage by the output of the
+# Builds the content of the image: /base, and /image on top. The end-to-end tests replace this stage with the output of the
 # same scripts, because they must work without a registry of images or packages.
 FROM ${BUILDER} AS files
 WORKDIR /source
@@ -20,7 +20,7 @@ RUN node_modules/.bin/node scripts/image-base.ts /base && node_modules/.bin/node
 FROM scratch AS base
 COPY --from=files /base/ /
 
-# The default is here and not at the ARG above, where buildah up to 1.28 takes it for an image, not for the stage.
+# The default is here and not at the ARG above, where buildah up to 1.28 mistakes the stage's name for an image.
 FROM ${BASE:-base}
 ARG VERSION=0.1.0
 ARG REVISION=

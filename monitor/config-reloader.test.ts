@@ -148,7 +148,7 @@ describe('a changed traffic_ops.cfg is applied without a signal', { concurrency:
     await until('it is applied', () => lines.some((line) => line.startsWith('info: applied the changed')));
     rmSync(opsCfg);
     await until('its loss is logged', () => errors.length > 0);
-    assert.match(errors[0] ?? '', /cannot be read any more, its settings stay in force: ENOENT/);
+    assert.match(errors[0] ?? '', /cannot be read, its settings stay in force: ENOENT/);
     assert.equal(applied.length, 1);
   });
 

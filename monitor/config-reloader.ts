@@ -84,7 +84,7 @@ export class ConfigReloader {
       onContent: () => this.#queue(() => this.#reloadOps()),
       onProblem: (reason) =>
         monitor.reportError(
-          `${files.opsCfg} cannot be read any more, its settings stay in force: ${reason}; restore the file, and let this process read it`,
+          `${files.opsCfg} cannot be read, its settings stay in force: ${reason}; restore the file, and let this process read it`,
         ),
     });
     await this.#watched.start();

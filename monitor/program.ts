@@ -31,7 +31,7 @@ function readIdentity(): Identity {
 function openLogs(settings: SettingsRead): MonitorLogs {
   let dropped = 0;
   process.once('exit', () => {
-    if (dropped > 0) process.stderr.write(`WARNING: log: ${dropped} lines in all could not be written\n`);
+    if (dropped > 0) process.stderr.write(`WARNING: log: a total of ${dropped} lines could not be written\n`);
   });
   return createLogs(settings.monitor.logs, {
     onDropped: (_location, lines) => {

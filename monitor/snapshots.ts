@@ -51,7 +51,7 @@ export class Snapshots {
       await monitoring.enqueue('plan', () => this.#apply());
     } catch (error) {
       if (!(error instanceof MissingAssignmentError)) throw error;
-      onError('groups', `the snapshot is not applied, everything stays as it was: ${error.message}`);
+      onError('groups', `the snapshot is not applied: ${error.message}; keeping the previous state`);
     }
   }
 
@@ -151,7 +151,7 @@ export async function useSnapshotSeed(
     const outcome = await seedBackupFiles(snapshotSeedDir, files, settings.cachePollingProtocol);
     if (outcome.kind === 'used') {
       const date = new Date(outcome.date * 1000).toISOString();
-      log.info(`made backup files of the snapshot of ${date} in ${snapshotSeedDir}`);
+      log.info(`created backup files from the snapshot of ${date} in ${snapshotSeedDir}`);
     }
   } catch (error) {
     log.warning(`${messageOf(error)}; the backup files stay as they are`);

@@ -230,7 +230,7 @@ describe('claims and exclusions', () => {
     [
       'of a CDN without groups',
       [],
-      ['nobody polls any of the 4 cachegroups: there is no group of monitors; create one'],
+      ['no monitor polls any of the 4 cachegroups: there is no group of monitors; create one'],
     ],
     [
       'of a group without coordinates',
@@ -314,7 +314,7 @@ describe('while a group is down', () => {
     const plan = assign({ groups: only, cachegroups, previous: null });
     assert.equal(plan.owners.get(cachegroupName('cg-10')), 'a');
     assert.deepEqual(problemTexts(plan), [
-      `nobody polls cachegroup "cg-10": its group "a" is down, and every other group is down or excludes it; repair "a", or remove the cachegroup from a live group's exclude`,
+      `no monitor polls cachegroup "cg-10": its group "a" is down, and every other group is down or excludes it; repair "a", or remove the cachegroup from a live group's exclude`,
     ]);
   });
 });

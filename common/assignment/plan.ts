@@ -107,13 +107,13 @@ export function leavesUnassigned({ kind }: PlanProblem): boolean {
 export function describeProblem(problem: PlanProblem): string {
   switch (problem.kind) {
     case 'no-groups':
-      return `nobody polls any of the ${problem.count} cachegroups: there is no group of monitors; create one`;
+      return `no monitor polls any of the ${problem.count} cachegroups: there is no group of monitors; create one`;
     case 'excluded-by-all':
       return `every group excludes cachegroup "${problem.cachegroup}", so the monitors choose a group, which polls it anyway; remove it from one group's exclude`;
     case 'awaits-paused':
       return `cachegroup "${problem.cachegroup}" is new, and the groups that may poll it are paused: the monitors choose a group that polls it for now; set paused of one of these groups to false`;
     case 'no-stand-in':
-      return `nobody polls cachegroup "${problem.cachegroup}": its group "${problem.home}" is down, and every other group is down or excludes it; repair "${problem.home}", or remove the cachegroup from a live group's exclude`;
+      return `no monitor polls cachegroup "${problem.cachegroup}": its group "${problem.home}" is down, and every other group is down or excludes it; repair "${problem.home}", or remove the cachegroup from a live group's exclude`;
     case 'all-groups-down':
       return 'no group has a live monitor: cachegroups stay assigned as before; find out why the monitors do not run';
     case 'no-coordinates':

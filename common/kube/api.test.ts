@@ -165,12 +165,15 @@ describe('requests on the wire', () => {
 
 describe('an API server that fails', () => {
   const refusals: [fault: Fault, message: RegExp][] = [
-    [{ kind: 'status', code: 403, reason: 'Forbidden' }, /^GET \/api\/v1\/\S+\/a: 403 Forbidden told to$/],
-    [{ kind: 'status', code: 500, reason: 'InternalError' }, /: 500 InternalError told to$/],
+    [
+      { kind: 'status', code: 403, reason: 'Forbidden' },
+      /^GET \/api\/v1\/\S+\/a: 403 Forbidden injected fault$/,
+    ],
+    [{ kind: 'status', code: 500, reason: 'InternalError' }, /: 500 InternalError injected fault$/],
     // The requested delay exceeds the deadline.
     [
       { kind: 'status', code: 429, reason: 'TooManyRequests', retryAfter: '100' },
-      /: 429 TooManyRequests told to$/,
+      /: 429 TooManyRequests injected fault$/,
     ],
   ];
   for (const [fault, message] of refusals) {

@@ -248,7 +248,7 @@ describe('a reflector loses nothing when', () => {
     assert.deepEqual(seen.changes, ['added a 1']);
     assert.match(
       seen.log.lines[0] ?? '',
-      /^warning: watching configmaps cdn: GET .*; the last known state stays in force, next try in \d+ ms$/,
+      /^warning: watching configmaps cdn: GET .*; using the last known state, retrying in \d+ ms$/,
     );
     assert.equal(seen.log.lines.at(-1), 'info: watching configmaps cdn: works again');
   });

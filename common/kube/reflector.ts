@@ -197,7 +197,7 @@ export class Reflector<T extends KubeObject> {
     const pauseMs = this.#pauseAfter(error);
     if (!isVersionExpired && this.#logThrottle.shouldLog(this.#topic, messageOf(error), this.#clock.now())) {
       log.warning(
-        `${this.#topic}: ${messageOf(error)}; the last known state stays in force, next try in ${Math.round(pauseMs)} ms`,
+        `${this.#topic}: ${messageOf(error)}; using the last known state, retrying in ${Math.round(pauseMs)} ms`,
       );
     }
     await this.#clock.sleep(pauseMs, this.#stop.signal);

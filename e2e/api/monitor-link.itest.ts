@@ -121,7 +121,7 @@ describe('a monitor at a real API server, with only the rights that it needs', {
     await until('a renewal', () => log.lines.some((line) => /Lease .*emea-1: renewed again/.test(line)));
     assert.ok(during <= 4, log.lines.join('\n'));
     assert.ok(
-      log.lines.some((line) => /Lease .*emea-1: not renewed: .* polling and serving go on/.test(line)),
+      log.lines.some((line) => /Lease .*emea-1: not renewed: .* polling and serving continue/.test(line)),
     );
   });
 

@@ -35,7 +35,7 @@ const misbehaviours: readonly (readonly [state: Partial<CacheState>, status: Reg
   ],
   [behaving({ kind: 'endless-body' }), /reading body: .*max_body_bytes/],
   [behaving({ kind: 'huge-body', bytes: 4 * MIB }), /larger than max_body_bytes/],
-  [behaving({ kind: 'gzip-bomb', unpackedBytes: 64 * MIB }), /reading body: the unpacked body is larger/],
+  [behaving({ kind: 'gzip-bomb', unpackedBytes: 64 * MIB }), /reading body: the decompressed body is larger/],
   [behaving({ kind: 'header-flood', headers: 5000 }), /headers exceeded 16384 bytes/],
   [behaving({ kind: 'truncated-body' }), /reading body: unexpected EOF/],
   [behaving({ kind: 'garbage-http' }), /malformed HTTP response/],

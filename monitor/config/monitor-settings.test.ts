@@ -248,7 +248,7 @@ describe('traffic_monitor.cfg', () => {
     assert.ok(parts.every((part) => Object.isFrozen(part)));
   });
 
-  test('uses the built-in page for an empty static_file_dir', () => {
+  test('uses the built-in web UI for an empty static_file_dir', () => {
     assert.equal(from({ static_file_dir: '' }).staticFileDir, null);
   });
 
@@ -260,7 +260,7 @@ describe('traffic_monitor.cfg', () => {
   });
 
   // The config file of the Go monitor's package has it, so it does not mean that a user chose it.
-  test('uses the built-in page for the directory of the Go monitor', () => {
+  test('uses the built-in web UI for the directory of the Go monitor', () => {
     assert.equal(from({ static_file_dir: '/opt/traffic_monitor/static/' }).staticFileDir, null);
     assert.equal(
       from({ static_file_dir: '/opt/traffic_monitor/static/ours' }).staticFileDir,

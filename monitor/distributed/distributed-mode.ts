@@ -159,7 +159,7 @@ export class DistributedMode {
     if (this.isCutOff || !this.ownership.memberPolled(peer, outcomeOf(outcome), endMs)) return;
     const change = this.ownership.liveness.isLive(peer)
       ? 'is back: it polls its share of the caches again'
-      : 'is gone: the other members poll its share of the caches';
+      : 'is down: the other members take over its caches';
     this.#log.info(`member ${peer} of this group ${change}`);
     this.#options.onOwnershipChange();
   }
@@ -265,7 +265,7 @@ export class DistributedMode {
     const { hasChanged, overdue } = this.ownership.tick(nowMs);
     if (overdue.length > 0) {
       this.#log.warning(
-        `this monitor still polls caches of another group, because that group does not report them: ${someNames(overdue)}; look at that group's monitors`,
+        `this monitor still polls caches of another group, because that group does not report them: ${someNames(overdue)}; check that group's monitors`,
       );
     }
     if (!hasChanged) return;

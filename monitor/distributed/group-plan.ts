@@ -114,7 +114,7 @@ function* chooseAssignment(
     throw new MissingAssignmentError(waitingReason ?? 'no assignment document is in force');
   if (current.document.cdn !== cdn) {
     throw new MissingAssignmentError(
-      `the assignment is for CDN "${current.document.cdn}", the snapshot is of CDN "${cdn}"; correct one of them`,
+      `the assignment is for CDN "${current.document.cdn}", but the snapshot is for CDN "${cdn}"; correct one of them`,
     );
   }
   return { assignment: current, onlyCaches: null, warnings: [] };

@@ -139,7 +139,7 @@ describe('the exchange of statistics', () => {
     [
       'of another CDN',
       (_request, response) => response.end(reportOf(cacheName('edge-1'), 'other')),
-      /monitor tm-1: .*not used: they are of CDN "other", this monitor is in CDN "cdn"/,
+      /monitor tm-1: .*not used: they are for CDN "other", this monitor is in CDN "cdn"/,
     ],
     [
       'of another version',

@@ -146,7 +146,7 @@ export class StatisticsExchange implements OtherMonitors {
     const { head, lines } = readReportBody(body);
     const cdn = this.#document?.cdn;
     if (cdn !== undefined && head.cdn !== cdn)
-      throw new ReportError(`they are of CDN "${head.cdn}", this monitor is in CDN "${cdn}"`);
+      throw new ReportError(`they are for CDN "${head.cdn}", this monitor is in CDN "${cdn}"`);
     for (const line of lines) {
       this.#options.statistics.receive(readReportLine(line, head.nowMs, receivedMs), Date.now());
       yield;

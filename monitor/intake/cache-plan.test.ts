@@ -128,7 +128,7 @@ describe('a warning', () => {
     assert.equal(warnings.length, 21);
     assert.equal(
       warnings.at(-1),
-      '80 caches (c20, c21, c22, c23, c24 and 75 more) cannot be polled either; the reason is the status of each',
+      '80 caches (c20, c21, c22, c23, c24 and 75 more) cannot be polled either; the status of each gives the reason',
     );
   });
 

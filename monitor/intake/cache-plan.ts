@@ -147,7 +147,7 @@ function unpollableWarnings(unpollable: ReadonlyMap<CacheName, string>): readonl
   });
   const rest = groups.slice(MAX_REASONS).flatMap(([, caches]) => caches);
   if (rest.length > 0)
-    warnings.push(`${counted(rest)} cannot be polled either; the reason is the status of each`);
+    warnings.push(`${counted(rest)} cannot be polled either; the status of each gives the reason`);
   return warnings;
 }
 
@@ -184,7 +184,7 @@ export function missingFamilyWarnings(
   if (!isConcerned) return [];
   const name = lacks === 'ipv4' ? 'IPv4' : 'IPv6';
   return [
-    `this host has no ${name} address, so no cache is available over ${name}, and routers give clients no ${name} addresses; set cache_polling_protocol (of a group: pollingProtocol) to ${has}forboth if caches serve both alike`,
+    `this host has no ${name} address, so no cache is available over ${name}, and routers give clients no ${name} addresses; set cache_polling_protocol (in a TrafficMonitorGroup: pollingProtocol) to ${has}forboth if the caches serve both families equally`,
   ];
 }
 

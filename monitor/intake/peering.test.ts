@@ -84,7 +84,7 @@ describe('the peers of a monitor', () => {
     assert.deepEqual(
       changes.flatMap(({ caches }) => caches),
       ['edge-1'],
-      'and what they said is combined anew without them',
+      'and the caches are combined again without them',
     );
     assert.deepEqual(peering.states.opinions(cacheName('edge-1')), []);
   });

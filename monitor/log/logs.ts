@@ -145,7 +145,7 @@ class OpenLogs implements MonitorLogs {
           'error',
           'ERROR',
           'log',
-          `cannot write to the ${what}: ${error.message}; its lines are kept and written later; if too many wait, the newest are lost`,
+          `cannot write to the ${what}: ${error.message}; its lines are kept and written later; if too many queue up, the newest are dropped`,
         ),
       onDrained: (lost) =>
         this.#levelled(

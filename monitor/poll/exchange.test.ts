@@ -125,13 +125,13 @@ describe('a poll fails', () => {
       'a small gzip bomb',
       says(head(small.length, gzip), small),
       'too_large',
-      /^reading body: the unpacked body is larger/,
+      /^reading body: the decompressed body is larger/,
     ],
     [
       'a large gzip bomb',
       says(head(large.length, gzip), large),
       'too_large',
-      /^reading body: the unpacked body is larger/,
+      /^reading body: the decompressed body is larger/,
     ],
     ['invalid gzip', says(head(5, gzip), 'plain'), 'encoding', /^reading body: .*header/],
     [

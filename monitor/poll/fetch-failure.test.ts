@@ -109,7 +109,7 @@ describe('the published status of a failed poll', () => {
       coded('ERR_BUFFER_TOO_LARGE', 'Cannot create a Buffer'),
       'body',
       'too_large',
-      'the unpacked body is larger than max_body_bytes',
+      'the decompressed body is larger than max_body_bytes',
     ],
     [coded('Z_DATA_ERROR', 'incorrect header check'), 'body', 'encoding', 'incorrect header check'],
     [

@@ -151,7 +151,7 @@ function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause:
     case 'EAI_AGAIN':
       return { class: 'dns', cause: `dial tcp: ${error.message}` };
     case 'ERR_BUFFER_TOO_LARGE':
-      return { class: 'too_large', cause: 'the unpacked body is larger than max_body_bytes' };
+      return { class: 'too_large', cause: 'the decompressed body is larger than max_body_bytes' };
     default:
       return { class: classOf(code), cause: describeError(error, code) };
   }

@@ -263,7 +263,7 @@ describe('leader election', () => {
     assert.equal(a.log.lines.length, 1);
     assert.match(
       a.log.lines[0] ?? '',
-      /^warning: Lease cdn\/leader: GET .* 403 Forbidden told to; this process is not the leader/,
+      /^warning: Lease cdn\/leader: GET .* 403 Forbidden injected fault; this process is not the leader/,
     );
   });
 

@@ -251,7 +251,7 @@ const cases: readonly [
     'CoverageComplete',
     'False',
     'CachegroupsUnpolled',
-    /nobody polls cachegroup "x"/,
+    /no monitor polls cachegroup "x"/,
   ],
   [
     'every group excludes a cachegroup',

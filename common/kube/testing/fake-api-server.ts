@@ -170,7 +170,7 @@ function injectFault(fault: Fault, response: ServerResponse): void {
       reply(response, 200, fault.text);
       return;
     case 'status': {
-      const { code, reason = '', message = 'told to', retryAfter } = fault;
+      const { code, reason = '', message = 'injected fault', retryAfter } = fault;
       if (retryAfter !== undefined) response.setHeader('retry-after', retryAfter);
       reply(response, code, JSON.stringify({ kind: 'Status', code, reason, message }));
     }

@@ -2,7 +2,7 @@ rule_files: [../../../helm/traffic-monitor/rules/groups.yaml]
 evaluation_interval: 30s
 
 tests:
-  - name: a cachegroup is given to nobody, then to a group
+  - name: a cachegroup is unassigned, then assigned
     interval: 1m
     input_series:
       - { series: 'tm_operator_coverage_gaps{cdn="cdn1", instance="op-1"}', values: "0x4 1x6 0x10" }
@@ -94,7 +94,7 @@ tests:
               web_ui: "#groups"
       - { eval_time: 30m, alertname: TrafficMonitorAssignmentNotApplied, exp_alerts: [] }
 
-  - name: a group is degraded, then well
+  - name: a group is degraded, then recovers
     interval: 1m
     input_series:
       - series: tm_operator_group_condition{cdn="cdn1", group="emea", type="Degraded", status="True"}
@@ -114,7 +114,7 @@ tests:
               web_ui: "#groups"
       - { eval_time: 25m, alertname: TrafficMonitorGroupDegraded, exp_alerts: [] }
 
-  - name: all monitors of a group are gone, which is told once
+  - name: all monitors of a group are gone, which fires one alert
     interval: 1m
     input_series:
       - { series: 'tm_operator_group_monitors{cdn="cdn1", group="apac", state="desired"}', values: "3x40" }
@@ -165,7 +165,7 @@ tests:
       - { eval_time: 13m, alertname: TrafficMonitorCoverageIncomplete, exp_alerts: [] }
       - { eval_time: 22m, alertname: TrafficMonitorCoverageIncomplete, exp_alerts: [] }
 
-  - name: two monitors do not reach a group, then do
+  - name: two monitors cannot reach a group, then it recovers
     interval: 1m
     input_series:
       - { series: 'tm_group_reachable{cdn="cdn1", instance="tm-1", group="apac"}', values: "1x4 0x10 1x10" }

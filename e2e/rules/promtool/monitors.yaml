@@ -36,7 +36,7 @@ tests:
               runbook: *down-page
       - { eval_time: 35m, alertname: TrafficMonitorsDown, exp_alerts: [] }
 
-  - name: the monitors that routers ask are gone, and a trial of the same CDN in another namespace is well
+  - name: the monitors that routers ask are gone, and a trial of the same CDN in another namespace is healthy
     interval: 1m
     input_series:
       - {
@@ -73,7 +73,7 @@ tests:
       - { eval_time: 7m, alertname: TrafficMonitorsDown, exp_alerts: [] }
       - { eval_time: 10m, alertname: TrafficMonitorsDown, exp_alerts: [] }
 
-  - name: routers do not reach the monitors any more, then do
+  - name: routers stop reaching the monitors, then reach them again
     interval: 1m
     input_series:
       - { series: 'tm_ready{cdn="cdn1", instance="tm-1"}', values: "1x90" }
@@ -115,7 +115,7 @@ tests:
               runbook: docs/runbooks/TrafficMonitorsNotAsked.md
       - { eval_time: 75m, alertname: TrafficMonitorsNotAsked, exp_alerts: [] }
 
-  - name: the quorum is lost and found
+  - name: the quorum is lost and restored
     interval: 1m
     input_series:
       - { series: 'tm_quorum{cdn="cdn1", instance="tm-1"}', values: "1x4 0x5 1x10" }
@@ -151,7 +151,7 @@ tests:
               web_ui: "#groups"
       - { eval_time: 20m, alertname: TrafficMonitorPeersUnreachable, exp_alerts: [] }
 
-  - name: a monitor does not get to know its caches, then does
+  - name: a monitor stays not ready, then becomes ready
     interval: 1m
     input_series:
       - { series: 'tm_gate_open{cdn="cdn1", instance="tm-1"}', values: "0x10 1x10" }
@@ -253,7 +253,7 @@ tests:
               web_ui: "#caches"
       - { eval_time: 30m, alertname: TrafficMonitorSnapshotStale, exp_alerts: [] }
 
-  - name: no monitor reaches Traffic Ops, which is told once; then only one does not
+  - name: no monitor reaches Traffic Ops, which fires one alert; then only one does not
     interval: 1m
     input_series:
       - { series: 'tm_snapshot_age_seconds{cdn="cdn1", instance="tm-1"}', values: "5+60x60" }
@@ -272,7 +272,7 @@ tests:
               runbook: *stale-page
               web_ui: "#caches"
 
-  - name: a monitor starts from its copies while Traffic Ops has only an older snapshot, which is mended then
+  - name: a monitor starts from its backup files while Traffic Ops has only an older snapshot, which is then fixed
     interval: 1m
     input_series:
       - { series: 'tm_snapshot_age_seconds{cdn="cdn1", instance="tm-1"}', values: "5+60x8 5x10" }
@@ -324,7 +324,7 @@ tests:
               web_ui: "#caches"
       - { eval_time: 12m, alertname: TrafficMonitorSnapshotHeldBack, exp_alerts: [] }
 
-  - name: Traffic Ops is out of reach for all monitors, then not
+  - name: Traffic Ops is unreachable for all monitors, then recovers
     interval: 1m
     input_series:
       - { series: 'tm_traffic_ops_reachable{cdn="cdn1", instance="tm-1"}', values: "0x20 1x10" }

@@ -2,7 +2,7 @@ rule_files: [../../../helm/traffic-monitor/rules/operator.yaml]
 evaluation_interval: 30s
 
 tests:
-  - name: nobody leads, then one does
+  - name: there is no leader, then there is one
     interval: 1m
     input_series:
       - {
@@ -120,7 +120,7 @@ tests:
               runbook: docs/runbooks/TrafficMonitorOperatorReconcileErrors.md
       - { eval_time: 40m, alertname: TrafficMonitorOperatorReconcileErrors, exp_alerts: [] }
 
-  - name: the API server falls silent, then speaks
+  - name: the API server stops answering, then recovers
     interval: 1m
     input_series:
       - {

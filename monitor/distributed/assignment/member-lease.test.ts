@@ -115,7 +115,7 @@ describe("a monitor's Lease", () => {
       assert.match(
         log.lines[0] ?? '',
         new RegExp(
-          `^warning: Lease cdn/emea-0: not renewed: .* ${code} Reason told to; polling and serving go on`,
+          `^warning: Lease cdn/emea-0: not renewed: .* ${code} Reason injected fault; polling and serving continue`,
         ),
       );
       server.fault = () => null;

@@ -84,7 +84,7 @@ export class MemberLease {
       const problem = messageOf(error);
       if (!this.#logThrottle.shouldLog(lease, problem, this.#clock.now())) return;
       log.warning(
-        `${lease}: not renewed: ${problem}; polling and serving go on, but the operator may treat this monitor as dead; next try in ${this.#renewIntervalMs / 1000} s`,
+        `${lease}: not renewed: ${problem}; polling and serving continue, but the operator may treat this monitor as dead; retrying in ${this.#renewIntervalMs / 1000} s`,
       );
     }
   }

@@ -96,7 +96,7 @@ describe('the verdict that counts for a cache that is not polled here', () => {
       'apac: up',
     ],
     [
-      'is that of members that stand in while its group is silent',
+      'is that of members that take over while its group is unreachable',
       'tokyo',
       { members: { 'emea-1': 'up 4' }, groups: { amer: 'down' }, silent: ['apac'] },
       'emea-1: up',

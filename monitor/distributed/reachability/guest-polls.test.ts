@@ -4,7 +4,7 @@ import { cacheName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { CacheFarm } from '../../../sim/cache-farm.ts';
 import type { CacheState } from '../../../sim/simulated-cache.ts';
-import { secondOpinionReply as sightingRoute } from '../../serve/distributed/second-opinion.ts';
+import { secondOpinionReply } from '../../serve/distributed/second-opinion.ts';
 import { parseQuery } from '../../serve/http/url.ts';
 import {
   cacheServer,
@@ -130,7 +130,7 @@ describe('/api/second-opinion', () => {
   for (const [query, status, body] of refused) {
     it(`answers ${status} to "${query}"`, async (t) => {
       const { guests } = await guestsOf(t);
-      const reply = await sightingRoute(parseQuery(query), guests);
+      const reply = await secondOpinionReply(parseQuery(query), guests);
       assert.equal(reply.status, status);
       assert.match(String(reply.body), body);
     });
@@ -138,7 +138,7 @@ describe('/api/second-opinion', () => {
 });
 
 async function asked(found: ReturnType<GuestPolls['poll']>) {
-  const sighting = await found;
-  if (sighting === null || typeof sighting === 'string') throw new Error(sighting ?? 'no result');
-  return sighting;
+  const result = await found;
+  if (result === null || typeof result === 'string') throw new Error(result ?? 'no result');
+  return result;
 }

@@ -54,7 +54,7 @@ describe('a cache that refuses connections from here', () => {
   /** Another group answers when the test says so. */
   function askingAmer(t: TestContext) {
     t.mock.method(net, 'connect', refused);
-    const answers: ((sighting: typeof upFromAmer | null) => void)[] = [];
+    const answers: ((result: typeof upFromAmer | null) => void)[] = [];
     const opinions = new SecondOpinions({ ask: () => new Promise((resolve) => answers.push(resolve)) });
     opinions.apply({
       own: groupName('emea'),

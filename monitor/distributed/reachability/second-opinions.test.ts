@@ -30,8 +30,8 @@ function opinionsWith(answers: Answers, others: readonly GroupName[] = [amer, ap
     timers,
     ask: (group, { cache }) => {
       asked.push(`${group} ${cache}`);
-      const sighting = answer(group, cache);
-      return sighting === undefined ? new Promise(() => {}) : Promise.resolve(sighting);
+      const result = answer(group, cache);
+      return result === undefined ? new Promise(() => {}) : Promise.resolve(result);
     },
   });
   opinions.apply({ own: emea, others, waitMs: 1000, pollIntervalMs: POLL_MS });

@@ -104,13 +104,13 @@ describe('a page in static_file_dir', () => {
     assert.equal((await get('/runbooks/')).status, 200);
   });
 
-  it('that is incomplete is an error, and the built-in page is served instead', async (t) => {
+  it('that is incomplete is an error, and the built-in web UI is served instead', async (t) => {
     const { get, errors } = await serve(t, folder(t, ['index.html', 'script.js']));
     assert.match((await get('/')).text, /^<!doctype html>/);
     assert.equal(errors.length, 1);
     assert.match(
       errors.join(),
-      /^static_file_dir cannot be read: .*style\.css'; the built-in page is served/,
+      /^static_file_dir cannot be read: .*style\.css'; the built-in web UI is served/,
     );
   });
 });

@@ -83,7 +83,7 @@ async function webUi(directory: string | null, onError: (message: string) => voi
   try {
     return await customPages(directory);
   } catch (error) {
-    onError(`static_file_dir cannot be read: ${messageOf(error)}; the built-in page is served`);
+    onError(`static_file_dir cannot be read: ${messageOf(error)}; the built-in web UI is served`);
     return builtInPages();
   }
 }
