@@ -35,7 +35,7 @@ export function measureHistoryMemory(count: number): void {
   for (let step = 0; step < 2 * FAILURES; step++) {
     const isAvailable = step % 2 === 1;
     for (const cache of caches) {
-      const failure = `REPORTED - ${cache.subject.name} ${step} ${'invalid JSON '.repeat(30)}`;
+      const failure = `REPORTED - ${cache.monitored.name} ${step} ${'invalid JSON '.repeat(30)}`;
       const status = isAvailable ? 'REPORTED - available' : failure;
       cache.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status };
       cache.isDisputed = !isAvailable;

@@ -128,7 +128,7 @@ export class Monitoring {
       userAgent,
       secureContext,
       isolation: this.distributed?.isolation ?? null,
-      cacheNamed: (cache) => this.states.get(cache)?.subject,
+      cacheNamed: (cache) => this.states.get(cache)?.monitored,
     });
     this.#gate = new ReadinessGate(
       this.states,

@@ -50,7 +50,7 @@ describe('the plan of a snapshot', () => {
   it('has every cache, but targets only for those that are polled', () => {
     const { caches, targets, groups } = planWith(null);
     assert.deepEqual(
-      [caches.health.subjects.map(({ name }) => name), targets.map(({ cache }) => cache), groups],
+      [caches.health.monitoredCaches.map(({ name }) => name), targets.map(({ cache }) => cache), groups],
       [['edge-1', 'edge-2'], ['edge-1'], null],
     );
   });

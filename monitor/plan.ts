@@ -71,7 +71,7 @@ export function* planMonitoring(input: PlanInput): Work<Plan> {
     warnings: [
       ...warnings,
       ...parameters.warnings,
-      ...missingFamilyWarnings(health.subjects, settings.cachePollingProtocol, hostFamilies),
+      ...missingFamilyWarnings(health.monitoredCaches, settings.cachePollingProtocol, hostFamilies),
       ...peerWarnings,
     ],
   };

@@ -231,12 +231,12 @@ export class DistributedMode {
       this.sources.lastRefusal,
       nowMs,
     );
-    return { view, groupOf: ({ subject }) => this.#groupOf(subject.name) };
+    return { view, groupOf: ({ monitored }) => this.#groupOf(monitored.name) };
   }
 
   /** Returns the group that has to poll a cache, or null if the cache is unknown. */
   #groupOf(cache: CacheName): GroupName | null {
-    const cachegroup = this.#options.states.get(cache)?.subject.server.cachegroup;
+    const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
     if (cachegroup === undefined) return null;
     return this.ownership.responsibility?.groupsOf(cachegroup)[0] ?? null;
   }

@@ -65,7 +65,7 @@ export function* planGroups(input: GroupPlanInput): Work<GroupPlan> {
     ownership: {
       assignment: document,
       onlyCaches,
-      subjects: health.subjects,
+      monitoredCaches: health.monitoredCaches,
       protocol: settings.healthProtocol,
       // A developer's monitor never takes over other caches.
       groupFailoverMs: onlyCaches === null ? settings.groupFailoverMs : 0,
@@ -79,7 +79,7 @@ export function* planGroups(input: GroupPlanInput): Work<GroupPlan> {
       const url = crStatesUrl(host, port, 'raw');
       return name === self || url === null ? [] : [{ peer: name, url }];
     }),
-    warnings: [...warnings, ...assignmentWarnings(document, self, health.subjects)],
+    warnings: [...warnings, ...assignmentWarnings(document, self, health.monitoredCaches)],
   };
 }
 

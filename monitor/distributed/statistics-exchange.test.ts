@@ -14,7 +14,7 @@ import { until } from '../../common/testing/waiting.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import { Statistics } from '../stats/statistics.ts';
-import { subjectWith } from '../stats/testing/samples.ts';
+import { monitoredWith } from '../stats/testing/samples.ts';
 import { httpServer } from '../testing/servers.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { reportDocument } from './statistics-format.ts';
@@ -55,12 +55,17 @@ async function exchangeWith(
   answers: readonly RequestListener[],
   redundancy: Redundancy = 'All',
 ) {
-  const subjects = CACHES.map((name) => subjectWith({ name, services: ['web'] }));
+  const monitoredCaches = CACHES.map((name) => monitoredWith({ name, services: ['web'] }));
   const config = { caches: new Map(), profiles: new Map(), deliveryServices: new Map() };
   const statistics = new Statistics(monitorName('tm-0'), () => {});
-  const input = { subjects, document: null, polled: new Set<CacheName>(), polledElsewhere: new Set(CACHES) };
+  const input = {
+    monitoredCaches,
+    document: null,
+    polled: new Set<CacheName>(),
+    polledElsewhere: new Set(CACHES),
+  };
   statistics.configure({ ...input, config: config as unknown as MonitoringConfig }, 0);
-  statistics.services.apply([web], subjects, 0);
+  statistics.services.apply([web], monitoredCaches, 0);
   const ports = await Promise.all(answers.map(async (answer) => (await httpServer(t, answer)).port));
   const other = (port: number, index: number) => ({
     name: monitorName(`tm-${index + 1}`),

@@ -13,7 +13,7 @@ import type { Vitals } from './vitals.ts';
 /** Everything this monitor knows about one cache. */
 export interface CacheState {
   /** The cache's config. */
-  subject: MonitoredCache;
+  monitored: MonitoredCache;
   /** True if this monitor polls the cache. ONLINE caches are never polled. */
   isDirect: boolean;
   /** The origin of the verdict, or null if there is none yet. */
@@ -121,9 +121,9 @@ export const NEVER_POLLED: Readonly<PollerState> = Object.freeze({
   isAnswering: false,
 });
 
-export function newCacheState(subject: MonitoredCache): CacheState {
+export function newCacheState(monitored: MonitoredCache): CacheState {
   return {
-    subject,
+    monitored,
     isDirect: false,
     source: null,
     verdict: null,
@@ -144,7 +144,7 @@ export function newCacheState(subject: MonitoredCache): CacheState {
 
 /** Marks an ONLINE cache as up, regardless of polls. */
 export function setOnline(state: CacheState): void {
-  state.verdict = onlineVerdict(state.subject);
+  state.verdict = onlineVerdict(state.monitored);
   forgetPolls(state);
   state.source = FROM_CONFIG;
   // If the cache becomes REPORTED again, this verdict stays until the next poll, so the gate need not wait.
@@ -154,7 +154,7 @@ export function setOnline(state: CacheState): void {
 
 /** Sets who polls the cache. Handing it over drops its measurements, but keeps its verdict. */
 export function setDirect(state: CacheState, isPolledHere: boolean): void {
-  const isDirect = isPolledHere && state.subject.status !== 'ONLINE';
+  const isDirect = isPolledHere && state.monitored.status !== 'ONLINE';
   if (state.isDirect && !isDirect) {
     const { lastPollMs } = state;
     forgetPolls(state);
@@ -166,7 +166,7 @@ export function setDirect(state: CacheState, isPolledHere: boolean): void {
 
 /** Clears `upFrom` for families that are not polled, because no poll would ever clear it. */
 export function forgetUnpolledPaths(state: CacheState, protocol: PollingProtocol): void {
-  const { hasIpv4, hasIpv6 } = state.subject;
+  const { hasIpv4, hasIpv6 } = state.monitored;
   const { only } = POLLING_PROTOCOLS[protocol];
   const { ipv4, ipv6 } = state.upFrom;
   state.upFrom = {

@@ -3,7 +3,14 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { HealthConfig } from './cache-states.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import { configOf, failedPoll, goodPoll, networkInterface, sampleOf, subject } from './testing/builders.ts';
+import {
+  configOf,
+  failedPoll,
+  goodPoll,
+  monitoredCache,
+  networkInterface,
+  sampleOf,
+} from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -18,7 +25,7 @@ const full: Verdict = {
 };
 
 const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig =>
-  configOf([subject(changes)], { polledElsewhere: new Set([edge1]) });
+  configOf([monitoredCache(changes)], { polledElsewhere: new Set([edge1]) });
 
 function states(config: HealthConfig): WatchedStates {
   const watched = new WatchedStates();
@@ -64,7 +71,10 @@ describe('a cache that another monitor polls', () => {
     const online = states(elsewhere({ status: 'ONLINE' }));
     receive(online, { ...up, isAvailable: false });
     assert.equal(online.flags(), 'up 4 6');
-    const unpollable = states({ ...configOf([subject()]), unpollable: new Map([[edge1, 'no address']]) });
+    const unpollable = states({
+      ...configOf([monitoredCache()]),
+      unpollable: new Map([[edge1, 'no address']]),
+    });
     receive(unpollable);
     assert.equal(unpollable.flags(), 'down');
     const watched = states(configOf([]));
@@ -77,7 +87,7 @@ describe('a cache in a handover', () => {
   it('keeps the received verdict until this monitor has polled it', () => {
     const watched = states(elsewhere());
     receive(watched);
-    watched.apply(configOf([subject()]), 0);
+    watched.apply(configOf([monitoredCache()]), 0);
     assert.deepEqual([watched.flags(), watched.of().isDirect, watched.isComplete], ['up 4', true, true]);
     receive(watched, { ...up, ipv6Available: true });
     assert.equal(watched.flags(), 'up 4 6', 'the previous owner still decides');
@@ -98,7 +108,7 @@ describe('a cache in a handover', () => {
   });
 
   it('also survives a failed first poll if this monitor owned it earlier while the others were unreachable', () => {
-    const watched = states(configOf([subject()]));
+    const watched = states(configOf([monitoredCache()]));
     watched.setPolledElsewhere(new Set([edge1]));
     receive(watched);
     watched.setPolledElsewhere(new Set());
@@ -108,7 +118,7 @@ describe('a cache in a handover', () => {
 
   it('is not taken down by a failed first poll before others have answered: this monitor may be busy starting', () => {
     const watched = states(
-      configOf([subject(), subject({ name: cacheName('edge-2') })], {
+      configOf([monitoredCache(), monitoredCache({ name: cacheName('edge-2') })], {
         polledElsewhere: new Set([cacheName('edge-2')]),
       }),
     );
@@ -162,7 +172,7 @@ describe('a cache in a handover', () => {
   });
 
   it('keeps the last verdict of this monitor until the new owner has one', () => {
-    const watched = states(configOf([subject()]));
+    const watched = states(configOf([monitoredCache()]));
     watched.record(goodPoll());
     watched.apply(elsewhere(), 0);
     assert.equal(watched.flags(), 'up 4');
@@ -184,7 +194,7 @@ describe('a cache in a handover', () => {
   });
 
   it('does not close the gate, and has to be polled again when it comes back', () => {
-    const watched = states(configOf([subject()]));
+    const watched = states(configOf([monitoredCache()]));
     watched.record(goodPoll());
     watched.record(goodPoll());
     watched.setPolledElsewhere(new Set([edge1]));
@@ -198,7 +208,7 @@ describe('a cache in a handover', () => {
   });
 
   it('that cannot be polled stays down, whichever monitor owns it', () => {
-    const watched = states(configOf([subject()], { unpollable: { 'edge-1': 'no address' } }));
+    const watched = states(configOf([monitoredCache()], { unpollable: { 'edge-1': 'no address' } }));
     watched.setPolledElsewhere(new Set([edge1]));
     watched.setPolledElsewhere(new Set());
     assert.equal(watched.isDirectComplete, true);
@@ -215,7 +225,7 @@ describe('a cache in a handover', () => {
   it('is not taken down by a failed first poll after the last other group is gone', () => {
     const watched = states(elsewhere());
     receive(watched);
-    watched.apply(configOf([subject()]), 0);
+    watched.apply(configOf([monitoredCache()]), 0);
     watched.record(failedPoll());
     assert.equal(watched.flags(), 'up 4');
   });

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
 import type { HealthConfig } from './cache-states.ts';
-import { configOf, failedPoll, goodPoll, sampleOf, serviceIds, subject } from './testing/builders.ts';
+import { configOf, failedPoll, goodPoll, monitoredCache, sampleOf, serviceIds } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 
 /** Applies random sequences of configs and polls, and checks invariants after each step. */
@@ -35,12 +35,12 @@ const config: fc.Arbitrary<HealthConfig> = fc
     unpollable: fc.subarray([...names], { maxLength: 2 }),
   })
   .map(({ present, caches, deliveryServices, protocol, unpollable }) => {
-    const subjects = names
-      .map((name, at) => subject({ name, ...caches[at] }))
+    const monitoredCaches = names
+      .map((name, at) => monitoredCache({ name, ...caches[at] }))
       .filter(({ name }) => (present as string[]).includes(name));
-    const polled = subjects.filter(({ status }) => status === 'REPORTED' || status === 'ADMIN_DOWN');
+    const polled = monitoredCaches.filter(({ status }) => status === 'REPORTED' || status === 'ADMIN_DOWN');
     const cannot = polled.filter(({ name }) => (unpollable as string[]).includes(name));
-    return configOf(subjects, {
+    return configOf(monitoredCaches, {
       deliveryServices,
       protocol,
       unpollable: Object.fromEntries(cannot.map(({ name }) => [name, 'cannot be polled'])),
@@ -77,7 +77,7 @@ class PolledCount {
     this.#config = config;
     const before = this.#good;
     this.#good = new Map();
-    for (const { name, status } of config.subjects) {
+    for (const { name, status } of config.monitoredCaches) {
       if (status === 'OFFLINE' || status === 'invalid') continue;
       const isSettled = status === 'ONLINE' || config.unpollable.has(name);
       this.#good.set(name, isSettled ? 2 : (before.get(name) ?? 0));
@@ -102,18 +102,18 @@ function checkCounts(states: WatchedStates, count: PolledCount): void {
   assert.equal(states.isComplete, count.isComplete);
   assert.equal(states.isConfigured && states.unpolled(9).length === 0, count.isComplete);
   assert.deepEqual(
-    states.sorted.map((state) => state.subject.name),
+    states.sorted.map((state) => state.monitored.name),
     count.names,
   );
   const up = states.sorted.filter(({ verdict }) => verdict?.isAvailable ?? false);
   for (const id of states.deliveryServices.sorted) {
-    const recounted = up.some((state) => state.subject.deliveryServices.includes(id));
+    const recounted = up.some((state) => state.monitored.deliveryServices.includes(id));
     assert.equal(states.deliveryServices.isAvailable(id), recounted, id);
   }
 }
 
 function checkStatuses(states: WatchedStates, unpollable: HealthConfig['unpollable']): void {
-  for (const { subject: of, verdict, polled } of states.sorted) {
+  for (const { monitored: of, verdict, polled } of states.sorted) {
     const isUp = verdict?.isAvailable ?? false;
     if (of.status === 'ONLINE') assert.ok(isUp, 'ONLINE is up');
     else if (of.status === 'ADMIN_DOWN' || unpollable.has(of.name)) assert.ok(!isUp, `${of.name} is down`);
@@ -141,7 +141,7 @@ function checkServiceEvents(states: WatchedStates, lastEvents: Map<string, boole
 }
 
 const isUp = (states: WatchedStates, name: string): boolean =>
-  states.sorted.find((state) => state.subject.name === name)?.verdict?.isAvailable ?? false;
+  states.sorted.find((state) => state.monitored.name === name)?.verdict?.isAvailable ?? false;
 
 test('after any configs and polls, counts are correct and the last events show the present state', async () => {
   await fc.assert(

@@ -4,7 +4,7 @@ import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
 import type { ParsedPoll } from './cache-state.ts';
 import { CacheStates } from './cache-states.ts';
 import type { AvailabilityEvent } from './events.ts';
-import { configOf, failedPoll, goodPoll, SECOND, sampleOf, subject } from './testing/builders.ts';
+import { configOf, failedPoll, goodPoll, monitoredCache, SECOND, sampleOf } from './testing/builders.ts';
 
 const eth0 = { name: 'eth0', monitor: true, maxBandwidth: null, mtu: null, addresses: [] };
 const memoryThreshold: Threshold = { stat: 'free.memory', comparator: '>', value: 100 };
@@ -12,13 +12,13 @@ const withMemory = (free: unknown) => sampleOf({ stats: { 'free.memory': free } 
 const tooLow = 'REPORTED - free.memory too low (50.00 < 100.00)';
 
 /** Sets up one cache, gated by stat polls, and collects its events. */
-function watched(changes: Parameters<typeof subject>[0] = {}) {
+function watched(changes: Parameters<typeof monitoredCache>[0] = {}) {
   const events: AvailabilityEvent[] = [];
   const states = new CacheStates(
     (event) => events.push(event),
     () => {},
   );
-  states.apply(configOf([subject(changes)], { gatedBy: 'stat' }), 0);
+  states.apply(configOf([monitoredCache(changes)], { gatedBy: 'stat' }), 0);
   const state = () => {
     const [only] = states.sorted;
     if (only === undefined) throw new Error('no cache');
@@ -251,8 +251,8 @@ describe('a threshold on a statistic of the payload', () => {
   it('is cleared when polling of the cache stops', () => {
     const { states, state } = watched({ rawThresholds: [memoryThreshold] });
     states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
-    states.apply(configOf([subject({ status: 'ONLINE' })], { gatedBy: 'stat' }), 0);
-    states.apply(configOf([subject()], { gatedBy: 'stat' }), 0);
+    states.apply(configOf([monitoredCache({ status: 'ONLINE' })], { gatedBy: 'stat' }), 0);
+    states.apply(configOf([monitoredCache()], { gatedBy: 'stat' }), 0);
     states.record(goodPoll({ poller: 'health' }));
     assert.equal(state().verdict?.isAvailable, true);
   });
@@ -271,9 +271,9 @@ describe('the readiness gate with stat polling', () => {
     const { states } = watched();
     states.record(goodPoll({ poller: 'stat' }));
     assert.equal(states.isComplete, false);
-    states.markPolled(subject().name);
+    states.markPolled(monitoredCache().name);
     assert.equal(states.isComplete, true);
-    states.markPolled(subject().name);
+    states.markPolled(monitoredCache().name);
     assert.equal(states.isComplete, true);
 
     const failing = watched();
@@ -307,7 +307,7 @@ describe('a change in Traffic Ops or in a setting', () => {
     const { states, state } = watched({ rawThresholds: [memoryThreshold] });
     states.record(goodPoll({ poller: 'health' }));
     states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
-    states.apply(configOf([subject()], { gatedBy: 'stat' }), 0);
+    states.apply(configOf([monitoredCache()], { gatedBy: 'stat' }), 0);
     for (let turn = 0; turn < 100; turn++) {
       states.record(failedPoll({ poller: 'stat' }));
       states.record(goodPoll({ poller: 'health' }));
@@ -318,7 +318,7 @@ describe('a change in Traffic Ops or in a setting', () => {
   it('marks a family down when polling over it stops', () => {
     const { states, state } = watched();
     for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ family }));
-    states.apply(configOf([subject()], { protocol: 'ipv4only' }), 0);
+    states.apply(configOf([monitoredCache()], { protocol: 'ipv4only' }), 0);
     for (let turn = 0; turn < 100; turn++) states.record(goodPoll());
     assert.equal(state().verdict?.ipv6Available, false);
   });

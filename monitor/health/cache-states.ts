@@ -42,7 +42,7 @@ import {
 
 /** The part of a snapshot that the health protocol needs. */
 export interface HealthConfig {
-  readonly subjects: readonly MonitoredCache[];
+  readonly monitoredCaches: readonly MonitoredCache[];
   readonly deliveryServices: readonly DeliveryServiceId[];
   readonly protocol: PollingProtocol;
   /** The poller that the readiness gate waits for: `stat` if stat polling is on. */
@@ -131,14 +131,14 @@ export class CacheStates {
   }
 
   #judgePoll(state: CacheState, poll: ParsedPoll, evaluation: PollEvaluation): boolean {
-    const verdict = judge(state.subject, poll.family, evaluation, state.verdict, this.#protocol);
+    const verdict = judge(state.monitored, poll.family, evaluation, state.verdict, this.#protocol);
     state.source = FROM_POLL;
     state.judgedBy = poll.poller;
     state.judgedPollStartMs[poll.family] = startOf(poll);
     // A lost path gets an event too: the cache stays up, but the network needs fixing.
     const hasPathChanged = updateUpFrom(state, poll.family, evaluation);
     const hasChanged = hasPathChanged || isAvailable(state) !== verdict.isAvailable;
-    if (hasChanged) this.#onEvent(pollEvent(state.subject, poll, verdict));
+    if (hasChanged) this.#onEvent(pollEvent(state.monitored, poll, verdict));
     this.#setVerdict(state, verdict, poll.endMs);
     return hasChanged;
   }
@@ -149,15 +149,15 @@ export class CacheStates {
    */
   receive(name: CacheName, { verdict, lastPollMs, from, receivedMs }: ReceivedVerdict): void {
     const state = this.#states.get(name);
-    if (state === undefined || state.subject.status === 'ONLINE') return;
+    if (state === undefined || state.monitored.status === 'ONLINE') return;
     if (state.isDirect && (state.polled || this.#unpollable.has(name))) return;
     state.source = this.#receivedSource(from, receivedMs);
     // An earlier config may have set this flag, for example while the cache was ONLINE.
     state.polled = false;
     state.judgedBy = null;
     state.lastPollMs = lastPollMs;
-    const isInService = state.subject.status === 'REPORTED';
-    const adopted = isInService ? sharedVerdict(verdict) : outOfService(state.subject, verdict);
+    const isInService = state.monitored.status === 'REPORTED';
+    const adopted = isInService ? sharedVerdict(verdict) : outOfService(state.monitored, verdict);
     this.#setVerdict(state, adopted, receivedMs);
     this.#setKnown(state);
   }
@@ -183,10 +183,11 @@ export class CacheStates {
     this.#gatedBy = config.gatedBy;
     if (config.polledElsewhere.size > 0) this.#hasSharedPolling = true;
     this.#unpollable = config.unpollable;
-    for (const [index, subject] of config.subjects.entries()) {
+    for (const [index, monitored] of config.monitoredCaches.entries()) {
       if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-      if (subject.status === 'OFFLINE' || subject.status === 'invalid') offline.push(newCacheState(subject));
-      else states.set(subject.name, this.#applyCache(subject, config, nowMs));
+      if (monitored.status === 'OFFLINE' || monitored.status === 'invalid')
+        offline.push(newCacheState(monitored));
+      else states.set(monitored.name, this.#applyCache(monitored, config, nowMs));
     }
     const all = yield* sorted([...states.values()], byName);
     this.#configured = offline.length === 0 ? all : yield* sorted([...all, ...offline], byName);
@@ -197,20 +198,23 @@ export class CacheStates {
     this.#pollersChanged();
   }
 
-  #applyCache(subject: MonitoredCache, config: HealthConfig, nowMs: number): CacheState {
-    const state = this.#states.get(subject.name) ?? newCacheState(subject);
-    if (!isSameMachine(state.subject, subject)) forgetRates(state);
+  #applyCache(monitored: MonitoredCache, config: HealthConfig, nowMs: number): CacheState {
+    const state = this.#states.get(monitored.name) ?? newCacheState(monitored);
+    if (!isSameMachine(state.monitored, monitored)) forgetRates(state);
     // Failing stat polls would never clear a violation of the old thresholds.
-    if (state.rawViolation !== null && !isDeepStrictEqual(state.subject.rawThresholds, subject.rawThresholds))
+    if (
+      state.rawViolation !== null &&
+      !isDeepStrictEqual(state.monitored.rawThresholds, monitored.rawThresholds)
+    )
       state.rawViolation = null;
-    state.subject = subject;
-    setDirect(state, !config.polledElsewhere.has(subject.name));
+    state.monitored = monitored;
+    setDirect(state, !config.polledElsewhere.has(monitored.name));
     if (state.upFrom !== NO_LOST_PATH) forgetUnpolledPaths(state, config.protocol);
 
-    const unpollableReason = state.isDirect ? config.unpollable.get(subject.name) : undefined;
-    if (subject.status === 'ONLINE') setOnline(state);
+    const unpollableReason = state.isDirect ? config.unpollable.get(monitored.name) : undefined;
+    if (monitored.status === 'ONLINE') setOnline(state);
     else if (unpollableReason !== undefined) this.#setUnpollable(state, unpollableReason, nowMs);
-    else if (subject.status === 'ADMIN_DOWN' && isAvailable(state))
+    else if (monitored.status === 'ADMIN_DOWN' && isAvailable(state))
       this.#setDownByConfig(state, lastEvaluation(state), nowMs);
     return state;
   }
@@ -219,9 +223,9 @@ export class CacheStates {
   setPolledElsewhere(polledElsewhere: ReadonlySet<CacheName>): void {
     if (polledElsewhere.size > 0) this.#hasSharedPolling = true;
     for (const state of this.#sorted) {
-      setDirect(state, !polledElsewhere.has(state.subject.name));
+      setDirect(state, !polledElsewhere.has(state.monitored.name));
       // An unpollable cache keeps its last verdict, so that the gate does not wait for a new one.
-      if (state.isDirect && this.#unpollable.has(state.subject.name)) this.#setPolled(state);
+      if (state.isDirect && this.#unpollable.has(state.monitored.name)) this.#setPolled(state);
     }
     this.#pollersChanged();
   }
@@ -339,18 +343,18 @@ export class CacheStates {
   }
 
   #setDownByConfig(state: CacheState, evaluation: PollEvaluation, nowMs: number): void {
-    const { subject } = state;
+    const { monitored } = state;
     const wasAvailable = isAvailable(state);
-    const family = subject.hasIpv4 ? 'ipv4' : 'ipv6';
-    state.verdict = judge(subject, family, evaluation, null, this.#protocol);
+    const family = monitored.hasIpv4 ? 'ipv4' : 'ipv6';
+    state.verdict = judge(monitored, family, evaluation, null, this.#protocol);
     if (wasAvailable)
-      this.#onEvent(pollEvent(subject, { family, poller: 'health', endMs: nowMs }, state.verdict));
+      this.#onEvent(pollEvent(monitored, { family, poller: 'health', endMs: nowMs }, state.verdict));
   }
 }
 
 const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?? false;
 
-const byName = (a: CacheState, b: CacheState): number => (a.subject.name < b.subject.name ? -1 : 1);
+const byName = (a: CacheState, b: CacheState): number => (a.monitored.name < b.monitored.name ? -1 : 1);
 
 function namesOf(
   states: readonly CacheState[],
@@ -360,7 +364,7 @@ function namesOf(
   const names: CacheName[] = [];
   for (const state of states) {
     if (names.length === limit) break;
-    if (matches(state)) names.push(state.subject.name);
+    if (matches(state)) names.push(state.monitored.name);
   }
   return names;
 }

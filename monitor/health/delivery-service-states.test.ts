@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deliveryServiceId } from '../../common/ids.ts';
-import { configOf, failedPoll, goodPoll, SECOND, serviceIds, subject } from './testing/builders.ts';
+import { configOf, failedPoll, goodPoll, monitoredCache, SECOND, serviceIds } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 
 const NOW = 50 * SECOND;
 const edge = (name: string, ...services: string[]) =>
-  subject({ name, hasIpv6: false, deliveryServices: serviceIds(...services) });
+  monitoredCache({ name, hasIpv6: false, deliveryServices: serviceIds(...services) });
 
 /** Both caches serve `shared`, each also its own. */
 const twoEdges = [edge('edge-1', 'shared', 'one'), edge('edge-2', 'shared', 'two', 'stranger')];
@@ -105,7 +105,7 @@ describe('a delivery service', () => {
 
   it('is up immediately with an ONLINE cache', () => {
     const states = new WatchedStates();
-    const online = subject({ status: 'ONLINE', deliveryServices: serviceIds('one') });
+    const online = monitoredCache({ status: 'ONLINE', deliveryServices: serviceIds('one') });
     states.apply(configOf([online], threeServices), NOW);
     assert.deepEqual(up(states), ['one']);
     assert.deepEqual(states.drainEvents(), ['one: Available caches']);

@@ -6,7 +6,7 @@ import type { MonitoredCache } from './monitored-cache.ts';
 /** The configured caches. `isAvailable` is live, so it may change between reads. */
 export type CountedCaches = ReadonlyMap<
   CacheName,
-  { readonly subject: MonitoredCache; readonly isAvailable: boolean }
+  { readonly monitored: MonitoredCache; readonly isAvailable: boolean }
 >;
 
 /** Tracks which delivery services are available as caches go up and down. */
@@ -46,14 +46,14 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
   }
 
   apply(ids: readonly DeliveryServiceId[], available: readonly MonitoredCache[], nowMs: number): void {
-    const caches = new Map(available.map((subject) => [subject.name, { subject, isAvailable: true }]));
+    const caches = new Map(available.map((monitored) => [monitored.name, { monitored, isAvailable: true }]));
     finish(this.applyInSteps(ids, caches, nowMs));
   }
 
   *applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work {
     this.#isApplying = true;
-    for (const [name, { subject, isAvailable }] of caches) {
-      this.#count(name, isAvailable ? subject.deliveryServices : NONE);
+    for (const [name, { monitored, isAvailable }] of caches) {
+      this.#count(name, isAvailable ? monitored.deliveryServices : NONE);
       yield;
     }
     for (const name of this.#counted.keys()) {

@@ -62,7 +62,7 @@ export class EventRing {
 
 /** Builds the event for a poll that changed availability. The trailing space is the Go monitor's. */
 export function pollEvent(
-  subject: MonitoredCache,
+  monitored: MonitoredCache,
   { family, poller, endMs }: Pick<ParsedPoll, 'family' | 'poller' | 'endMs'>,
   verdict: Verdict,
 ): AvailabilityEvent {
@@ -71,8 +71,8 @@ export function pollEvent(
   return {
     timeMs: endMs,
     description: `Protocol (${protocol}) ${status} (${poller}) `,
-    name: subject.name,
-    type: eventTypeOf(subject.type),
+    name: monitored.name,
+    type: eventTypeOf(monitored.type),
     isAvailable,
     ipv4Available,
     ipv6Available,

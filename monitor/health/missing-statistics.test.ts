@@ -9,7 +9,7 @@ import { monitoringOf } from './testing/monitoring.ts';
 const over = (stat: string, value = 1) => ({ stat, comparator: '<', value }) as const;
 
 /** A cache whose profile has these thresholds, from a new snapshot each time. */
-const subjectWith = (stats: readonly string[], { name = 'edge-1', value = 1, profile = 'EDGE' } = {}) =>
+const monitoredWith = (stats: readonly string[], { name = 'edge-1', value = 1, profile = 'EDGE' } = {}) =>
   monitoredCacheOf(
     serverOf({ name, profile: profileName(profile) }),
     monitoringOf({
@@ -32,8 +32,11 @@ const warningOf = (stat: string, profile = 'EDGE'): string =>
 function checkerOf() {
   const warnings: string[] = [];
   const missing = new MissingStatistics((message) => warnings.push(message));
-  const checkMany = (subject: ReturnType<typeof subjectWith>, stats: Readonly<Record<string, unknown>>) => {
-    for (let answer = 0; answer < 40; answer++) missing.check(subject, answerWith(stats));
+  const checkMany = (
+    monitored: ReturnType<typeof monitoredWith>,
+    stats: Readonly<Record<string, unknown>>,
+  ) => {
+    for (let answer = 0; answer < 40; answer++) missing.check(monitored, answerWith(stats));
     return warnings.splice(0);
   };
   return { missing, warnings, checkMany };
@@ -41,29 +44,29 @@ function checkerOf() {
 
 it('warns once about each threshold whose statistic is missing or not a number', () => {
   const { checkMany } = checkerOf();
-  const subject = subjectWith(['loadavg', 'count', 'digits', 'typo', 'version']);
+  const monitored = monitoredWith(['loadavg', 'count', 'digits', 'typo', 'version']);
   const stats = { count: 3, digits: '4', version: '9.2.0' };
-  assert.deepEqual(checkMany(subject, stats), [warningOf('typo'), warningOf('version')]);
-  assert.deepEqual(checkMany(subject, {}), []);
+  assert.deepEqual(checkMany(monitored, stats), [warningOf('typo'), warningOf('version')]);
+  assert.deepEqual(checkMany(monitored, {}), []);
 });
 
 it('warns once for all caches of a profile, and for each profile', () => {
   const { checkMany } = checkerOf();
-  assert.deepEqual(checkMany(subjectWith(['typo']), {}), [warningOf('typo')]);
-  assert.deepEqual(checkMany(subjectWith(['typo'], { name: 'edge-2' }), {}), []);
-  assert.deepEqual(checkMany(subjectWith(['typo'], { profile: 'MID' }), {}), [warningOf('typo', 'MID')]);
+  assert.deepEqual(checkMany(monitoredWith(['typo']), {}), [warningOf('typo')]);
+  assert.deepEqual(checkMany(monitoredWith(['typo'], { name: 'edge-2' }), {}), []);
+  assert.deepEqual(checkMany(monitoredWith(['typo'], { profile: 'MID' }), {}), [warningOf('typo', 'MID')]);
 });
 
 it('does not warn if one of the first caches reports the statistic', () => {
   const { missing, warnings } = checkerOf();
   for (let answer = 0; answer < 60; answer++)
-    missing.check(subjectWith(['late']), answerWith(answer === 20 ? { late: 1 } : {}));
+    missing.check(monitoredWith(['late']), answerWith(answer === 20 ? { late: 1 } : {}));
   assert.deepEqual(warnings, []);
 });
 
 it('warns again only when the thresholds of the profile have changed', () => {
   const { checkMany } = checkerOf();
-  assert.deepEqual(checkMany(subjectWith(['typo']), {}), [warningOf('typo')]);
-  assert.deepEqual(checkMany(subjectWith(['typo']), {}), []);
-  assert.deepEqual(checkMany(subjectWith(['typo'], { value: 2 }), {}), [warningOf('typo')]);
+  assert.deepEqual(checkMany(monitoredWith(['typo']), {}), [warningOf('typo')]);
+  assert.deepEqual(checkMany(monitoredWith(['typo']), {}), []);
+  assert.deepEqual(checkMany(monitoredWith(['typo'], { value: 2 }), {}), [warningOf('typo')]);
 });

@@ -12,12 +12,12 @@ const textual = { stat: 'status', comparator: '=', value: 0 } as const;
 const slow = { stat: 'queryTime', comparator: '<', value: 500 } as const;
 const config = monitoringOf({ profiles: [profileOf({ thresholds: [slow, ofPayload, textual, load] })] });
 
-const subjectFrom = (changes: Partial<Omit<CacheServer, 'name'>>) =>
+const monitoredFrom = (changes: Partial<Omit<CacheServer, 'name'>>) =>
   monitoredCacheOf(serverOf(changes), config, []);
 
 describe('the settings of a cache', () => {
   it('list the thresholds on computed stats separately, in config order', () => {
-    assert.deepEqual(subjectFrom({}).computedThresholds, [slow, load]);
+    assert.deepEqual(monitoredFrom({}).computedThresholds, [slow, load]);
   });
 
   it('omit bandwidth thresholds if no interface is monitored', () => {
@@ -40,7 +40,7 @@ describe('the settings of a cache', () => {
   });
 
   it('have no URL and no thresholds if the profile is missing', () => {
-    const { pollingUrl, computedThresholds } = subjectFrom({ profile: profileName('GONE') });
+    const { pollingUrl, computedThresholds } = monitoredFrom({ profile: profileName('GONE') });
     assert.deepEqual({ pollingUrl, computedThresholds }, { pollingUrl: null, computedThresholds: [] });
   });
 
@@ -51,7 +51,7 @@ describe('the settings of a cache', () => {
       bothFamilies,
     ];
     assert.deepEqual(
-      subjectFrom({ interfaces }).monitoredInterfaces.map(({ name }) => name),
+      monitoredFrom({ interfaces }).monitoredInterfaces.map(({ name }) => name),
       ['b', 'eth0'],
     );
   });
@@ -60,16 +60,16 @@ describe('the settings of a cache', () => {
     const [ipv4] = bothFamilies.addresses;
     assert.ok(ipv4 !== undefined);
     const interfaces = [networkInterface({ monitor: false, addresses: [ipv4] })];
-    const { hasIpv4, hasIpv6 } = subjectFrom({ interfaces });
+    const { hasIpv4, hasIpv6 } = monitoredFrom({ interfaces });
     assert.deepEqual({ hasIpv4, hasIpv6 }, { hasIpv4: true, hasIpv6: false });
-    const none = subjectFrom({ interfaces: [] });
+    const none = monitoredFrom({ interfaces: [] });
     assert.deepEqual([none.hasIpv4, none.hasIpv6], [false, false]);
   });
 
   it('have a normalized status and type, and the given delivery services', () => {
-    const { status, type } = subjectFrom({ status: 'admindown', type: 'mid_02' });
+    const { status, type } = monitoredFrom({ status: 'admindown', type: 'mid_02' });
     assert.deepEqual({ status, type }, { status: 'ADMIN_DOWN', type: 'MID' });
-    const odd = subjectFrom({ status: 'PRE_PROD', type: 'ORG' });
+    const odd = monitoredFrom({ status: 'PRE_PROD', type: 'ORG' });
     assert.deepEqual([odd.status, odd.type], ['invalid', 'invalid']);
     assert.deepEqual(monitoredCacheOf(serverOf(), config, serviceIds('x')).deliveryServices, ['x']);
   });

@@ -6,11 +6,11 @@ import { capacityKbpsOf, clientConnections, resultTimeMs } from './poll-evaluati
 import {
   configOf,
   goodPoll,
+  monitoredCache,
   networkInterface,
   SECOND,
   sampleOf,
   serverOf,
-  subject,
 } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 
@@ -84,7 +84,7 @@ describe('the rate of a cache', () => {
     it(`uses elapsed time, even if the wall clock is adjusted: polls every ${intervalMs} ms`, () => {
       const states = new WatchedStates();
       states.apply(
-        configOf([subject({ computedThresholds, monitoredInterfaces: [networkInterface()] })]),
+        configOf([monitoredCache({ computedThresholds, monitoredInterfaces: [networkInterface()] })]),
         NOW,
       );
       let offMs = 0;
@@ -103,7 +103,7 @@ describe('the rate of a cache', () => {
 
   it('uses the time between polls with astats, ignoring the system_stats timestamp', () => {
     const states = new WatchedStates();
-    states.apply(configOf([subject({ monitoredInterfaces: [networkInterface()] })]), NOW);
+    states.apply(configOf([monitoredCache({ monitoredInterfaces: [networkInterface()] })]), NOW);
     for (let ms = 0; ms <= 30 * SECOND; ms += 3 * SECOND) {
       const endMs = Date.UTC(2026, 0) + ms;
       const system = {
@@ -123,7 +123,9 @@ describe('the rate of a cache', () => {
     const at = (address: string) => {
       const eth0 = networkInterface({ addresses: [{ address, gateway: null, serviceAddress: true }] });
       const server = serverOf({ interfaces: [eth0] });
-      return configOf([subject({ computedThresholds, hasIpv6: false, server, monitoredInterfaces: [eth0] })]);
+      return configOf([
+        monitoredCache({ computedThresholds, hasIpv6: false, server, monitoredInterfaces: [eth0] }),
+      ]);
     };
     const states = new WatchedStates();
     const poll = (second: number, sent: bigint): void => {

@@ -43,14 +43,14 @@ export function evaluatePoll(state: CacheState, poll: ParsedPoll): PollEvaluatio
     };
   }
   const { sample } = outcome;
-  const { monitoredInterfaces, historyPolls } = state.subject;
+  const { monitoredInterfaces, historyPolls } = state.monitored;
   const { vitals: previous, failures: missedPolls } = state[poller];
   const timing = { timeMs: resultTimeMs(sample, endMs), monotonicMs, durationMs, missedPolls };
   const averaging =
     poller === 'stat' ? STAT_AVERAGING : { polls: historyPolls, error: MAX_HEALTH_RATE_ERROR };
   const vitals = vitalsOf(sample, timing, monitoredInterfaces, previous, averaging);
   // Health polls lack these statistics, so the result stays until the next stat poll (D35).
-  if (poller === 'stat') state.rawViolation = firstRawViolation(state.subject.rawThresholds, sample.stats);
+  if (poller === 'stat') state.rawViolation = firstRawViolation(state.monitored.rawThresholds, sample.stats);
   return {
     kind: 'vitals',
     vitals,
@@ -73,11 +73,11 @@ export function lastEvaluation({ health: { vitals, last } }: CacheState): PollEv
  * Returns true if the cache's last response showed an overload that a second opinion cannot see yet: in its
  * bandwidth, or in a statistic that only stat polls fetch.
  */
-function wasOverloaded({ subject, health, rawViolation }: CacheState): boolean {
+function wasOverloaded({ monitored, health, rawViolation }: CacheState): boolean {
   const { vitals, failures } = health;
   if (vitals === null || failures >= POLLS_TO_MEASURE_LOAD) return false;
   const healthy = { kind: 'vitals', notAvailable: false, queryTimeMs: 0 } as const;
-  return !passesAllChecks(subject, { ...healthy, vitals: { ...vitals, loadAverage: 0 }, rawViolation });
+  return !passesAllChecks(monitored, { ...healthy, vitals: { ...vitals, loadAverage: 0 }, rawViolation });
 }
 
 /** Stores a poll in the state of its poller. Does not change the verdict. */
@@ -195,7 +195,7 @@ export function defersToHealthPolls(
   if (poller === 'health' || state.health.last === null) return false;
   if (evaluation.kind === 'vitals' && (evaluation.notAvailable || evaluation.rawViolation !== null))
     return false;
-  if (!passesAllChecks(state.subject, evaluation))
+  if (!passesAllChecks(state.monitored, evaluation))
     return state.stat.failures < MAX_STAT_POLLS_WITHOUT_HEALTH || !isHealthPollStale(state);
   // A good stat poll may undo one failed health poll. Undoing repeated failures would make the cache flap.
   return state.health.failures > 1 && !state.health.isAnswering && !isHealthPollStale(state);

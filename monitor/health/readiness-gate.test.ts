@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { CacheStates } from './cache-states.ts';
 import { ReadinessGate } from './readiness-gate.ts';
-import { configOf, failedPoll, subject } from './testing/builders.ts';
+import { configOf, failedPoll, monitoredCache } from './testing/builders.ts';
 
 function gated(lost: () => string | null = () => null): { states: CacheStates; gate: ReadinessGate } {
   const states = new CacheStates(
@@ -14,7 +14,7 @@ function gated(lost: () => string | null = () => null): { states: CacheStates; g
 }
 
 const named = (count: number) =>
-  Array.from({ length: count }, (_, at) => subject({ name: `edge-${String(at).padStart(2, '0')}` }));
+  Array.from({ length: count }, (_, at) => monitoredCache({ name: `edge-${String(at).padStart(2, '0')}` }));
 
 describe('the readiness gate', () => {
   it('is closed before there is a config', () => {
@@ -23,7 +23,7 @@ describe('the readiness gate', () => {
 
   it('names the caches that it waits for', () => {
     const { states, gate } = gated();
-    states.apply(configOf([subject({ name: 'b' }), subject({ name: 'a' })]), 0);
+    states.apply(configOf([monitoredCache({ name: 'b' }), monitoredCache({ name: 'a' })]), 0);
     assert.equal(gate.notReadyReason(), 'service still starting, some caches unpolled: a, b');
     states.record(failedPoll({ cache: 'a' }));
     assert.equal(gate.notReadyReason(), 'service still starting, some caches unpolled: b');
@@ -74,9 +74,9 @@ describe('the readiness gate', () => {
   it('opens immediately if there is nothing to poll', () => {
     const { states, gate } = gated();
     const caches = [
-      subject({ status: 'ONLINE' }),
-      subject({ name: 'off', status: 'OFFLINE' }),
-      subject({ name: 'bad' }),
+      monitoredCache({ status: 'ONLINE' }),
+      monitoredCache({ name: 'off', status: 'OFFLINE' }),
+      monitoredCache({ name: 'bad' }),
     ];
     states.apply(configOf(caches, { unpollable: { bad: 'cannot be polled' } }), 0);
     assert.equal(gate.notReadyReason(), null);
@@ -84,7 +84,7 @@ describe('the readiness gate', () => {
 
   it('opens for locally polled caches before those of other monitors are known', () => {
     const { states, gate } = gated();
-    const caches = [subject({ name: 'far' }), subject({ name: 'near' })];
+    const caches = [monitoredCache({ name: 'far' }), monitoredCache({ name: 'near' })];
     states.apply(configOf(caches, { polledElsewhere: new Set([cacheName('far')]) }), 0);
     assert.match(gate.notReadyReason('direct') ?? '', /unpolled: near$/);
     for (let polls = 0; polls < 2; polls++) states.record(failedPoll({ cache: 'near' }));

@@ -5,10 +5,10 @@ import {
   configOf,
   failedPoll,
   goodPoll,
+  monitoredCache,
   networkInterface,
   SECOND,
   sampleOf,
-  subject,
 } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 
@@ -62,7 +62,7 @@ function check(cache: Cache): void {
   const sent = sentUntil(pattern);
   const states = new WatchedStates();
   const monitoredInterfaces = [networkInterface()];
-  states.apply(configOf([subject({ computedThresholds, monitoredInterfaces, historyPolls })]), 0);
+  states.apply(configOf([monitoredCache({ computedThresholds, monitoredInterfaces, historyPolls })]), 0);
   // The timing error at both ends of a rate. The monitor does not know the refresh interval.
   const seenEveryMs = failing > 0 ? 2 * everyMs : everyMs;
   const errorMs = Math.max(...latenciesMs) + (refreshMs === 0 ? 0 : Math.min(15 * SECOND, seenEveryMs));

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import type { Family, PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { NetworkInterface, ServerStatus } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import { networkInterface, subject, vitals } from './testing/builders.ts';
+import { monitoredCache, networkInterface, vitals } from './testing/builders.ts';
 import { DOWN, judge, onlineVerdict, type PollEvaluation, type Verdict } from './verdict.ts';
 
 const good: PollEvaluation = {
@@ -39,7 +39,7 @@ describe('the status of a cache', () => {
   const noProfile = 'ERROR - server profile missing in Traffic Ops monitor config';
   const load = 'REPORTED - loadavg too high (30.50 > 25.00)';
   const table: readonly [
-    changes: Parameters<typeof subject>[0],
+    changes: Parameters<typeof monitoredCache>[0],
     evaluation: PollEvaluation,
     ok: boolean,
     text: string,
@@ -68,26 +68,26 @@ describe('the status of a cache', () => {
   ];
   for (const [changes, evaluation, ok, text] of table) {
     it(text, () => {
-      const { isAvailable, status } = judged(subject(changes), evaluation);
+      const { isAvailable, status } = judged(monitoredCache(changes), evaluation);
       assert.deepEqual({ isAvailable, status }, { isAvailable: ok, status: text });
     });
   }
 
   it('is down if the load average is NaN', () => {
     const evaluation: PollEvaluation = { ...good, vitals: vitals({ loadAverage: Number.NaN }) };
-    const { isAvailable, status } = judged(subject({ computedThresholds: load25 }), evaluation);
+    const { isAvailable, status } = judged(monitoredCache({ computedThresholds: load25 }), evaluation);
     assert.equal(isAvailable, false);
     assert.equal(status, 'REPORTED - loadavg too high (NaN > 25.00)');
   });
 
   it('of an ONLINE cache is as configured', () => {
-    assert.deepEqual(onlineVerdict(subject({ status: 'ONLINE', hasIpv6: false })), {
+    assert.deepEqual(onlineVerdict(monitoredCache({ status: 'ONLINE', hasIpv6: false })), {
       isAvailable: true,
       ipv4Available: true,
       ipv6Available: false,
       status: '',
     });
-    assert.equal(onlineVerdict(subject({ hasIpv4: false, hasIpv6: false })).isAvailable, true);
+    assert.equal(onlineVerdict(monitoredCache({ hasIpv4: false, hasIpv6: false })).isAvailable, true);
   });
 });
 
@@ -131,17 +131,17 @@ describe('a monitored interface', () => {
   ];
   for (const [monitoredInterfaces, evaluation, ok, text] of table) {
     it(`${ok ? 'is fine' : 'takes its cache down'}: ${text}`, () => {
-      const { isAvailable, status } = judged(subject({ monitoredInterfaces }), evaluation);
+      const { isAvailable, status } = judged(monitoredCache({ monitoredInterfaces }), evaluation);
       assert.deepEqual({ isAvailable, status }, { isAvailable: ok, status: text });
     });
   }
 
   it('is mentioned after the problems of the cache itself', () => {
     const monitoredInterfaces = [limited('eth0', null)];
-    const admin = subject({ status: 'ADMIN_DOWN', monitoredInterfaces });
+    const admin = monitoredCache({ status: 'ADMIN_DOWN', monitoredInterfaces });
     assert.equal(judged(admin, failed).status, 'ADMIN_DOWN - unavailable; eth0: not found in polled data');
     const stat = 'availableBandwidthInKbps';
-    const full = subject({
+    const full = monitoredCache({
       monitoredInterfaces,
       computedThresholds: [{ stat, comparator: '>', value: 1_750_000 }],
     });
@@ -168,7 +168,13 @@ describe('the families of a cache', () => {
     await fc.assert(
       fc.property(cases, ({ hasIpv4, hasIpv6, family, isGood, previous, protocol }) => {
         const before = previous === null ? null : { ...upAlready, ...previous };
-        const after = judge(subject({ hasIpv4, hasIpv6 }), family, isGood ? good : failed, before, protocol);
+        const after = judge(
+          monitoredCache({ hasIpv4, hasIpv6 }),
+          family,
+          isGood ? good : failed,
+          before,
+          protocol,
+        );
         const takesTurns = protocol === 'both';
         const ipv4 = family === 'ipv4' ? isGood : takesTurns && hasIpv4 && previous?.ipv4Available === true;
         const ipv6 = family === 'ipv6' ? isGood : takesTurns && hasIpv6 && previous?.ipv6Available === true;
@@ -194,7 +200,7 @@ describe('the families of a cache', () => {
       ] as const) {
         const verdictOn = (changes: Partial<MonitoredCache>) => {
           const { isAvailable, ipv4Available, ipv6Available } = judge(
-            subject(changes),
+            monitoredCache(changes),
             polled,
             isGood ? good : failed,
             before,
@@ -284,7 +290,7 @@ describe('the families of a cache', () => {
     it(`${available ? 'up' : 'down'}: ${why}`, () => {
       let verdict: Verdict | null = null;
       for (const [family, evaluation] of polls)
-        verdict = judge(subject(changes), family, evaluation, verdict, 'both');
+        verdict = judge(monitoredCache(changes), family, evaluation, verdict, 'both');
       assert.equal(verdict?.isAvailable, available);
     });
   }
@@ -292,7 +298,7 @@ describe('the families of a cache', () => {
   for (const status of ['ADMIN_DOWN', 'OFFLINE', 'invalid'] satisfies ServerStatus[]) {
     for (const family of families) {
       it(`are both down for ${status}, whichever is polled (${family})`, () => {
-        const verdict = judge(subject({ status }), family, good, upAlready, 'both');
+        const verdict = judge(monitoredCache({ status }), family, good, upAlready, 'both');
         const { isAvailable, ipv4Available, ipv6Available } = verdict;
         assert.deepEqual([isAvailable, ipv4Available, ipv6Available], [false, false, false]);
       });

@@ -25,7 +25,7 @@ export class CdnHistory {
 
   /** Logs changes in the combined state of a cache. `peers` are the available peers. */
   cacheChanged(cache: CombinedCache, peers: readonly PeerState<string>[], timeMs: number): void {
-    const { name, server } = cache.subject;
+    const { name, server } = cache.monitored;
     const log = (kind: ChangeKind, reason: string): void =>
       this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
     const kind = kindOf(cache);
@@ -94,10 +94,10 @@ export class CdnHistory {
 }
 
 /** Returns null if the cache has no verdict. */
-function kindOf({ verdict, subject, state }: CombinedCache): ChangeKind | null {
+function kindOf({ verdict, monitored, state }: CombinedCache): ChangeKind | null {
   if (verdict === null) return null;
   if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';
-  return subject.status === 'REPORTED' ? 'down' : 'out';
+  return monitored.status === 'REPORTED' ? 'down' : 'out';
 }
 
 /** A verdict that peers have overridden still carries the local reason, so that text is replaced. */
@@ -106,12 +106,12 @@ function reasonOf({ verdict, isAvailable, state }: CombinedCache): string {
   return isPeersVerdict ? 'a peer sees it available' : (verdict?.status ?? '');
 }
 
-function disputeText({ subject, state }: CombinedCache, peers: readonly PeerState<string>[]): string {
+function disputeText({ monitored, state }: CombinedCache, peers: readonly PeerState<string>[]): string {
   const seeing = (isAvailable: boolean): string =>
     [
       ...(state.verdict?.isAvailable === isAvailable ? ['this monitor'] : []),
       ...peers
-        .filter(({ answer }) => answer.caches.get(subject.name)?.isAvailable === isAvailable)
+        .filter(({ answer }) => answer.caches.get(monitored.name)?.isAvailable === isAvailable)
         .map(({ name }) => name),
     ].join(', ');
   return `down for ${seeing(false)}; available for ${seeing(true)}`;

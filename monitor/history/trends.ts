@@ -64,7 +64,7 @@ export class Trends {
       for (const cache of batch) {
         const state = stateSince(cache, previousMs);
         if (state === AVAILABLE) available++;
-        else if (state === UNAVAILABLE && cache.subject.status === 'REPORTED') down++;
+        else if (state === UNAVAILABLE && cache.monitored.status === 'REPORTED') down++;
       }
     });
     const point = { timeMs, kbps: Math.round(kbps), capacityKbps, available, down };
@@ -83,7 +83,7 @@ export class Trends {
     const [states, kbps, loads] = [new Uint8Array(length), new Float32Array(length), new Uint16Array(length)];
     yield* inBatches(caches, (batch) => {
       for (const cache of batch) {
-        const at = names.push(cache.subject.name) - 1;
+        const at = names.push(cache.monitored.name) - 1;
         const values = valuesOf(cache);
         states[at] = stateSince(cache, previous?.timeMs ?? timeMs);
         kbps[at] = values.kbps ?? Number.NaN;

@@ -20,9 +20,9 @@ describe('the health config', () => {
       cachePollingProtocol: 'ipv4only',
       statPolling: false,
     });
-    const { subjects, deliveryServices, protocol, unpollable } = applied.health;
+    const { monitoredCaches, deliveryServices, protocol, unpollable } = applied.health;
     assert.deepEqual(
-      subjects.map((subject) => [subject.name, subject.status, subject.deliveryServices]),
+      monitoredCaches.map((monitored) => [monitored.name, monitored.status, monitored.deliveryServices]),
       [
         ['a', 'REPORTED', ['x']],
         ['b', 'OFFLINE', []],
@@ -46,7 +46,7 @@ describe('the health config', () => {
         cachePollingProtocol: 'both',
         statPolling: false,
       });
-      assert.deepEqual(health.subjects[0]?.deliveryServices, services);
+      assert.deepEqual(health.monitoredCaches[0]?.deliveryServices, services);
     }
   });
 });

@@ -65,14 +65,14 @@ export function* healthConfigInSteps(
     monitoring,
     yield* snapshotAssignmentsInSteps(document),
   );
-  const subjects = yield* mapped(monitoring.caches.values(), (server) =>
+  const monitoredCaches = yield* mapped(monitoring.caches.values(), (server) =>
     monitoredCacheOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
   );
   return {
     document,
     targets: plan.targets,
     health: {
-      subjects,
+      monitoredCaches,
       deliveryServices: [...monitoring.deliveryServices.keys()],
       protocol,
       gatedBy: statPolling ? 'stat' : 'health',
@@ -83,7 +83,7 @@ export function* healthConfigInSteps(
       ...unpollableWarnings(plan.unpollable),
       ...plan.warnings,
       ...uncheckedThresholds(monitoring, statPolling),
-      ...unmeasuredWarnings(unmeasuredCaches(monitoring, subjects)),
+      ...unmeasuredWarnings(unmeasuredCaches(monitoring, monitoredCaches)),
     ],
   };
 }
@@ -105,14 +105,14 @@ function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: 
 /** Returns the caches that have a bandwidth threshold but no monitored interface. */
 function unmeasuredCaches(
   { profiles }: Snapshot['monitoring'],
-  subjects: readonly MonitoredCache[],
+  monitoredCaches: readonly MonitoredCache[],
 ): readonly CacheName[] {
   const limited = new Set(
     [...profiles.values()]
       .filter(({ thresholds }) => thresholds.some(({ stat }) => isBandwidthStat(stat)))
       .map(({ name }) => name),
   );
-  return subjects
+  return monitoredCaches
     .filter(({ status, monitoredInterfaces }) => status === 'REPORTED' && monitoredInterfaces.length === 0)
     .filter(({ server }) => limited.has(server.profile))
     .map(({ name }) => name);
@@ -169,14 +169,14 @@ export function missingFamily(host: ReadonlySet<Family>): Family | null {
  * clients such addresses. Many Kubernetes clusters have only IPv4, while the clients of a CDN have both.
  */
 export function missingFamilyWarnings(
-  subjects: readonly MonitoredCache[],
+  monitoredCaches: readonly MonitoredCache[],
   protocol: PollingProtocol,
   host: ReadonlySet<Family>,
 ): readonly string[] {
   const lacks = missingFamily(host);
   if (POLLING_PROTOCOLS[protocol].only !== null || lacks === null) return [];
   const has = lacks === 'ipv4' ? 'ipv6' : 'ipv4';
-  const isConcerned = subjects.some(({ status, server, hasIpv4, hasIpv6 }) => {
+  const isConcerned = monitoredCaches.some(({ status, server, hasIpv4, hasIpv6 }) => {
     if (status !== 'REPORTED' || !(lacks === 'ipv4' ? hasIpv4 : hasIpv6)) return false;
     const address = serviceAddressesOf(server)[lacks];
     return address !== null && !LOOPBACK.has(address);

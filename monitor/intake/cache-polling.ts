@@ -110,7 +110,7 @@ export class CachePolling {
     this.#intervalsMs = { health: healthIntervalMs, stat: statIntervalMs };
     this.#size = own.length;
     this.#isStopped = false;
-    const cachegroups = yield* setOf(health.subjects, ({ server }) => server.cachegroup);
+    const cachegroups = yield* setOf(health.monitoredCaches, ({ server }) => server.cachegroup);
     for (const counters of Object.values(this.counters)) counters.retain(cachegroups);
     const warnings = settings.statPolling ? yield* this.#stats.apply(plan, shares) : [];
     if (this.#options.review !== null) yield* this.#options.review.apply(plan, shares, this);
@@ -202,7 +202,7 @@ export class CachePolling {
   #parseLater(result: PollResult, poller: PollerName, queue: AnswerQueue): Promise<void> {
     const { cache } = result.target;
     const { states, onFault } = this.#options;
-    const onArrival = states.get(cache)?.subject;
+    const onArrival = states.get(cache)?.monitored;
     return queue
       .add(result, (outcome, queued) =>
         this.#handleQueued(pollOf(queued, poller, outcome), queued, onArrival),
@@ -213,7 +213,7 @@ export class CachePolling {
 
   /** Drops the answer if a snapshot replaced the machine while the answer was queued. */
   *#handleQueued(poll: ParsedPoll, result: PollResult, onArrival: MonitoredCache | undefined): Work {
-    const current = this.#options.states.get(poll.cache)?.subject;
+    const current = this.#options.states.get(poll.cache)?.monitored;
     const isReplaced = onArrival !== undefined && current !== undefined && !isSameMachine(onArrival, current);
     if (this.#isStopped || isReplaced) return;
     this.#handle(poll, result);
@@ -235,7 +235,7 @@ export class CachePolling {
     const state = states.get(cache);
     const failure = failureOf(result, parsed);
     if (state !== undefined)
-      this.counters[poller].ended(state.subject.server.cachegroup, result.durationMs, failure);
+      this.counters[poller].ended(state.monitored.server.cachegroup, result.durationMs, failure);
     const isCrowdedOut = outcome.kind === 'failure' && outcome.failure.isCrowdedOut === true;
     const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
     if (failure === 'too_large' || reason.includes(TOO_LARGE))

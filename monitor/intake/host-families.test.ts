@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { describe, it } from 'node:test';
-import { networkInterface, serverOf, subject } from '../health/testing/builders.ts';
+import { monitoredCache, networkInterface, serverOf } from '../health/testing/builders.ts';
 import { missingFamilyWarnings } from './cache-plan.ts';
 import { familiesOfHost } from './host-families.ts';
 
@@ -39,7 +39,7 @@ describe('the IP families of a host', () => {
 describe('a family that the host lacks', () => {
   const cacheAt = (...texts: string[]) => {
     const addresses = texts.map((text) => ({ address: text, gateway: null, serviceAddress: true }));
-    return subject({ server: serverOf({ interfaces: [networkInterface({ addresses })] }) });
+    return monitoredCache({ server: serverOf({ interfaces: [networkInterface({ addresses })] }) });
   };
   const dual = cacheAt('192.0.2.1/24', '2001:db8::1/64');
 

@@ -29,12 +29,13 @@ export class StatRecorder {
   /** Configures the statistics. Returns warnings about delivery services that they cannot match. */
   *apply({ health, monitoring, document }: CachePlan, { own, others }: PollShares): Work<readonly string[]> {
     const { statistics } = this.#options;
-    const { subjects } = health;
-    const replaced = subjects === this.#caches ? [] : yield* replacedCaches(this.#caches, subjects);
-    this.#caches = subjects;
+    const { monitoredCaches } = health;
+    const replaced =
+      monitoredCaches === this.#caches ? [] : yield* replacedCaches(this.#caches, monitoredCaches);
+    this.#caches = monitoredCaches;
     const polled = yield* setOf(own, ({ cache }) => cache);
     const polledElsewhere = yield* setOf(others, ({ cache }) => cache);
-    const input = { config: monitoring, subjects, polled, polledElsewhere, document };
+    const input = { config: monitoring, monitoredCaches, polled, polledElsewhere, document };
     const warnings = yield* statistics.configureInSteps(input, Date.now());
     // A rate between the counters of two different machines would be meaningless.
     for (const cache of replaced) {
@@ -50,7 +51,7 @@ export class StatRecorder {
     const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
     const state = states.get(cache);
     if (state === undefined || !state.isDirect) return;
-    if (outcome.kind === 'sample') this.#missing.check(state.subject, outcome.sample);
+    if (outcome.kind === 'sample') this.#missing.check(state.monitored, outcome.sample);
     const vitals = state.stat.isAnswering ? state.stat.vitals : null;
     const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
     const isEnough = yield* statistics.recordInSteps(poll);

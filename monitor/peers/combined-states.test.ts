@@ -7,7 +7,7 @@ import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { configOf, failedPoll, goodPoll, serviceIds, subject } from '../health/testing/builders.ts';
+import { configOf, failedPoll, goodPoll, monitoredCache, serviceIds } from '../health/testing/builders.ts';
 import type { PeerOpinion } from '../parse/peer-answer.ts';
 import { combine } from './combine.ts';
 import { CombinedStates } from './combined-states.ts';
@@ -34,11 +34,11 @@ class TestMonitor {
   }
 
   apply(
-    subjects: readonly MonitoredCache[],
+    monitoredCaches: readonly MonitoredCache[],
     names: readonly string[],
     protocol: HealthProtocol = 'optimistic',
   ): void {
-    const config = configOf(subjects, { deliveryServices: serviceIds('demo') });
+    const config = configOf(monitoredCaches, { deliveryServices: serviceIds('demo') });
     this.peers.apply(names, 5000);
     this.local.apply(config, 0);
     this.combined.apply(this.local.sorted, config.deliveryServices, protocol, 0);
@@ -66,7 +66,7 @@ class TestMonitor {
 }
 
 const edge = (name = 'edge-1', changes: Partial<Omit<MonitoredCache, 'name'>> = {}): MonitoredCache =>
-  subject({ name, hasIpv6: false, deliveryServices: serviceIds('demo'), ...changes });
+  monitoredCache({ name, hasIpv6: false, deliveryServices: serviceIds('demo'), ...changes });
 
 function withPeer(protocol: HealthProtocol = 'optimistic', isDistributed = false): TestMonitor {
   const monitor = new TestMonitor(isDistributed);
@@ -281,12 +281,14 @@ it('after any history, the combined states are the same as if computed from scra
           monitor.peer(one.answer === null ? failed(one.peer) : answered(one.peer, answerOf(one.answer)));
         else {
           protocol = one.protocol;
-          const subjects = caches.map((name, at) => edge(name, { status: one.statuses[at] as 'REPORTED' }));
-          monitor.apply(subjects, one.names, protocol);
+          const monitoredCaches = caches.map((name, at) =>
+            edge(name, { status: one.statuses[at] as 'REPORTED' }),
+          );
+          monitor.apply(monitoredCaches, one.names, protocol);
         }
         let anyUp = false;
         for (const state of monitor.local.sorted) {
-          const { name, status } = state.subject;
+          const { name, status } = state.monitored;
           const opinions = status === 'REPORTED' ? monitor.peers.opinions(name) : [];
           const { verdict, isOverridden } = monitor.combined.get(name) ?? {};
           const reporterOf = (opinion: PeerOpinion): string | null => monitor.peers.reporterOf(name, opinion);

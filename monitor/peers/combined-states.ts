@@ -37,8 +37,8 @@ export class CombinedCache {
     this.state = state;
   }
 
-  get subject(): MonitoredCache {
-    return this.state.subject;
+  get monitored(): MonitoredCache {
+    return this.state.monitored;
   }
 
   /** The time of the poll behind the local verdict (D50). */
@@ -119,7 +119,7 @@ export class CombinedStates {
     const before = this.#caches;
     const caches = new Map<CacheName, CombinedCache>();
     for (const state of locals) {
-      const { name } = state.subject;
+      const { name } = state.monitored;
       const known = before.get(name);
       const cache = known?.state === state ? known : new CombinedCache(state);
       caches.set(name, cache);
@@ -140,7 +140,7 @@ export class CombinedStates {
   }
 
   /** Recombines a cache whose local verdict has changed. */
-  localChanged({ subject: { name } }: CacheState, timeMs: number): void {
+  localChanged({ monitored: { name } }: CacheState, timeMs: number): void {
     this.#recombine(name, timeMs);
   }
 
@@ -170,15 +170,15 @@ export class CombinedStates {
     const wasAvailable = cache.isAvailable;
     this.#combine(cache, timeMs);
     if (cache.isAvailable !== wasAvailable)
-      this.localServices.cacheChanged(cache.subject, cache.isAvailable, timeMs);
+      this.localServices.cacheChanged(cache.monitored, cache.isAvailable, timeMs);
   }
 
   #combine(cache: CombinedCache, timeMs: number): void {
     const { state } = cache;
     const local = state.verdict;
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
-    const isInService = state.subject.status === 'REPORTED';
-    const { name } = state.subject;
+    const isInService = state.monitored.status === 'REPORTED';
+    const { name } = state.monitored;
     const opinions = isInService ? this.#peers.opinions(name) : [];
     const verdict = combine(local, opinions, this.#protocol, (opinion) =>
       this.#peers.reporterOf(name, opinion),
@@ -202,14 +202,14 @@ export class CombinedStates {
   #setOverridden(cache: CombinedCache, isOverridden: boolean, timeMs: number): void {
     if (cache.isOverridden === isOverridden) return;
     cache.isOverridden = isOverridden;
-    const { subject, verdict } = cache;
-    const view = { cache: subject.name, local: cache.state.verdict, peers: this.#peers.available };
+    const { monitored, verdict } = cache;
+    const view = { cache: monitored.name, local: cache.state.verdict, peers: this.#peers.available };
     const { isAvailable, ipv4Available, ipv6Available } = verdict ?? DOWN;
     this.#onEvent({
       timeMs,
       description: isOverridden ? detectedText(view, this.#protocol) : clearedText(view, this.#protocol),
-      name: subject.name,
-      type: eventTypeOf(subject.type),
+      name: monitored.name,
+      type: eventTypeOf(monitored.type),
       isAvailable,
       ipv4Available,
       ipv6Available,

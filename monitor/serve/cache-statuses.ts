@@ -13,16 +13,16 @@ export const cacheStatusParts = (
   caches: readonly CacheState[],
   capacityKbps: (state: CacheState) => number,
 ): Iterable<string> =>
-  objectParts(caches, (state) => [state.subject.name, cacheStatus(state, capacityKbps(state))]);
+  objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, capacityKbps(state))]);
 
 export const cacheStatuses = (...args: Parameters<typeof cacheStatusParts>): string =>
   [...cacheStatusParts(...args)].join('');
 
 function cacheStatus(state: CacheState, capacityKbps: number): Record<string, unknown> {
-  const { subject, health, stat, verdict } = state;
+  const { monitored, health, stat, verdict } = state;
   const vitals = currentVitals(state);
   return {
-    type: subject.type === 'invalid' ? '' : subject.type,
+    type: monitored.type === 'invalid' ? '' : monitored.type,
     load_average: float64(vitals?.loadAverage ?? 0),
     query_time_ms: Math.round(health.spanMs),
     health_time_ms: Math.round(health.goodDurationMs),
@@ -38,7 +38,7 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
     ipv6_available: verdict?.ipv6Available ?? false,
     combined_available: verdict?.isAvailable ?? false,
     interfaces: Object.fromEntries(
-      subject.server.interfaces.map((networkInterface) => [
+      monitored.server.interfaces.map((networkInterface) => [
         networkInterface.name,
         interfaceStatus(networkInterface, state),
       ]),
@@ -47,8 +47,8 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
 }
 
 /** Returns the published reason for the verdict; empty if there is no verdict yet. */
-export const statusText = ({ subject, verdict }: CacheState): string =>
-  subject.status === 'ONLINE' ? 'ONLINE - available' : (verdict?.status ?? '');
+export const statusText = ({ monitored, verdict }: CacheState): string =>
+  monitored.status === 'ONLINE' ? 'ONLINE - available' : (verdict?.status ?? '');
 
 /** The published status of one configured interface. */
 export interface InterfaceStatus {
@@ -59,7 +59,7 @@ export interface InterfaceStatus {
 }
 
 export function interfaceStatus(networkInterface: NetworkInterface, state: CacheState): InterfaceStatus {
-  if (state.subject.status === 'ONLINE') {
+  if (state.monitored.status === 'ONLINE') {
     return {
       status: 'available - server ONLINE',
       status_poller: 'unknown',

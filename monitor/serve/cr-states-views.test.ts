@@ -4,7 +4,7 @@ import { cacheServer, recordGood, statesOf } from '../testing/configs.ts';
 import type { CrStatesView } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
 
-const namesOf = (view: CrStatesView): string[] => view.sorted.map(({ subject }) => subject.name);
+const namesOf = (view: CrStatesView): string[] => view.sorted.map(({ monitored }) => monitored.name);
 
 /** Three caches: this monitor polls `own`, another of its group `mate`, another group `far`. */
 function threeCaches() {

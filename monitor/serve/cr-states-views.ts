@@ -39,14 +39,14 @@ export function crStatesViews(
     raw: viewOf(
       stableFilter(
         () => states.sorted,
-        ({ subject }) => group.hasOwnVerdict(subject.name),
+        ({ monitored }) => group.hasOwnVerdict(monitored.name),
       ),
       combined.localServices,
     ),
     local: viewOf(
       stableFilter(
         () => combined.sorted,
-        ({ subject }) => group.hasGroupVerdict(subject.name),
+        ({ monitored }) => group.hasGroupVerdict(monitored.name),
       ),
       combined.deliveryServices,
     ),

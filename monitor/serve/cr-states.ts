@@ -6,7 +6,7 @@ import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 
 /** The published state of one cache. */
 export interface PublishedCache {
-  readonly subject: Pick<MonitoredCache, 'name'>;
+  readonly monitored: Pick<MonitoredCache, 'name'>;
   /** Null until the first verdict. A changed verdict is a new object. */
   readonly verdict: Verdict | null;
   /** ms since the epoch, or null if never polled. */
@@ -84,10 +84,10 @@ export class CrStatesWriter {
 }
 
 /** Returns the text of an entry up to its poll time. */
-function headOf({ subject, verdict }: PublishedCache): string {
+function headOf({ monitored, verdict }: PublishedCache): string {
   const { isAvailable, ipv4Available, ipv6Available, status } = verdict ?? DOWN;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
-  return `${htmlSafeString(subject.name)}:{${flags},"status":${htmlSafeString(status)},"lastPoll":"`;
+  return `${htmlSafeString(monitored.name)}:{${flags},"status":${htmlSafeString(status)},"lastPoll":"`;
 }
 
 /** Uses `join` because it returns a flat string. With a template, each rewrite takes twice as long. */

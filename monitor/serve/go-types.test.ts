@@ -105,15 +105,15 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
   });
   const events = new EventRing(100);
   const statistics = new Statistics(monitorName('tm-1'), (event) => events.add(event));
-  const subjects = states.sorted.map(({ subject }) => subject);
+  const monitoredCaches = states.sorted.map(({ monitored }) => monitored);
   const [edge1, edge2, edge3] = [cacheName('edge-1'), cacheName('edge-2'), cacheName('edge-3')];
   const peers = new PeerStates<MonitorName>(PEERS, (event) => events.add(event));
   const [tm2, tm3] = [monitorName('tm-2'), monitorName('tm-3')];
   peers.apply([tm2, tm3], 1e9);
   if (statPolling) {
     const sharing = { polled: new Set([edge1, edge2]), polledElsewhere: new Set([edge3]) };
-    statistics.configure({ config: monitoring, subjects, document: null, ...sharing }, T + 0.5);
-    statistics.services.apply([...monitoring.deliveryServices.keys()], subjects, T + 0.5);
+    statistics.configure({ config: monitoring, monitoredCaches, document: null, ...sharing }, T + 0.5);
+    statistics.services.apply([...monitoring.deliveryServices.keys()], monitoredCaches, T + 0.5);
   }
   const poll = (cache: typeof edge1, poller: PollerName, endMs: number, outcome: ParseOutcome): void => {
     const polled = { cache, endMs, durationMs: 3.7, outcome };

@@ -79,7 +79,7 @@ describe('/api/monitor-groups', () => {
     recordGood(states, 'own', NOW_MS - 100);
     const [far] = states.sorted;
     assert.ok(far !== undefined);
-    states.receive(far.subject.name, {
+    states.receive(far.monitored.name, {
       verdict: { isAvailable: true, ipv4Available: true, ipv6Available: false, status: '' },
       lastPollMs: 5,
       from: 'apac',

@@ -26,7 +26,10 @@ export function* monitorGroupParts(
         : { source: refused.source, reason: refused.reason, time: rfc3339(refused.timeMs) },
   });
   yield `${head.slice(0, -1)},"caches":`;
-  yield* objectParts(caches, (cache) => [cache.subject.name, cacheEntry(cache, groupOf(cache), self, nowMs)]);
+  yield* objectParts(caches, (cache) => [
+    cache.monitored.name,
+    cacheEntry(cache, groupOf(cache), self, nowMs),
+  ]);
   yield '}';
 }
 
@@ -34,8 +37,8 @@ export const monitorGroups = (...args: Parameters<typeof monitorGroupParts>): st
   [...monitorGroupParts(...args)].join('');
 
 function cacheEntry(state: CacheState, group: GroupName | null, self: string, nowMs: number) {
-  const { subject, source, isDirect, lastPollMs } = state;
-  const cachegroup = subject.server.cachegroup;
+  const { monitored, source, isDirect, lastPollMs } = state;
+  const cachegroup = monitored.server.cachegroup;
   // The age of a received verdict counts from its arrival, because the sender's clock may differ from ours.
   const sinceMs = source?.kind === 'received' ? source.receivedMs : lastPollMs;
   return {

@@ -68,7 +68,7 @@ export function processStats(
     buildTimestamp: identity.buildTimestamp,
     'Query Interval Target': text(target),
     'Query Interval Actual': text(actual),
-    'Slowest Cache': slowest?.subject.name ?? '',
+    'Slowest Cache': slowest?.monitored.name ?? '',
     'Last Query Interval': text(Math.max(actual, target)),
     Goroutines: runtime.activeResources,
     'Last Garbage Collection': goTime(runtime.collectedMs),

@@ -108,7 +108,7 @@ export function routesOf(served: Served): readonly Route[] {
   const peerStatesOf =
     (peers: () => readonly PeerState<string>[]): Route['answer'] =>
     ({ query, argument }) => {
-      const typeOf = (name: CacheName) => states.get(name)?.subject.type;
+      const typeOf = (name: CacheName) => states.get(name)?.monitored.type;
       return peerStates(query, argument, { peers: peers(), typeOf, nowMs: Date.now() });
     };
 

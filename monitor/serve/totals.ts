@@ -15,10 +15,10 @@ export interface SharedValues {
 export function sharedValues({ states, combined, statistics, settings }: Served) {
   const hasStatPolling = (): boolean => settings().monitor.statPolling;
   return {
-    isAvailable: ({ subject }: CacheState): boolean => combined.get(subject.name)?.isAvailable ?? false,
+    isAvailable: ({ monitored }: CacheState): boolean => combined.get(monitored.name)?.isAvailable ?? false,
     // Stat polls measure the capacity better. Health polls are the fallback.
-    capacityOf: ({ subject, capacityKbps: byHealth }: CacheState): number =>
-      hasStatPolling() ? statistics.traffic.capacityKbps(subject.name) : byHealth,
+    capacityOf: ({ monitored, capacityKbps: byHealth }: CacheState): number =>
+      hasStatPolling() ? statistics.traffic.capacityKbps(monitored.name) : byHealth,
     bandwidthKbps: (): Work<string> =>
       hasStatPolling()
         ? oneStep(() => statistics.traffic.totalKbps.toFixed(6))
@@ -43,8 +43,8 @@ function* numberOf(value: string | Work<string>): Work<number> {
 }
 
 /** Returns the outgoing traffic that other monitors report for a cache, or null if they report none. */
-export function reportedKbps({ statistics }: Served, { subject }: CacheState): number | null {
-  const { isReporting, outBytesPerSecond } = statistics.traffic.of(subject.name);
+export function reportedKbps({ statistics }: Served, { monitored }: CacheState): number | null {
+  const { isReporting, outBytesPerSecond } = statistics.traffic.of(monitored.name);
   return isReporting ? outBytesPerSecond / 125 : null;
 }
 
@@ -58,8 +58,9 @@ export const availableCount = (caches: readonly CacheState[]): string =>
 /** `/api/cache-down-count`: REPORTED caches that are not available. */
 export const downCount = (caches: readonly CacheState[]): string =>
   String(
-    caches.filter(({ subject, verdict }) => subject.status === 'REPORTED' && !(verdict?.isAvailable ?? false))
-      .length,
+    caches.filter(
+      ({ monitored, verdict }) => monitored.status === 'REPORTED' && !(verdict?.isAvailable ?? false),
+    ).length,
   );
 
 /** `/api/bandwidth-kbps`: outgoing traffic of the caches that respond, with six decimals. */

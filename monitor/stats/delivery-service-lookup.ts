@@ -53,15 +53,15 @@ export class DeliveryServiceLookup {
   byHost(statName: string): ServiceCounter | null {
     const parts = splitName(statName);
     if (parts === null) return null;
-    const xmlId = this.find(parts.subject);
+    const xmlId = this.find(parts.monitored);
     return xmlId === null ? null : { xmlId, counter: parts.counter };
   }
 
   /** Resolves `plugin.remap_stats.<xmlId>.<stat>`, as used by the `astats-dsnames` format (D2). */
   byXmlId(statName: string): ServiceCounter | null {
     const parts = splitName(statName);
-    if (parts === null || !this.#known.has(parts.subject)) return null;
-    return { xmlId: parts.subject as DeliveryServiceId, counter: parts.counter };
+    if (parts === null || !this.#known.has(parts.monitored)) return null;
+    return { xmlId: parts.monitored as DeliveryServiceId, counter: parts.counter };
   }
 
   /** Returns the delivery service of a host name, or null if none matches. */
@@ -86,12 +86,12 @@ export class DeliveryServiceLookup {
   }
 }
 
-function splitName(statName: string): { subject: string; counter: number } | null {
+function splitName(statName: string): { monitored: string; counter: number } | null {
   if (!statName.startsWith(PREFIX)) return null;
   const dot = statName.lastIndexOf('.');
   const counter = counterIndexes.get(statName.slice(dot + 1));
   if (counter === undefined || dot <= PREFIX.length) return null;
-  return { subject: statName.slice(PREFIX.length, dot), counter };
+  return { monitored: statName.slice(PREFIX.length, dot), counter };
 }
 
 /** The regexes for the host names of a delivery service. */

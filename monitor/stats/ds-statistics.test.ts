@@ -9,13 +9,13 @@ import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { counters } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
 import type { ServiceConfig } from './service-statistics.ts';
-import { countersOf, ids, polledOf, type SubjectParts, serviceWith, subjectWith } from './testing/samples.ts';
+import { type CacheParts, countersOf, ids, monitoredWith, polledOf, serviceWith } from './testing/samples.ts';
 import { everything } from './testing/service-values.ts';
 
 interface Fixture {
   readonly statistics: DsStatistics;
   readonly events: AvailabilityEvent[];
-  apply(caches: readonly (SubjectParts & { up?: boolean })[], services: readonly ServiceConfig[]): void;
+  apply(caches: readonly (CacheParts & { up?: boolean })[], services: readonly ServiceConfig[]): void;
 }
 
 function fixture(): Fixture {
@@ -25,9 +25,9 @@ function fixture(): Fixture {
     statistics,
     events,
     apply(caches, services) {
-      const subjects = caches.map(subjectWith);
-      statistics.configure({ subjects, polled: polledOf(subjects), services });
-      const available = subjects.filter((_, index) => caches[index]?.up ?? false);
+      const monitoredCaches = caches.map(monitoredWith);
+      statistics.configure({ monitoredCaches, polled: polledOf(monitoredCaches), services });
+      const available = monitoredCaches.filter((_, index) => caches[index]?.up ?? false);
       statistics.apply(
         services.map(({ xmlId }) => xmlId),
         available,
@@ -337,15 +337,17 @@ describe('a config that is applied in steps', () => {
   function fed() {
     const statistics = new DsStatistics(() => {});
     const states = new DeliveryServiceStates(() => {});
-    const known = new Map<CacheName, { subject: MonitoredCache; isAvailable: boolean }>();
+    const known = new Map<CacheName, { monitored: MonitoredCache; isAvailable: boolean }>();
     let nowMs = 0;
     function* apply(next: Config) {
-      const subjects = next.caches.map((parts, index) => subjectWith({ ...parts, name: names[index] ?? '' }));
-      for (const subject of subjects)
-        known.set(subject.name, { subject, isAvailable: known.get(subject.name)?.isAvailable ?? true });
+      const monitoredCaches = next.caches.map((parts, index) =>
+        monitoredWith({ ...parts, name: names[index] ?? '' }),
+      );
+      for (const monitored of monitoredCaches)
+        known.set(monitored.name, { monitored, isAvailable: known.get(monitored.name)?.isAvailable ?? true });
       statistics.configure({
-        subjects,
-        polled: polledOf(subjects),
+        monitoredCaches,
+        polled: polledOf(monitoredCaches),
         services: next.services.map((id) => serviceWith(id)),
       });
       for (const one of [statistics, states]) yield* one.applyInSteps(ids(...next.services), known, 0);
@@ -359,7 +361,7 @@ describe('a config that is applied in steps', () => {
       else if (kind === 'fail') statistics.recordFailure(name, nowMs);
       else if (state.isAvailable !== (kind === 'up')) {
         state.isAvailable = kind === 'up';
-        for (const one of [statistics, states]) one.cacheChanged(state.subject, state.isAvailable, nowMs);
+        for (const one of [statistics, states]) one.cacheChanged(state.monitored, state.isAvailable, nowMs);
       }
     };
     const result = () => [everything(statistics), states.sorted.map((id) => [id, states.isAvailable(id)])];

@@ -19,7 +19,7 @@ import { COUNTS_PER_SERVICE, type TrafficCounters } from './traffic-counters.ts'
 /** The part of a config that delivery service statistics need. */
 export interface StatisticsConfig {
   /** All caches. Those that are not polled still count as configured. */
-  readonly subjects: readonly MonitoredCache[];
+  readonly monitoredCaches: readonly MonitoredCache[];
   /** The caches that any monitor polls. Results for all other caches are dropped. */
   readonly polled: ReadonlySet<CacheName>;
   readonly services: readonly ServiceConfig[];
@@ -37,7 +37,7 @@ export interface StatisticsConfig {
  */
 export class DsStatistics implements DeliveryServiceAvailability {
   readonly #onEvent: (event: AvailabilityEvent) => void;
-  #config: StatisticsConfig = { subjects: [], polled: new Set(), services: [] };
+  #config: StatisticsConfig = { monitoredCaches: [], polled: new Set(), services: [] };
   readonly #services = new Map<DeliveryServiceId, ServiceStatistics>();
   readonly #caches = new Map<CacheName, ReportingCache>();
   #sorted: readonly DeliveryServiceId[] = [];
@@ -71,7 +71,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     caches: ReadonlyMap<CacheName, { readonly isAvailable: boolean }>,
     nowMs: number,
   ): Work {
-    const { subjects, polled, services } = this.#config;
+    const { monitoredCaches, polled, services } = this.#config;
     const configs = yield* mapOf(services, (config) => [config.xmlId, config]);
     const wanted = new Set(ids);
     let hasNewService = false;
@@ -86,13 +86,13 @@ export class DsStatistics implements DeliveryServiceAvailability {
     }
     const assignments = new AssignmentDiffer(wanted);
     const gone = yield* setOf(this.#caches.keys(), (name) => name);
-    for (const subject of subjects) {
-      gone.delete(subject.name);
-      const cache = this.#cacheOf(subject, polled.has(subject.name));
-      const change = assignments.changeOf(cache.assigned, subject.deliveryServices);
+    for (const monitored of monitoredCaches) {
+      gone.delete(monitored.name);
+      const cache = this.#cacheOf(monitored, polled.has(monitored.name));
+      const change = assignments.changeOf(cache.assigned, monitored.deliveryServices);
       this.#assign(cache, change);
       if (hasNewService || change.added.length + change.removed.length > 0) this.#retarget(cache);
-      this.cacheChanged(subject, caches.get(subject.name)?.isAvailable ?? false, nowMs);
+      this.cacheChanged(monitored, caches.get(monitored.name)?.isAvailable ?? false, nowMs);
       yield;
     }
     for (const name of gone) {
@@ -173,16 +173,16 @@ export class DsStatistics implements DeliveryServiceAvailability {
   /**
    * Returns the entry for a cache. It is replaced if the cachegroup or type changed, or if polling stopped.
    */
-  #cacheOf(subject: MonitoredCache, isPolled: boolean): ReportingCache {
-    const known = this.#caches.get(subject.name);
-    if (known?.group === subject.server.cachegroup && known.type === subject.type) {
+  #cacheOf(monitored: MonitoredCache, isPolled: boolean): ReportingCache {
+    const known = this.#caches.get(monitored.name);
+    if (known?.group === monitored.server.cachegroup && known.type === monitored.type) {
       const { isReporting, deliveryServices } = known.contribution;
       if (isPolled || (!isReporting && deliveryServices.length === 0)) return known;
     }
-    this.#remove(subject.name);
-    const cache = new ReportingCache(subject, false);
+    this.#remove(monitored.name);
+    const cache = new ReportingCache(monitored, false);
     if (known !== undefined && isPolled) cache.inherit(known);
-    this.#caches.set(subject.name, cache);
+    this.#caches.set(monitored.name, cache);
     cache.targets = this.#add(cache, cache.contribution);
     return cache;
   }

@@ -15,14 +15,19 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import { counters } from './delivery-service-lookup.ts';
 import { Statistics } from './statistics.ts';
 import { measuring } from './testing/measured.ts';
-import { sampleOf, stateWith, subjectWith } from './testing/samples.ts';
+import { monitoredWith, sampleOf, stateWith } from './testing/samples.ts';
 
 const SERVICES = ['web', 'live'].map(deliveryServiceId);
 const CACHES = Array.from({ length: 8 }, (_, i) => cacheName(`edge-${i}`));
 const LIMIT_KBPS = 300;
 
-const subjects = CACHES.map((name, i) =>
-  subjectWith({ name, group: `cg-${i % 3}`, type: i % 4 === 0 ? 'MID' : 'EDGE', services: ['web', 'live'] }),
+const monitoredCaches = CACHES.map((name, i) =>
+  monitoredWith({
+    name,
+    group: `cg-${i % 3}`,
+    type: i % 4 === 0 ? 'MID' : 'EDGE',
+    services: ['web', 'live'],
+  }),
 );
 const config = {
   caches: new Map(CACHES.map((name) => [name, { name, profile: 'P' }])),
@@ -56,14 +61,14 @@ class Monitor {
     this.statistics = new Statistics(this.name, (event) => this.events.push(event));
     this.share(polled);
     const { services } = this.statistics;
-    const available = subjects.map((subject) => stateWith(subject, true).subject);
+    const available = monitoredCaches.map((monitored) => stateWith(monitored, true).monitored);
     services.apply(SERVICES, available, 0);
   }
 
   share(polled: Iterable<CacheName>, nowMs = 0): void {
     this.#polled = new Set(polled);
     const polledElsewhere = new Set(CACHES.filter((name) => !this.#polled.has(name)));
-    const input = { config, subjects, polled: this.#polled, polledElsewhere, document: null };
+    const input = { config, monitoredCaches, polled: this.#polled, polledElsewhere, document: null };
     this.statistics.configure(input, nowMs + this.#aheadMs);
   }
 
@@ -262,9 +267,9 @@ describe('statistics of several monitors', () => {
     const [one, other] = [new Monitor('tm-0', CACHES.slice(0, 4)), new Monitor('tm-1', CACHES.slice(4))];
     assert.ok(one !== undefined && other !== undefined);
     exchanged([one, other], []);
-    const input = { config, subjects, document: null, polledElsewhere: new Set<CacheName>() };
+    const input = { config, monitoredCaches, document: null, polledElsewhere: new Set<CacheName>() };
     one.statistics.configure({ ...input, polled: new Set(CACHES.slice(0, 4)) }, 18_000);
-    one.statistics.services.apply(SERVICES, subjects, 18_000);
+    one.statistics.services.apply(SERVICES, monitoredCaches, 18_000);
     assert.equal(one.statistics.traffic.totalCapacityKbps, 40_000);
     assert.equal(one.statistics.services.get(deliveryServiceId('web'))?.reportingCaches, 4);
     assert.equal(one.statistics.report(cacheName('edge-7')), null);

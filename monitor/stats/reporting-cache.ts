@@ -59,9 +59,9 @@ export class ReportingCache {
   #own: Contribution = NOTHING;
   #rates = new CounterRates(0);
 
-  constructor(subject: MonitoredCache, isAvailable: boolean) {
-    this.group = subject.server.cachegroup;
-    this.type = subject.type;
+  constructor(monitored: MonitoredCache, isAvailable: boolean) {
+    this.group = monitored.server.cachegroup;
+    this.type = monitored.type;
     this.isAvailable = isAvailable;
   }
 

@@ -5,7 +5,7 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { formatNamed } from '../parse/formats.ts';
 import { Statistics, type StatPoll } from './statistics.ts';
 import { measuring } from './testing/measured.ts';
-import { polledOf, sampleOf, subjectWith } from './testing/samples.ts';
+import { monitoredWith, polledOf, sampleOf } from './testing/samples.ts';
 
 const edge1 = cacheName('edge-1');
 const web = deliveryServiceId('web');
@@ -32,16 +32,16 @@ function configure(statistics: Statistics, ...names: string[]): void {
     profiles: new Map([['P', { historyCount: 2 }]]),
     deliveryServices: new Map([[web, { xmlId: web, type: 'HTTP', hostRegexes: ['.*\\.web\\..*'] }]]),
   } as unknown as MonitoringConfig;
-  const subjects = names.map((name) => subjectWith({ name, services: ['web'] }));
+  const monitoredCaches = names.map((name) => monitoredWith({ name, services: ['web'] }));
   const input = {
     config,
-    subjects,
-    polled: polledOf(subjects),
+    monitoredCaches,
+    polled: polledOf(monitoredCaches),
     polledElsewhere: new Set<CacheName>(),
     document: null,
   };
   assert.deepEqual(statistics.configure(input, 0), []);
-  statistics.services.apply([web], subjects, 0);
+  statistics.services.apply([web], monitoredCaches, 0);
 }
 
 function good(

@@ -40,7 +40,7 @@ export interface StatPoll {
 /** The part of a snapshot that the statistics need. */
 export interface StatisticsInput {
   readonly config: MonitoringConfig;
-  readonly subjects: readonly MonitoredCache[];
+  readonly monitoredCaches: readonly MonitoredCache[];
   /** The caches that this monitor polls. */
   readonly polled: ReadonlySet<CacheName>;
   /** The caches that other monitors poll and report. */
@@ -88,7 +88,7 @@ export class Statistics {
   }
 
   *configureInSteps(
-    { config, subjects, polled, polledElsewhere, document }: StatisticsInput,
+    { config, monitoredCaches, polled, polledElsewhere, document }: StatisticsInput,
     nowMs: number,
   ): Work<readonly string[]> {
     const hosts = deliveryServiceHosts(config, document);
@@ -105,7 +105,7 @@ export class Statistics {
     this.traffic.apply(this.#polledAnywhere);
     yield;
     this.services.configure({
-      subjects,
+      monitoredCaches,
       polled: this.#polledAnywhere,
       services: serviceConfigs(config, hosts),
     });

@@ -22,7 +22,7 @@ export interface OwnershipConfig {
   /** The only caches that a developer's monitor polls. Other monitors poll their whole share. */
   readonly onlyCaches?: ReadonlySet<CacheName> | null;
   /** All caches of the snapshot. */
-  readonly subjects: readonly MonitoredCache[];
+  readonly monitoredCaches: readonly MonitoredCache[];
   readonly protocol: HealthProtocol;
   /**
    * If no member of a group answers for this long, this monitor polls that group's caches. The same applies,
@@ -155,7 +155,7 @@ export class CacheOwnership {
   hasGroupVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
     if (state === undefined || this.#responsibility === null) return false;
-    const { cachegroup, name } = state.subject.server;
+    const { cachegroup, name } = state.monitored.server;
     if (state.isDirect && state.polled)
       return this.#handover.isLeaving(name) || this.#responsibility.isOwn(cachegroup);
     return this.#responsibility.isOwn(cachegroup) && this.#options.sources.members.opinions(name).length > 0;
@@ -167,7 +167,7 @@ export class CacheOwnership {
     const state = states.get(cache);
     if (state === undefined || this.#responsibility === null || this.#config === null) return;
     if (state.isDirect && state.polled) return;
-    const { cachegroup } = state.subject.server;
+    const { cachegroup } = state.monitored.server;
     let tiers = known.get(cachegroup);
     if (tiers === undefined) {
       tiers = sourcesByPriority(cachegroup, this.#responsibility, sources);
@@ -179,13 +179,13 @@ export class CacheOwnership {
 
   #distribute(nowMs: number): void {
     if (this.#config === null) return;
-    const { assignment, onlyCaches = null, subjects } = this.#config;
+    const { assignment, onlyCaches = null, monitoredCaches } = this.#config;
     const { self, states } = this.#options;
     const presence = { liveMembers: new Set(this.liveness.live), silentGroups: this.#unreachable.groups };
     const responsibility = new Responsibility(assignment, self, presence, onlyCaches);
     const elsewhere = new Set<CacheName>();
     const gone = new Set(this.#handover.caches);
-    for (const { name, server, status } of subjects) {
+    for (const { name, server, status } of monitoredCaches) {
       if (gone.size > 0) gone.delete(name);
       if (responsibility.isMine(name, server.cachegroup)) {
         this.#handover.end(name);
@@ -219,7 +219,7 @@ export class CacheOwnership {
     const unreported = this.#unreported.findOverdue(
       this.#elsewhere,
       (cache) =>
-        reported.some((caches) => caches.has(cache)) || !isToBePolled(states.get(cache)?.subject.status),
+        reported.some((caches) => caches.has(cache)) || !isToBePolled(states.get(cache)?.monitored.status),
       (cache) => groupFailoverMs + startTimeoutMs * (responsibility.isInShare(cache, self) ? 1 : 2),
       nowMs,
     );
@@ -232,7 +232,7 @@ export class CacheOwnership {
 
   /** Returns true if this reporter has to poll the cache now. */
   #isOwner(reporter: Reporter, cache: CacheName): boolean {
-    const cachegroup = this.#options.states.get(cache)?.subject.server.cachegroup;
+    const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
     if (cachegroup === undefined || this.#responsibility === null) return false;
     return reporter.kind === 'group'
       ? this.#responsibility.groupsOf(cachegroup).includes(reporter.name)

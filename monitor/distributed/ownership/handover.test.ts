@@ -21,7 +21,7 @@ const document = (revision: number, ...cachegroups: string[]): AssignmentDocumen
 
 /** The part of a cache's state that is used. */
 const cache = (cachegroup: string, isDirect: boolean, polled: boolean): CacheState =>
-  ({ isDirect, polled, subject: { server: { cachegroup } } }) as unknown as CacheState;
+  ({ isDirect, polled, monitored: { server: { cachegroup } } }) as unknown as CacheState;
 
 describe('the progress of a monitor', () => {
   test('names the cachegroups with an unpolled cache, and reaches the revision when there is none', () => {

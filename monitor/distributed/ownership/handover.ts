@@ -66,8 +66,8 @@ export class PollProgress {
     const own = new Set(document.groups.find(({ name }) => name === document.group)?.cachegroups);
     if (states === null) return { polledRevision: this.#polledRevision, unpolled: [...own] };
     const unpolled = new Set<CachegroupName>();
-    for (const { isDirect, polled, subject } of states) {
-      const { cachegroup } = subject.server;
+    for (const { isDirect, polled, monitored } of states) {
+      const { cachegroup } = monitored.server;
       // Caches taken over from an unreachable group are not part of the assignment.
       if (isDirect && !polled && own.has(cachegroup)) unpolled.add(cachegroup);
     }

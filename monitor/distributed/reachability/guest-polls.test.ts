@@ -47,7 +47,7 @@ async function guestsOf(t: TestContext, state: Partial<CacheState> = {}) {
   const guests = new GuestPolls({
     userAgent: 'traffic_monitor/1.2.3',
     isolation,
-    cacheNamed: (cache) => states.get(cache)?.subject,
+    cacheNamed: (cache) => states.get(cache)?.monitored,
   });
   t.after(() => guests.stop());
   const apply = (): void =>

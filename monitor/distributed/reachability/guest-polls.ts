@@ -95,11 +95,11 @@ export class GuestPolls {
    */
   poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
     const { isolation, cacheNamed } = this.#options;
-    const subject = cacheNamed(cache);
-    if (this.#config === null || subject === undefined) return `no cache is called "${cache}"`;
+    const monitored = cacheNamed(cache);
+    if (this.#config === null || monitored === undefined) return `no cache is called "${cache}"`;
     const lost = isolation?.isolationReason(monotonicNow()) ?? null;
     if (lost !== null) return lost;
-    const guest = this.#guestFor(subject, family, this.#config);
+    const guest = this.#guestFor(monitored, family, this.#config);
     if (typeof guest === 'string') return guest;
     if (!guest.isRunning && monotonicNow() - guest.polledMs > SHARED_MS) {
       if (this.#running >= MAX_CONCURRENT_POLLS) return 'this monitor already polls many caches for others';
@@ -114,14 +114,14 @@ export class GuestPolls {
   }
 
   /** Returns the state for polling a cache, or the reason why it cannot be polled. */
-  #guestFor(subject: MonitoredCache, family: Family, config: GuestPollsConfig): Guest | string {
-    const { name } = subject;
+  #guestFor(monitored: MonitoredCache, family: Family, config: GuestPollsConfig): Guest | string {
+    const { name } = monitored;
     const key = `${family} ${name}`;
     const known = this.#guests.get(key);
     if (known?.config === config) return known;
     this.#forget(key);
     const { monitoring, settings } = config;
-    const target = planTarget(subject.server, monitoring, settings.cachePollingProtocol);
+    const target = planTarget(monitored.server, monitoring, settings.cachePollingProtocol);
     if (typeof target === 'string') return `cache "${name}" ${target}`;
     const probe = target.probes.find((one) => one.family === family);
     if (probe?.kind !== 'http') return `this monitor does not poll cache "${name}" over ${family}`;
@@ -129,7 +129,7 @@ export class GuestPolls {
       config,
       target,
       probe,
-      state: newCacheState(subject),
+      state: newCacheState(monitored),
       connection: this.#connect(target, probe.url, settings),
       polledMs: Number.NEGATIVE_INFINITY,
       isRunning: false,
@@ -195,9 +195,9 @@ export class GuestPolls {
       return { isReached, isHealthy: false, reason: failure.text };
     }
     const { cachePollingProtocol } = config.settings;
-    const { status } = judge(state.subject, polled.family, finding, null, cachePollingProtocol);
+    const { status } = judge(state.monitored, polled.family, finding, null, cachePollingProtocol);
     const reason = status.replace(/^REPORTED - /, '');
-    return { isReached: true, isHealthy: passesAllChecks(state.subject, finding), reason };
+    return { isReached: true, isHealthy: passesAllChecks(state.monitored, finding), reason };
   }
 
   #forget(key: string): void {

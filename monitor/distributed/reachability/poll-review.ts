@@ -93,7 +93,7 @@ export class FailedPollReview implements PollReview {
   #requestOpinion(state: CacheState, poll: ParsedPoll, result: PollResult, polling: CachePolling): void {
     const { states, isolation, opinions, onFault } = this.#options;
     const { cache, family, poller } = poll;
-    const { verdict, upFrom, subject } = state;
+    const { verdict, upFrom, monitored } = state;
     // The poll over the other IP family must not wait for this opinion.
     const pollsOtherFamily =
       poller === 'health' &&
@@ -101,12 +101,13 @@ export class FailedPollReview implements PollReview {
       upFrom[family] === null &&
       isUpOverBoth(verdict);
     if (pollsOtherFamily) polling.pollSoon(cache);
-    const { cachegroup } = subject.server;
+    const { cachegroup } = monitored.server;
     const wasAvailable = verdict?.[`${family}Available`] !== false;
     const { last } = state[poller];
     opinions.request({ cache, cachegroup, family, wasAvailable }, (second) => {
       // The cache may have moved to another monitor, or been replaced by another machine.
-      if (states.get(cache) !== state || !state.isDirect || !isSameMachine(subject, state.subject)) return;
+      if (states.get(cache) !== state || !state.isDirect || !isSameMachine(monitored, state.monitored))
+        return;
       let reviewed = second === null ? poll : { ...poll, second };
       if (state[poller].last !== last) reviewed = { ...reviewed, isOvertaken: true };
       try {
@@ -121,7 +122,7 @@ export class FailedPollReview implements PollReview {
 
 /** Returns true if this failed poll would decide the verdict. */
 const needsOpinion = (state: CacheState, { poller, outcome }: ParsedPoll): boolean =>
-  state.subject.status === 'REPORTED' &&
+  state.monitored.status === 'REPORTED' &&
   outcome.kind === 'error' &&
   !defersToHealthPolls(state, poller, outcome);
 

@@ -57,7 +57,7 @@ export const profileOf = (changes: Partial<Profile> = {}): Profile => ({
 });
 
 /** A REPORTED EDGE without thresholds and monitored interfaces: whatever it answers is good. */
-export function subject(
+export function monitoredCache(
   changes: Partial<Omit<MonitoredCache, 'name'>> & { name?: string } = {},
 ): MonitoredCache {
   const { name = 'edge-1', ...rest } = changes;
@@ -146,11 +146,14 @@ function pollOf({ cache = 'edge-1', ...rest }: PollChanges, outcome: ParsedPoll[
   };
 }
 
-interface ConfigChanges extends Partial<Omit<HealthConfig, 'subjects' | 'unpollable'>> {
+interface ConfigChanges extends Partial<Omit<HealthConfig, 'monitoredCaches' | 'unpollable'>> {
   readonly unpollable?: Readonly<Record<string, string>>;
 }
 
-export function configOf(subjects: readonly MonitoredCache[], changes: ConfigChanges = {}): HealthConfig {
+export function configOf(
+  monitoredCaches: readonly MonitoredCache[],
+  changes: ConfigChanges = {},
+): HealthConfig {
   const { unpollable = {}, ...rest } = changes;
   return {
     deliveryServices: [],
@@ -158,7 +161,7 @@ export function configOf(subjects: readonly MonitoredCache[], changes: ConfigCha
     gatedBy: 'health',
     polledElsewhere: new Set(),
     ...rest,
-    subjects,
+    monitoredCaches,
     unpollable: new Map(Object.entries(unpollable).map(([name, reason]) => [cacheName(name), reason])),
   };
 }

@@ -3,6 +3,7 @@ import type { CacheState } from '../cache-state.ts';
 import { CacheStates, type HealthConfig } from '../cache-states.ts';
 import { DeliveryServiceStates } from '../delivery-service-states.ts';
 import type { AvailabilityEvent } from '../events.ts';
+import { configOf, goodPoll, monitoredCache, SECOND } from './builders.ts';
 
 /** Cache states without peers, the delivery services that follow them, and the events of both. */
 export class WatchedStates extends CacheStates {
@@ -15,12 +16,12 @@ export class WatchedStates extends CacheStates {
     const up = new Set<string>();
     super(
       (event) => events.push(event),
-      ({ subject, verdict }, timeMs) => {
+      ({ monitored, verdict }, timeMs) => {
         const isAvailable = verdict?.isAvailable ?? false;
-        if (isAvailable === up.has(subject.name)) return;
-        if (isAvailable) up.add(subject.name);
-        else up.delete(subject.name);
-        deliveryServices.cacheChanged(subject, isAvailable, timeMs);
+        if (isAvailable === up.has(monitored.name)) return;
+        if (isAvailable) up.add(monitored.name);
+        else up.delete(monitored.name);
+        deliveryServices.cacheChanged(monitored, isAvailable, timeMs);
       },
     );
     this.events = events;
@@ -32,7 +33,9 @@ export class WatchedStates extends CacheStates {
 
   override apply(config: HealthConfig, nowMs: number): void {
     super.apply(config, nowMs);
-    const available = this.sorted.filter(({ verdict }) => verdict?.isAvailable).map(({ subject }) => subject);
+    const available = this.sorted
+      .filter(({ verdict }) => verdict?.isAvailable)
+      .map(({ monitored }) => monitored);
     this.#up.clear();
     for (const { name } of available) this.#up.add(name);
     this.deliveryServices.apply(config.deliveryServices, available, nowMs);
@@ -57,4 +60,22 @@ export class WatchedStates extends CacheStates {
     const ipv6 = (verdict?.ipv6Available ?? false) ? ' 6' : '';
     return `${(verdict?.isAvailable ?? false) ? 'up' : 'down'}${ipv4}${ipv6}`;
   }
+}
+
+export const NOW = 50 * SECOND;
+
+/** Returns states configured with these caches, with no pending events. */
+export function statesOf(...caches: ReturnType<typeof monitoredCache>[]): WatchedStates {
+  const states = new WatchedStates();
+  states.apply(configOf(caches), NOW);
+  states.drainEvents();
+  return states;
+}
+
+/** Returns states with one cache that is up over both families. */
+export function upStates(changes: Parameters<typeof monitoredCache>[0] = {}): WatchedStates {
+  const states = statesOf(monitoredCache(changes));
+  for (const family of ['ipv4', 'ipv6'] as const) states.record(goodPoll({ family }));
+  states.drainEvents();
+  return states;
 }

@@ -73,7 +73,7 @@ export function pollingOf(
     const plan = { health, monitoring, document: null, parameters, settings: monitor };
     states.apply(health, 0);
     finish(polling.apply(plan, isOwn ? { own: targets, others: [] } : { own: [], others: targets }));
-    statistics.services.apply(deliveryServices, health.subjects, 0);
+    statistics.services.apply(deliveryServices, health.monitoredCaches, 0);
   };
   return { polling, states, statistics, errors, events, apply };
 }

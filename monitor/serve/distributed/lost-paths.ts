@@ -12,10 +12,10 @@ export interface LostPath {
 /** Counts only this monitor's own polls, not the reports of others. */
 export function lostPathsOf(caches: readonly CacheState[]): readonly LostPath[] {
   const paths = new Map<string, LostPath>();
-  caches.forEach(({ upFrom: groups, subject }) => {
+  caches.forEach(({ upFrom: groups, monitored }) => {
     const upFrom = groups.ipv4 ?? groups.ipv6;
     if (upFrom === null) return;
-    const { cachegroup } = subject.server;
+    const { cachegroup } = monitored.server;
     const key = JSON.stringify([cachegroup, upFrom]);
     const path = paths.get(key) ?? { cachegroup, upFrom, caches: 0 };
     paths.set(key, path);

@@ -28,7 +28,7 @@ export function* cachegroupSums(
   const sums = new Map<string, CachegroupSums>();
   for (const [index, state] of caches.entries()) {
     if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-    const { cachegroup } = state.subject.server;
+    const { cachegroup } = state.monitored.server;
     let total = sums.get(cachegroup);
     if (total === undefined) {
       total = {
@@ -47,8 +47,8 @@ export function* cachegroupSums(
     }
     total.caches++;
     if (isAvailable(state)) total.available++;
-    else if (state.subject.status === 'REPORTED') total.down++;
-    if (state.subject.status !== 'ONLINE') total.polled++;
+    else if (state.monitored.status === 'REPORTED') total.down++;
+    if (state.monitored.status !== 'ONLINE') total.polled++;
     if (state.isDirect && state.polled) total.measured++;
     if (state.isDirect) total.direct++;
     if (!state.isKnown) total.unknown++;
@@ -84,8 +84,8 @@ export function* cachegroupLoads(
     const vitals = currentVitals(cache);
     // The first poll has no rate yet.
     if (vitals === null || cache.health.goodPolls < 2) continue;
-    if (!cache.isDirect || cache.subject.status !== 'REPORTED') continue;
-    const { cachegroup } = cache.subject.server;
+    if (!cache.isDirect || cache.monitored.status !== 'REPORTED') continue;
+    const { cachegroup } = cache.monitored.server;
     for (const { kbpsOut, maxKbps } of vitals.interfaces) {
       // Virtual interfaces report no speed.
       if (maxKbps <= 0) continue;
@@ -107,7 +107,7 @@ export function* assignedServices(caches: readonly CacheState[]): Work<ReadonlyS
   if (found !== undefined) return found;
   const assigned = new Set<DeliveryServiceId>();
   // Many caches share one list.
-  for (const list of yield* setOf(caches, ({ subject }) => subject.deliveryServices)) {
+  for (const list of yield* setOf(caches, ({ monitored }) => monitored.deliveryServices)) {
     for (const id of list) assigned.add(id);
     yield;
   }

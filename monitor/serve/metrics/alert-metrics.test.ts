@@ -34,7 +34,7 @@ describe('demand and usable capacity of a cachegroup', () => {
 
   it('count the traffic, but not the capacity, of a cache that is down and still answers', () => {
     const monitor = twoCaches().readState();
-    assert.deepEqual(loadOf({ ...monitor, isAvailable: ({ subject }) => subject.name === 'edge-1' }), [
+    assert.deepEqual(loadOf({ ...monitor, isAvailable: ({ monitored }) => monitored.name === 'edge-1' }), [
       'cg-1 16000',
       'cg-1 10000000',
     ]);
@@ -80,7 +80,7 @@ describe('metrics of flapping', () => {
   it('name REPORTED caches with six changes or more', () => {
     const caches = [cacheServer('a'), cacheServer('b'), cacheServer('c', { status: 'ADMIN_DOWN' })];
     const { readState } = monitorOf(caches, {
-      recentChanges: ({ subject }) => (subject.name === 'a' ? 5 : 6),
+      recentChanges: ({ monitored }) => (monitored.name === 'a' ? 5 : 6),
     });
     assert.deepEqual(seriesOf('tm_flapping_cache_changes', readState()), ['b cg-1 6']);
     assert.deepEqual(seriesOf('tm_caches_flapping', readState()), ['1']);

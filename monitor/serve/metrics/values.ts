@@ -133,7 +133,7 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
   const changesOf = (cache: CacheState): number => monitor.recentChanges?.(cache) ?? 0;
   const flapping = yield* failuresOf(
     monitor.caches,
-    (cache) => cache.subject.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
+    (cache) => cache.monitored.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
     MAX_NAMED_CACHES,
   );
   const loads = yield* cachegroupLoads(monitor.caches, monitor.isAvailable);
@@ -174,7 +174,7 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
     })),
     tm_caches_flapping: one(flapping.count),
     tm_flapping_cache_changes: flapping.named.flatMap((cache) =>
-      one(changesOf(cache), { cache: cache.subject.name, cachegroup: cache.subject.server.cachegroup }),
+      one(changesOf(cache), { cache: cache.monitored.name, cachegroup: cache.monitored.server.cachegroup }),
     ),
     tm_caches_unpolled: total(({ unknown }) => unknown),
     tm_caches_polled_here: total(({ direct }) => direct),
@@ -311,8 +311,8 @@ export function* cacheValues(
   for (const cache of caches) {
     const value = readings[name](cache, isAvailable);
     if (value === null) continue;
-    const { subject } = cache;
-    const labels = { cache: subject.name, cachegroup: subject.server.cachegroup, type: subject.type };
+    const { monitored } = cache;
+    const labels = { cache: monitored.name, cachegroup: monitored.server.cachegroup, type: monitored.type };
     yield { labels, value };
   }
 }

@@ -24,34 +24,34 @@ export interface ServedCache {
 }
 
 /** @param isAvailable the combined verdict */
-export const servedCache = ({ subject }: CacheState, isAvailable: boolean): ServedCache =>
-  new LazyServedCache(subject, isAvailable);
+export const servedCache = ({ monitored }: CacheState, isAvailable: boolean): ServedCache =>
+  new LazyServedCache(monitored, isAvailable);
 
 /** Computes values lazily: each request goes through all caches, but often needs only one. */
 class LazyServedCache implements ServedCache {
-  readonly #subject: MonitoredCache;
+  readonly #monitored: MonitoredCache;
   readonly #isAvailable: boolean;
 
-  constructor(subject: MonitoredCache, isAvailable: boolean) {
-    this.#subject = subject;
+  constructor(monitored: MonitoredCache, isAvailable: boolean) {
+    this.#monitored = monitored;
     this.#isAvailable = isAvailable;
   }
 
   get name(): CacheName {
-    return this.#subject.name;
+    return this.#monitored.name;
   }
 
   get type(): CacheType {
-    return this.#subject.type;
+    return this.#monitored.type;
   }
 
   get serviceInterface(): string | null {
-    const { interfaceName } = serviceAddressesOf(this.#subject.server);
+    const { interfaceName } = serviceAddressesOf(this.#monitored.server);
     return interfaceName === '' ? null : interfaceName;
   }
 
   get context(): ComputedContext {
-    const { pollingUrl, server } = this.#subject;
+    const { pollingUrl, server } = this.#monitored;
     const isAvailable = this.#isAvailable;
     return {
       stateUrl: pollingUrl ?? '',

@@ -4,7 +4,7 @@ import { cacheName, monitorName } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
 import { statInfoOf } from '../../stats/computed-stats.ts';
 import { StatHistory } from '../../stats/history/stat-history.ts';
-import { sampleOf, stateWith, subjectWith } from '../../stats/testing/samples.ts';
+import { monitoredWith, sampleOf, stateWith } from '../../stats/testing/samples.ts';
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
@@ -358,12 +358,12 @@ it('bad filters get 400 from all three', () => {
 });
 
 it('a cache is shown as it is configured; ADMIN_DOWN is healthy', () => {
-  const subject = subjectWith({ name: 'edge-1', status: 'ADMIN_DOWN' });
+  const monitored = monitoredWith({ name: 'edge-1', status: 'ADMIN_DOWN' });
   const interfaces = [
     { name: 'eth7', addresses: [{ address: '192.0.2.1', gateway: null, serviceAddress: true }] },
   ];
-  const server = { ...subject.server, interfaces } as unknown as CacheServer;
-  const cache = servedCache(stateWith({ ...subject, server }, false), false);
+  const server = { ...monitored.server, interfaces } as unknown as CacheServer;
+  const cache = servedCache(stateWith({ ...monitored, server }, false), false);
   assert.deepEqual([cache.name, cache.type, cache.serviceInterface], ['edge-1', 'EDGE', 'eth7']);
   assert.deepEqual(cache.context, {
     stateUrl: 'http://${hostname}/',
@@ -371,5 +371,5 @@ it('a cache is shown as it is configured; ADMIN_DOWN is healthy', () => {
     isAvailable: false,
     isHealthy: true,
   });
-  assert.equal(servedCache(stateWith(subject, true), true).serviceInterface, null);
+  assert.equal(servedCache(stateWith(monitored, true), true).serviceInterface, null);
 });

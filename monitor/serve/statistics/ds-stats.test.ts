@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import { DsStatistics } from '../../stats/ds-statistics.ts';
-import { countersOf, polledOf, serviceWith, subjectWith } from '../../stats/testing/samples.ts';
+import { countersOf, monitoredWith, polledOf, serviceWith } from '../../stats/testing/samples.ts';
 import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { dsStats } from './ds-stats.ts';
@@ -10,9 +10,9 @@ import { dsStats } from './ds-stats.ts';
 const NOW_MS = Date.UTC(2026, 4, 7, 4, 5, 6);
 
 const statistics = new DsStatistics(() => {});
-const subjects = [
-  subjectWith({ name: 'edge-1', group: 'cg-a', services: ['web', 'names'] }),
-  subjectWith({ name: 'mid-1', group: 'cg-b', type: 'MID', services: ['web'] }),
+const monitoredCaches = [
+  monitoredWith({ name: 'edge-1', group: 'cg-a', services: ['web', 'names'] }),
+  monitoredWith({ name: 'mid-1', group: 'cg-b', type: 'MID', services: ['web'] }),
 ];
 const services = [
   serviceWith('web'),
@@ -20,10 +20,10 @@ const services = [
   serviceWith('idle'),
   serviceWith('guest'),
 ];
-statistics.configure({ subjects, polled: polledOf(subjects), services });
+statistics.configure({ monitoredCaches, polled: polledOf(monitoredCaches), services });
 statistics.apply(
   services.map(({ xmlId }) => xmlId),
-  subjects.filter(({ type }) => type === 'EDGE'),
+  monitoredCaches.filter(({ type }) => type === 'EDGE'),
   0,
 );
 statistics.record(cacheName('edge-1'), countersOf({ web: { out_bytes: 2n ** 53n }, names: {} }), 1000, 1000);

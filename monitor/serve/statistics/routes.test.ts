@@ -4,14 +4,14 @@ import { cacheName, cdnName, groupName, monitorName } from '../../../common/ids.
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { readReportDocument, readReportLine } from '../../distributed/statistics-format.ts';
 import { Statistics, type StatPoll } from '../../stats/statistics.ts';
-import { stateWith, subjectWith } from '../../stats/testing/samples.ts';
+import { monitoredWith, stateWith } from '../../stats/testing/samples.ts';
 import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { servedCache } from './cache-document.ts';
 import { statisticsRoutes } from './routes.ts';
 
 const [edge1, edge2, edge3] = [cacheName('edge-1'), cacheName('edge-2'), cacheName('edge-3')];
-const subjects = [edge1, edge2, edge3].map((name) => subjectWith({ name }));
+const monitoredCaches = [edge1, edge2, edge3].map((name) => monitoredWith({ name }));
 const failed = { kind: 'error', reason: 'no answer' } as const;
 const poll: StatPoll = {
   cache: edge1,
@@ -32,13 +32,13 @@ function routes(url: string | null = 'http://tm-2') {
     deliveryServices: new Map(),
   } as unknown as MonitoringConfig;
   const sharing = { polled: new Set([edge1]), polledElsewhere: new Set([edge2, edge3]) };
-  statistics.configure({ config, subjects, document: null, ...sharing }, 0);
-  statistics.services.apply([], subjects, 0);
+  statistics.configure({ config, monitoredCaches, document: null, ...sharing }, 0);
+  statistics.services.apply([], monitoredCaches, 0);
   statistics.record(poll);
   statistics.receive(readReportLine('["edge-2","tm-2",1,true,0,0,{}]', 1, 1), 0);
   const served = statisticsRoutes({
     statistics,
-    caches: () => subjects.map((subject) => servedCache(stateWith(subject, true), true)),
+    caches: () => monitoredCaches.map((monitored) => servedCache(stateWith(monitored, true), true)),
     lagMs: () => 0,
     boot: 'boot',
     self: () => monitorName('tm-1'),

@@ -56,7 +56,7 @@ export function cacheFilter(query: Query, argument: string): CacheFilter | Filte
     stats: nameFilter(query),
     interfaceStats: { names: setOrNull(list(query, 'interfaceStats')), wildcard: false },
     type,
-    hosts: subjectNames(query, ['hosts', 'cache'], argument),
+    hosts: selectedNames(query, ['hosts', 'cache'], argument),
   };
 }
 
@@ -66,7 +66,7 @@ export function peerFilter(query: Query, argument: string): PeerFilter | FilterP
   if (problem !== null) return { problem };
   const type = cacheTypeFilter(query);
   if (type !== null && typeof type === 'object') return type;
-  return { caches: nameFilter(query), type, peers: subjectNames(query, ['peers'], argument) };
+  return { caches: nameFilter(query), type, peers: selectedNames(query, ['peers'], argument) };
 }
 
 /** @param argument the path segment after the route, which names one more delivery service */
@@ -76,7 +76,7 @@ export function serviceFilter(query: Query, argument: string): ServiceFilter | F
   const text = first(query, 'type');
   const type = text === undefined ? null : typeOf(text);
   if (type === null && text !== undefined) return { problem: typeProblem(text, 'http, dns') };
-  return { stats: nameFilter(query), type, names: subjectNames(query, ['deliveryservices'], argument) };
+  return { stats: nameFilter(query), type, names: selectedNames(query, ['deliveryservices'], argument) };
 }
 
 /**
@@ -128,7 +128,7 @@ const nameFilter = (query: Query): NameFilter => ({
  * empty value adds its own name. So `stats=` selects nothing. Traffic Stats relies on that: it sends it when
  * it has no names, and could not parse a full response.
  */
-function subjectNames(query: Query, keys: readonly string[], argument: string): ReadonlySet<string> | null {
+function selectedNames(query: Query, keys: readonly string[], argument: string): ReadonlySet<string> | null {
   const names = keys.flatMap((key) => list(query, key));
   if (argument !== '') names.push(argument);
   for (const [key, values] of query) if (values.length === 1 && values[0] === '') names.push(key);

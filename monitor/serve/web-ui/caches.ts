@@ -60,30 +60,30 @@ export function* cacheTableParts(source: CacheTableSource): Generator<string> {
   const cachegroups = new Map<string, number>();
   // A new snapshot may move a cache while the rows are being written.
   const cachegroupIndexes: (number | undefined)[] = [];
-  for (const { subject } of caches) {
-    const { cachegroup } = subject.server;
+  for (const { monitored } of caches) {
+    const { cachegroup } = monitored.server;
     if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
     if (cachegroupIndexes.push(cachegroups.get(cachegroup)) % STEP_ITEMS === 0) yield '';
   }
   yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
   yield* batchedArrayParts(caches, (state, index) => {
-    const { subject, health, verdict } = state;
+    const { monitored, health, verdict } = state;
     const vitals = currentVitals(state);
     const since = sinceOf(state);
-    if (isDisputed?.(state)) disputed.push(subject.name);
+    if (isDisputed?.(state)) disputed.push(monitored.name);
     return [
-      subject.name,
+      monitored.name,
       cachegroupIndexes[index],
-      subject.server.type,
-      subject.server.status,
+      monitored.server.type,
+      monitored.server.status,
       tableState(state, isAvailable(state)),
       // This monitor's verdict without its peers, or null if there is none yet.
       verdict?.isAvailable ?? null,
       since?.timeMs ?? null,
       since?.isLonger ?? false,
       // Null if the cache has no such address.
-      subject.hasIpv4 ? (verdict?.ipv4Available ?? false) : null,
-      subject.hasIpv6 ? (verdict?.ipv6Available ?? false) : null,
+      monitored.hasIpv4 ? (verdict?.ipv4Available ?? false) : null,
+      monitored.hasIpv6 ? (verdict?.ipv6Available ?? false) : null,
       vitals?.loadAverage ?? null,
       state.isDirect ? (vitals?.kbpsOut ?? null) : reportedKbps(state),
       capacityKbps(state),
@@ -112,7 +112,7 @@ function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
 export function* cacheIndexParts(caches: readonly CacheState[]): Generator<string> {
   const lists = new Map<readonly DeliveryServiceId[], number>();
   yield '{"caches":';
-  yield* arrayParts(caches, ({ subject: { name, server, deliveryServices } }) => {
+  yield* arrayParts(caches, ({ monitored: { name, server, deliveryServices } }) => {
     if (!lists.has(deliveryServices)) lists.set(deliveryServices, lists.size);
     const addresses = server.interfaces.flatMap((each) => each.addresses.map(({ address }) => address));
     return { name, fqdn: server.fqdn, addresses, services: lists.get(deliveryServices) };
@@ -126,21 +126,21 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
 export function cacheDetail(query: Query, source: CacheTableSource): Reply {
   const name = query.get('name')?.[0];
   if (name === undefined) return textError(400, 'name the cache: /api/cache?name=NAME');
-  const state = source.caches.find(({ subject }) => subject.name === name);
+  const state = source.caches.find(({ monitored }) => monitored.name === name);
   if (state === undefined) return textError(404, `no cache is called "${name}"`);
-  const { subject, health, stat, verdict } = state;
-  const { server } = subject;
+  const { monitored, health, stat, verdict } = state;
+  const { server } = monitored;
   const vitals = currentVitals(state);
   return json(
     JSON.stringify({
-      name: subject.name,
+      name: monitored.name,
       fqdn: server.fqdn,
       port: server.port,
       cachegroup: server.cachegroup,
       profile: server.profile,
       type: server.type,
       status: server.status,
-      deliveryServices: subject.deliveryServices,
+      deliveryServices: monitored.deliveryServices,
       // The combined verdict, as routers get it. `own` is this monitor's verdict.
       isAvailable: source.isAvailable(state) || (verdict === null ? null : false),
       since: source.sinceOf(state),
@@ -159,15 +159,15 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
               receivedMs: state.source?.kind === 'received' ? state.source.receivedMs : null,
             },
       isPolledHere: state.isDirect,
-      hasIpv4: subject.hasIpv4,
-      hasIpv6: subject.hasIpv6,
+      hasIpv4: monitored.hasIpv4,
+      hasIpv6: monitored.hasIpv6,
       loadAverage: vitals?.loadAverage ?? null,
       kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
       capacityKbps: source.capacityKbps(state),
       connections: vitals === null ? null : state.connections,
       health: pollerDetail(health),
       stat: pollerDetail(stat),
-      thresholds: [...subject.computedThresholds, ...subject.rawThresholds],
+      thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
       interfaces: server.interfaces.map((each) => interfaceDetail(each, state)),
     }),
   );

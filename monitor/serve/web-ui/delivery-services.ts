@@ -43,7 +43,7 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
   const totals = new Map(ids.map((id) => [id, new Total()]));
   const byCachegroup = new Map<string, Map<readonly DeliveryServiceId[], Count>>();
   for (const [index, state] of caches.entries()) {
-    const { name, status, server, deliveryServices } = state.subject;
+    const { name, status, server, deliveryServices } = state.monitored;
     // The caches of a cachegroup mostly share one list, so each list is counted once.
     const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
     const count = lists.get(deliveryServices) ?? { configured: 0, available: 0 };

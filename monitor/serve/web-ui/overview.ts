@@ -96,7 +96,7 @@ export function* countCaches(source: CountedCaches): Work<CacheCounts> {
       lastResultMs = Math.max(lastResultMs, lastResultOf(state));
       if (isAvailable(state)) caches.available++;
       else if (state.verdict === null) caches.unpolled++;
-      else if (state.subject.status === 'REPORTED') caches.down++;
+      else if (state.monitored.status === 'REPORTED') caches.down++;
       else caches.outOfService++;
     }
   });

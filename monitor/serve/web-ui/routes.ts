@@ -27,7 +27,8 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   const { identity, states, combined, statistics, cdnHistory } = served;
   const { isAvailable, capacityOf: capacityKbps } = values;
   const boot = `p${identity.startedMs.toString(36)}`;
-  const isDisputed = ({ subject }: CacheState): boolean => combined.get(subject.name)?.isDisputed ?? false;
+  const isDisputed = ({ monitored }: CacheState): boolean =>
+    combined.get(monitored.name)?.isDisputed ?? false;
   const throttle = new TableThrottle();
   const version = (): number => {
     const verdicts =
@@ -45,7 +46,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     caches: states.configured,
     isAvailable,
     isDisputed,
-    sinceOf: ({ subject }) => combined.get(subject.name)?.since ?? null,
+    sinceOf: ({ monitored }) => combined.get(monitored.name)?.since ?? null,
     capacityKbps,
     reportedKbps: (state) => reportedKbps(served, state),
   });

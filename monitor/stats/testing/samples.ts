@@ -49,7 +49,7 @@ export function countersOf(services: Readonly<Record<string, Counts>>): TrafficC
   return { capacityKbps: 0, deliveryServices: ids, counts };
 }
 
-export interface SubjectParts {
+export interface CacheParts {
   readonly name: string;
   readonly group?: string;
   readonly type?: 'EDGE' | 'MID';
@@ -57,15 +57,15 @@ export interface SubjectParts {
   readonly services?: readonly string[];
 }
 
-export function subjectWith({
+export function monitoredWith({
   name,
   group = 'cg',
   type = 'EDGE',
   status = 'REPORTED',
   services = [],
-}: SubjectParts) {
+}: CacheParts) {
   const server = { name, cachegroup: cachegroupName(group), type, status, interfaces: [] };
-  const subject: MonitoredCache = {
+  const monitored: MonitoredCache = {
     name: cacheName(name),
     status,
     type,
@@ -79,11 +79,11 @@ export function subjectWith({
     hasIpv6: false,
     deliveryServices: services.map(deliveryServiceId),
   };
-  return subject;
+  return monitored;
 }
 
-export function stateWith(subject: MonitoredCache, isAvailable: boolean): CacheState {
-  const state = newCacheState(subject);
+export function stateWith(monitored: MonitoredCache, isAvailable: boolean): CacheState {
+  const state = newCacheState(monitored);
   state.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: '' };
   return state;
 }
@@ -101,7 +101,9 @@ export function serviceWith(xmlId: string, parts: Partial<ServiceConfig> = {}): 
 export const ids = (...names: string[]): DeliveryServiceId[] => names.map(deliveryServiceId);
 
 /** Returns the names of the caches that a monitor would poll. */
-export const polledOf = (subjects: readonly MonitoredCache[]): ReadonlySet<CacheName> =>
+export const polledOf = (monitoredCaches: readonly MonitoredCache[]): ReadonlySet<CacheName> =>
   new Set(
-    subjects.filter(({ status }) => status === 'REPORTED' || status === 'ADMIN_DOWN').map(({ name }) => name),
+    monitoredCaches
+      .filter(({ status }) => status === 'REPORTED' || status === 'ADMIN_DOWN')
+      .map(({ name }) => name),
   );

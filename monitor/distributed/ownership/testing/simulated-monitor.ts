@@ -5,7 +5,13 @@ import { CacheStates } from '../../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../../health/delivery-service-states.ts';
 import type { MonitoredCache } from '../../../health/monitored-cache.ts';
 import { ReadinessGate } from '../../../health/readiness-gate.ts';
-import { configOf, failedPoll, goodPoll, serverOf, subject } from '../../../health/testing/builders.ts';
+import {
+  configOf,
+  failedPoll,
+  goodPoll,
+  monitoredCache,
+  serverOf,
+} from '../../../health/testing/builders.ts';
 import { DOWN } from '../../../health/verdict.ts';
 import type { PeerOpinion } from '../../../parse/peer-answer.ts';
 import { CombinedStates } from '../../../peers/combined-states.ts';
@@ -25,9 +31,13 @@ export interface SimulatedCacheTruth {
   isHealthy: boolean;
 }
 
-export const subjectsOf = (caches: readonly SimulatedCacheTruth[]): MonitoredCache[] =>
+export const monitoredCachesOf = (caches: readonly SimulatedCacheTruth[]): MonitoredCache[] =>
   caches.map(({ name, cachegroup }) =>
-    subject({ name, server: serverOf({ name, cachegroup: cachegroupName(cachegroup) }), hasIpv6: false }),
+    monitoredCache({
+      name,
+      server: serverOf({ name, cachegroup: cachegroupName(cachegroup) }),
+      hasIpv6: false,
+    }),
   );
 
 /** A monitor without sockets and clocks. It uses the real decision code, and polls others by calling them. */
@@ -47,7 +57,7 @@ export class SimulatedMonitor {
   readonly #isolation: IsolationDetector;
   readonly ownership: CacheOwnership;
   readonly #caches: ReadonlyMap<CacheName, SimulatedCacheTruth>;
-  readonly #subjects: readonly MonitoredCache[];
+  readonly #monitoredCaches: readonly MonitoredCache[];
   /** The member of each group that was polled last. */
   readonly #asked = new Map<string, number>();
   /** The start times of the polls in flight. */
@@ -60,7 +70,7 @@ export class SimulatedMonitor {
     this.name = name;
     this.group = group;
     this.#caches = new Map(caches.map((cache) => [cache.name, cache]));
-    this.#subjects = subjectsOf(caches);
+    this.#monitoredCaches = monitoredCachesOf(caches);
     this.#states = new CacheStates(
       () => {},
       (state, timeMs) => this.#combined.localChanged(state, timeMs),
@@ -85,7 +95,7 @@ export class SimulatedMonitor {
     this.ownership.configure(
       {
         assignment: { ...assignment, group: groupName(this.group) },
-        subjects: this.#subjects,
+        monitoredCaches: this.#monitoredCaches,
         protocol: 'optimistic',
         groupFailoverMs: 10_000,
         peerIntervalMs: PEER_MS,
@@ -112,7 +122,10 @@ export class SimulatedMonitor {
       others.map(({ name }) => name),
       4 * PEER_MS,
     );
-    this.#states.apply(configOf(this.#subjects, { polledElsewhere: this.ownership.polledElsewhere }), nowMs);
+    this.#states.apply(
+      configOf(this.#monitoredCaches, { polledElsewhere: this.ownership.polledElsewhere }),
+      nowMs,
+    );
     this.#combined.apply(this.#states.sorted, [], 'optimistic', nowMs);
   }
 
@@ -137,7 +150,10 @@ export class SimulatedMonitor {
   /** Ends polls, and begins those that are due in this step. An answer takes one step. */
   pollCaches(nowMs: number, stepMs: number): void {
     this.#nowMs = nowMs;
-    this.#isolation.setCaches(new Set(this.#states.direct.map(({ subject }) => subject.name)), TIMEOUT_MS);
+    this.#isolation.setCaches(
+      new Set(this.#states.direct.map(({ monitored }) => monitored.name)),
+      TIMEOUT_MS,
+    );
     this.#pollReferences();
     for (const [cache, startMs] of this.#underWay) {
       const durationMs = nowMs - startMs;
@@ -187,18 +203,18 @@ export class SimulatedMonitor {
     if (this.#gate.notReadyReason('direct') !== null) return null;
     const own = this.#states.direct.filter(({ polled }) => polled);
     return new Map(
-      own.map(({ subject: { name }, verdict, lastPollMs }) => [name, { ...(verdict ?? DOWN), lastPollMs }]),
+      own.map(({ monitored: { name }, verdict, lastPollMs }) => [name, { ...(verdict ?? DOWN), lastPollMs }]),
     );
   }
 
   /** Returns the answer to `?local`, or null if the gate is closed. */
   local(): Map<CacheName, PeerOpinion> | null {
     if (this.#gate.notReadyReason('direct') !== null) return null;
-    const reported = this.#combined.sorted.filter(({ subject: { name } }) =>
+    const reported = this.#combined.sorted.filter(({ monitored: { name } }) =>
       this.ownership.hasGroupVerdict(name),
     );
     return new Map(
-      reported.map(({ subject: { name }, verdict, lastPollMs }) => [
+      reported.map(({ monitored: { name }, verdict, lastPollMs }) => [
         name,
         { ...(verdict ?? DOWN), lastPollMs },
       ]),
@@ -213,7 +229,7 @@ export class SimulatedMonitor {
       const pool = this.#states.sorted.filter(
         ({ isDirect, verdict }) => isDirect === isOwn && verdict?.isAvailable === true,
       );
-      const reference = pool[this.#referencePolls % pool.length]?.subject.name;
+      const reference = pool[this.#referencePolls % pool.length]?.monitored.name;
       if (reference !== undefined && this.#reachesCache(reference))
         this.#isolation.recordProbeResponse(this.#nowMs);
     }
