@@ -65,6 +65,8 @@ export class Monitoring {
   readonly #gate: ReadinessGate;
   readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
+  /** The plan that the pollers follow. It is newer than `#applied` if the last `apply` failed. */
+  #polledPlan: CachePlan | null = null;
   #isUpdatingStates = false;
   #isStopped = false;
 
@@ -172,8 +174,10 @@ export class Monitoring {
     yield;
     yield* this.combined.applyCaches(this.states.sorted, settings.healthProtocol, nowMs);
     yield;
-    this.guests.apply(caches);
+    this.#polledPlan = caches;
     const warnings = yield* this.#applyPolls(caches, targets);
+    // The isolation check is on by now, so a monitor that reaches no cache gives no second opinions.
+    this.guests.apply(caches);
     yield* this.combined.applyServices(health.deliveryServices, Date.now());
     this.#applied = { snapshot, caches };
     return warnings;
@@ -236,8 +240,8 @@ export class Monitoring {
   }
 
   *#updatePolls(): Work {
-    if (this.#applied === null) return;
-    const { caches } = this.#applied;
+    const caches = this.#polledPlan;
+    if (caches === null) return;
     const { targets } = yield* planTargetsInSteps(caches.monitoring, caches.settings.cachePollingProtocol);
     yield* this.#applyPolls(caches, targets);
   }

@@ -64,7 +64,7 @@ export class HttpClient {
     });
   }
 
-  /** Sends a GET request, and retries it once if a kept-alive connection turns out to be stale. */
+  /** Sends a GET request, and retries it once if the connection is dropped. undici hides whether it was a kept one. */
   get(url: string, options: RequestOptions): Promise<HttpResponse> {
     const { origin, pathname, search } = new URL(url);
     const send = () => this.send({ ...options, method: 'GET', origin, path: pathname + search });

@@ -42,7 +42,7 @@ const CLOSE = ']}';
 
 /**
  * Writes the body of `/api/group-statistics`, one report at a time. It is JSON with one report per line, so
- * that it can be parsed in parts. The format is described in docs/distributed.md.
+ * that it can be parsed in parts. The format is described in common/assignment/README.md.
  */
 export function* reportDocument(
   { cdn, monitor, nowMs }: ReportHead,

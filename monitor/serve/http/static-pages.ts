@@ -66,7 +66,13 @@ function runbookReply({ source, html }: Runbook): Reply {
   const etag = etagOf(source);
   let page: Promise<ResponseBody> | null = null;
   const load = (): Promise<ResponseBody> => {
-    page ??= html().then((text) => responseBody(Buffer.from(text), etag));
+    page ??= html().then(
+      (text) => responseBody(Buffer.from(text), etag),
+      (error: unknown) => {
+        page = null;
+        throw error;
+      },
+    );
     return page;
   };
   const body: ResponseBody = {
