@@ -17,7 +17,7 @@ import { ControlPlane } from './control-plane.ts';
 import type { KubeObject } from './rest.ts';
 
 const missing = whyMissing(programSets.api);
-if (missing !== null) console.log(`SKIPPED: a cluster that was found: ${missing}`);
+if (missing !== null) console.log(`SKIPPED: an existing cluster: ${missing}`);
 
 const found = path.join(import.meta.dirname, '../cluster/found');
 const definitions = path.posix.dirname(definitionPath);
@@ -123,8 +123,8 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
   test('is cleaned up after a program that is killed', async () => {
     const { id, namespace } = run('3');
     const code = `
-      const { Guarding } = await import('${path.join(found, '../guarding.ts')}');
-      await Guarding.begin('${path.join(found, 'guard.ts')}', ['${id}', '${namespace}']);
+      const { ClusterGuard } = await import('${path.join(found, '../guarding.ts')}');
+      await ClusterGuard.begin('${path.join(found, 'guard.ts')}', ['${id}', '${namespace}']);
       console.log('guarded');
       setInterval(() => {}, 1000);`;
     const program = spawn(process.execPath, ['--input-type=module', '--eval', code], {
@@ -132,6 +132,7 @@ describe('an existing cluster', { skip: missing ?? false }, () => {
       env: { ...process.env, KUBECONFIG: plane.kubeconfigFile('admin') },
     });
     await Promise.race([once(program.stdout, 'data'), once(program, 'exit')]);
+    assert.equal(program.exitCode, null, 'the guarded program must be running');
     await createRunNamespace(plane.admin, run(id));
     await assert.rejects(createRunNamespace(plane.admin, { id: 'another', namespace }), /already exists/);
     program.kill('SIGKILL');

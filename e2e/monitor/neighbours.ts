@@ -49,7 +49,7 @@ export const COSTLY_KINDS: readonly CostlyKind[] = [
     format: 'astats',
     answer: (version) =>
       astats(members(99_000, (index) => `"text.${index}":"${`v${version}-${index}`.padEnd(120, 'x')}"`)),
-    notice: /too many (texts|statistics)/,
+    notice: /too many (strings|statistics)/,
   },
   {
     name: '50 caches with a million headers',
