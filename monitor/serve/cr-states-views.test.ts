@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cacheServer, recordGood, statesOf } from '../testing/configs.ts';
+import { cacheServer, statesOf } from '../testing/configs.ts';
 import type { CrStatesView } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
 
@@ -25,13 +25,10 @@ describe('the views of CrStates in distributed mode', () => {
     assert.deepEqual(namesOf(views.local), ['mate', 'own']);
   });
 
-  it('keep their array while the caches stay the same, even if verdicts change', () => {
-    const { states, known, views } = threeCaches();
-    const before = views.raw.sorted;
-    recordGood(states, 'own', 1000);
-    assert.equal(views.raw.sorted, before);
+  it('follow a change of ownership', () => {
+    const { known, views } = threeCaches();
+    assert.deepEqual(namesOf(views.raw), ['own']);
     known.add('mate');
-    assert.notEqual(views.raw.sorted, before);
     assert.deepEqual(namesOf(views.raw), ['mate', 'own']);
   });
 });

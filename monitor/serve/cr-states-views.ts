@@ -34,22 +34,14 @@ export function crStatesViews(
     const raw = viewOf(() => states.sorted, combined.localServices);
     return { all: combined, raw, local: combined };
   }
+  const ownCaches = (): CrStatesView['sorted'] =>
+    states.sorted.filter(({ monitored }) => group.hasOwnVerdict(monitored.name));
+  const groupCaches = (): CrStatesView['sorted'] =>
+    combined.sorted.filter(({ monitored }) => group.hasGroupVerdict(monitored.name));
   return {
     all: combined,
-    raw: viewOf(
-      stableFilter(
-        () => states.sorted,
-        ({ monitored }) => group.hasOwnVerdict(monitored.name),
-      ),
-      combined.localServices,
-    ),
-    local: viewOf(
-      stableFilter(
-        () => combined.sorted,
-        ({ monitored }) => group.hasGroupVerdict(monitored.name),
-      ),
-      combined.deliveryServices,
-    ),
+    raw: viewOf(ownCaches, combined.localServices),
+    local: viewOf(groupCaches, combined.deliveryServices),
   };
 }
 
@@ -62,16 +54,3 @@ const viewOf = (
   },
   deliveryServices,
 });
-
-/**
- * Filters the list, and returns the same array until the result changes, so that the writer keeps its
- * entries.
- */
-function stableFilter<T>(all: () => readonly T[], fits: (one: T) => boolean): () => readonly T[] {
-  let last: readonly T[] = [];
-  return () => {
-    const now = all().filter(fits);
-    if (now.length !== last.length || now.some((one, index) => one !== last[index])) last = now;
-    return last;
-  };
-}

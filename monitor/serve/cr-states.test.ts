@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { deliveryServiceId } from '../../common/ids.ts';
+import { cacheName, deliveryServiceId } from '../../common/ids.ts';
 import { healthConfigOf } from '../intake/cache-plan.ts';
 import {
   cacheServer,
@@ -105,6 +105,36 @@ describe('CrStates', () => {
         assert.equal(String(writer.write()), String(new CrStatesWriter(states.combined).write()));
       }),
     );
+  });
+
+  it('encodes names, reasons and delivery services as UTF-8, also after the next poll', () => {
+    const states = statesOf({ caches: [cacheServer('kant-é')], deliveryServices: ['動画'] });
+    const writer = new CrStatesWriter(states.combined);
+    const reason = 'échec 😀 "lastPoll":"';
+    for (const timeMs of [T, T + 1000]) {
+      recordError(states, 'kant-é', timeMs, reason);
+      const { caches, deliveryServices } = JSON.parse(String(writer.write()));
+      assert.ok(caches['kant-é'].status.startsWith(`REPORTED - ${reason}`));
+      assert.equal(Date.parse(caches['kant-é'].lastPoll), timeMs);
+      assert.deepEqual(Object.keys(deliveryServices), ['動画']);
+    }
+  });
+
+  it('follows a view that gains and loses caches with equal verdicts and times', () => {
+    const all = Array.from({ length: 600 }, (_, index) => ({
+      monitored: { name: cacheName(`edge-${index}`) },
+      verdict: null,
+      lastPollMs: T,
+    }));
+    const view = { sorted: all, deliveryServices: { sorted: [], isAvailable: () => true } };
+    const writer = new CrStatesWriter(view);
+    for (const sorted of [all, all.slice(1), all.slice(0, 300), [], all.slice(299), all]) {
+      view.sorted = sorted;
+      assert.deepEqual(
+        Object.keys(JSON.parse(String(writer.write())).caches),
+        sorted.map(({ monitored }) => monitored.name),
+      );
+    }
   });
 
   it('follows caches that are added, removed or set ONLINE', () => {

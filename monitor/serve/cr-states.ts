@@ -15,7 +15,7 @@ export interface PublishedCache {
 
 /** One of the three views of `/publish/CrStates`. */
 export interface CrStatesView {
-  /** Sorted by name. The array is replaced when the set of caches changes. */
+  /** Sorted by name. */
   readonly sorted: readonly PublishedCache[];
   readonly deliveryServices: {
     readonly sorted: readonly DeliveryServiceId[];
@@ -23,21 +23,22 @@ export interface CrStatesView {
   };
 }
 
-/** The JSON text of one cache, and the values that it was built from. */
-interface Entry {
-  readonly verdict: Verdict | null;
-  /** Length of the text before the poll time. */
-  readonly headLength: number;
-  lastPollMs: number | null;
-  text: string;
-}
+/** A string with one character for each UTF-8 byte. It is quick to encode, and its length is its size. */
+type ByteString = string;
 
-/** Writes `/publish/CrStates`. Keeps the text of each entry, and rebuilds only those that a poll has changed. */
+const byteString = (text: string): ByteString => Buffer.from(text).toString('latin1');
+
+const TIME_KEY = '"lastPoll":"';
+const NEVER_POLLED = Number.NEGATIVE_INFINITY;
+
+/** Writes `/publish/CrStates`. It keeps the text of each entry, and rebuilds only those that have changed. */
 export class CrStatesWriter {
   readonly #view: CrStatesView;
-  #caches: readonly PublishedCache[] = [];
-  /** The entries, in the order of `#caches`. */
-  #entries: Entry[] = [];
+  readonly #texts: ByteString[] = [];
+  // The values that each text was built from. Parallel arrays are twice as quick to compare as objects.
+  readonly #caches: PublishedCache[] = [];
+  readonly #verdicts: (Verdict | null)[] = [];
+  readonly #timesMs: number[] = [];
 
   constructor(view: CrStatesView) {
     this.#view = view;
@@ -51,8 +52,6 @@ export class CrStatesWriter {
   /** Like `write`, in steps. Only one may run at a time. */
   *writeInSteps(): Work<Buffer> {
     const { sorted, deliveryServices } = this.#view;
-    if (sorted !== this.#caches) this.#entries = [];
-    this.#caches = sorted;
     const services = yield* mapped(
       deliveryServices.sorted,
       (id) =>
@@ -60,46 +59,52 @@ export class CrStatesWriter {
     );
     const parts = ['{"caches":{'];
     for (let start = 0; start < sorted.length; start += STEP_ITEMS) {
-      const batch = sorted.slice(start, start + STEP_ITEMS);
-      parts.push(batch.map((cache, offset) => this.#textOf(cache, start + offset)).join(''));
+      parts.push(this.#batchAt(start, sorted));
       yield;
     }
-    parts.push(`},"deliveryServices":{${services.join(',')}}}`);
+    for (const kept of [this.#texts, this.#caches, this.#verdicts, this.#timesMs])
+      kept.length = sorted.length;
+    parts.push(byteString(`},"deliveryServices":{${services.join(',')}}}`));
     return yield* encoded(parts);
   }
 
-  #textOf(cache: PublishedCache, index: number): string {
-    const { verdict, lastPollMs } = cache;
-    let entry = this.#entries[index];
-    if (entry === undefined || entry.verdict !== verdict) {
-      const head = `${index === 0 ? '' : ','}${headOf(cache)}`;
-      entry = { verdict, headLength: head.length, lastPollMs, text: withTime(head, lastPollMs) };
-      this.#entries[index] = entry;
-    } else if (entry.lastPollMs !== lastPollMs) {
-      entry.text = withTime(entry.text.slice(0, entry.headLength), lastPollMs);
-      entry.lastPollMs = lastPollMs;
+  /** Returns the current text of the batch of caches that begins at `start`. */
+  #batchAt(start: number, sorted: readonly PublishedCache[]): ByteString {
+    const end = Math.min(start + STEP_ITEMS, sorted.length);
+    for (let index = start; index < end; index++) {
+      const cache = sorted[index] as PublishedCache;
+      const hasSameHead = this.#caches[index] === cache && this.#verdicts[index] === cache.verdict;
+      if (!hasSameHead || this.#timesMs[index] !== (cache.lastPollMs ?? NEVER_POLLED))
+        this.#rebuild(index, cache, hasSameHead);
     }
-    return entry.text;
+    return this.#texts.slice(start, end).join('');
+  }
+
+  #rebuild(index: number, cache: PublishedCache, hasSameHead: boolean): void {
+    const text = this.#texts[index] ?? '';
+    const head = hasSameHead ? text.slice(0, text.lastIndexOf(TIME_KEY)) : headOf(cache, index);
+    // `join` returns a flat string, which is quicker to copy than the result of a template.
+    this.#texts[index] = [head, TIME_KEY, rfc3339(cache.lastPollMs), '"}'].join('');
+    this.#caches[index] = cache;
+    this.#verdicts[index] = cache.verdict;
+    this.#timesMs[index] = cache.lastPollMs ?? NEVER_POLLED;
   }
 }
 
-/** Returns the text of an entry up to its poll time. */
-function headOf({ monitored, verdict }: PublishedCache): string {
+/** Returns the part of an entry before its poll time. */
+function headOf({ monitored, verdict }: PublishedCache, index: number): ByteString {
   const { isAvailable, ipv4Available, ipv6Available, status } = verdict ?? DOWN;
+  const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
-  return `${htmlSafeString(monitored.name)}:{${flags},"status":${htmlSafeString(status)},"lastPoll":"`;
+  return byteString(`${key}:{${flags},"status":${htmlSafeString(status)},`);
 }
 
-/** Uses `join` because it returns a flat string. With a template, each rewrite takes twice as long. */
-const withTime = (head: string, timeMs: number | null): string => [head, rfc3339(timeMs), '"}'].join('');
-
-/** Encodes the parts straight into one buffer, which saves a copy of the whole document. */
-function* encoded(parts: readonly string[]): Work<Buffer> {
-  const sizes = yield* mapped(parts, (part) => Buffer.byteLength(part));
-  const document = Buffer.allocUnsafe(sizes.reduce((sum, size) => sum + size, 0));
+/** Writes the parts straight into one buffer, which saves a copy of the whole document. */
+function* encoded(parts: readonly ByteString[]): Work<Buffer> {
+  const document = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
   let end = 0;
   for (const part of parts) {
-    end += document.write(part, end);
+    end += document.write(part, end, 'latin1');
     yield;
   }
   return document;
