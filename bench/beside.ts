@@ -1,39 +1,106 @@
-// node bench/beside.ts FOLDER [CACHES [ROUNDS]] : compares the polling cost of this checkout with another one.
+// node bench/beside.ts FOLDER [CACHES [ROUNDS [poll|serve|latency|assign]]] : compares this checkout with another one.
+import { execFile } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { NginxCaches } from './nginx-caches.ts';
 import { measurePollCost } from './poll-cost.ts';
+import { requestRate, startServing } from './serve-rate.ts';
+import { measureVerdictLatency } from './verdict-latency.ts';
 
-const window = { warmupMs: 15_000, measureMs: 15_000 };
-
-const own = dirname(import.meta.dirname);
-const [folder, caches = '2000', rounds = '12'] = process.argv.slice(2);
-if (folder === undefined) throw new Error('name the folder of another checkout, with its node_modules');
-
-const places = [
-  { nginx: await NginxCaches.start(18_100), port: 18_120 },
-  { nginx: await NginxCaches.start(18_110), port: 18_130 },
-] as const;
-
-/** µs CPU per poll. */
-async function costOf(root: string, place: number): Promise<number> {
-  const { nginx, port } = place % 2 === 0 ? places[0] : places[1];
-  const cost = await measurePollCost('monitor', Number(caches), nginx, port, window, root);
-  return cost.microseconds;
+/** One of the two checkouts, with its own simulated caches and port. */
+interface Side {
+  readonly root: string;
+  readonly caches: number;
+  readonly nginx: NginxCaches;
+  readonly port: number;
 }
+
+/** Runs one round, and returns the result of each side. */
+type Round = (first: Side, second: Side) => Promise<[number, number]>;
+
+const atOnce =
+  (measure: (side: Side) => Promise<number>): Round =>
+  (first, second) =>
+    Promise.all([measure(first), measure(second)]);
+
+const inTurn =
+  (measure: (side: Side) => Promise<number>): Round =>
+  async (first, second) => [await measure(first), await measure(second)];
+
+async function pollMicroseconds({ root, caches, nginx, port }: Side): Promise<number> {
+  const window = { warmupMs: 15_000, measureMs: 15_000 };
+  return (await measurePollCost('monitor', caches, nginx, port, window, root)).microseconds;
+}
+
+const latencyMs = async ({ root, caches, port }: Side): Promise<number> =>
+  (await measureVerdictLatency(caches, 400, port, root)).p50;
+
+/** Runs the assignment benchmark of a checkout, and adds up its times. */
+async function assignmentMs({ root }: Side): Promise<number> {
+  const { stdout } = await promisify(execFile)(process.execPath, ['bench/run.ts', 'assign'], { cwd: root });
+  return [...stdout.matchAll(/: (\d+) ms$/gm)].reduce((sum, [, ms]) => sum + Number(ms), 0);
+}
+
+const SERVE_TURNS = 10;
+
+/** Runs both monitors, and loads each for a second in turn, so that a slow spell affects both. */
+const serveRates: Round = async (first, second) => {
+  const start = ({ root, caches, nginx, port }: Side) => startServing(caches, nginx, port, root);
+  const monitors = await Promise.all([start(first), start(second)]);
+  try {
+    const rates: [number, number] = [0, 0];
+    for (let turn = 0; turn < SERVE_TURNS; turn++) {
+      for (const side of [0, 1] as const)
+        rates[side] += (await requestRate(monitors[side], 1)).requestsPerSecond / SERVE_TURNS;
+    }
+    return rates;
+  } finally {
+    for (const monitor of monitors) await monitor.stop();
+  }
+};
+
+const comparisons: ReadonlyMap<string, { readonly unit: string; readonly run: Round }> = new Map([
+  ['poll', { unit: 'µs CPU per poll', run: atOnce(pollMicroseconds) }],
+  ['serve', { unit: 'responses a second', run: serveRates }],
+  ['latency', { unit: 'ms at p50', run: inTurn(latencyMs) }],
+  ['assign', { unit: 'ms for all cases', run: atOnce(assignmentMs) }],
+]);
+
+/** Returns the table cells for the geometric mean of the ratios and its standard error. */
+function meanDifference(ratios: readonly number[]): string[] {
+  const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
+  const logs = ratios.map(Math.log);
+  const mean = logs.reduce((sum, log) => sum + log, 0) / logs.length;
+  const variance = logs.reduce((sum, log) => sum + (log - mean) ** 2, 0) / (logs.length - 1);
+  return [percent(Math.expm1(mean)), logs.length === 1 ? '' : percent(Math.sqrt(variance / logs.length))];
+}
+
+const [folder, caches = '2000', rounds = '12', name = 'poll'] = process.argv.slice(2);
+if (folder === undefined) throw new Error('name the folder of another checkout, with its node_modules');
+const comparison = comparisons.get(name);
+if (comparison === undefined)
+  throw new Error(`unknown comparison "${name}": ${[...comparisons.keys()].join(', ')}`);
+
+const sideOf = async (root: string, cachePort: number, port: number): Promise<Side> => ({
+  root,
+  caches: Number(caches),
+  nginx: await NginxCaches.start(cachePort),
+  port,
+});
+const other = await sideOf(resolve(folder), 18_100, 18_120);
+const own = await sideOf(dirname(import.meta.dirname), 18_110, 18_130);
 
 try {
   const ratios: number[] = [];
-  console.log('| round | other, µs CPU per poll | this | mean difference | standard error |');
+  console.log(`| round | other, ${comparison.unit} | this | mean difference | standard error |`);
   console.log('| --- | --- | --- | --- | --- |');
   for (let round = 1; round <= Number(rounds); round++) {
-    const [before, now] = await Promise.all([costOf(resolve(folder), round), costOf(own, round + 1)]);
+    const isOwnFirst = round % 2 === 1;
+    const [first, second] = await (isOwnFirst ? comparison.run(own, other) : comparison.run(other, own));
+    const [before, now] = isOwnFirst ? [second, first] : [first, second];
     ratios.push(now / before);
-    const mean = ratios.reduce((sum, ratio) => sum + ratio, 0) / ratios.length;
-    const variance = ratios.reduce((sum, ratio) => sum + (ratio - mean) ** 2, 0) / (ratios.length - 1);
-    const error = ratios.length === 1 ? '' : `${(Math.sqrt(variance / ratios.length) * 100).toFixed(1)} %`;
-    const difference = `${((mean - 1) * 100).toFixed(1)} %`;
-    console.log(`| ${round} | ${before.toFixed(0)} | ${now.toFixed(0)} | ${difference} | ${error} |`);
+    console.log(`| ${[round, before.toFixed(1), now.toFixed(1), ...meanDifference(ratios)].join(' | ')} |`);
   }
 } finally {
-  for (const { nginx } of places) await nginx.stop();
+  for (const { nginx } of [other, own]) await nginx.stop();
 }

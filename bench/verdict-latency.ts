@@ -27,18 +27,17 @@ const CHANGED_CACHES = 100;
 /**
  * Overloads caches and relieves them again. Measures the time from the answer that shows it until a client
  * that reads CrStates every 5 ms sees the new verdict.
+ * @param root the checkout to run; defaults to this one
  */
 export async function measureVerdictLatency(
   caches: number,
   samples: number,
   port: number,
+  root?: string,
 ): Promise<VerdictLatency> {
   const cdn = await SimulatedCdn.start({ world: { edges: caches, intervals: { health: 1000 } } });
-  const tested = await MonitorUnderTest.start('monitor', port, {
-    cachePort: cdn.farm.port,
-    edges: caches,
-    intervals: { health: 1000 },
-  });
+  const world = { cachePort: cdn.farm.port, edges: caches, intervals: { health: 1000 } };
+  const tested = await MonitorUnderTest.start('monitor', port, world, { stat_polling: false }, root);
   try {
     return summary(caches, await collect(cdn, tested.url, samples));
   } finally {
