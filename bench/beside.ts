@@ -1,10 +1,11 @@
-// node bench/beside.ts FOLDER [CACHES [ROUNDS [poll|serve|latency|assign]]] : compares this checkout with another one.
+// node bench/beside.ts FOLDER [CACHES [ROUNDS [NAME]]] : compares this checkout with another one.
 import { execFile } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { NginxCaches } from './nginx-caches.ts';
-import { measurePollCost } from './poll-cost.ts';
+import { measurePollCost, type PollCost } from './poll-cost.ts';
 import { requestRate, startServing } from './serve-rate.ts';
+import { measureStatCost, STAT_WINDOW } from './stat-cost.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
 
 /** One of the two checkouts, with its own simulated caches and port. */
@@ -27,10 +28,11 @@ const inTurn =
   (measure: (side: Side) => Promise<number>): Round =>
   async (first, second) => [await measure(first), await measure(second)];
 
-async function pollMicroseconds({ root, caches, nginx, port }: Side): Promise<number> {
-  const window = { warmupMs: 15_000, measureMs: 15_000 };
-  return (await measurePollCost('monitor', caches, nginx, port, window, root)).microseconds;
-}
+const pollCost = ({ root, caches, nginx, port }: Side): Promise<PollCost> =>
+  measurePollCost('monitor', caches, nginx, port, { warmupMs: 15_000, measureMs: 15_000 }, root);
+
+const statMicroseconds = async ({ root, caches, nginx, port }: Side): Promise<number> =>
+  (await measureStatCost(caches, nginx, port, STAT_WINDOW, root)).microseconds;
 
 const latencyMs = async ({ root, caches, port }: Side): Promise<number> =>
   (await measureVerdictLatency(caches, 400, port, root)).p50;
@@ -60,7 +62,9 @@ const serveRates: Round = async (first, second) => {
 };
 
 const comparisons: ReadonlyMap<string, { readonly unit: string; readonly run: Round }> = new Map([
-  ['poll', { unit: 'µs CPU per poll', run: atOnce(pollMicroseconds) }],
+  ['poll', { unit: 'µs CPU per poll', run: atOnce(async (side) => (await pollCost(side)).microseconds) }],
+  ['resident', { unit: 'MB resident', run: atOnce(async (side) => (await pollCost(side)).residentMb) }],
+  ['stats', { unit: 'µs CPU per poll', run: atOnce(statMicroseconds) }],
   ['serve', { unit: 'responses a second', run: serveRates }],
   ['latency', { unit: 'ms at p50', run: inTurn(latencyMs) }],
   ['assign', { unit: 'ms for all cases', run: atOnce(assignmentMs) }],

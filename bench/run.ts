@@ -16,7 +16,7 @@ import {
   measureIdle,
   measureSharedGroup,
 } from './shared-group.ts';
-import { measureStatCost } from './stat-cost.ts';
+import { measureStatCost, STAT_WINDOW } from './stat-cost.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
 import { measureWebUi } from './web-ui.ts';
 
@@ -24,8 +24,6 @@ const CACHE_PORT = 18_090;
 const MONITOR_PORT = 18_093;
 const SIZES = [500, 2000, 8000];
 const window = { warmupMs: 8000, measureMs: 12_000 };
-/** The warm-up is long enough to fill the histories of 30 values. */
-const statWindow = { warmupMs: 65_000, measureMs: 12_000 };
 
 async function pollCosts(): Promise<void> {
   const nginx = await NginxCaches.start(CACHE_PORT);
@@ -61,7 +59,7 @@ async function statCosts(): Promise<void> {
         caches,
         nginx,
         MONITOR_PORT,
-        statWindow,
+        STAT_WINDOW,
       );
       console.log(
         `| ${caches} | ${microseconds.toFixed(0)} | ${(done * 100).toFixed(1)} % | ${residentMb.toFixed(0)} |`,

@@ -27,15 +27,20 @@ export interface StatCost {
 const INTERVAL_MS = 2000;
 const PINGS_EVERY_MS = 5;
 
+/** The warm-up is long enough to fill the histories of 30 values. */
+export const STAT_WINDOW: Window = { warmupMs: 65_000, measureMs: 12_000 };
+
 /**
  * The cost of polling `caches` caches with full statistics, and how a request for all statistics affects the
  * polls.
+ * @param root the checkout to run; defaults to this one
  */
 export async function measureStatCost(
   caches: number,
   nginx: NginxCaches,
   port: number,
   window: Window,
+  root?: string,
 ): Promise<StatCost> {
   const options = {
     cachePort: nginx.port,
@@ -43,7 +48,7 @@ export async function measureStatCost(
     cachegroups: 12,
     intervals: { health: INTERVAL_MS, stat: INTERVAL_MS },
   };
-  const tested = await MonitorUnderTest.start('monitor', port, options, { stat_polling: true });
+  const tested = await MonitorUnderTest.start('monitor', port, options, { stat_polling: true }, root);
   const due = (elapsedMs: number): number => 2 * (elapsedMs / (INTERVAL_MS * 0.97)) * caches;
   try {
     await sleep(window.warmupMs);
