@@ -24,8 +24,14 @@ const RELOADED = 'info: reloaded both config files';
 
 const OPS = { url: 'https://to.example.net', username: 'tm' };
 
+/** Replaces a file in one step, so that the watcher never reads it half written. */
+function replaceFile(path: string, text: string): void {
+  writeFileSync(`${path}.new`, text);
+  renameSync(`${path}.new`, path);
+}
+
 function writeOps(folder: string): void {
-  writeFileSync(join(folder, 'traffic_ops.cfg'), JSON.stringify(OPS));
+  replaceFile(join(folder, 'traffic_ops.cfg'), JSON.stringify(OPS));
 }
 
 async function run(
@@ -89,10 +95,7 @@ describe('a changed traffic_ops.cfg is applied without a signal', { concurrency:
     [
       'replaced by a rename',
       writeOps,
-      (folder) => {
-        writeFileSync(join(folder, 'new'), JSON.stringify(changed));
-        renameSync(join(folder, 'new'), join(folder, 'traffic_ops.cfg'));
-      },
+      (folder) => replaceFile(join(folder, 'traffic_ops.cfg'), JSON.stringify(changed)),
     ],
     [
       'in a ConfigMap',
@@ -119,7 +122,7 @@ describe('a changed traffic_ops.cfg is applied without a signal', { concurrency:
   it('with the settings of traffic_monitor.cfg that are in use, not those in the file', async (t) => {
     const { opsCfg, config, applied, errors, reloading } = await run(t);
     writeFileSync(config, '{"stat_polling": false, "max_events": 7}');
-    writeFileSync(opsCfg, JSON.stringify(changed));
+    replaceFile(opsCfg, JSON.stringify(changed));
     await until('it is applied', () => applied.length > 0);
     assert.equal(applied[0]?.monitor.maxEvents, 200);
     assert.deepEqual(errors, []);
@@ -130,21 +133,21 @@ describe('a changed traffic_ops.cfg is applied without a signal', { concurrency:
 
   it('if it is wrong, the old one stays in force until it is right', async (t) => {
     const { opsCfg, applied, errors } = await run(t);
-    writeFileSync(opsCfg, '{"url": "ftp://to.example.net"}');
+    replaceFile(opsCfg, '{"url": "ftp://to.example.net"}');
     await until('it is refused', () => errors.length > 0);
     assert.match(
       errors[0] ?? '',
       /^the changed .*traffic_ops\.cfg is refused, the old settings stay in force: .*"url" \(line 1\) is "ftp:.*; correct the file$/,
     );
     assert.deepEqual(applied, []);
-    writeFileSync(opsCfg, JSON.stringify(changed));
+    replaceFile(opsCfg, JSON.stringify(changed));
     await until('it is applied', () => applied.length > 0);
   });
 
   it('if it is deleted, its settings stay in force', async (t) => {
     const { opsCfg, applied, errors, lines } = await run(t);
     // Shows that the file is followed by now.
-    writeFileSync(opsCfg, JSON.stringify(changed));
+    replaceFile(opsCfg, JSON.stringify(changed));
     await until('it is applied', () => lines.some((line) => line.startsWith('info: applied the changed')));
     rmSync(opsCfg);
     await until('its loss is logged', () => errors.length > 0);
@@ -155,10 +158,10 @@ describe('a changed traffic_ops.cfg is applied without a signal', { concurrency:
   it('but not in a pod of the operator, which replaces the pod', async (t) => {
     const pod = await run(t, { monitor: { assignment_config_map: 'tm-west' } });
     const other = await run(t);
-    writeFileSync(pod.opsCfg, JSON.stringify(changed));
+    replaceFile(pod.opsCfg, JSON.stringify(changed));
     // A pod that followed its file would have applied it before a monitor that is a whole change ahead.
     for (const username of ['first', 'second']) {
-      writeFileSync(other.opsCfg, JSON.stringify({ ...OPS, username }));
+      replaceFile(other.opsCfg, JSON.stringify({ ...OPS, username }));
       await until(
         `another monitor applies ${username}`,
         () => other.applied.at(-1)?.ops.username === username,
@@ -170,7 +173,7 @@ describe('a changed traffic_ops.cfg is applied without a signal', { concurrency:
 
 it('SIGHUP applies both files', async (t) => {
   const { opsCfg, config, applied, reloading } = await run(t);
-  writeFileSync(opsCfg, JSON.stringify({ ...OPS, username: 'other' }));
+  replaceFile(opsCfg, JSON.stringify({ ...OPS, username: 'other' }));
   writeFileSync(config, '{"max_events": 7}');
   reloading.reload();
   await until('both are applied', () => applied.at(-1)?.monitor.maxEvents === 7);
@@ -191,7 +194,7 @@ it('SIGHUP with a wrong file changes nothing, and the error says to correct it a
 
 it('a url cannot be removed; a corrected file is mentioned even if the info log is off', async (t) => {
   const { opsCfg, applied, errors, lines, reloading } = await run(t);
-  writeFileSync(opsCfg, JSON.stringify({ urll: OPS.url }));
+  replaceFile(opsCfg, JSON.stringify({ urll: OPS.url }));
   reloading.reload();
   await until('it is refused', () => errors.length > 0);
   assert.match(
@@ -219,7 +222,7 @@ it('an unsafe connection to Traffic Ops gives a warning when it is new', async (
   const { opsCfg, lines, reloading } = await run(t);
   const untilReloaded = (count: number): Promise<void> =>
     until('it is reloaded', () => lines.filter((line) => line === RELOADED).length === count);
-  writeFileSync(opsCfg, JSON.stringify({ ...OPS, insecure: true }));
+  replaceFile(opsCfg, JSON.stringify({ ...OPS, insecure: true }));
   reloading.reload();
   await untilReloaded(1);
   reloading.reload();

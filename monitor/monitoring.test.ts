@@ -81,10 +81,12 @@ it('routers get a new snapshot only after its states and polls are in place', (t
 
 it('changes of one kind that wait behind a running one are merged', async (t) => {
   const monitoring = monitoringFor(t);
-  const start = t.mock.fn(() => monitoring.apply(planOf(edge1)));
-  const change = function* () {
-    yield* start();
-  };
-  await Promise.all([1, 2, 3, 4].map(() => monitoring.enqueue('plan', change)));
-  assert.ok(start.mock.callCount() <= 2, `${start.mock.callCount()} runs`);
+  let isHeld = true;
+  const change = t.mock.fn(function* () {
+    while (isHeld) yield;
+  });
+  const changes = [1, 2, 3, 4].map(() => monitoring.enqueue('plan', change));
+  isHeld = false;
+  await Promise.all(changes);
+  assert.equal(change.mock.callCount(), 2);
 });
