@@ -1,41 +1,39 @@
-/** The format of Traffic Server's `astats_over_http` plugin, in JSON and CSV, with the /proc lines that it quotes. */
+/** The format of Traffic Server's `astats_over_http` plugin, in JSON and CSV. */
 import { type JsonObject, keysOf } from '../../common/json/fields.ts';
-import { finish, type Work } from '../../common/work.ts';
+import type { Work } from '../../common/work.ts';
+import { readCacheBody } from './cache-body.ts';
+import { bodyKind } from './content-type.ts';
 import { readCsvLines } from './csv-lines.ts';
 import type { FlatMember } from './fast-json/shape-memory.ts';
-import { floatFromText, int64FromText, uint64FromText } from './numbers.ts';
-import {
-  bodyKind,
-  PayloadFields,
-  payloadFormat,
-  readCacheBody,
-  readShapedInSteps,
-  shapesFor,
-  speedOf,
-  timestampOf,
-} from './payload.ts';
+import { floatFromText } from './numbers.ts';
+import { PayloadFields } from './payload-fields.ts';
+import { payloadFormat } from './payload-format.ts';
 import type { PayloadStats, StatValue } from './payload-stats.ts';
-import type { InterfaceCounters, Payload, Sample } from './sample.ts';
-import { quotable, Unreadable, withPrefix } from './unreadable.ts';
+import { readLoadavgLine } from './proc-loadavg.ts';
+import { interfaceOf, type NetDevLine, readNetDevLine } from './proc-net-dev.ts';
+import type { Payload, Sample } from './sample.ts';
+import { readShaped, shapesFor } from './shaped-payload.ts';
+import { speedOf } from './speed.ts';
+import { timestampOf } from './timestamp.ts';
+import { Unreadable, withPrefix } from './unreadable.ts';
+
+/** @deprecated Kept for formats written for release 686c391. Import from `format-api.ts`. */
+export { interfaceOf, readLoadavgLine, readNetDevLine };
 
 /** The default format. */
-export const astats = payloadFormat('astats', readAstatsInSteps);
+export const astats = payloadFormat('astats', readAstats);
 
 /** The same payload, but its statistics name delivery services by xmlId. That matters only where they are summed. */
-export const astatsDsnames = payloadFormat('astats-dsnames', readAstatsInSteps);
+export const astatsDsnames = payloadFormat('astats-dsnames', readAstats);
 
-function readAstatsInSteps(payload: Payload): Work<Sample> {
+function readAstats(payload: Payload): Work<Sample> {
   return bodyKind(payload.contentType, 'astats') === 'json' ? readJson(payload) : readCsv(payload);
 }
-
-export const readAstats = (payload: Payload): Sample => finish(readAstatsInSteps(payload));
-export const readAstatsJson = (payload: Payload): Sample => finish(readJson(payload));
-export const readAstatsCsv = (payload: Payload): Sample => finish(readCsv(payload));
 
 /** Reads `{"ats":{…},"system":{…}}`. A cache may answer a health poll without `ats`. */
 function* readJson(payload: Payload): Work<Sample> {
   const shapes = shapesFor(payload);
-  const shaped = shapes === null ? null : yield* readShapedInSteps(payload, shapes, ATS.name);
+  const shaped = shapes === null ? null : yield* readShaped(payload, shapes, ATS.name);
   const top = new PayloadFields(shaped?.rest ?? (yield* readCacheBody(payload.body)));
   const system = readSystem(new PayloadFields(top.dictionary('system')));
   if (shaped !== null) {
@@ -179,119 +177,8 @@ function readLine<Value>(read: (line: string) => Value, line: string, failure: s
   }
 }
 
-/** One interface's line of /proc/net/dev. */
-interface NetDevLine {
-  readonly name: string;
-  readonly bytesIn: bigint;
-  readonly bytesOut: bigint;
-}
-
-const MIN_NET_DEV_FIELDS = 9;
-const BYTES_IN = 0;
-const BYTES_OUT = 8;
-
-/**
- * Matches the line as Linux writes it. Every health poll has one, and this is five times faster than splitting
- * it.
- */
-const USUAL_NET_DEV = /^ *([\w.-]+): *(\d{1,19}) +(?:\d+ +){7}(\d{1,19})(?: [ \d]*)?$/;
-
-/** Converting a number is faster than parsing digits. */
-const counterOf = (digits: string): bigint => BigInt(digits.length <= 15 ? Number(digits) : digits);
-
-/**
- * Reads `name: received-bytes … sent-bytes …`. The name is trimmed, because the kernel pads it to six
- * characters.
- */
-export function readNetDevLine(line: string): NetDevLine {
-  const usual = USUAL_NET_DEV.exec(line);
-  if (usual !== null)
-    return { name: usual[1] ?? '', bytesIn: counterOf(usual[2] ?? ''), bytesOut: counterOf(usual[3] ?? '') };
-  const colon = line.indexOf(':');
-  if (colon < 0 || line.includes(':', colon + 1)) {
-    throw new Unreadable(
-      `Expected /proc/net/dev line to be in the format '{{name}}:{{info}}', but got '${quotable(line)}'`,
-    );
-  }
-  const fields = splitFields(line.slice(colon + 1), isSpace, MIN_NET_DEV_FIELDS);
-  if (fields.length < MIN_NET_DEV_FIELDS) {
-    throw new Unreadable(
-      `Expected at least ${MIN_NET_DEV_FIELDS} /proc/net/dev fields, got ${fields.length}`,
-    );
-  }
-  return {
-    name: line.slice(0, colon).trim(),
-    bytesIn: byteCounter('BytesIn', fields[BYTES_IN]),
-    bytesOut: byteCounter('BytesOut', fields[BYTES_OUT]),
-  };
-}
-
 function checkInterfaceName(line: NetDevLine, infName: string): void {
   if (line.name !== infName.trim()) {
     throw new Unreadable("/proc/net/dev line didn't match reported interface line");
   }
-}
-
-/** Returns the interfaces of a payload that reports only this line. */
-export function interfaceOf(line: NetDevLine, speedMbps: number): Map<string, InterfaceCounters> {
-  return new Map([[line.name, { speedMbps, bytesIn: line.bytesIn, bytesOut: line.bytesOut }]]);
-}
-
-function byteCounter(what: string, field = ''): bigint {
-  const value = uint64FromText(field);
-  if (value === undefined) {
-    throw new Unreadable(`Error parsing ${what}: '${quotable(field)}' is not an unsigned 64-bit number`);
-  }
-  return value;
-}
-
-const isSpace = (code: number): boolean => code === 0x20 || (code >= 0x09 && code <= 0x0d);
-
-const LOADAVG_FIELDS = 6;
-
-/** Matches the line as Linux writes it, which needs no further checks. */
-const USUAL_LOADAVG = /^(\d{1,9}\.\d\d) (\d{1,9}\.\d\d) (\d{1,9}\.\d\d) \d{1,9}\/\d{1,9} \d{1,9}$/;
-
-/**
- * Reads the three averages of a /proc/loadavg line: `0.30 0.12 0.21 8/863 1421`. The other fields are only
- * checked.
- */
-export function readLoadavgLine(line: string): Sample['loadAverages'] {
-  const usual = USUAL_LOADAVG.exec(line);
-  if (usual !== null) return [Number(usual[1]), Number(usual[2]), Number(usual[3])];
-  const fields = splitFields(line, isSpaceTabOrSlash);
-  if (fields.length !== LOADAVG_FIELDS) {
-    throw new Unreadable(`Expected ${LOADAVG_FIELDS} fields in a loadavg line, got ${fields.length}`);
-  }
-  const averages = [
-    loadavgField(floatFromText, 'one-minute loadavg', fields[0]),
-    loadavgField(floatFromText, 'five-minute loadavg', fields[1]),
-    loadavgField(floatFromText, 'fifteen-minute loadavg', fields[2]),
-  ] as const;
-  loadavgField(uint64FromText, 'currently executing processes', fields[3]);
-  loadavgField(uint64FromText, 'total processes', fields[4]);
-  loadavgField(int64FromText, 'latest process ID', fields[5]);
-  return averages;
-}
-
-function loadavgField<T>(read: (text: string) => T | undefined, what: string, field = ''): T {
-  const value = read(field);
-  if (value === undefined) {
-    throw new Unreadable(`Error parsing ${what}: '${quotable(field)}' is not a valid number`);
-  }
-  return value;
-}
-
-const isSpaceTabOrSlash = (code: number): boolean => code === 0x20 || code === 0x09 || code === 0x2f;
-
-/** Splits a line at separators into at most `max` non-empty fields. The rest of the line is not read. */
-function splitFields(text: string, isSeparator: (code: number) => boolean, max = Infinity): string[] {
-  const fields: string[] = [];
-  let start = 0;
-  for (let at = 0; at <= text.length && fields.length < max; at++) {
-    if (at < text.length && !isSeparator(text.charCodeAt(at))) continue;
-    if (at > start) fields.push(text.slice(start, at));
-    start = at + 1;
-  }
-  return fields;
 }

@@ -1,6 +1,6 @@
 import { PART_BYTES } from '../../common/json/large-json.ts';
 import type { Work } from '../../common/work.ts';
-import { MAX_STRING_BYTES, MAX_VALUES } from './payload.ts';
+import { MAX_STRING_BYTES, MAX_VALUES } from './limits.ts';
 import { TooLarge } from './unreadable.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { astats, astatsDsnames } from './astats.ts';
-import { payloadFormat } from './payload.ts';
+import { payloadFormat } from './payload-format.ts';
 import { NO_STATS } from './payload-stats.ts';
 import type { PayloadFormat, Sample } from './sample.ts';
 import { statsOverHttp } from './stats-over-http.ts';

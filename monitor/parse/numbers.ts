@@ -9,6 +9,7 @@ const NAMED_FLOATS: ReadonlyMap<string, number> = new Map([
 ]);
 const MAX_NAME_LENGTH = '-infinity'.length;
 
+export const INT64_LIMIT = 2 ** 63;
 const UINT64_RANGE = 2 ** 64;
 
 /** Restores the sign of an integer: Traffic Server prints -1 as 18446744073709551615. */

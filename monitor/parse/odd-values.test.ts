@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { astats } from './astats.ts';
-import { TIMESTAMP_STAT } from './payload.ts';
 import type { PayloadFormat } from './sample.ts';
 import { statsOverHttp } from './stats-over-http.ts';
 import { LOADAVG, NET_DEV, sampleOf } from './testing/payloads.ts';
+import { TIMESTAMP_STAT } from './timestamp.ts';
 import { vstats } from './vstats.ts';
 
 type Table = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
 import { type JsonObject, keysOf } from '../../common/json/fields.ts';
-import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
+import { STEP_ITEMS, type Work } from '../../common/work.ts';
 
 /** Thresholds can use numbers, strings and booleans. Other values are passed on unchanged. */
 export type StatValue = unknown;
@@ -167,6 +167,3 @@ export function* tabulatedInSteps(stats: PayloadStats, max: number): Work<StatTa
   }
   return table;
 }
-
-export const tabulated = (stats: PayloadStats, max: number): StatTable =>
-  finish(tabulatedInSteps(stats, max));

@@ -1,21 +1,14 @@
 /** The format of Traffic Server's `stats_over_http` and `system_stats` plugins, in JSON and CSV. */
 import { keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
-import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
+import { STEP_ITEMS, type Work } from '../../common/work.ts';
+import { readCacheBody } from './cache-body.ts';
+import { bodyKind } from './content-type.ts';
 import { readCsvLines } from './csv-lines.ts';
 import type { FlatMember } from './fast-json/shape-memory.ts';
 import { digitsEnd, floatFromText, uint64FromText } from './numbers.ts';
-import {
-  bodyKind,
-  PayloadFields,
-  payloadFormat,
-  readCacheBody,
-  readShapedInSteps,
-  shapesFor,
-  timestampOf,
-  UNKNOWN_SPEED,
-  wholeSpeed,
-} from './payload.ts';
+import { PayloadFields } from './payload-fields.ts';
+import { payloadFormat } from './payload-format.ts';
 import {
   ObjectStats,
   type PayloadStats,
@@ -24,6 +17,9 @@ import {
   type StatValue,
 } from './payload-stats.ts';
 import type { InterfaceCounters, Payload, Sample } from './sample.ts';
+import { readShaped, shapesFor } from './shaped-payload.ts';
+import { UNKNOWN_SPEED, wholeSpeed } from './speed.ts';
+import { timestampOf } from './timestamp.ts';
 import { quotable, TooLarge, typeName, Unreadable, withErrorPrefix } from './unreadable.ts';
 
 export const statsOverHttp = payloadFormat('stats_over_http', readStatsOverHttp);
@@ -98,7 +94,7 @@ const INTERFACE_COUNTER = /"(plugin\.system_stats\.net\.[^"\\]*)"\s*:\s*(\d+)(?!
 function* readJson(payload: Payload): Work<GlobalTable> {
   const { body } = payload;
   const shapes = shapesFor(payload);
-  const shaped = shapes === null ? null : yield* readShapedInSteps(payload, shapes, GLOBAL.name);
+  const shaped = shapes === null ? null : yield* readShaped(payload, shapes, GLOBAL.name);
   const table = shaped === null ? yield* parsedGlobal(payload) : yield* shapedGlobal(shaped.table);
   const isRounded = (name: string): boolean => {
     const value = table.get(name);
@@ -108,8 +104,6 @@ function* readJson(payload: Payload): Work<GlobalTable> {
   const exact = yield* digitsInSource(body, table);
   return { ...table, exactDigits: (name) => exact.get(name) };
 }
-
-export const readStatsOverHttpJson = (payload: Payload): GlobalTable => finish(readJson(payload));
 
 function* parsedGlobal(payload: Payload): Work<GlobalTable> {
   const global = new PayloadFields(yield* readCacheBody(payload.body)).dictionary(GLOBAL.name);
@@ -200,8 +194,6 @@ function* readCsv(body: Buffer): Work<GlobalTable> {
     stats,
   };
 }
-
-export const readStatsOverHttpCsv = (text: string): GlobalTable => finish(readCsv(Buffer.from(text)));
 
 /** The plugin reports the kernel's fixed-point numbers, which have 16 fractional bits; see sysinfo(2). */
 const FIXED_POINT = 65_536;

@@ -1,8 +1,17 @@
-import type { Work } from '../../common/work.ts';
-import { interfaceOf, readLoadavgLine, readNetDevLine } from './astats.ts';
-import { PayloadFields, payloadFormat, readCacheBody, speedOf, timestampOf } from './payload.ts';
-import { ObjectStats } from './payload-stats.ts';
-import type { Payload, Sample } from './sample.ts';
+import {
+  interfaceOf,
+  ObjectStats,
+  type Payload,
+  PayloadFields,
+  payloadFormat,
+  readCacheBody,
+  readLoadavgLine,
+  readNetDevLine,
+  type Sample,
+  speedOf,
+  timestampOf,
+  type Work,
+} from './format-api.ts';
 import { quotable, withErrorPrefix, withPrefix } from './unreadable.ts';
 
 const NOTHING_HIDDEN: ReadonlySet<string> = new Set();

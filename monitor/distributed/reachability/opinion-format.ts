@@ -1,6 +1,7 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
-import { PayloadFields, readJsonObject } from '../../parse/payload.ts';
+import { readJsonObject } from '../../parse/json-value.ts';
+import { PayloadFields } from '../../parse/payload-fields.ts';
 
 /** The route that makes a monitor poll a cache once and return the result. */
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';

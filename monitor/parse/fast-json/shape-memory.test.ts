@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName } from '../../../common/ids.ts';
 import { isFullRun, randomRuns } from '../../../common/testing/full-run.ts';
+import { finish } from '../../../common/work.ts';
 import { formatNamed } from '../formats.ts';
 import type { ParseOutcome } from '../sample.ts';
 import { LOADAVG, NET_DEV } from '../testing/payloads.ts';
@@ -108,7 +109,7 @@ describe('the shape of payloads', () => {
           if (entry !== undefined) entry[1] = value;
         }
         const body = Buffer.from(payload(format, stats));
-        if (shapes.read(cacheName('edge-1'), body) !== null) shaped++;
+        if (finish(shapes.read(cacheName('edge-1'), body)) !== null) shaped++;
         assert.deepEqual(comparable(parse(format, body, shapes)), comparable(parse(format, body)));
       },
     );
@@ -228,7 +229,7 @@ describe('the shape of payloads', () => {
       parse('astats', small, shapes);
       assert.equal(shapes.size, size);
     }
-    assert.ok(shapes.read(cacheName('edge-1'), large) !== null);
+    assert.ok(finish(shapes.read(cacheName('edge-1'), large)) !== null);
   });
 
   it('is learned again when it has changed, but less and less often if it changes all the time', () => {
@@ -242,7 +243,7 @@ describe('the shape of payloads', () => {
     assert.ok(learned.size <= 8, `${learned.size} shapes were learned`);
     const steady = Buffer.from(payload('astats', plain(1)));
     for (let turn = 0; turn < 65; turn++) parse('astats', steady, shapes);
-    assert.ok(shapes.read(cacheName('edge-1'), steady) !== null);
+    assert.ok(finish(shapes.read(cacheName('edge-1'), steady)) !== null);
   });
 
   it('is not learned beyond the limit of memory', () => {

@@ -3,7 +3,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import { type JsonObject, keysOf } from '../../../common/json/fields.ts';
 import { JsonDocumentError, Tokenizer } from '../../../common/json/tokenizer.ts';
 import { keepOnly } from '../../../common/maps.ts';
-import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import { StatNames } from '../payload-stats.ts';
 import { type FlatReading, FlatShape, MAX_SHAPED_STRING, type ShapeParts } from './flat-shape.ts';
 
@@ -34,11 +34,7 @@ export class ShapeMemory {
   }
 
   /** Returns null if the body has to be parsed. */
-  read(cache: CacheName, body: Buffer): FlatReading | null {
-    return finish(this.readInSteps(cache, body));
-  }
-
-  *readInSteps(cache: CacheName, body: Buffer): Work<FlatReading | null> {
+  *read(cache: CacheName, body: Buffer): Work<FlatReading | null> {
     const own = this.#entries.get(cache)?.shape ?? null;
     for (const shape of [own, ...this.#recent.filter((recent) => recent !== own)]) {
       const reading = shape === null ? null : yield* shape.read(body);
@@ -60,7 +56,7 @@ export class ShapeMemory {
     if ((entry.misses & (entry.misses - 1)) !== 0) return;
     this.#setShape(entry, null);
     if (this.#bytes >= this.#maxBytes) return;
-    const shape = yield* learnShapeInSteps(body, member, object);
+    const shape = yield* learnShape(body, member, object);
     // A shape that cannot read its own body is useless.
     if (shape === null || (yield* shape.read(body)) === null) return;
     this.#setShape(this.#entryOf(cache), shape);
@@ -122,7 +118,7 @@ const isLarge = (object: JsonObject): boolean => keysOf(object).length >= MIN_ME
  *
  * @param object the member's parsed value
  */
-function* learnShapeInSteps(body: Buffer, member: FlatMember, object: JsonObject): Work<FlatShape | null> {
+function* learnShape(body: Buffer, member: FlatMember, object: JsonObject): Work<FlatShape | null> {
   if (!isLarge(object)) return null;
   const found = keysOf(object);
   const hidden = [...member.hidden].filter((name) => Object.hasOwn(object, name));
@@ -143,9 +139,6 @@ function* learnShapeInSteps(body: Buffer, member: FlatMember, object: JsonObject
     names: new StatNames(shown.concat(member.added, hidden), shownCount),
   });
 }
-
-export const learnShape = (body: Buffer, member: FlatMember, object: JsonObject): FlatShape | null =>
-  finish(learnShapeInSteps(body, member, object));
 
 const isFlat = (value: unknown): boolean =>
   typeof value === 'string' ? value.length <= MAX_SHAPED_STRING : typeof value !== 'object' || value === null;

@@ -1,0 +1,8 @@
+/** A payload with more JSON values or CSV lines is refused. Real ones have a few thousand. */
+export const MAX_VALUES = 200_000;
+
+/** Longer strings in a body are cut to this many bytes while it is parsed. */
+export const MAX_STRING_BYTES = 262_144;
+
+/** Real payloads have two or three levels. */
+export const MAX_NESTING = 64;

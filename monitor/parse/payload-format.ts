@@ -1,0 +1,22 @@
+import { finish, type Work } from '../../common/work.ts';
+import type { ParseOutcome, Payload, PayloadFormat, Sample } from './sample.ts';
+import { reasonOf } from './unreadable.ts';
+
+/**
+ * Creates a payload format from a reader that throws `Unreadable`. Every error becomes an error outcome, even a
+ * bug in the reader: a response may make its cache unavailable, but must never stop the monitor.
+ */
+export function payloadFormat(
+  name: string,
+  read: (payload: Payload) => Sample | Work<Sample>,
+): PayloadFormat {
+  function* parseInSteps(payload: Payload): Work<ParseOutcome> {
+    try {
+      const reading = read(payload);
+      return { kind: 'sample', sample: 'next' in reading ? yield* reading : reading };
+    } catch (error) {
+      return { kind: 'error', reason: reasonOf(error) };
+    }
+  }
+  return { name, parse: (payload) => finish(parseInSteps(payload)), parseInSteps };
+}
