@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
-import { finish } from '../../common/work.ts';
 import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import { healthConfigOf } from '../intake/cache-plan.ts';
@@ -121,7 +120,7 @@ it('a delivery service has the time of its last change, until it is removed', ()
   const history = new CdnHistory();
   const id = deliveryServiceId('demo');
   const follow = (isAvailable: boolean, timeMs: number, sorted = [id]) =>
-    finish(history.recordServices({ sorted, isAvailable: () => isAvailable }, () => 'too much', timeMs));
+    history.recordServices({ sorted, isAvailable: () => isAvailable }, () => 'too much', timeMs);
   follow(true, 1);
   follow(true, 2);
   assert.deepEqual(history.serviceSince(id, true, 3), { timeMs: 1, isLonger: true });
@@ -142,8 +141,8 @@ describe('trends', () => {
     const made = monitor();
     const { trends } = made.history;
     const sample = (timeMs: number, kbps: number | null = 8000) => {
-      finish(trends.sampleCdn(made.combined.sorted, { kbps: kbps ?? 0, capacityKbps: 9000 }, timeMs));
-      finish(trends.sampleCaches(made.combined.sorted, () => ({ kbps, loadAverage: kbps && 0.25 }), timeMs));
+      trends.addCdnPoint(made.combined.sorted, { kbps: kbps ?? 0, capacityKbps: 9000 }, timeMs);
+      trends.addCachePoints(made.combined.sorted, () => ({ kbps, loadAverage: kbps && 0.25 }), timeMs);
     };
     recordGood(made.states, EDGE, 1);
     return { ...made, trends, sample };

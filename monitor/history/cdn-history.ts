@@ -1,6 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
-import { inBatches, type Work } from '../../common/work.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
@@ -57,25 +56,23 @@ export class CdnHistory {
   }
 
   /** Logs the delivery services that have changed since the last call. */
-  *recordServices(
+  recordServices(
     services: PublishedServices,
     downReason: (id: DeliveryServiceId) => string,
     timeMs: number,
-  ): Work {
+  ): void {
     const { sorted } = services;
-    yield* inBatches(sorted, (ids) => {
-      for (const id of ids) {
-        const isAvailable = services.isAvailable(id);
-        const known = this.#services.get(id);
-        if (known?.isAvailable === isAvailable) continue;
-        this.#services.set(id, { isAvailable, since: sinceAfter(known?.since ?? null, true, timeMs) });
-        if (known === undefined) continue;
-        const [kind, reason] = isAvailable
-          ? (['up', 'available'] as const)
-          : (['down', downReason(id)] as const);
-        this.log.add({ timeMs, subject: 'service', name: id, cachegroup: null, kind, reason });
-      }
-    });
+    for (const id of sorted) {
+      const isAvailable = services.isAvailable(id);
+      const known = this.#services.get(id);
+      if (known?.isAvailable === isAvailable) continue;
+      this.#services.set(id, { isAvailable, since: sinceAfter(known?.since ?? null, true, timeMs) });
+      if (known === undefined) continue;
+      const [kind, reason] = isAvailable
+        ? (['up', 'available'] as const)
+        : (['down', downReason(id)] as const);
+      this.log.add({ timeMs, subject: 'service', name: id, cachegroup: null, kind, reason });
+    }
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { finish } from '../../common/work.ts';
 import {
   type ChangeKind,
   ChangeLog,
@@ -9,7 +8,7 @@ import {
   MAX_DISPUTES,
   type NewChange,
 } from './change-log.ts';
-import { type ChangeFilter, findChanges, incidentsOf } from './incidents.ts';
+import { type ChangeFilter, findChanges, groupIntoIncidents, hasWords } from './incidents.ts';
 
 const change = (name: string, kind: ChangeKind, timeMs: number, reason = 'refused'): NewChange => ({
   timeMs,
@@ -27,8 +26,8 @@ function logOf(...changes: readonly NewChange[]): ChangeLog {
 }
 
 const find = (log: ChangeLog, filter: Partial<ChangeFilter> = {}) =>
-  finish(findChanges(log, { only: '', cache: '', cachegroup: '', incident: '', words: [], ...filter }));
-const incidents = (log: ChangeLog, limit = 100) => finish(incidentsOf(find(log), limit));
+  findChanges(log, { only: '', cache: '', cachegroup: '', incident: '', ...filter });
+const incidents = (log: ChangeLog, limit = 100) => groupIntoIncidents(find(log), limit);
 const refused = (name: string) => `id ${name} url http://${name}/ fetch error: dial tcp ${name}:80: refused`;
 
 describe('incidents', () => {
@@ -100,9 +99,15 @@ describe('filters', () => {
     [{ cache: 'paris-1' }, [4, 3]],
     [{ cache: 'london-2' }, []],
     [{ cachegroup: 'london' }, [1]],
-    [{ words: ['load', 'paris'] }, [3]],
     [{ incident: log.changes[0]?.incident ?? '' }, [1]],
   ];
+  it('words may occur in different fields', () => {
+    const found = find(log).filter((each) => hasWords(each, ['load', 'paris']));
+    assert.deepEqual(
+      found.map(({ timeMs }) => timeMs),
+      [3],
+    );
+  });
   for (const [filter, times] of cases)
     it(JSON.stringify(filter), () =>
       assert.deepEqual(

@@ -1,4 +1,3 @@
-import { inBatches, type Work } from '../../common/work.ts';
 import { type Change, type ChangeKind, type ChangeLog, isDispute, type SubjectKind } from './change-log.ts';
 
 /** Selects the changes to show. An empty string matches everything. */
@@ -8,8 +7,6 @@ export interface ChangeFilter {
   readonly cache: string;
   readonly cachegroup: string;
   readonly incident: string;
-  /** Lowercase search terms. Each must occur in the name, cachegroup, kind or reason. */
-  readonly words: readonly string[];
 }
 
 /** Changes of the same kind that happened together. */
@@ -30,54 +27,51 @@ export interface Incident {
 const MAX_LISTED = 5;
 
 /** Returns the changes that pass the filter, newest first. */
-export function* findChanges(log: ChangeLog, filter: ChangeFilter): Work<Change[]> {
+export function findChanges(log: ChangeLog, filter: ChangeFilter): Change[] {
   const { only, cache } = filter;
-  // The log may change between steps, so it is copied.
   const candidates = [
     ...(only === 'disputes' ? [] : log.changes),
     ...(only === 'disputes' || only === 'all' ? log.disputes : []),
   ];
   const own = cache === '' ? [] : log.ofCache(cache).filter((change) => passes(change, filter));
-  const found: Change[] = [];
-  yield* inBatches(candidates, (batch) => {
-    found.push(...batch.filter((change) => passes(change, filter) && !own.includes(change)));
-  });
+  const found = candidates.filter((change) => passes(change, filter) && !own.includes(change));
   // The list is nearly in order already, so sorting it is quick.
   return [...found, ...own].sort((a, b) => a.timeMs - b.timeMs).reverse();
 }
 
-function passes(change: Change, { only, cache, cachegroup, incident, words }: ChangeFilter): boolean {
-  const { subject, name, kind, reason } = change;
+function passes(change: Change, { only, cache, cachegroup, incident }: ChangeFilter): boolean {
+  const { subject, name, kind } = change;
   if (only === 'down' && kind !== 'down' && kind !== 'already-down') return false;
   if (only !== 'all' && isDispute(kind) !== (only === 'disputes')) return false;
   if (cache !== '' && (subject !== 'cache' || name !== cache)) return false;
   if (cachegroup !== '' && change.cachegroup !== cachegroup) return false;
-  if (incident !== '' && change.incident !== incident) return false;
+  return incident === '' || change.incident === incident;
+}
+
+/** Returns true if each of the lowercase words occurs in the name, cachegroup, kind or reason. */
+export function hasWords(
+  { subject, name, cachegroup, kind, reason }: Change,
+  words: readonly string[],
+): boolean {
   if (words.length === 0) return true;
-  const text = `${name} ${change.cachegroup ?? subject} ${kind} ${reason}`.toLowerCase();
+  const text = `${name} ${cachegroup ?? subject} ${kind} ${reason}`.toLowerCase();
   return words.every((word) => text.includes(word));
 }
 
 /** Groups `changes` (newest first) into incidents. Returns the latest `limit` of them and the total count. */
-export function* incidentsOf(
+export function groupIntoIncidents(
   changes: readonly Change[],
   limit: number,
-): Work<{ readonly count: number; readonly incidents: readonly Incident[] }> {
+): { readonly count: number; readonly incidents: readonly Incident[] } {
   const ids = new Set<string>();
   const members = new Map<string, Change[]>();
-  yield* inBatches(changes, (batch) => {
-    for (const change of batch) {
-      ids.add(change.incident);
-      const known = members.get(change.incident);
-      if (known !== undefined) known.push(change);
-      else if (members.size < limit) members.set(change.incident, [change]);
-    }
-  });
-  const incidents: Incident[] = [];
-  for (const list of members.values()) {
-    incidents.push(...summaryOf(list.reverse()));
-    yield;
+  for (const change of changes) {
+    ids.add(change.incident);
+    const known = members.get(change.incident);
+    if (known !== undefined) known.push(change);
+    else if (members.size < limit) members.set(change.incident, [change]);
   }
+  const incidents = [...members.values()].flatMap((list) => summaryOf(list.reverse()));
   return { count: ids.size, incidents: incidents.sort((a, b) => b.timeMs - a.timeMs) };
 }
 

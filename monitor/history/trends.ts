@@ -1,4 +1,4 @@
-import { inBatches, type Work } from '../../common/work.ts';
+import { oneStep, type Work } from '../../common/work.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 
 export const TREND_SPAN_MS = 6 * 3_600_000;
@@ -53,47 +53,53 @@ export class Trends {
   #samples: readonly CacheSample[] = [];
 
   /** Adds a CDN-wide point. `caches` is sorted by name. */
-  *sampleCdn(
+  addCdnPoint(
     caches: readonly CombinedCache[],
     { kbps, capacityKbps }: Pick<CdnPoint, 'kbps' | 'capacityKbps'>,
     timeMs: number,
-  ): Work {
+  ): void {
     const previousMs = this.#points.at(-1)?.timeMs ?? timeMs;
     let [available, down] = [0, 0];
-    yield* inBatches(caches, (batch) => {
-      for (const cache of batch) {
-        const state = stateSince(cache, previousMs);
-        if (state === AVAILABLE) available++;
-        else if (state === UNAVAILABLE && cache.monitored.status === 'REPORTED') down++;
-      }
-    });
+    for (const cache of caches) {
+      const state = stateSince(cache, previousMs);
+      if (state === AVAILABLE) available++;
+      else if (state === UNAVAILABLE && cache.monitored.status === 'REPORTED') down++;
+    }
     const point = { timeMs, kbps: Math.round(kbps), capacityKbps, available, down };
     this.#points = withNewest(this.#points, point, CDN_STEP_MS);
   }
 
   /** Adds a point for each cache. `caches` is sorted by name. */
-  *sampleCaches(
+  addCachePoints(
     caches: readonly CombinedCache[],
     valuesOf: (cache: CombinedCache) => CacheValues,
     timeMs: number,
-  ): Work {
+  ): void {
     const previous = this.#samples.at(-1);
     const { length } = caches;
     const names: string[] = [];
     const [states, kbps, loads] = [new Uint8Array(length), new Float32Array(length), new Uint16Array(length)];
-    yield* inBatches(caches, (batch) => {
-      for (const cache of batch) {
-        const at = names.push(cache.monitored.name) - 1;
-        const values = valuesOf(cache);
-        states[at] = stateSince(cache, previous?.timeMs ?? timeMs);
-        kbps[at] = values.kbps ?? Number.NaN;
-        loads[at] = values.loadAverage === null ? NO_LOAD : hundredths(values.loadAverage);
-      }
-    });
+    for (const cache of caches) {
+      const at = names.push(cache.monitored.name) - 1;
+      const values = valuesOf(cache);
+      states[at] = stateSince(cache, previous?.timeMs ?? timeMs);
+      kbps[at] = values.kbps ?? Number.NaN;
+      loads[at] = values.loadAverage === null ? NO_LOAD : hundredths(values.loadAverage);
+    }
     const isSame =
       previous?.names.length === length && previous.names.every((name, at) => name === names[at]);
     const sample = { timeMs, names: isSame ? previous.names : names, states, kbps, loads };
     this.#samples = withNewest(this.#samples, sample, cacheStepMs(length));
+  }
+
+  /** @deprecated Only for bench/history-memory.ts; use `addCdnPoint`. */
+  sampleCdn(...args: Parameters<Trends['addCdnPoint']>): Work {
+    return oneStep(() => this.addCdnPoint(...args));
+  }
+
+  /** @deprecated Only for bench/history-memory.ts; use `addCachePoints`. */
+  sampleCaches(...args: Parameters<Trends['addCachePoints']>): Work {
+    return oneStep(() => this.addCachePoints(...args));
   }
 
   get points(): readonly CdnPoint[] {

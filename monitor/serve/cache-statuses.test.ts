@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { cacheServer, statesOf } from '../testing/configs.ts';
-import { cacheStatuses } from './cache-statuses.ts';
+import { cacheStatusParts } from './cache-statuses.ts';
 
 const edge1 = cacheName('edge-1');
 
@@ -12,11 +12,14 @@ for (const isAvailable of [true, false]) {
     states.setPolledElsewhere(new Set([edge1]));
     const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: '' };
     states.receive(edge1, { verdict, lastPollMs: 1, from: 'apac', receivedMs: 2 });
-    assert.deepEqual(JSON.parse(cacheStatuses(states.sorted, () => 0))['edge-1'].interfaces.bond0, {
-      status: 'polled by apac',
-      status_poller: 'unknown',
-      bandwidth_kbps: 0,
-      available: isAvailable,
-    });
+    assert.deepEqual(
+      JSON.parse([...cacheStatusParts(states.sorted, () => 0)].join(''))['edge-1'].interfaces.bond0,
+      {
+        status: 'polled by apac',
+        status_poller: 'unknown',
+        bandwidth_kbps: 0,
+        available: isAvailable,
+      },
+    );
   });
 }

@@ -15,9 +15,6 @@ export const cacheStatusParts = (
 ): Iterable<string> =>
   objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, capacityKbps(state))]);
 
-export const cacheStatuses = (...args: Parameters<typeof cacheStatusParts>): string =>
-  [...cacheStatusParts(...args)].join('');
-
 function cacheStatus(state: CacheState, capacityKbps: number): Record<string, unknown> {
   const { monitored, health, stat, verdict } = state;
   const vitals = currentVitals(state);

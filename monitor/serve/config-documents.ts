@@ -25,11 +25,11 @@ const masked = (text: string): string => (text === '' ? '' : '*****');
 /** Writes `/api/monitor-config`: the current monitoring config in the Go monitor's format. */
 export function* monitorConfigParts(config: MonitoringConfig): Generator<string> {
   yield '{"TrafficServer":';
-  yield* mapped(config.caches, cacheServer);
+  yield* mapParts(config.caches, cacheServer);
   yield ',"CacheGroup":';
-  yield* mapped(config.cachegroups, (coordinates, name) => ({ name, coordinates }));
+  yield* mapParts(config.cachegroups, (coordinates, name) => ({ name, coordinates }));
   yield `,"Config":${JSON.stringify(Object.fromEntries(config.parameters))},"TrafficMonitor":`;
-  yield* mapped(config.monitors, ({ name, port, ip6, ip, fqdn, profile, cachegroup, status }) => ({
+  yield* mapParts(config.monitors, ({ name, port, ip6, ip, fqdn, profile, cachegroup, status }) => ({
     port,
     ip6,
     ip,
@@ -40,7 +40,7 @@ export function* monitorConfigParts(config: MonitoringConfig): Generator<string>
     status,
   }));
   yield ',"DeliveryService":';
-  yield* mapped(config.deliveryServices, (deliveryService) => ({
+  yield* mapParts(config.deliveryServices, (deliveryService) => ({
     xmlId: deliveryService.xmlId,
     TotalTpsThreshold: deliveryService.totalTpsThreshold,
     status: deliveryService.status,
@@ -50,13 +50,11 @@ export function* monitorConfigParts(config: MonitoringConfig): Generator<string>
     ...unlessEmpty('hostRegexes', deliveryService.hostRegexes),
   }));
   yield ',"Profile":';
-  yield* mapped(config.profiles, profile);
+  yield* mapParts(config.profiles, profile);
   yield ',"Topology":';
-  yield* config.topologies.size === 0 ? ['null'] : mapped(config.topologies, (nodes) => ({ nodes }));
+  yield* config.topologies.size === 0 ? ['null'] : mapParts(config.topologies, (nodes) => ({ nodes }));
   yield '}';
 }
-
-export const monitorConfig = (config: MonitoringConfig): string => [...monitorConfigParts(config)].join('');
 
 function cacheServer(server: CacheServer): unknown {
   const { name, fqdn, status, cachegroup, port, httpsPort, type, hashId, deliveryServices, interfaces } =
@@ -106,7 +104,7 @@ function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
   };
 }
 
-const mapped = <K extends string, V>(
+const mapParts = <K extends string, V>(
   map: ReadonlyMap<K, V>,
   convert: (value: V, key: K) => unknown,
 ): Iterable<string> => objectParts(map, ([key, value]) => [key, convert(value, key)]);

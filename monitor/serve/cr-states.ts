@@ -1,5 +1,4 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
-import { finish, mapped, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
@@ -46,38 +45,21 @@ export class CrStatesWriter {
 
   /** Returns the current document in a new buffer, so the previous one can still be sent. */
   write(): Buffer {
-    return finish(this.writeInSteps());
-  }
-
-  /** Like `write`, in steps. Only one may run at a time. */
-  *writeInSteps(): Work<Buffer> {
     const { sorted, deliveryServices } = this.#view;
-    const services = yield* mapped(
-      deliveryServices.sorted,
-      (id) =>
-        `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
-    );
-    const parts = ['{"caches":{'];
-    for (let start = 0; start < sorted.length; start += STEP_ITEMS) {
-      parts.push(this.#batchAt(start, sorted));
-      yield;
-    }
-    for (const kept of [this.#texts, this.#caches, this.#verdicts, this.#timesMs])
-      kept.length = sorted.length;
-    parts.push(byteString(`},"deliveryServices":{${services.join(',')}}}`));
-    return yield* encoded(parts);
-  }
-
-  /** Returns the current text of the batch of caches that begins at `start`. */
-  #batchAt(start: number, sorted: readonly PublishedCache[]): ByteString {
-    const end = Math.min(start + STEP_ITEMS, sorted.length);
-    for (let index = start; index < end; index++) {
+    for (let index = 0; index < sorted.length; index++) {
       const cache = sorted[index] as PublishedCache;
       const hasSameHead = this.#caches[index] === cache && this.#verdicts[index] === cache.verdict;
       if (!hasSameHead || this.#timesMs[index] !== (cache.lastPollMs ?? NEVER_POLLED))
         this.#rebuild(index, cache, hasSameHead);
     }
-    return this.#texts.slice(start, end).join('');
+    for (const kept of [this.#texts, this.#caches, this.#verdicts, this.#timesMs])
+      kept.length = sorted.length;
+    const services = deliveryServices.sorted.map(
+      (id) =>
+        `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
+    );
+    const tail = byteString(`},"deliveryServices":{${services.join(',')}}}`);
+    return encode(['{"caches":{', this.#texts.join(''), tail]);
   }
 
   #rebuild(index: number, cache: PublishedCache, hasSameHead: boolean): void {
@@ -100,12 +82,9 @@ function headOf({ monitored, verdict }: PublishedCache, index: number): ByteStri
 }
 
 /** Writes the parts straight into one buffer, which saves a copy of the whole document. */
-function* encoded(parts: readonly ByteString[]): Work<Buffer> {
+function encode(parts: readonly ByteString[]): Buffer {
   const document = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
   let end = 0;
-  for (const part of parts) {
-    end += document.write(part, end, 'latin1');
-    yield;
-  }
+  for (const part of parts) end += document.write(part, end, 'latin1');
   return document;
 }

@@ -15,8 +15,8 @@ import {
   settings,
   statesOf,
 } from '../testing/configs.ts';
-import { cacheStatuses } from './cache-statuses.ts';
-import { configDoc, monitorConfig } from './config-documents.ts';
+import { cacheStatusParts } from './cache-statuses.ts';
+import { configDoc, monitorConfigParts } from './config-documents.ts';
 import { eventLog } from './events.ts';
 import { commonDate, htmlSafeString, rfc3339 } from './http/json-text.ts';
 import { type Identity, NO_REVISION, userAgentOf, versionText } from './identity.ts';
@@ -24,6 +24,11 @@ import { processStats } from './process-stats.ts';
 import { availableCount, bandwidthKbps, cacheCount, capacityKbps, downCount } from './totals.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
+
+const cacheStatuses = (...args: Parameters<typeof cacheStatusParts>) =>
+  [...cacheStatusParts(...args)].join('');
+const monitorConfig = (...args: Parameters<typeof monitorConfigParts>) =>
+  [...monitorConfigParts(...args)].join('');
 
 const identity: Identity = {
   version: '1.2.3',

@@ -3,20 +3,19 @@ import type { CacheState } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
 import { rfc3339 } from './http/json-text.ts';
-import { objectParts } from './http/pieces.ts';
 import type { Served } from './served.ts';
 
 /**
  * Writes `/api/monitor-groups`: each group's cachegroups, and the source of each verdict
  * (docs/distributed.md).
  */
-export function* monitorGroupParts(
+export function monitorGroups(
   view: GroupsView,
   caches: readonly CacheState[],
   groupOf: (cache: CacheState) => GroupName | null,
   self: string,
   nowMs: number,
-): Generator<string> {
+): string {
   const { refused, ...rest } = view;
   const head = JSON.stringify({
     ...rest,
@@ -25,16 +24,13 @@ export function* monitorGroupParts(
         ? null
         : { source: refused.source, reason: refused.reason, time: rfc3339(refused.timeMs) },
   });
-  yield `${head.slice(0, -1)},"caches":`;
-  yield* objectParts(caches, (cache) => [
-    cache.monitored.name,
-    cacheEntry(cache, groupOf(cache), self, nowMs),
-  ]);
-  yield '}';
+  // An object would put numeric names first.
+  const members = caches.map(
+    (cache) =>
+      `${JSON.stringify(cache.monitored.name)}:${JSON.stringify(cacheEntry(cache, groupOf(cache), self, nowMs))}`,
+  );
+  return `${head.slice(0, -1)},"caches":{${members.join(',')}}}`;
 }
-
-export const monitorGroups = (...args: Parameters<typeof monitorGroupParts>): string =>
-  [...monitorGroupParts(...args)].join('');
 
 function cacheEntry(state: CacheState, group: GroupName | null, self: string, nowMs: number) {
   const { monitored, source, isDirect, lastPollMs } = state;

@@ -2,10 +2,9 @@ import type { CacheName } from '../../common/ids.ts';
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { commonDate } from './http/json-text.ts';
-import { Members, TextPieces } from './http/pieces.ts';
 import { badRequest, json, type Reply } from './http/reply.ts';
 import { type Query, queryText } from './http/url.ts';
-import { type PeerFilter, passes, peerFilter } from './statistics/stat-filters.ts';
+import { passes, peerFilter } from './statistics/stat-filters.ts';
 
 /** The input of `/publish/PeerStates`. */
 export interface PeerStatesSource {
@@ -30,31 +29,31 @@ export function peerStates(
   if ('problem' in filter) return badRequest(filter.problem);
   const selected = peers.filter(({ name }) => filter.peers?.has(name) ?? true);
   const head = `{"pp":${JSON.stringify(queryText(query))},"date":"${commonDate(nowMs)}","peers":{`;
-  const pieces = piecesOf(head, selected, filter, typeOf);
-  const isSmall = selected.reduce((sum, { answer }) => sum + answer.caches.size, 0) <= VERDICTS_PER_PIECE;
+  const isRequested = (name: CacheName): boolean =>
+    passes(filter.caches, name) && (filter.type === null || typeOf(name) === filter.type);
+  const pieces = documentPieces(head, selected, isRequested);
+  const isSmall = selected.reduce((sum, { answer }) => sum + answer.caches.size, 0) <= MAX_INLINE_VERDICTS;
   return json(isSmall ? [...pieces].join('') : { pieces });
 }
 
-const VERDICTS_PER_PIECE = 256;
+/** Larger documents are subject to the limits for large responses. */
+const MAX_INLINE_VERDICTS = 256;
 
-function* piecesOf(
+/** Writes one piece per peer, because the whole document grows with peers times caches. */
+function* documentPieces(
   head: string,
   peers: readonly PeerState<string>[],
-  { caches, type }: PeerFilter,
-  typeOf: PeerStatesSource['typeOf'],
+  isRequested: (cache: CacheName) => boolean,
 ): Generator<string> {
-  const text = new TextPieces();
-  text.add(head);
-  let seen = 0;
+  yield head;
   for (const [index, { name: peer, answer }] of peers.entries()) {
-    text.add(`${index === 0 ? '' : ','}${JSON.stringify(peer)}:{`);
-    const members = new Members(text);
+    const members: string[] = [];
     for (const [name, { isAvailable, ipv4Available, ipv6Available }] of answer.caches) {
-      if (passes(caches, name) && (type === null || typeOf(name) === type))
-        members.add(name, JSON.stringify([{ value: isAvailable, ipv4Available, ipv6Available }]));
-      if (++seen % VERDICTS_PER_PIECE === 0) yield text.isFull ? text.flush() : '';
+      if (!isRequested(name)) continue;
+      const verdict = `"value":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
+      members.push(`${JSON.stringify(name)}:[{${verdict}}]`);
     }
-    text.add('}');
+    yield `${index === 0 ? '' : ','}${JSON.stringify(peer)}:{${members.join(',')}}`;
   }
-  yield `${text.flush()}}}`;
+  yield '}}';
 }

@@ -1,9 +1,7 @@
 import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
-import { Slicer } from '../../common/slicer.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../common/work.ts';
 import { SECOND_OPINION_ROUTE } from '../distributed/reachability/opinion-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
@@ -15,17 +13,17 @@ import { secondOpinionReply } from './distributed/second-opinion.ts';
 import { eventLog } from './events.ts';
 import type { Route } from './http/app.ts';
 import {
+  type BodySource,
   CachedResponse,
   documentBody,
   pendingBody,
   type ResponseBody,
-  responseBody,
 } from './http/cached-response.ts';
-import { bytesOf, responseSlicer } from './http/pieces.ts';
+import { encodeInSlices } from './http/pieces.ts';
 import { json, type Reply, unavailable } from './http/reply.ts';
 import type { Query } from './http/url.ts';
 import { versionText } from './identity.ts';
-import { monitorGroupParts, withContacts } from './monitor-groups.ts';
+import { monitorGroups, withContacts } from './monitor-groups.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
 import type { Served } from './served.ts';
@@ -46,34 +44,26 @@ export function routesOf(served: Served): readonly Route[] {
     return statBufferIntervalMs + statFlushIntervalMs;
   };
   /** Caches a body until the state of a cache changes. */
-  const stateBody = (build: () => Work<Buffer>, slicer = responseSlicer): (() => ResponseBody) => {
+  const stateBody = (build: BodySource['build']): CachedResponse => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
-    const body = new CachedResponse({
-      urgent,
-      revision: () => states.revision,
-      build,
-      slicer,
-      settleMs,
-      boot,
-    });
-    return () => body.current(performance.now());
+    return new CachedResponse({ urgent, revision: () => states.revision, build, settleMs, boot });
   };
   const { statistics } = served;
   const values = sharedValues(served);
   const caches = (): ServedCache[] =>
     combined.sorted.map((cache) => servedCache(cache.state, cache.isAvailable));
-  // CrStates has its own slicer, so that it never waits for other responses.
-  const crStatesSlicer = new Slicer();
-  const crStatesBody = (view: CrStatesView): (() => ResponseBody) => {
+  const crStatesBody = (view: CrStatesView): CachedResponse => {
     const writer = new CrStatesWriter(view);
-    return stateBody(() => writer.writeInSteps(), crStatesSlicer);
+    return stateBody(() => writer.write());
   };
   const views = crStatesViews(states, combined, served.groups);
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
   const crStates = (query: Query): ResponseBody =>
-    query.has('raw') ? raw() : query.has('local') && served.groups !== null ? local() : all();
-  const statusesBody = stateBody(() => bytesOf(cacheStatusParts(states.configured, values.goCapacityOf)));
+    (query.has('raw') ? raw : query.has('local') && served.groups !== null ? local : all).current();
+  const statusesBody = stateBody(() =>
+    encodeInSlices(cacheStatusParts(states.configured, values.goCapacityOf)),
+  );
   const events = new CachedResponse({
     urgent: () => served.events.revision,
     revision: () => served.events.revision,
@@ -89,9 +79,7 @@ export function routesOf(served: Served): readonly Route[] {
       build: () => {
         const nowMs = Date.now();
         const { view, groupOf } = served.groupsView(nowMs);
-        return bytesOf(
-          monitorGroupParts(withContacts(view, served), caches(), groupOf, served.monitorName(), nowMs),
-        );
+        return monitorGroups(withContacts(view, served), caches(), groupOf, served.monitorName(), nowMs);
       },
       settleMs: () => GROUPS_SETTLE_MS,
       boot,
@@ -137,7 +125,7 @@ export function routesOf(served: Served): readonly Route[] {
       path: '/publish/DistributedPeerStates',
       answer: peerStatesOf(() => served.groups?.states.sorted ?? []),
     },
-    { path: '/publish/EventLog', answer: () => json(events.current(performance.now())) },
+    { path: '/publish/EventLog', answer: () => json(events.current()) },
     number('/publish/Stats', () =>
       processStats(identity, processState(served), states.sorted, peering.states.sorted),
     ),
@@ -146,12 +134,12 @@ export function routesOf(served: Served): readonly Route[] {
       const { ops } = served.settings();
       return configDoc(ops, cdn ?? ops.cdnName, usingDummyTo);
     }),
-    { path: '/api/cache-statuses', answer: () => json(statusesBody()) },
+    { path: '/api/cache-statuses', answer: () => json(statusesBody.current()) },
     number('/api/cache-count', () => cacheCount(states.sorted)),
     number('/api/cache-available-count', () => availableCount(states.sorted)),
     number('/api/cache-down-count', () => downCount(states.sorted)),
-    number('/api/bandwidth-kbps', () => finish(values.bandwidthKbps())),
-    number('/api/bandwidth-capacity-kbps', () => finish(values.goCapacityKbps())),
+    number('/api/bandwidth-kbps', () => values.bandwidthKbps()),
+    number('/api/bandwidth-capacity-kbps', () => values.goCapacityKbps()),
     text('/api/version', 'text/plain', () => versionText(identity)),
     text('/api/traffic-ops-uri', 'text/uri-list', () => withoutCredentials(served.settings().ops.url)),
     { path: '/api/monitor-config', answer: () => json(documents.monitoring(requireSnapshot(served))) },
@@ -159,8 +147,7 @@ export function routesOf(served: Served): readonly Route[] {
     {
       path: '/api/monitor-groups',
       isUngated: true,
-      answer: ({ query }) =>
-        json((query.has('brief') ? groups.brief : groups.whole).current(performance.now())),
+      answer: ({ query }) => json((query.has('brief') ? groups.brief : groups.whole).current()),
     },
     {
       path: SECOND_OPINION_ROUTE,
@@ -185,10 +172,7 @@ function snapshotBodies(boot: string) {
   };
   const crConfigBody = cached<Snapshot['crConfig']>(({ document }, etag) => documentBody(document, etag));
   const monitoringBody = cached<Snapshot['monitoring']>((config, etag) =>
-    pendingBody(
-      responseSlicer.run(bytesOf(monitorConfigParts(config))).then((bytes) => responseBody(bytes, etag)),
-      etag,
-    ),
+    pendingBody(encodeInSlices(monitorConfigParts(config)), etag),
   );
   return {
     crConfig: (snapshot: Snapshot) => crConfigBody(snapshot.crConfig),

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { finish } from '../../common/work.ts';
 import { readReportLine } from '../distributed/statistics-format.ts';
 import { CacheTraffic } from '../stats/cache-traffic.ts';
 import { cacheServer, networkInterface, recordGood, sample, settings } from '../testing/configs.ts';
@@ -32,10 +31,10 @@ it("capacity counts the monitored interfaces, except on Go's routes", () => {
   };
   const values = sharedValues(served as unknown as Served);
   assert.deepEqual(states.sorted.map(values.capacityOf), [20_000_000]);
-  assert.equal(finish(values.capacityKbps()), 20_000_000);
-  assert.equal(metricValues(readState()).tm_cachegroup_bandwidth_capacity_kbps[0]?.value, 20_000_000);
+  assert.equal(values.capacityKbps(), 20_000_000);
+  assert.equal([...metricValues(readState()).tm_cachegroup_bandwidth_capacity_kbps][0]?.value, 20_000_000);
   assert.deepEqual(states.sorted.map(values.goCapacityOf), [100_000_000]);
-  assert.equal(finish(values.goCapacityKbps()), '100000000');
+  assert.equal(values.goCapacityKbps(), '100000000');
 });
 
 it("the capacity of another monitor's cache comes from its report, also from an older version", () => {
@@ -51,8 +50,8 @@ it("the capacity of another monitor's cache comes from its report, also from an 
     [',20', 20],
   ] as const) {
     traffic.receive(cache, readReportLine(`["edge-1","tm-2",0,true,0,100,{}${added}]`, 0, 0));
-    assert.deepEqual([states.sorted.map(values.capacityOf), finish(values.capacityKbps())], [[kbps], kbps]);
-    assert.equal(finish(values.goCapacityKbps()), '100');
+    assert.deepEqual([states.sorted.map(values.capacityOf), values.capacityKbps()], [[kbps], kbps]);
+    assert.equal(values.goCapacityKbps(), '100');
   }
 });
 
@@ -60,7 +59,7 @@ it('an available cache that is down over one of its families is counted in a met
   const interfaces = [networkInterface(['192.0.2.1', '2001:db8::1'])];
   const { states, readState } = monitorOf([cacheServer(cache, { interfaces }), cacheServer('only-ipv4')]);
   const counted = () =>
-    metricValues(readState()).tm_cachegroup_caches_family_down.map(({ labels, value }) => [
+    [...metricValues(readState()).tm_cachegroup_caches_family_down].map(({ labels, value }) => [
       labels['family'],
       value,
     ]);

@@ -1,4 +1,3 @@
-import { finish, inBatches, oneStep, type Work } from '../../common/work.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { int64 } from '../health/go-numbers.ts';
 import { monitoredCapacityKbps } from '../health/vitals.ts';
@@ -17,28 +16,21 @@ export function sharedValues({ states, combined, statistics, settings }: Served)
   const { traffic } = statistics;
   return {
     isAvailable: ({ monitored }: CacheState): boolean => combined.get(monitored.name)?.isAvailable ?? false,
-    bandwidthKbps: (): Work<string> =>
-      hasStatPolling() ? oneStep(() => traffic.totalKbps.toFixed(6)) : bandwidthInSteps(states.sorted),
+    bandwidthKbps: (): string =>
+      hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted),
     capacityOf: (state: CacheState): number =>
       state.health.vitals === null ? traffic.of(state.monitored.name).monitoredKbps : ownCapacityKbps(state),
-    capacityKbps: (): Work<number> =>
-      hasStatPolling() ? oneStep(() => traffic.totalMonitoredKbps) : summed(states.sorted, ownCapacityKbps),
+    capacityKbps: (): number =>
+      hasStatPolling() ? traffic.totalMonitoredKbps : sum(states.sorted, ownCapacityKbps),
     goCapacityOf: ({ monitored, capacityKbps: byHealth }: CacheState): number =>
       hasStatPolling() ? traffic.capacityKbps(monitored.name) : byHealth,
-    goCapacityKbps: (): Work<string> =>
-      hasStatPolling()
-        ? oneStep(() => String(int64(traffic.totalCapacityKbps)))
-        : capacityInSteps(states.sorted),
+    goCapacityKbps: (): string =>
+      hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(states.sorted),
   };
 }
 
 /** Returns the speed of the monitored interfaces in the last successful health poll, or 0 if it is unknown. */
 export const ownCapacityKbps = ({ health }: CacheState): number => monitoredCapacityKbps(health.vitals);
-
-/** Returns the total bandwidth and capacity of all caches. */
-export function* totalsOf(values: SharedValues): Work<{ kbps: number; capacityKbps: number }> {
-  return { kbps: Number(yield* values.bandwidthKbps()), capacityKbps: yield* values.capacityKbps() };
-}
 
 /** Returns the outgoing traffic that other monitors report for a cache, or null if they report none. */
 export function reportedKbps({ statistics }: Served, { monitored }: CacheState): number | null {
@@ -62,23 +54,12 @@ export const downCount = (caches: readonly CacheState[]): string =>
   );
 
 /** `/api/bandwidth-kbps`: outgoing traffic of the caches that respond, with six decimals. */
-export const bandwidthKbps = (caches: readonly CacheState[]): string => finish(bandwidthInSteps(caches));
-
-function* bandwidthInSteps(caches: readonly CacheState[]): Work<string> {
-  return (yield* summed(caches, (state) => currentVitals(state)?.kbpsOut ?? 0)).toFixed(6);
-}
+export const bandwidthKbps = (caches: readonly CacheState[]): string =>
+  sum(caches, (state) => currentVitals(state)?.kbpsOut ?? 0).toFixed(6);
 
 /** `/api/bandwidth-capacity-kbps`. */
-export const capacityKbps = (caches: readonly CacheState[]): string => finish(capacityInSteps(caches));
+export const capacityKbps = (caches: readonly CacheState[]): string =>
+  String(int64(sum(caches, (state) => state.capacityKbps)));
 
-function* capacityInSteps(caches: readonly CacheState[]): Work<string> {
-  return String(int64(yield* summed(caches, (state) => state.capacityKbps)));
-}
-
-function* summed(caches: readonly CacheState[], amountOf: (state: CacheState) => number): Work<number> {
-  let total = 0;
-  yield* inBatches(caches, (batch) => {
-    total = batch.reduce((sum, state) => sum + amountOf(state), total);
-  });
-  return total;
-}
+const sum = (caches: readonly CacheState[], amountOf: (state: CacheState) => number): number =>
+  caches.reduce((total, state) => total + amountOf(state), 0);

@@ -5,24 +5,34 @@ import { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts
 import { CachedResponse, documentBody, responseBody } from './cached-response.ts';
 
 /** A body whose source a test changes. */
-function bodyOf(settleMs = 200) {
+function bodyOf(settleMs = 200, buildMs = 0) {
   const source = { urgent: 0, revision: 0, builds: 0 };
-  const body = new CachedResponse({
-    urgent: () => source.urgent,
-    revision: () => source.revision,
-    build: () => `build ${++source.builds}`,
-    settleMs: () => settleMs,
-    boot: 'boot',
-  });
-  const textAt = (ms: number): string => String(body.current(ms).plain());
-  return { source, body, textAt };
+  let nowMs = 0;
+  const body = new CachedResponse(
+    {
+      urgent: () => source.urgent,
+      revision: () => source.revision,
+      build: () => {
+        nowMs += buildMs;
+        return `build ${++source.builds}`;
+      },
+      settleMs: () => settleMs,
+      boot: 'boot',
+    },
+    () => nowMs,
+  );
+  const bodyAt = (ms: number) => {
+    nowMs = ms;
+    return body.current();
+  };
+  return { source, bodyAt, textAt: (ms: number): string => String(bodyAt(ms).plain()) };
 }
 
 describe('a cached response', () => {
   it('is built once while nothing changes, however often it is requested', () => {
-    const { body, textAt } = bodyOf();
-    const first = body.current(0);
-    assert.equal(body.current(60_000), first);
+    const { bodyAt, textAt } = bodyOf();
+    const first = bodyAt(0);
+    assert.equal(bodyAt(60_000), first);
     assert.equal(textAt(120_000), 'build 1');
   });
 
@@ -51,6 +61,29 @@ describe('a cached response', () => {
     assert.equal(textAt(130), 'build 2');
   });
 
+  it('counts the 10 ms from the end of a slow build', () => {
+    const { source, textAt } = bodyOf(200, 50);
+    textAt(100);
+    source.urgent++;
+    assert.deepEqual([textAt(159), textAt(160)], ['build 1', 'build 2']);
+  });
+
+  it('shares a build that is in progress, and tries again after it fails', async () => {
+    const first = Promise.withResolvers<Buffer>();
+    const builds = [first.promise, Promise.resolve(Buffer.from('second'))];
+    let ticks = 0;
+    const build = () => builds.shift() ?? assert.fail('built too often');
+    const source = { urgent: () => ticks, revision: () => 0, build, settleMs: () => 0, boot: 'boot' };
+    const body = new CachedResponse(source, () => ticks * 1000);
+    const waiting = body.current();
+    ticks++;
+    assert.equal(body.current(), waiting);
+    ticks--;
+    first.reject(new Error('a fault'));
+    await assert.rejects(async () => waiting.plain(), /a fault/);
+    assert.equal(String(gunzipSync(await body.current().gzipped())), 'second');
+  });
+
   it('lags behind changes that are not urgent for settleMs at most', () => {
     const { source, textAt } = bodyOf(200);
     textAt(1000);
@@ -60,13 +93,13 @@ describe('a cached response', () => {
   });
 
   it('has an ETag for this run of the process, which changes with each build', () => {
-    const { source, body } = bodyOf();
-    const first = body.current(0).etag;
+    const { source, bodyAt } = bodyOf();
+    const first = bodyAt(0).etag;
     source.urgent++;
-    const second = body.current(100).etag;
+    const second = bodyAt(100).etag;
     assert.match(first, /^W\/"boot-\w+"$/);
     assert.notEqual(first, second);
-    assert.equal(body.current(101).etag, second);
+    assert.equal(bodyAt(101).etag, second);
   });
 
   for (const [size, bytes] of [

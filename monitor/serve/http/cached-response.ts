@@ -1,13 +1,10 @@
 import { promisify } from 'node:util';
 import { gzip, gzipSync } from 'node:zlib';
-import type { Slicer } from '../../../common/slicer.ts';
 import type { GzippedDocument } from '../../../common/traffic-ops/gzipped-document.ts';
-import type { Work } from '../../../common/work.ts';
-import { responseSlicer } from './pieces.ts';
 
 /** One version of a body, shared by all requests for it. */
 export interface ResponseBody {
-  /** The uncompressed size in bytes, or Infinity while the body is being built. */
+  /** The uncompressed size in bytes, or Infinity if the body is built in slices. */
   readonly size: number;
   /** A weak ETag, because the gzipped and the plain body share it. Empty if there is none. */
   readonly etag: string;
@@ -23,9 +20,7 @@ export interface BodySource {
    * A revision of everything else, mostly timestamps. When it changes, the body is rebuilt after `settleMs`.
    */
   readonly revision: () => number;
-  readonly build: () => string | Buffer | Work<Buffer>;
-  /** Runs a build that has steps. Default: `responseSlicer`. */
-  readonly slicer?: Slicer;
+  readonly build: () => string | Buffer | Promise<Buffer>;
   /** The time that a body may lag behind `revision`. */
   readonly settleMs: () => number;
   /** Identifies this run of the process in ETags. */
@@ -43,6 +38,7 @@ const gzipAsync = promisify(gzip);
 /** A body that is built at most once for each change, and only if it is requested. */
 export class CachedResponse {
   readonly #source: BodySource;
+  readonly #now: () => number;
   #prepared: ResponseBody | null = null;
   #urgent = -1;
   #revision = -1;
@@ -50,63 +46,63 @@ export class CachedResponse {
   #version = 0;
   #isBuilding = false;
 
-  constructor(source: BodySource) {
+  /** @param now a monotonic clock in ms */
+  constructor(source: BodySource, now: () => number = () => performance.now()) {
     this.#source = source;
+    this.#now = now;
   }
 
-  /** Returns the current version. `nowMs` comes from a monotonic clock. */
-  current(nowMs: number): ResponseBody {
-    if (this.#prepared === null || this.#isStale(nowMs)) return this.#rebuild(nowMs);
-    return this.#prepared;
+  /** Returns the current version. */
+  current(): ResponseBody {
+    return this.#prepared === null || this.#isStale() ? this.#rebuild() : this.#prepared;
   }
 
-  #isStale(nowMs: number): boolean {
+  #isStale(): boolean {
     if (this.#isBuilding) return false;
-    const age = nowMs - this.#builtMs;
+    const age = this.#now() - this.#builtMs;
     if (this.#source.urgent() !== this.#urgent && age >= URGENT_SPACING_MS) return true;
     return this.#source.revision() !== this.#revision && age >= this.#source.settleMs();
   }
 
-  #rebuild(nowMs: number): ResponseBody {
+  #rebuild(): ResponseBody {
+    // If the build fails, the next request tries again.
+    this.#prepared = null;
     this.#urgent = this.#source.urgent();
     this.#revision = this.#source.revision();
-    this.#builtMs = nowMs;
     const built = this.#source.build();
+    // Taken after the build, so that polls get time between two slow builds.
+    this.#builtMs = this.#now();
     const etag = `W/"${this.#source.boot}-${++this.#version}"`;
-    if (typeof built === 'string' || Buffer.isBuffer(built)) {
-      this.#prepared = responseBody(typeof built === 'string' ? Buffer.from(built) : built, etag);
-      return this.#prepared;
-    }
-    this.#isBuilding = true;
-    const building = (this.#source.slicer ?? responseSlicer).run(this.#build(built, etag));
-    // Requests that wait for the body report the error.
-    building.catch(() => {});
-    if (!this.#isBuilding && this.#prepared !== null) return this.#prepared;
-    const waiting = pendingBody(building, etag);
-    if (this.#isBuilding) this.#prepared = waiting;
-    return waiting;
+    if (built instanceof Promise) {
+      void this.#waitFor(built);
+      this.#prepared = pendingBody(built, etag);
+    } else this.#prepared = responseBody(typeof built === 'string' ? Buffer.from(built) : built, etag);
+    return this.#prepared;
   }
 
-  *#build(work: Work<Buffer>, etag: string): Work<ResponseBody> {
+  async #waitFor(building: Promise<Buffer>): Promise<void> {
+    this.#isBuilding = true;
     try {
-      this.#prepared = responseBody(yield* work, etag);
-      return this.#prepared;
-    } catch (error) {
+      await building;
+    } catch {
+      // Requests that wait for the body report the error.
       this.#prepared = null;
-      throw error;
-    } finally {
-      this.#isBuilding = false;
     }
+    this.#isBuilding = false;
   }
 }
 
-/** Wraps a body that is still being built. */
-export const pendingBody = (building: Promise<ResponseBody>, etag: string): ResponseBody => ({
-  size: Number.POSITIVE_INFINITY,
-  etag,
-  plain: () => building.then((body) => body.plain()),
-  gzipped: () => building.then((body) => body.gzipped()),
-});
+/** Wraps bytes that are still being built. */
+export function pendingBody(building: Promise<Buffer>, etag: string): ResponseBody {
+  let body: ResponseBody | null = null;
+  const finished = (bytes: Buffer): ResponseBody => (body ??= responseBody(bytes, etag));
+  return {
+    size: Number.POSITIVE_INFINITY,
+    etag,
+    plain: () => building,
+    gzipped: () => building.then((bytes) => finished(bytes).gzipped()),
+  };
+}
 
 /** Wraps finished bytes. */
 export function responseBody(raw: Buffer, etag: string): ResponseBody {

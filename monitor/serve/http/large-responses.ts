@@ -1,6 +1,5 @@
-import { concatenated } from '../../../common/work.ts';
 import { type ResponseBody, responseBody } from './cached-response.ts';
-import { type Pieces, responseSlicer, withPauses } from './pieces.ts';
+import { type Pieces, withPauses } from './pieces.ts';
 
 /** Identical requests share a response up to this size, if it is built within `MAX_BUFFERING_MS`. */
 export const MAX_SHARED_BYTES = 4 * 2 ** 20;
@@ -73,7 +72,7 @@ async function bufferWhole(
   const endMs = performance.now() + MAX_BUFFERING_MS;
   for (let bytes = 0; bytes <= MAX_SHARED_BYTES && performance.now() < endMs; ) {
     const next = await pieces.next();
-    if (next.done === true) return responseBody(await responseSlicer.run(concatenated(buffered)), '');
+    if (next.done === true) return responseBody(Buffer.concat(buffered), '');
     const piece = Buffer.from(next.value);
     if (piece.length > 0) buffered.push(piece);
     bytes += piece.length;

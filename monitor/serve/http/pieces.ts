@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { Slicer } from '../../../common/slicer.ts';
-import { concatenated, oneStep, STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { oneStep, type Work } from '../../../common/work.ts';
 
 /** A piece is about a millisecond of work, so other requests never wait longer. */
 const PIECE_CHARACTERS = 1 << 16;
@@ -41,8 +41,10 @@ export function* coalesced(parts: Iterable<string>): Generator<string> {
   yield text.flush();
 }
 
-/** Encodes the parts into one buffer, with a step for each part. */
-export function* bytesOf(parts: Iterable<string>): Work<Buffer> {
+/** Builds a large body in slices, for a response that is cached. */
+export const encodeInSlices = (parts: Iterable<string>): Promise<Buffer> => responseSlicer.run(encode(parts));
+
+function* encode(parts: Iterable<string>): Work<Buffer> {
   const text = new TextPieces();
   const pieces: Buffer[] = [];
   for (const part of parts) {
@@ -50,7 +52,7 @@ export function* bytesOf(parts: Iterable<string>): Work<Buffer> {
     if (text.isFull) pieces.push(Buffer.from(text.flush()));
     yield;
   }
-  return yield* concatenated([...pieces, Buffer.from(text.flush())]);
+  return Buffer.concat([...pieces, Buffer.from(text.flush())]);
 }
 
 /** Writes a JSON object, one part per member. */
@@ -80,19 +82,6 @@ export function* arrayParts<Item>(
   yield before === '[' ? '[]' : ']';
 }
 
-/** Like `arrayParts`, with many elements per part. This is much faster for small elements. */
-export function* batchedArrayParts<Item>(
-  items: readonly Item[],
-  elementOf: (item: Item, index: number) => unknown,
-): Generator<string> {
-  yield '[';
-  for (let start = 0; start < items.length; start += STEP_ITEMS) {
-    const batch = items.slice(start, start + STEP_ITEMS).map((item, index) => elementOf(item, start + index));
-    yield `${start === 0 ? '' : ','}${JSON.stringify(batch).slice(1, -1)}`;
-  }
-  yield ']';
-}
-
 /** Writes the members of a JSON object, separated by commas. */
 export class Members {
   readonly #text: TextPieces;
@@ -112,7 +101,7 @@ export class Members {
 /** A text that is built lazily, piece by piece. */
 export type Pieces = Iterable<string> | AsyncIterable<string | Buffer>;
 
-/** Builds all large responses except CrStates. */
+/** Builds all large responses. */
 export const responseSlicer = new Slicer();
 
 /** The time that a request may spend on a body before `responseSlicer` takes over. */

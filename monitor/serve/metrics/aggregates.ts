@@ -4,7 +4,6 @@ import {
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../../common/traffic-ops/cache-probes.ts';
-import { STEP_ITEMS, setOf, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import type { CombinedCache } from '../../peers/combined-states.ts';
@@ -30,15 +29,14 @@ export interface CachegroupSums {
 }
 
 /** Computes all sums in one loop over the caches. */
-export function* cachegroupSums(
+export function cachegroupSums(
   caches: readonly CacheState[],
   isAvailable: (cache: CacheState) => boolean,
   isOverridden: (cache: CacheState) => boolean,
   isDownOver: (cache: CacheState, family: Family) => boolean,
-): Work<ReadonlyMap<string, CachegroupSums>> {
+): ReadonlyMap<string, CachegroupSums> {
   const sums = new Map<string, CachegroupSums>();
-  for (const [index, state] of caches.entries()) {
-    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
+  for (const state of caches) {
     const { cachegroup } = state.monitored.server;
     let total = sums.get(cachegroup);
     if (total === undefined) {
@@ -99,13 +97,12 @@ export interface CachegroupLoad {
 /**
  * Returns the load of each cachegroup in which this monitor measures a REPORTED cache. Health polls suffice.
  */
-export function* cachegroupLoads(
+export function cachegroupLoads(
   caches: readonly CacheState[],
   isAvailable: (cache: CacheState) => boolean,
-): Work<ReadonlyMap<string, CachegroupLoad>> {
+): ReadonlyMap<string, CachegroupLoad> {
   const loads = new Map<string, CachegroupLoad>();
-  for (const [index, cache] of caches.entries()) {
-    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
+  for (const cache of caches) {
     const vitals = currentVitals(cache);
     // The first poll has no rate yet.
     if (vitals === null || cache.health.goodPolls < 2) continue;
@@ -127,15 +124,13 @@ export function* cachegroupLoads(
 const known = new WeakMap<readonly CacheState[], ReadonlySet<DeliveryServiceId>>();
 
 /** Returns the delivery services that have caches. Computed once per snapshot. */
-export function* assignedServices(caches: readonly CacheState[]): Work<ReadonlySet<DeliveryServiceId>> {
+export function assignedServices(caches: readonly CacheState[]): ReadonlySet<DeliveryServiceId> {
   const found = known.get(caches);
   if (found !== undefined) return found;
   const assigned = new Set<DeliveryServiceId>();
   // Many caches share one list.
-  for (const list of yield* setOf(caches, ({ monitored }) => monitored.deliveryServices)) {
+  for (const list of new Set(caches.map(({ monitored }) => monitored.deliveryServices)))
     for (const id of list) assigned.add(id);
-    yield;
-  }
   known.set(caches, assigned);
   return assigned;
 }
@@ -149,16 +144,11 @@ export interface Failures<Item> {
  * Counts the items that fail, and keeps the first `maxNamed`. The lists are sorted by name, so every monitor
  * names the same items in every scrape.
  */
-export function* failuresOf<Item>(
+export function countFailures<Item>(
   items: readonly Item[],
   fails: (item: Item) => boolean,
   maxNamed: number,
-): Work<Failures<Item>> {
-  const named: Item[] = [];
-  let count = 0;
-  for (const [index, item] of items.entries()) {
-    if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
-    if (fails(item) && ++count <= maxNamed) named.push(item);
-  }
-  return { count, named };
+): Failures<Item> {
+  const failing = items.filter(fails);
+  return { count: failing.length, named: failing.slice(0, maxNamed) };
 }

@@ -8,7 +8,7 @@ import { type MonitorState, metricValues } from './values.ts';
 
 /** The series of a metric, each as its label values and its value. */
 const seriesOf = (name: MetricName, monitor: MonitorState): string[] =>
-  metricValues(monitor)[name].map(({ labels, value }) => [...Object.values(labels), value].join(' '));
+  [...metricValues(monitor)[name]].map(({ labels, value }) => [...Object.values(labels), value].join(' '));
 
 const numbered = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}-${String(index).padStart(4, '0')}`);

@@ -2,10 +2,9 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { messageOf } from '../../../common/log.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { coalesced } from '../http/pieces.ts';
+import { coalesced, withPauses } from '../http/pieces.ts';
 import type { StatsdOptions } from './statsd.ts';
 import type { CollectedMetric, MetricValue } from './text.ts';
 
@@ -84,7 +83,7 @@ export class MdmSender {
     try {
       // Connect first, so that no line counts as sent while mdm is down.
       await once(socket, 'connect');
-      await pipeline(Readable.from(piecesOf(lines)), socket);
+      await pipeline(Readable.from(withPauses(coalesced(lines))), socket);
       this.#sent = counters;
     } catch (error) {
       // mdm may have read these lines. Losing an increase is better than repeating it with each retry.
@@ -93,14 +92,6 @@ export class MdmSender {
     } finally {
       socket.destroy();
     }
-  }
-}
-
-/** Lets polls run between the pieces. */
-async function* piecesOf(lines: Iterable<string>): AsyncGenerator<string> {
-  for (const piece of coalesced(lines)) {
-    yield piece;
-    await nextTurn();
   }
 }
 

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
 import { cachegroupName } from '../../../common/ids.ts';
-import { Slicer } from '../../../common/slicer.ts';
 import { reportTime } from '../../../common/testing/timings.ts';
 import { cacheServer, recordGood } from '../../testing/configs.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
-import { MetricsRegistry, processMetrics } from './registry.ts';
+import { MetricsRegistry } from './registry.ts';
 import type { MonitorState } from './values.ts';
 
 const registryOf = (readState: () => MonitorState): MetricsRegistry =>
@@ -37,6 +34,18 @@ describe('a scrape', () => {
     assert.ok(first !== undefined && first === second);
   });
 
+  it('reads the state of the monitor only when its body is built', async () => {
+    const { readState } = monitorOf();
+    let reads = 0;
+    const reply = await registryOf(() => {
+      reads++;
+      return readState();
+    }).reply();
+    assert.equal(reads, 0);
+    assert.match(textOf(reply), /^tm_ready 1$/m);
+    assert.equal(reads, 1);
+  });
+
   it('survives a hostile name', async () => {
     const { readState } = monitorOf([cacheServer('edge-1', { cachegroup: cachegroupName('a"b\\c\nd') })]);
     const text = textOf(await registryOf(readState).reply());
@@ -61,25 +70,3 @@ describe('a scrape', () => {
     assert.equal(countOf(text, 'tm_cache_available'), 10_000);
   });
 });
-
-for (const [name, type] of [
-  ['nodejs_active_handles', 'Server'],
-  ['nodejs_active_resources', 'TCPServerWrap'],
-] as const) {
-  it(`${name} counts each type, and its total is their sum`, async (t) => {
-    const registry = processMetrics(new Slicer());
-    const read = async (metric: string) => (await registry.getSingleMetric(metric)?.get())?.values ?? [];
-    const servers = Array.from({ length: 300 }, () => createServer().listen(0, '127.0.0.1'));
-    t.after(() => Promise.all(servers.map((server) => once(server.close(), 'close'))));
-    await Promise.all(servers.map((server) => once(server, 'listening')));
-
-    const byType = await read(name);
-    const [total] = await read(`${name}_total`);
-    // Other tests of this process may have servers, too.
-    assert.ok((byType.find(({ labels }) => labels['type'] === type)?.value ?? 0) >= 300);
-    assert.equal(
-      total?.value,
-      byType.reduce((sum, { value }) => sum + value, 0),
-    );
-  });
-}

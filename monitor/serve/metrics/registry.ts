@@ -1,7 +1,5 @@
 import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { Slicer } from '../../../common/slicer.ts';
-import { finish, inBatches, oneStep, type Work } from '../../../common/work.ts';
 import type { PollerName } from '../../health/cache-state.ts';
 import type { PollCounters } from '../../poll/cache-poller.ts';
 import type { Reply } from '../http/reply.ts';
@@ -11,7 +9,7 @@ import { bandwidthKbps, sharedValues } from '../totals.ts';
 import { isFamilyDown } from './aggregates.ts';
 import { CACHE_METRICS, METRICS } from './definitions.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, withValues } from './text.ts';
-import { cacheValues, type GroupState, type MonitorState, metricValuesInSteps } from './values.ts';
+import { cacheValues, type GroupState, type MonitorState, metricValues } from './values.ts';
 
 /** The monitor's input to the metrics. */
 export interface MetricsSource {
@@ -29,8 +27,7 @@ const SHARED_MS = 250;
 /** The metrics of a monitor and of its process, collected for each request. */
 export class MetricsRegistry {
   readonly #source: MetricsSource;
-  readonly #slicer = new Slicer();
-  readonly #registry = processMetrics(this.#slicer);
+  readonly #registry = processMetrics();
   #processValues: Promise<readonly CollectedMetric[]> = Promise.resolve([]);
   #sharedUntilMs = 0;
 
@@ -40,34 +37,39 @@ export class MetricsRegistry {
 
   /** Returns the response to `/metrics`, in the Prometheus text format. */
   async reply(): Promise<Reply> {
-    const pieces = metricsText(await this.collect());
+    const processValues = await this.#sharedProcessValues();
+    // Computed when the body is built, so a request that is refused or shares a body costs nothing.
+    const pieces = metricsText({ [Symbol.iterator]: () => this.#withOwn(processValues).values() });
     return { status: 200, contentType: METRICS_TYPE, body: { pieces } };
   }
 
   /** Returns all metrics. Their values can be iterated only once. */
   async collect(): Promise<readonly CollectedMetric[]> {
+    return this.#withOwn(await this.#sharedProcessValues());
+  }
+
+  #sharedProcessValues(): Promise<readonly CollectedMetric[]> {
     if (performance.now() >= this.#sharedUntilMs) {
       this.#sharedUntilMs = Number.POSITIVE_INFINITY;
       this.#processValues = this.#collectProcess().finally(() => {
         this.#sharedUntilMs = performance.now() + SHARED_MS;
       });
     }
-    return this.#slicer.run(this.#withOwn(await this.#processValues));
+    return this.#processValues;
   }
 
   async #collectProcess(): Promise<readonly CollectedMetric[]> {
     const processValues: CollectedMetric[] = [];
     for (const { name } of this.#registry.getMetricsAsArray()) {
-      const metric = await this.#slicer.run(oneStep(() => this.#registry.getSingleMetric(name)?.get()));
+      const metric = await this.#registry.getSingleMetric(name)?.get();
       if (metric !== undefined) processValues.push(collectedMetric(metric));
     }
     return processValues;
   }
 
-  *#withOwn(processValues: readonly CollectedMetric[]): Work<readonly CollectedMetric[]> {
+  #withOwn(processValues: readonly CollectedMetric[]): readonly CollectedMetric[] {
     const state = this.#source.state();
-    yield;
-    const values = yield* metricValuesInSteps(state);
+    const values = metricValues(state);
     const { caches, isAvailable } = state;
     return [
       ...withValues(METRICS, (name) => values[name]),
@@ -125,7 +127,7 @@ export function monitorState(
     quorumMinimum: Math.max(0, monitor.peerOptimisticQuorumMin),
     deliveryServices: combined.deliveryServices,
     bandwidthKbps: monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(states.sorted)),
-    capacityKbps: finish(sharedValues(served).capacityKbps()),
+    capacityKbps: sharedValues(served).capacityKbps(),
     answers: requestCounters.routes,
     polls: new Map(pollers.map((poller) => [poller, pollCounters[poller]])),
     pollsForOthers: served.secondOpinions.total,
@@ -154,63 +156,16 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
   };
 }
 
-/** Node.js does not document this function. */
-const internals = process as { _getActiveHandles?: () => readonly object[] };
-
 /**
- * Registers the default metrics of prom-client. A monitor has a socket per cache, so the library's counts of
- * files, handles and resources would block the event loop. These gauges get our own collectors.
+ * Registers the default metrics of prom-client. A monitor has a socket per cache, and the library would list
+ * them all synchronously to count the open files, so that gauge gets our own collector.
  */
-export function processMetrics(slicer: Slicer): Registry {
+function processMetrics(): Registry {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
-
-  const collectBy = (name: string, collect: (gauge: Gauge) => Promise<void> | void): void => {
-    const gauge = registry.getSingleMetric(name);
-    if (gauge instanceof Gauge) Object.assign(gauge, { collect: () => collect(gauge) });
-  };
-  /** The registry collects the total after the types, so both can use one list. */
-  const countTypes = <Item>(
-    name: string,
-    list: () => readonly Item[],
-    typeOf: (item: Item) => string,
-  ): void => {
-    let total = 0;
-    collectBy(name, async (gauge) => {
-      const counts = await slicer.run(countByType(list, typeOf));
-      gauge.reset();
-      total = 0;
-      for (const [type, count] of counts) {
-        gauge.set({ type }, count);
-        total += count;
-      }
-    });
-    collectBy(`${name}_total`, (gauge) => gauge.set(total));
-  };
-
-  collectBy('process_open_fds', countOpenFiles);
-  countTypes(
-    'nodejs_active_resources',
-    () => process.getActiveResourcesInfo(),
-    (type) => type,
-  );
-  countTypes(
-    'nodejs_active_handles',
-    () => internals._getActiveHandles?.() ?? [],
-    (handle) => handle.constructor.name,
-  );
+  const openFiles = registry.getSingleMetric('process_open_fds');
+  if (openFiles instanceof Gauge) Object.assign(openFiles, { collect: () => countOpenFiles(openFiles) });
   return registry;
-}
-
-function* countByType<Item>(
-  list: () => readonly Item[],
-  typeOf: (item: Item) => string,
-): Work<ReadonlyMap<string, number>> {
-  const counts = new Map<string, number>();
-  yield* inBatches(list(), (items) => {
-    for (const type of items.map(typeOf)) counts.set(type, (counts.get(type) ?? 0) + 1);
-  });
-  return counts;
 }
 
 async function countOpenFiles(gauge: Gauge): Promise<void> {

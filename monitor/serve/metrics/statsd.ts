@@ -1,5 +1,5 @@
 import { createSocket, type Socket } from 'node:dgram';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { hostNames } from '../../../common/http/host-names.ts';
 import type { Log } from '../../../common/log.ts';
 import type { MonitorSettings, StatsdAddress } from '../../config/settings.ts';
@@ -17,7 +17,7 @@ export interface StatsdOptions {
 /** Characters that would end a tag. */
 const RESERVED = /[|@,#\n\r]/g;
 /** The number of lines to send before polls may run. */
-const LINES_PER_TURN = 500;
+const LINES_PER_ITERATION = 500;
 
 /**
  * Sends all metrics periodically by UDP, with DogStatsD tags. Counters are sent as their increase, and
@@ -67,7 +67,7 @@ export class StatsdSender {
       const present = new Map<string, number>();
       for (const metric of await this.#options.collect()) {
         for (const value of metric.values) {
-          if (++lines % LINES_PER_TURN === 0) await nextTurn();
+          if (++lines % LINES_PER_ITERATION === 0) await nextIteration();
           if (this.#socket !== socket) return;
           const line = this.#lineOf(metric, value, present);
           if (line !== null) socket.add(line);

@@ -2,7 +2,6 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import { finish, mapped, type Work } from '../../../common/work.ts';
 import type { CacheState, PollerName } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import type { GroupView } from '../../peers/groups-view.ts';
@@ -22,7 +21,7 @@ import {
   type CachegroupSums,
   cachegroupLoads,
   cachegroupSums,
-  failuresOf,
+  countFailures,
 } from './aggregates.ts';
 import {
   type CacheMetricName,
@@ -97,33 +96,23 @@ export interface MonitorState {
 
 export type MetricValues = Readonly<Record<MetricName, Iterable<MetricValue>>>;
 
-/** Returns the values of all metrics except the per-cache ones. */
-export function metricValues(monitor: MonitorState): Readonly<Record<MetricName, readonly MetricValue[]>> {
-  const metrics = Object.entries(finish(metricValuesInSteps(monitor)));
-  return Object.fromEntries(metrics.map(([name, values]) => [name, [...values]])) as Record<
-    MetricName,
-    MetricValue[]
-  >;
-}
-
-/** Like `metricValues`, in steps. The values can be iterated only once. */
-export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> {
+/** Returns the values of all metrics except the per-cache ones. They can be iterated only once. */
+export function metricValues(monitor: MonitorState): MetricValues {
   const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = monitor;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
-  const assigned = yield* assignedServices(monitor.caches);
-  const sumsOf = yield* cachegroupSums(
+  const assigned = assignedServices(monitor.caches);
+  const sumsOf = cachegroupSums(
     monitor.caches,
     monitor.isAvailable,
     monitor.isOverridden,
     monitor.isFamilyDown,
   );
   const lostPaths = lostPathsOf(monitor.caches);
-  yield;
   const cachegroups = [...sumsOf];
   // Leave out poll metrics of other groups' cachegroups. With many groups, they would be most of the output.
   const isPolledHere = (cachegroup: string): boolean => (sumsOf.get(cachegroup)?.direct ?? 0) > 0;
-  const perCachegroup = (value: (sums: CachegroupSums) => number): Work<MetricValue[]> =>
-    mapped(cachegroups, ([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
+  const perCachegroup = (value: (sums: CachegroupSums) => number): MetricValue[] =>
+    cachegroups.map(([cachegroup, sums]) => ({ labels: { cachegroup }, value: value(sums) }));
   const total = (value: (sums: CachegroupSums) => number): MetricValue[] =>
     one(cachegroups.reduce((sum, [, sums]) => sum + value(sums), 0));
   const perPoller = (values: (counters: PollCounters, poller: PollerName) => MetricValue[]): MetricValue[] =>
@@ -132,18 +121,18 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
   const created = snapshot?.crConfig.stats.date;
   const services = monitor.deliveryServices;
   // Steering delivery services have no caches: they are never available, but do not count as down.
-  const servicesDown = yield* failuresOf(
+  const servicesDown = countFailures(
     services.sorted,
     (id) => assigned.has(id) && !services.isAvailable(id),
     MAX_NAMED_SERVICES,
   );
   const changesOf = (cache: CacheState): number => monitor.recentChanges?.(cache) ?? 0;
-  const flapping = yield* failuresOf(
+  const flapping = countFailures(
     monitor.caches,
     (cache) => cache.monitored.status === 'REPORTED' && changesOf(cache) >= FLAPPING_CHANGES,
     MAX_NAMED_CACHES,
   );
-  const loads = yield* cachegroupLoads(monitor.caches, monitor.isAvailable);
+  const loads = [...cachegroupLoads(monitor.caches, monitor.isAvailable)];
   return {
     tm_build_info: one(1, {
       version: identity.version,
@@ -160,9 +149,9 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
     tm_errors_total: one(monitor.errors),
     tm_events_total: one(monitor.events),
 
-    tm_cachegroup_caches: yield* perCachegroup(({ caches }) => caches),
-    tm_cachegroup_caches_available: yield* perCachegroup(({ available }) => available),
-    tm_cachegroup_caches_down: yield* perCachegroup(({ down }) => down),
+    tm_cachegroup_caches: perCachegroup(({ caches }) => caches),
+    tm_cachegroup_caches_available: perCachegroup(({ available }) => available),
+    tm_cachegroup_caches_down: perCachegroup(({ down }) => down),
     tm_cachegroup_caches_path_lost: lostPaths.flatMap(({ cachegroup, upFrom, caches }) =>
       one(caches, { cachegroup, up_from: upFrom }),
     ),
@@ -171,16 +160,14 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
         caches === 0 ? [] : one(caches, { cachegroup, family }),
       ),
     ),
-    tm_cachegroup_bandwidth_kbps: yield* perCachegroup(({ kbps }) => kbps),
-    tm_cachegroup_bandwidth_capacity_kbps: yield* perCachegroup(({ capacityKbps }) => capacityKbps),
-    tm_cachegroup_measured_ratio: yield* perCachegroup(
-      ({ measured, polled }) => measured / Math.max(1, polled),
-    ),
-    tm_cachegroup_demand_kbps: yield* mapped(loads, ([cachegroup, { demandKbps }]) => ({
+    tm_cachegroup_bandwidth_kbps: perCachegroup(({ kbps }) => kbps),
+    tm_cachegroup_bandwidth_capacity_kbps: perCachegroup(({ capacityKbps }) => capacityKbps),
+    tm_cachegroup_measured_ratio: perCachegroup(({ measured, polled }) => measured / Math.max(1, polled)),
+    tm_cachegroup_demand_kbps: loads.map(([cachegroup, { demandKbps }]) => ({
       labels: { cachegroup },
       value: demandKbps,
     })),
-    tm_cachegroup_usable_capacity_kbps: yield* mapped(loads, ([cachegroup, { usableKbps }]) => ({
+    tm_cachegroup_usable_capacity_kbps: loads.map(([cachegroup, { usableKbps }]) => ({
       labels: { cachegroup },
       value: usableKbps,
     })),
@@ -246,7 +233,7 @@ export function* metricValuesInSteps(monitor: MonitorState): Work<MetricValues> 
     ),
     tm_polls_due_total: perPoller(({ due }, poller) => one(due, { poller })),
     tm_polls_missed_total: perPoller(({ missedTurns }, poller) =>
-      Object.entries(missedTurns).flatMap(([reason, turns]) => one(turns, { poller, reason })),
+      Object.entries(missedTurns).flatMap(([reason, count]) => one(count, { poller, reason })),
     ),
     tm_poll_lateness_seconds: perPoller(({ lateness }, poller) => histogramValues(lateness, { poller })),
     tm_polls_for_other_groups_total: one(monitor.pollsForOthers),

@@ -1,4 +1,3 @@
-import { sorted, type Work } from '../../../common/work.ts';
 import { counters } from '../../stats/delivery-service-lookup.ts';
 import type { DsStatistics } from '../../stats/ds-statistics.ts';
 import type { ServicePart, ServiceStatistics } from '../../stats/service-statistics.ts';
@@ -30,10 +29,7 @@ function* piecesOf(
     text.add(`${separator}${JSON.stringify(id)}:{`);
     separator = ',';
     const members = new Members(text);
-    const values = published(service, filter.stats);
-    let step = values.next();
-    for (; step.done !== true; step = values.next()) yield '';
-    for (const [name, value] of step.value) {
+    for (const [name, value] of yield* published(service, filter.stats)) {
       members.add(name, `[{"time":${statistics.computedMs},"value":${value}}]`);
       if (text.isFull) yield text.flush();
     }
@@ -53,9 +49,12 @@ function isRequested(service: ServiceStatistics, { names, type }: ServiceFilter)
 
 /**
  * Returns the published names, sorted, with their values as JSON. Filters match names without prefixes, as in
- * Go.
+ * Go. Yields empty pieces meanwhile.
  */
-function* published(service: ServiceStatistics, filter: NameFilter): Work<[name: string, value: string][]> {
+function* published(
+  service: ServiceStatistics,
+  filter: NameFilter,
+): Generator<string, [name: string, value: string][]> {
   const found: [string, string][] = [];
   const add = (prefix: string, name: string, value: () => string): void => {
     if (passes(filter, name)) found.push([prefix + name, value()]);
@@ -75,7 +74,7 @@ function* published(service: ServiceStatistics, filter: NameFilter): Work<[name:
   for (const [type, part] of service.types.sorted) parts.push([`type.${type}.`, part]);
   for (const [position, [prefix, { sums, isAvailable }]] of parts.entries()) {
     // A delivery service may have thousands of cachegroups.
-    if (position % 64 === 63) yield;
+    if (position % 64 === 63) yield '';
     counters.forEach((name, index) => {
       add(prefix, name, () => `"${sums.count(index)}"`);
     });
@@ -87,5 +86,5 @@ function* published(service: ServiceStatistics, filter: NameFilter): Work<[name:
     add(`location.${prefix}`, 'error-string', () => '""');
     add(`location.${prefix}`, 'isAvailable', text(isAvailable));
   }
-  return yield* sorted(found, ([a], [b]) => (a < b ? -1 : 1));
+  return found.sort(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -1,6 +1,5 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts';
-import { STEP_ITEMS } from '../../../common/work.ts';
 import type { CacheState, PollerState } from '../../health/cache-state.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
@@ -8,7 +7,7 @@ import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import { currentVitals, interfaceStatus, statusText } from '../cache-statuses.ts';
 import { upFromOf } from '../distributed/lost-paths.ts';
-import { arrayParts, batchedArrayParts } from '../http/pieces.ts';
+import { arrayParts } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 
@@ -54,26 +53,20 @@ export interface CacheTableSource {
  * Writes `/api/caches`: a row per configured cache, sorted by name. Rows are arrays, and the cachegroup is an
  * index into a list, so 5,000 caches take half a megabyte and a browser parses them in milliseconds.
  */
-export function* cacheTableParts(source: CacheTableSource): Generator<string> {
+export function cacheTable(source: CacheTableSource): string {
   const { caches, isAvailable, sinceOf, isDisputed, capacityKbps, reportedKbps } = source;
   const disputed: string[] = [];
   const cachegroups = new Map<string, number>();
-  // A new snapshot may move a cache while the rows are being written.
-  const cachegroupIndexes: (number | undefined)[] = [];
-  for (const { monitored } of caches) {
-    const { cachegroup } = monitored.server;
-    if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
-    if (cachegroupIndexes.push(cachegroups.get(cachegroup)) % STEP_ITEMS === 0) yield '';
-  }
-  yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
-  yield* batchedArrayParts(caches, (state, index) => {
+  const rows = caches.map((state) => {
     const { monitored, health, verdict } = state;
     const vitals = currentVitals(state);
     const since = sinceOf(state);
+    const { cachegroup } = monitored.server;
+    if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
     if (isDisputed?.(state)) disputed.push(monitored.name);
     return [
       monitored.name,
-      cachegroupIndexes[index],
+      cachegroups.get(cachegroup),
       monitored.server.type,
       monitored.server.status,
       tableState(state, isAvailable(state)),
@@ -95,10 +88,8 @@ export function* cacheTableParts(source: CacheTableSource): Generator<string> {
       upFromOf(state),
     ];
   });
-  yield `,"disputed":${JSON.stringify(disputed)}}`;
+  return JSON.stringify({ fields: cacheTableFields, cachegroups: [...cachegroups.keys()], rows, disputed });
 }
-
-export const cacheTable = (source: CacheTableSource): string => [...cacheTableParts(source)].join('');
 
 function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
   if (isAvailable) return 'available';

@@ -1,9 +1,8 @@
 import type { DeliveryServiceId } from '../../../common/ids.ts';
-import { STEP_ITEMS } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Since } from '../../peers/peer-states.ts';
 import type { ServiceStatistics } from '../../stats/service-statistics.ts';
-import { batchedArrayParts } from '../http/pieces.ts';
+import { arrayParts } from '../http/pieces.ts';
 
 export interface ServiceTableSource {
   readonly ids: readonly DeliveryServiceId[];
@@ -36,13 +35,14 @@ class Down {
 
 /**
  * Writes `/api/delivery-services`: each delivery service with its caches, and its traffic if statistics are
- * polled. `/publish/DsStats` cannot replace it, because that is empty without statistics.
+ * polled. `/publish/DsStats` cannot replace it, because that is empty without statistics. Counting grows with
+ * caches times delivery services, so it yields empty parts.
  */
 export function* serviceTableParts(source: ServiceTableSource): Generator<string> {
   const { ids, caches, isCacheAvailable, isAvailable, statistics } = source;
   const totals = new Map(ids.map((id) => [id, new Total()]));
   const byCachegroup = new Map<string, Map<readonly DeliveryServiceId[], Count>>();
-  for (const [index, state] of caches.entries()) {
+  for (const state of caches) {
     const { name, status, server, deliveryServices } = state.monitored;
     // The caches of a cachegroup mostly share one list, so each list is counted once.
     const lists = byCachegroup.get(server.cachegroup) ?? new Map<readonly DeliveryServiceId[], Count>();
@@ -54,7 +54,6 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
       for (const id of deliveryServices) totals.get(id)?.down.add(name);
       yield '';
     }
-    if (index % STEP_ITEMS === 0) yield '';
   }
   for (const [cachegroup, lists] of byCachegroup) {
     for (const [list, count] of lists) {
@@ -63,7 +62,7 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
     }
   }
   yield '{"deliveryServices":';
-  yield* batchedArrayParts([...totals], ([id, total]) => {
+  yield* arrayParts(totals, ([id, total]) => {
     const known = statistics(id);
     return {
       xmlId: id,
@@ -82,8 +81,6 @@ export function* serviceTableParts(source: ServiceTableSource): Generator<string
   });
   yield '}';
 }
-
-export const serviceTable = (source: ServiceTableSource): string => [...serviceTableParts(source)].join('');
 
 /** The caches of one delivery service. They must be added cachegroup by cachegroup. */
 class Total implements Count {

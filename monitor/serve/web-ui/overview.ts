@@ -1,7 +1,6 @@
 import { withoutCredentials } from '../../../common/secrets.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import { finish, inBatches, type Work } from '../../../common/work.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
@@ -17,40 +16,33 @@ export interface Overview {
   /** The reason why routers get no combined states, or null if they do. */
   readonly quorumProblem: string | null;
   readonly healthIntervalMs: number;
+  readonly nowMs: number;
+}
+
+/** The input of the part of the overview that needs all caches. */
+export interface CountedCaches {
   readonly caches: readonly CacheState[];
   readonly isAvailable: (state: CacheState) => boolean;
-  /** Returns true if this monitor and its peers disagree about a cache. Default: false. */
-  readonly isDisputed?: (state: CacheState) => boolean;
+  /** Returns true if this monitor and its peers disagree about a cache. */
+  readonly isDisputed: (state: CacheState) => boolean;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
   readonly nowMs: number;
 }
 
-/** Writes `/api/overview`: all values for the header of the web UI. */
-export const overview = (source: Overview): string => finish(overviewInSteps(source));
-
-export function* overviewInSteps(source: Overview): Work<string> {
-  return overviewText(source, yield* countCaches(source));
-}
-
-/** The part of the overview that needs all caches. */
-export type CountedCaches = Pick<
-  Overview,
-  'caches' | 'isAvailable' | 'isDisputed' | 'bandwidthKbps' | 'capacityKbps' | 'nowMs'
->;
-
-export interface CacheCounts extends Pick<Overview, 'bandwidthKbps' | 'capacityKbps'> {
+export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capacityKbps'> {
   readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
   readonly disputed: number;
   /** The age of the last poll or received verdict when the caches were counted, or null if there was none. */
   readonly lastResultAgeMs: number | null;
 }
 
-/** @param counts may be some seconds older than the rest */
-export function overviewText(
-  source: Omit<Overview, Exclude<keyof CountedCaches, 'nowMs'>>,
-  counts: CacheCounts,
-): string {
+/**
+ * Writes `/api/overview`: all values for the header of the web UI.
+ *
+ * @param counts may be some seconds older than the rest
+ */
+export function overviewText(source: Overview, counts: CacheCounts): string {
   const { identity, settings, snapshot, trafficOps } = source;
   return JSON.stringify({
     monitor: source.monitor,
@@ -86,20 +78,18 @@ function dateMs(date: unknown): number | null {
 }
 
 /** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
-export function* countCaches(source: CountedCaches): Work<CacheCounts> {
+export function countCaches(source: CountedCaches): CacheCounts {
   const { isAvailable, isDisputed, bandwidthKbps, capacityKbps, nowMs } = source;
   const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
   let [disputed, lastResultMs] = [0, 0];
-  yield* inBatches(source.caches, (batch) => {
-    for (const state of batch) {
-      if (isDisputed?.(state)) disputed++;
-      lastResultMs = Math.max(lastResultMs, lastResultOf(state));
-      if (isAvailable(state)) caches.available++;
-      else if (state.verdict === null) caches.unpolled++;
-      else if (state.monitored.status === 'REPORTED') caches.down++;
-      else caches.outOfService++;
-    }
-  });
+  for (const state of source.caches) {
+    if (isDisputed(state)) disputed++;
+    lastResultMs = Math.max(lastResultMs, lastResultOf(state));
+    if (isAvailable(state)) caches.available++;
+    else if (state.verdict === null) caches.unpolled++;
+    else if (state.monitored.status === 'REPORTED') caches.down++;
+    else caches.outOfService++;
+  }
   const lastResultAgeMs = lastResultMs === 0 ? null : Math.max(0, Math.round(nowMs - lastResultMs));
   return { caches, disputed, lastResultAgeMs, bandwidthKbps, capacityKbps };
 }

@@ -1,20 +1,13 @@
 import { cacheName } from '../../../common/ids.ts';
-import type { Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { Route } from '../http/app.ts';
-import { CachedResponse, type ResponseBody } from '../http/cached-response.ts';
-import { bytesOf, responseSlicer } from '../http/pieces.ts';
+import { type BodySource, CachedResponse } from '../http/cached-response.ts';
+import { encodeInSlices } from '../http/pieces.ts';
 import { json } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { Served } from '../served.ts';
-import { reportedKbps, type SharedValues, totalsOf } from '../totals.ts';
-import {
-  type CacheTableSource,
-  cacheDetail,
-  cacheHistory,
-  cacheIndexParts,
-  cacheTableParts,
-} from './caches.ts';
+import { reportedKbps, type SharedValues } from '../totals.ts';
+import { type CacheTableSource, cacheDetail, cacheHistory, cacheIndexParts, cacheTable } from './caches.ts';
 import { serviceTableParts } from './delivery-services.ts';
 import { changesReply, incidentsReply, latestIncidents, trendsText } from './history.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
@@ -36,12 +29,8 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     return throttle.version(states.sorted.length, verdicts, performance.now());
   };
   /** Caches a body until `revision` changes. */
-  const cached = (revision: () => number, build: () => string | Work<Buffer>): (() => ResponseBody) => {
-    const body = new CachedResponse({ urgent: revision, revision, build, settleMs: () => 0, boot });
-    return () => body.current(performance.now());
-  };
-  const stateBody = (parts: () => Iterable<string>): (() => ResponseBody) =>
-    cached(version, () => bytesOf(parts()));
+  const cached = (revision: () => number, build: BodySource['build']): CachedResponse =>
+    new CachedResponse({ urgent: revision, revision, build, settleMs: () => 0, boot });
   const tableSource = (): CacheTableSource => ({
     caches: states.configured,
     isAvailable,
@@ -55,36 +44,42 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     const state = states.get(cacheName(query.get('name')?.[0] ?? ''));
     return state === undefined ? tableSource() : { ...tableSource(), caches: [state] };
   };
-  const caches = stateBody(() => cacheTableParts(tableSource()));
-  const services = stateBody(() =>
-    serviceTableParts({
-      ids: combined.deliveryServices.sorted,
-      caches: states.sorted,
-      isCacheAvailable: isAvailable,
-      isAvailable: (id) => combined.deliveryServices.isAvailable(id),
-      sinceOf: (id) => cdnHistory.serviceSince(id, combined.deliveryServices.isAvailable(id), Date.now()),
-      statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
-    }),
+  const caches = cached(version, () => cacheTable(tableSource()));
+  const services = cached(version, () =>
+    encodeInSlices(
+      serviceTableParts({
+        ids: combined.deliveryServices.sorted,
+        caches: states.sorted,
+        isCacheAvailable: isAvailable,
+        isAvailable: (id) => combined.deliveryServices.isAvailable(id),
+        sinceOf: (id) => cdnHistory.serviceSince(id, combined.deliveryServices.isAvailable(id), Date.now()),
+        statistics: (id) => (served.settings().monitor.statPolling ? statistics.services.get(id) : undefined),
+      }),
+    ),
   );
   const incidents = cached(version, () => latestIncidents(cdnHistory.log));
   const index = cached(
     () => states.pollersRevision,
-    () => bytesOf(cacheIndexParts(states.configured)),
+    () => encodeInSlices(cacheIndexParts(states.configured)),
   );
   const trends = cached(
     () => cdnHistory.trends.points.at(-1)?.timeMs ?? 0,
     () => trendsText(cdnHistory.trends),
   );
-  function* count(): Work<CacheCounts> {
-    const { kbps: bandwidthKbps, capacityKbps } = yield* totalsOf(values);
-    const source = { caches: states.sorted, isAvailable, isDisputed, nowMs: Date.now() };
-    return yield* countCaches({ ...source, bandwidthKbps, capacityKbps });
-  }
-  let counted: { readonly counts: Promise<CacheCounts>; readonly version: number } | null = null;
+  const count = (): CacheCounts =>
+    countCaches({
+      caches: states.sorted,
+      isAvailable,
+      isDisputed,
+      bandwidthKbps: Number(values.bandwidthKbps()),
+      capacityKbps: values.capacityKbps(),
+      nowMs: Date.now(),
+    });
+  let counted: { readonly counts: CacheCounts; readonly version: number } | null = null;
   /** All clients share one count per version of the tables. */
-  const sharedCounts = (): Promise<CacheCounts> => {
+  const sharedCounts = (): CacheCounts => {
     const current = version();
-    if (counted?.version !== current) counted = { counts: responseSlicer.run(count()), version: current };
+    if (counted?.version !== current) counted = { counts: count(), version: current };
     return counted.counts;
   };
   const overview = (counts: CacheCounts): string =>
@@ -105,17 +100,17 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
     // Too short to be worth compressing.
-    open('/api/overview', async () => ({ ...json(overview(await sharedCounts())), isPlain: true })),
-    open('/api/caches', () => json(caches())),
+    open('/api/overview', () => ({ ...json(overview(sharedCounts())), isPlain: true })),
+    open('/api/caches', () => json(caches.current())),
     open('/api/cache', ({ query }) => cacheDetail(query, detailSource(query))),
     open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),
-    open('/api/cache-index', () => json(index())),
-    open('/api/delivery-services', () => json(services())),
+    open('/api/cache-index', () => json(index.current())),
+    open('/api/delivery-services', () => json(services.current())),
     open('/api/incidents', ({ query }) =>
-      query.size === 0 ? json(incidents()) : incidentsReply(query, cdnHistory.log),
+      query.size === 0 ? json(incidents.current()) : incidentsReply(query, cdnHistory.log),
     ),
     open('/api/changes', ({ query }) => changesReply(query, cdnHistory.log)),
-    open('/api/trends', () => json(trends())),
+    open('/api/trends', () => json(trends.current())),
   ];
 }
 

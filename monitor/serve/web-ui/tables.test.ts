@@ -17,8 +17,8 @@ import {
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
 import { cacheDetail, cacheHistory, cacheTable } from './caches.ts';
-import { serviceTable } from './delivery-services.ts';
-import { overview } from './overview.ts';
+import { type ServiceTableSource, serviceTableParts } from './delivery-services.ts';
+import { type CountedCaches, countCaches, type Overview, overviewText } from './overview.ts';
 
 const T = Date.UTC(2026, 4, 7, 4, 5, 6, 789);
 const demo = deliveryServiceId('demo');
@@ -57,6 +57,7 @@ const seen = {
   reportedKbps: (): number | null => 16_000,
 };
 const read = ({ body }: Reply) => JSON.parse(String(body));
+const serviceTable = (source: ServiceTableSource): string => [...serviceTableParts(source)].join('');
 
 describe('the table of caches', () => {
   const table = JSON.parse(cacheTable({ ...seen, caches: sixCaches().configured }));
@@ -327,7 +328,8 @@ it('if many caches of a delivery service are down, only the first ones are named
 });
 
 describe('the overview', () => {
-  const document = (changes: Partial<Parameters<typeof overview>[0]> = {}) =>
+  const overview = (source: Overview & CountedCaches) => overviewText(source, countCaches(source));
+  const document = (changes: Partial<Overview & CountedCaches> = {}) =>
     JSON.parse(
       overview({
         identity: {
@@ -356,6 +358,7 @@ describe('the overview', () => {
         healthIntervalMs: 6000,
         caches: sixCaches().sorted,
         isAvailable,
+        isDisputed: () => false,
         bandwidthKbps: 16_000,
         capacityKbps: 20_000_000,
         nowMs: T,
