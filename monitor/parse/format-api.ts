@@ -5,7 +5,7 @@ export { readCsvLines } from './csv-lines.ts';
 export { floatFromText, uint64FromText } from './numbers.ts';
 export { PayloadFields } from './payload-fields.ts';
 export { payloadFormat } from './payload-format.ts';
-export { ObjectStats } from './payload-stats.ts';
+export { ObjectStats, type PayloadStats } from './payload-stats.ts';
 export { readLoadavgLine } from './proc-loadavg.ts';
 export { interfaceOf, readNetDevLine } from './proc-net-dev.ts';
 export type { Payload, PayloadFormat, Sample } from './sample.ts';

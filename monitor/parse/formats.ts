@@ -1,3 +1,4 @@
+import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
 import { astats, astatsDsnames } from './astats.ts';
 import { payloadFormat } from './payload-format.ts';
 import { NO_STATS } from './payload-stats.ts';
@@ -18,6 +19,9 @@ export const noop = payloadFormat('noop', () => IDLE_SAMPLE);
 
 /** All formats. README.md in this folder explains how to add one. */
 export const FORMATS: readonly PayloadFormat[] = [astats, astatsDsnames, statsOverHttp, vstats, noop];
+
+// The monitor must not hold back a snapshot for a format that it can read, even if only `FORMATS` lists it.
+for (const { name } of FORMATS) (POLLING_FORMATS as Set<string>).add(name);
 
 const BY_NAME: ReadonlyMap<string, PayloadFormat> = new Map([
   ['', astats],

@@ -7,8 +7,8 @@ export type StatValue = unknown;
 /** A view of a payload's statistics. Nothing is copied until it is read. */
 export interface PayloadStats {
   get(name: string): StatValue | undefined;
-  /** Returns all names in payload order. */
-  keys(): Iterable<string>;
+  /** Returns all names in payload order. Without it, they are collected with `forEach`, which cannot pause. */
+  keys?(): Iterable<string>;
   /** Visits all statistics in payload order. */
   forEach(visitor: (value: StatValue, name: string) => void): void;
 }
@@ -151,7 +151,7 @@ export function* tabulatedInSteps(stats: PayloadStats, max: number): Work<StatTa
   const names: string[] = [];
   const values: StatValue[] = [];
   let seen = 0;
-  for (const name of stats.keys()) {
+  for (const name of stats.keys?.() ?? visitedNames(stats)) {
     if (names.length === max) break;
     if (++seen % STEP_ITEMS === 0) yield;
     const value = stats.get(name);
@@ -166,4 +166,12 @@ export function* tabulatedInSteps(stats: PayloadStats, max: number): Work<StatTa
     if (index % STEP_ITEMS === 0) yield;
   }
   return table;
+}
+
+function visitedNames(stats: PayloadStats): string[] {
+  const names: string[] = [];
+  stats.forEach((_, name) => {
+    names.push(name);
+  });
+  return names;
 }

@@ -3,6 +3,8 @@ import type { Work } from '../../common/work.ts';
 import type { ShapeMemory } from './fast-json/shape-memory.ts';
 import type { PayloadStats } from './payload-stats.ts';
 
+export type { PayloadStats, StatValue } from './payload-stats.ts';
+
 /** The content of one response of a cache, independent of its format. */
 export interface Sample {
   /** Load averages over one, five and fifteen minutes; only the first one is always known. */

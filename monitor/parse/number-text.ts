@@ -1,0 +1,2 @@
+/** @deprecated Kept for formats written for release b073774. Import from `format-api.ts`. */
+export * from './numbers.ts';
