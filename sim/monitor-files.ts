@@ -1,0 +1,2 @@
+/** @deprecated Kept for code written for release b073774. Import from `index.ts`. */
+export { type MonitorFiles, writeMonitorFiles } from './index.ts';
