@@ -34,7 +34,6 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
 
   const refused: readonly (readonly [what: string, values: Values, message: RegExp])[] = [
     ['no CDN', { trafficOps }, /cdn is not set: set it to the name of the CDN/],
-    ['no URL of Traffic Ops', { cdn: 'my-cdn' }, /trafficOps\.url is not set: set it to the URL/],
     ['groups that are null', { ...minimal, groups: null }, /groups is null: name the groups/],
     [
       'a group without a location',
@@ -76,11 +75,6 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       'a group without a Traffic Ops URL',
       { cdn: 'my-cdn', groups: { a: { location } } },
       /groups\.a .*trafficOps\.url/,
-    ],
-    [
-      'a service account without a name',
-      { ...minimal, serviceAccount: { create: false } },
-      /serviceAccount\.name is required/,
     ],
     [
       'a user without a password',

@@ -113,7 +113,8 @@ routerService:
 serviceAccount:
   # -- Create accounts for operator and Jobs.
   create: true
-  # -- Required with `create: false`; the Jobs then share it.
+  # -- The operator's account. With `create: false` the Jobs share it, and empty means `default`, whose rights other pods
+  # get too.
   name: ""
   # -- Account annotations.
   annotations: {}

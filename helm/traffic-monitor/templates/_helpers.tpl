@@ -22,9 +22,6 @@
 {{- if not .Values.cdn -}}
 {{- fail "cdn is not set: set it to the name of the CDN in Traffic Ops" -}}
 {{- end -}}
-{{- if not (or .Values.trafficOps.url .Values.groups .Values.trafficOps.otherSecrets) -}}
-{{- fail "trafficOps.url is not set: set it to the URL of Traffic Ops, e.g. https://traffic-ops.example.net. If you create all groups without the chart, and each has its own Traffic Ops, name their Secrets in trafficOps.otherSecrets instead" -}}
-{{- end -}}
 {{- end -}}
 {{- end -}}
 
@@ -105,7 +102,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if .Values.serviceAccount.create -}}
 {{- .Values.serviceAccount.name | default (include "tm.operator" .) -}}
 {{- else -}}
-{{- required "serviceAccount.name is required if serviceAccount.create is false: the account \"default\" is shared with other pods" .Values.serviceAccount.name -}}
+{{- .Values.serviceAccount.name | default "default" -}}
 {{- end -}}
 {{- end -}}
 
@@ -153,6 +150,13 @@ The lookup is empty in `helm template`: kubectl would grant the right permanentl
 {{ .repository }}:{{ .tag | default $.Chart.AppVersion }}
 {{- end -}}
 {{- end -}}
+{{- end -}}
+
+{{/* "true" if the operator has a URL of Traffic Ops for groups that set none. */}}
+{{- define "tm.hasDefaultUrl" -}}
+{{- $names := list -}}
+{{- range .Values.operator.extraEnv -}}{{- $names = append $names .name -}}{{- end -}}
+{{- if or .Values.trafficOps.url (has "TRAFFIC_OPS_URL" $names) -}}true{{- end -}}
 {{- end -}}
 
 {{- define "tm.trafficOpsSecret" -}}

@@ -15,7 +15,7 @@ data:
 {{- $groups := list -}}
 {{- range $name, $spec := .Values.groups -}}
 {{- $merged := mergeOverwrite (deepCopy $.Values.groupDefaults) (deepCopy ($spec | default dict)) -}}
-{{- if not (or $.Values.trafficOps.url ($merged.trafficOps).url) -}}
+{{- if not (or (include "tm.hasDefaultUrl" $) ($merged.trafficOps).url) -}}
 {{- fail (printf "groups.%s has no URL of Traffic Ops: set trafficOps.url, or trafficOps.url of this group" $name) -}}
 {{- end -}}
 {{- if not (or $merged.location (eq "buckets" ($merged.strategy | default "closest"))) -}}
