@@ -2,7 +2,7 @@ import { allowFarAddresses } from '../common/http/connections.ts';
 import { messageOf, stackOf } from '../common/log.ts';
 import { handleHelpAndVersion, type Program, readBuildInfo, startedAs } from '../common/program-info.ts';
 import { jsonLog } from './log.ts';
-import { type OperatorSettings, readSettings } from './settings.ts';
+import type { OperatorSettings } from './settings.ts';
 
 const OPERATOR: Program = {
   command: 'traffic-monitor-operator',
@@ -44,9 +44,10 @@ async function main(args: readonly string[]): Promise<void> {
   if (handleHelpAndVersion(OPERATOR, args)) return;
   if (args.length > 0)
     throw new Error(`unknown argument ${args[0]}; usage: ${startedAs(OPERATOR)}, without arguments`);
-  // These load the Kubernetes client, which takes a second.
+  // These load the Kubernetes client and typebox, which takes a second.
   const { findCluster } = await import('./kube/kube-config.ts');
   const { Operator } = await import('./operator.ts');
+  const { readSettings } = await import('./settings.ts');
   allowFarAddresses();
   const { version } = readBuildInfo();
   const cluster = await findCluster(process.env);

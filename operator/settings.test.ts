@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { readSettings } from './settings.ts';
+import { readSettings, VARIABLES } from './settings.ts';
 
 const minimal = { NAMESPACE: 'cdn', POD_NAME: 'operator-0', MONITOR_IMAGE: 'tm:1' };
 
@@ -67,12 +67,14 @@ const refused: readonly [changes: Record<string, string>, reason: RegExp][] = [
   [{ MONITOR_RUN_AS_USER: '0' }, /MONITOR_RUN_AS_USER is "0": it has to be a user ID above 0, or none/],
   [{ COMMON_LABELS: '{"team":7}' }, /COMMON_LABELS is "{"team":7}": it has to be a JSON object with strings/],
   [{ COMMON_LABELS: 'team=cdn' }, /COMMON_LABELS is "team=cdn"/],
+  [{ COMMON_LABELS: '["cdn"]' }, /COMMON_LABELS is .*: it has to be a JSON object/],
+  [{ ROUTER_SERVICE: '[]' }, /ROUTER_SERVICE is "\[\]": it has to be a JSON object/],
   [{ TRAFFIC_OPS_INSECURE: 'yes' }, /TRAFFIC_OPS_INSECURE is "yes"/],
   [{ ROUTER_SERVICE: 'NodePort' }, /ROUTER_SERVICE is "NodePort": it has to be a JSON object/],
   [{ SNAPSHOT_SHRINK_HOLD_SECONDS: '5m' }, /SNAPSHOT_SHRINK_HOLD_SECONDS is "5m"/],
   [{ TRAFFIC_OPS_MAX_MEBIBYTES: '0' }, /TRAFFIC_OPS_MAX_MEBIBYTES is "0": it has to be a whole number/],
-  [{ LEADER_LEASE_SECONDS: '1' }, /LEADER_LEASE_SECONDS is "1": it has to be from 2 to 300/],
-  [{ MONITOR_LEASE_SECONDS: '301' }, /MONITOR_LEASE_SECONDS is "301": it has to be from 2 to 300/],
+  [{ LEADER_LEASE_SECONDS: '1' }, /LEADER_LEASE_SECONDS is "1": it has to be .* from 2 to 300/],
+  [{ MONITOR_LEASE_SECONDS: '301' }, /MONITOR_LEASE_SECONDS is "301": it has to be .* from 2 to 300/],
   [{ MONITOR_LEASE_SECONDS: '10s' }, /MONITOR_LEASE_SECONDS is "10s": it has to be a whole number/],
   [
     { TRAFFIC_OPS_URL: 'https://me:secret@to.example.net' },
@@ -91,21 +93,24 @@ for (const [changes, reason] of refused) {
 }
 
 test('the table in docs/operator.md names every variable with its default', () => {
-  const read = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), 'utf8');
-  const source = read('settings.ts');
-  const used = [...source.matchAll(/\b(?:text|required|flag|choice)\(\s*'([A-Z_]+)'(?:,\s*'([^']*)')?/g)];
+  const page = fs.readFileSync(path.join(import.meta.dirname, '../docs/operator.md'), 'utf8');
   const table = new Map(
-    [...read('../docs/operator.md').matchAll(/^\| `([A-Z_]+)` \|([^|]*)\|/gm)].map(
-      ([, name = '', cell = '']) => [name, cell.trim()],
-    ),
+    [...page.matchAll(/^\| `([A-Z_]+)` \|([^|]*)\|/gm)].map(([, name = '', cell = '']) => [
+      name,
+      cell.trim(),
+    ]),
   );
-  assert.deepEqual([...table.keys()].sort(), [...new Set(used.map(([, name = '']) => name))].sort());
-  for (const [call, name = '', fallback = ''] of used) {
+  assert.deepEqual([...table.keys()].sort(), Object.keys(VARIABLES).sort());
+  for (const [name, schema] of Object.entries(VARIABLES)) {
     const cell = table.get(name) ?? '';
-    if (call.startsWith('required')) assert.match(cell, /^required$|^that of the pod$/, name);
-    else if (fallback !== '')
-      assert.ok(cell.startsWith(`\`${fallback}\``), `${name}: ${cell} is not ${fallback}`);
+    if (!('default' in schema)) assert.match(cell, /^required$|^that of the pod$/, name);
+    else if (schema.default !== '') assert.equal(cell, `\`${schema.default}\``, name);
   }
+});
+
+test('an empty variable has its default', () => {
+  const empty = Object.fromEntries(Object.keys(VARIABLES).map((name) => [name, '']));
+  assert.deepEqual(readSettings({ ...empty, ...minimal }), readSettings(minimal));
 });
 
 test('operators of two CDNs in one namespace have separate leader elections', () => {

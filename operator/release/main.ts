@@ -10,7 +10,7 @@ import { messageOf } from '../../common/log.ts';
 import { handleHelpAndVersion, type Program, startedAs } from '../../common/program-info.ts';
 import { monotonicClock } from '../../common/time.ts';
 import { findCluster } from '../kube/kube-config.ts';
-import { labelsOf } from '../settings.ts';
+import { readVariable } from '../settings.ts';
 import { decodeGroups } from './desired-groups.ts';
 import { RefusedError, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
 import { checkRouterService } from './router-check.ts';
@@ -84,7 +84,7 @@ async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void
       namespace: process.env['NAMESPACE'] ?? namespace,
       release: required('RELEASE'),
       cdn: required('CDN'),
-      labels: labelsOf(process.env['COMMON_LABELS'] ?? '{}'),
+      labels: readVariable(process.env, 'COMMON_LABELS'),
       deadlineMs: deadlineMs(),
       clock: monotonicClock,
       log,
