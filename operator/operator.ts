@@ -17,7 +17,9 @@ import type { OperatorLog } from './log.ts';
 import { Applier } from './reconcile/applier.ts';
 import { DeadMonitors } from './reconcile/dead-monitors.ts';
 import { NamespaceDeletion } from './reconcile/finalizer.ts';
-import { LeaseProbe, Liveness, leaseReport } from './reconcile/liveness.ts';
+import { LeaseProbe } from './reconcile/lease-probe.ts';
+import { decodeLeaseReport } from './reconcile/lease-report.ts';
+import { Liveness } from './reconcile/liveness.ts';
 import { FirstSeen, type OperatorContext } from './reconcile/operator-context.ts';
 import { GROUP_LABEL, memberOf } from './resources/names.ts';
 import { GroupMetrics } from './serve/group-metrics.ts';
@@ -259,7 +261,7 @@ export class Operator {
     }
     const nowMs = performance.now();
     const before = this.#liveness.of(name)?.report ?? null;
-    const report = leaseReport(object);
+    const report = decodeLeaseReport(object);
     this.#liveness.observe(name, report, nowMs);
     const cdn = this.#cdnOf(groupName(group));
     if (cdn === null) return;

@@ -9,7 +9,8 @@ import type { GroupMetrics } from '../serve/group-metrics.ts';
 import type { OperatorSettings } from '../settings.ts';
 import type { Applier } from './applier.ts';
 import type { NamespaceDeletion } from './finalizer.ts';
-import type { LeaseReport, Liveness } from './liveness.ts';
+import type { LeaseReport } from './lease-report.ts';
+import type { Liveness } from './liveness.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import type { WorkQueue } from './work-queue.ts';
 

@@ -1,0 +1,62 @@
+import type { Lease } from '../../common/kube/objects.ts';
+
+/** The state that a monitor reports in its Lease. */
+export interface LeaseReport {
+  /** Changes with each renewal. */
+  readonly renewTime: string;
+  readonly appliedRevision: number;
+  readonly polledRevision: number;
+  readonly ready: boolean;
+  /** Empty if it is ready or gives no reason. */
+  readonly notReadyReason: string;
+  /** Cachegroups of its group that it has not polled yet. */
+  readonly unpolled: number;
+  /** The monitor's problem with Traffic Ops, or empty if it reports none. */
+  readonly trafficOpsProblem: string;
+}
+
+const APPLIED = 'trafficcontrol.cdn/applied-revision';
+const POLLED = 'trafficcontrol.cdn/polled-revision';
+const UNPOLLED = 'trafficcontrol.cdn/unpolled';
+const READY = 'trafficcontrol.cdn/ready';
+const NOT_READY_REASON = 'trafficcontrol.cdn/not-ready-because';
+const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
+
+/**
+ * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
+ */
+export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null {
+  const renewTime = spec?.renewTime;
+  if (renewTime === undefined || renewTime === '') return null;
+  const {
+    [APPLIED]: applied,
+    [POLLED]: polled,
+    [UNPOLLED]: unpolled,
+    [READY]: ready,
+    [NOT_READY_REASON]: notReadyReason,
+    [TRAFFIC_OPS_PROBLEM]: trafficOpsProblem,
+  } = metadata?.annotations ?? {};
+  return {
+    renewTime,
+    appliedRevision: parseRevision(applied),
+    polledRevision: parseRevision(polled),
+    ready: ready === 'true',
+    notReadyReason: notReadyReason ?? '',
+    unpolled: parseCount(unpolled),
+    trafficOpsProblem: trafficOpsProblem ?? '',
+  };
+}
+
+function parseRevision(text: string | undefined): number {
+  const revision = Number(text);
+  return Number.isSafeInteger(revision) && revision > 0 ? revision : 0;
+}
+
+function parseCount(text: string | undefined): number {
+  try {
+    const { count } = JSON.parse(text ?? '{}') as { count?: unknown };
+    return typeof count === 'number' && Number.isSafeInteger(count) && count > 0 ? count : 0;
+  } catch {
+    return 0;
+  }
+}
