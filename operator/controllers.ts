@@ -97,14 +97,14 @@ export class Controllers {
     ];
   }
 
-  touch(groupKey: string, cdn: CdnName): void {
-    this.cdns.touch(cdn);
+  enqueue(groupKey: string, cdn: CdnName): void {
+    this.cdns.enqueue(cdn);
     this.context.groupQueue.add(groupKey);
   }
 
   /** A monitor has reported something new. That may change the plan and the status, but no objects. */
   onReport(groupKey: string, cdn: CdnName): void {
-    this.cdns.touch(cdn);
+    this.cdns.enqueue(cdn);
     queueStatusUpdate(this.context, groupKey, REPORT_BATCH_MS);
   }
 

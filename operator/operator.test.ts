@@ -23,7 +23,7 @@ import type {
 import { GROUPS, PODS } from './kube/kinds.ts';
 import { jsonLog } from './log.ts';
 import { Operator } from './operator.ts';
-import { GROUP_LABEL, memberOf, ownerReference } from './resources/names.ts';
+import { GROUP_LABEL, ownerReference, parseMemberName } from './resources/names.ts';
 import { snapshotConfigMaps } from './resources/snapshot-config-maps.ts';
 import { readSettings } from './settings.ts';
 
@@ -36,7 +36,7 @@ function fill({ objects }: FakeApiServer, groups: readonly string[], members: re
     objects.put(pathOf(GROUPS), group);
   }
   for (const name of members) {
-    const { group } = memberOf(name);
+    const { group } = parseMemberName(name);
     const uid = objects.get(pathOf(GROUPS), group)?.metadata?.uid ?? '';
     const ownerReferences = [ownerReference({ name: group, uid })];
     const metadata = { name, namespace: NAMESPACE, labels: { [GROUP_LABEL]: group }, ownerReferences };

@@ -21,7 +21,7 @@ import { LeaseProbe } from './reconcile/lease-probe.ts';
 import { decodeLeaseReport } from './reconcile/lease-report.ts';
 import { Liveness } from './reconcile/liveness.ts';
 import { FirstSeen, type OperatorContext } from './reconcile/operator-context.ts';
-import { GROUP_LABEL, memberOf } from './resources/names.ts';
+import { GROUP_LABEL, parseMemberName } from './resources/names.ts';
 import { GroupMetrics } from './serve/group-metrics.ts';
 import { OperatorMetrics } from './serve/metrics.ts';
 import { OperatorServer } from './serve/server.ts';
@@ -97,7 +97,7 @@ export class Operator {
     this.#cluster = new ClusterCache(this.#informers, settings.namespace, {
       onGroup: (change) => this.#onGroup(change),
       onLease: (change) => this.#onLease(change),
-      onPod: ({ object }) => this.#touchOwner(object, PODS.kind),
+      onPod: ({ object }) => this.#enqueueOwner(object, PODS.kind),
       onApplied: (kind, change) => this.#onApplied(kind, change),
     });
     this.#events = new EventRecorder({
@@ -130,9 +130,9 @@ export class Operator {
     this.#deadMonitors = new DeadMonitors({
       api: unlimited,
       liveness: this.#liveness,
-      cdnOf: (member) => this.#cdnOf(memberOf(member).group),
+      cdnOf: (member) => this.#cdnOf(parseMemberName(member).group),
       podOf: (member) => {
-        const cdn = this.#cdnOf(memberOf(member).group);
+        const cdn = this.#cdnOf(parseMemberName(member).group);
         return cdn !== null && this.#manages(cdn) ? this.#cluster.pods.get(this.#keyOf(member)) : undefined;
       },
       log,
@@ -188,7 +188,7 @@ export class Operator {
     if (this.#controllers !== null) return;
     const controllers = new Controllers(this.#contextOf(), this.#metrics, this.#election);
     this.#controllers = controllers;
-    for (const group of this.#cluster.groups.values()) this.#touch(group.metadata.name, group.spec.cdn);
+    for (const group of this.#cluster.groups.values()) this.#enqueue(group.metadata.name, group.spec.cdn);
   }
 
   async #lose(reason: string): Promise<void> {
@@ -234,9 +234,10 @@ export class Operator {
     }
     if (change.type === 'deleted') {
       this.#firstSeen.forget(uid);
-      for (const member of this.#liveness.members) if (memberOf(member).group === name) this.#forget(member);
+      for (const member of this.#liveness.members)
+        if (parseMemberName(member).group === name) this.#forget(member);
     } else this.#firstSeen.of(uid, performance.now());
-    this.#touch(name, object.spec.cdn);
+    this.#enqueue(name, object.spec.cdn);
   }
 
   #onApplied(kind: string, { type, object }: Change<KubeObject>): void {
@@ -244,7 +245,7 @@ export class Operator {
       this.#firstSeen.forget(object.metadata.uid);
       this.#controllers?.context.applier.forget(object, kind);
     }
-    this.#touchOwner(object, kind);
+    this.#enqueueOwner(object, kind);
   }
 
   #onLease({ type, object }: Change<Lease>): void {
@@ -252,7 +253,7 @@ export class Operator {
     const group = labels?.[GROUP_LABEL];
     if (group === undefined) return;
     // The Lease was created during a scale-down, and nothing else would trigger its removal.
-    if (type === 'added' && !this.#isMember(object)) this.#touchOwner(object, LEASES.kind);
+    if (type === 'added' && !this.#isMember(object)) this.#enqueueOwner(object, LEASES.kind);
     if (type === 'deleted') {
       // The Lease of a live monitor may have been deleted by hand. Without renewals it will count as dead.
       if (!this.#isMember(object)) this.#forget(name);
@@ -283,19 +284,19 @@ export class Operator {
     this.#deadMonitors.check();
     void this.#namespaceDeletion.tick();
     for (const member of this.#liveness.members) {
-      const { group } = memberOf(member);
+      const { group } = parseMemberName(member);
       const cdn = this.#cdnOf(group);
       const isLive = this.#liveness.isLive(member, nowMs);
       if (cdn === null || isLive === this.#live.has(member)) continue;
       if (isLive) this.#live.add(member);
       else this.#live.delete(member);
-      this.#touch(group, cdn);
+      this.#enqueue(group, cdn);
     }
   }
 
   /** Returns false if the Lease's group was deleted, or scaled down below this member. */
   #isMember({ metadata }: Stored<Lease>): boolean {
-    const { group, ordinal } = memberOf(metadata.name);
+    const { group, ordinal } = parseMemberName(metadata.name);
     const resource = this.#cluster.groups.get(this.#keyOf(group));
     const isOwner = metadata.ownerReferences?.some(({ uid }) => uid === resource?.metadata.uid) ?? false;
     return isOwner && ordinal < (resource?.spec.replicas ?? 0);
@@ -311,21 +312,21 @@ export class Operator {
     return resource === undefined ? null : cdnName(resource.spec.cdn);
   }
 
-  #touchOwner({ metadata }: KubeObject, kind: string): void {
+  #enqueueOwner({ metadata }: KubeObject, kind: string): void {
     const group = metadata?.labels?.[GROUP_LABEL];
     if (group === undefined) {
       // It belongs to the whole CDN.
-      for (const cdn of this.#controllers?.cdns.cdns ?? []) this.#controllers?.cdns.touch(cdn);
+      for (const cdn of this.#controllers?.cdns.cdns ?? []) this.#controllers?.cdns.enqueue(cdn);
       return;
     }
     const cdn = this.#cdnOf(groupName(group));
     if (cdn === null) return;
-    if (PLANNED_ON.has(kind)) this.#touch(group, cdn);
+    if (PLANNED_ON.has(kind)) this.#enqueue(group, cdn);
     else if (this.#manages(cdn)) this.#controllers?.context.groupQueue.add(this.#keyOf(group));
   }
 
-  #touch(group: string, cdn: string): void {
-    if (this.#manages(cdn)) this.#controllers?.touch(this.#keyOf(group), cdnName(cdn));
+  #enqueue(group: string, cdn: string): void {
+    if (this.#manages(cdn)) this.#controllers?.enqueue(this.#keyOf(group), cdnName(cdn));
   }
 
   #manages(cdn: string): boolean {

@@ -78,7 +78,7 @@ export function isReady({ status }: PodObject): boolean {
  *
  * @throws {Error} for one that the operator does not apply
  */
-export function kindOf({ kind = '' }: KubeObject): ResourceKind<KubeObject> {
+export function findAppliedKind({ kind = '' }: KubeObject): ResourceKind<KubeObject> {
   const found = APPLIED_KINDS.find((known) => known.kind === kind);
   if (found === undefined) throw new Error(`the operator applies no ${kind}`);
   return found;

@@ -128,7 +128,7 @@ describe('the plan of a CDN', () => {
     assert.equal(early.revision, start.revision);
     assert.equal(early.wakeAtMs, 15_000);
     const late = planCdn(facts([group('a'), down], { ...written(start), nowMs: 15_000 }), start.memory);
-    assert.ok(late.offDuty.has(groupName('b')));
+    assert.ok(late.inactiveGroups.has(groupName('b')));
     assert.equal(cachegroupsOf(late, 'a').length, 12);
     const back = group('b', { live: true, sinceMs: 30_000 });
     const stayed = settled(facts([group('a'), back], { ...written(late), nowMs: 50_000 }), late.memory);
@@ -137,45 +137,45 @@ describe('the plan of a CDN', () => {
 
   const moved = group('b', { members: [{ name: monitorName('tm-b-0'), host: '198.18.0.9', port: 8080 }] });
 
-  test('a group that was never live is on duty as soon as it is live', () => {
+  test('a group that was never live is active as soon as it is live', () => {
     const young = { hasLived: false, live: false, polledRevision: null };
     const start = settled(facts([group('a'), group('b', young)]));
     const late = { ...facts([group('a'), group('b', young)], written(start)), nowMs: 11_000 };
     const down = planCdn(late, start.memory);
-    assert.deepEqual([...down.offDuty], ['b']);
+    assert.deepEqual([...down.inactiveGroups], ['b']);
     const alive = group('b', { sinceMs: 12_000 });
     const up = planCdn(facts([group('a'), alive], { ...written(down), nowMs: 12_000 }), down.memory);
-    assert.deepEqual([...up.offDuty], []);
+    assert.deepEqual([...up.inactiveGroups], []);
   });
 
-  describe('when no group is on duty', () => {
+  describe('when no group is active', () => {
     const dead = (sinceMs: number): Partial<GroupFacts> => ({ live: false, sinceMs, polledRevision: null });
     const start = settled(facts([group('a'), group('b')]));
     const plan = (groups: readonly GroupFacts[], nowMs: number, before: CdnPlan): CdnPlan =>
       settled(facts(groups, { ...written(before), nowMs }), before.memory);
 
-    test('a group that has just come back is on duty immediately', () => {
+    test('a group that has just come back is active immediately', () => {
       const aDown = plan([group('a', dead(0)), group('b')], 10_000, start);
       const aBack = plan([group('a', { sinceMs: 12_000 }), group('b')], 12_000, aDown);
-      assert.deepEqual([...aBack.offDuty], ['a']);
+      assert.deepEqual([...aBack.inactiveGroups], ['a']);
       const groups = [group('a', { sinceMs: 12_000 }), group('b', dead(11_000))];
       const bSilent = plan(groups, 20_999, aBack);
-      assert.deepEqual([...bSilent.offDuty], []);
+      assert.deepEqual([...bSilent.inactiveGroups], []);
       assert.deepEqual(cachegroupsOf(bSilent, 'a'), cachegroupsOf(start, 'a'));
       const bDown = plan(groups, 21_000, bSilent);
-      assert.deepEqual([...bDown.offDuty], ['b']);
+      assert.deepEqual([...bDown.inactiveGroups], ['b']);
       assert.equal(cachegroupsOf(bDown, 'a').length, 12);
       assert.deepEqual(bDown.plan.problems, []);
     });
 
-    test('each group that comes back is on duty immediately, so that the first one does not have to poll everything', () => {
+    test('each group that comes back is active immediately, so that the first one does not have to poll everything', () => {
       const allDown = plan([group('a', dead(0)), group('b', dead(0))], 10_000, start);
-      assert.deepEqual([...allDown.offDuty], ['a', 'b']);
+      assert.deepEqual([...allDown.inactiveGroups], ['a', 'b']);
       const aBack = plan([group('a', { sinceMs: 50_000 }), group('b', dead(0))], 50_000, allDown);
-      assert.deepEqual([...aBack.offDuty], ['b']);
+      assert.deepEqual([...aBack.inactiveGroups], ['b']);
       const both = [group('a', { sinceMs: 50_000 }), group('b', { sinceMs: 51_000 })];
       const bBack = plan(both, 51_000, aBack);
-      assert.deepEqual([...bBack.offDuty], []);
+      assert.deepEqual([...bBack.inactiveGroups], []);
       assert.deepEqual(cachegroupsOf(bBack, 'b'), cachegroupsOf(start, 'b'));
     });
 
@@ -189,14 +189,14 @@ describe('the plan of a CDN', () => {
         21_000,
         aDown,
       );
-      assert.deepEqual([...bDown.offDuty], ['b']);
+      assert.deepEqual([...bDown.inactiveGroups], ['b']);
     });
   });
 
-  test('a group that was off duty is still off duty after a restart of the operator', () => {
+  test('a group that was inactive is still inactive after a restart of the operator', () => {
     const down = { live: false, sinceMs: 100_000, polledRevision: null, wasOnDuty: false };
     const plan = planCdn(facts([group('a'), group('b', down)], { nowMs: 100_000 }), null);
-    assert.deepEqual([...plan.offDuty], ['b']);
+    assert.deepEqual([...plan.inactiveGroups], ['b']);
     assert.equal(cachegroupsOf(plan, 'a').length, 12);
   });
 
@@ -252,7 +252,7 @@ describe('the plan of a CDN', () => {
         ...before.memory,
         revisedMs: 9900,
       });
-      assert.deepEqual([...after.offDuty], ['g0']);
+      assert.deepEqual([...after.inactiveGroups], ['g0']);
       assert.equal(after.revision, before.revision + 1);
     });
   });

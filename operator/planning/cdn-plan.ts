@@ -6,16 +6,16 @@ import { type Ownership, planHandover } from '../../common/assignment/handover.t
 import type { AssignableGroup, Plan, PlanProblem } from '../../common/assignment/plan.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
-import { type ChangeKind, changeKindOf, type SharedContent, sharedContent } from './draft-documents.ts';
+import { type ChangeKind, classifyChange, type SharedContent, sharedContent } from './draft-documents.ts';
 import type { GroupFacts, PlanFacts } from './group-facts.ts';
 import { movedGroups, pastWithout } from './moved-groups.ts';
 import {
   type CachedPlan,
-  livenessOf,
   memoryFor,
   type PlanMemory,
-  placementsOf,
-  updateOnDuty,
+  toGroupLiveness,
+  updateActivity,
+  updatePlacements,
 } from './plan-memory.ts';
 
 export interface CdnPlan {
@@ -24,7 +24,7 @@ export interface CdnPlan {
   readonly documents: ReadonlyMap<GroupName, AssignmentDocument>;
   readonly plan: Plan;
   /** Groups that have been down long enough for others to take over. */
-  readonly offDuty: ReadonlySet<GroupName>;
+  readonly inactiveGroups: ReadonlySet<GroupName>;
   /** The latest time to plan again, on the monotonic clock, or null to wait for a change. */
   readonly wakeAtMs: number | null;
   readonly memory: PlanMemory;
@@ -55,9 +55,9 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
   const { groups, nowMs } = facts;
   const memory = memoryFor(facts, remembered);
   const { revision: before } = memory.ownership;
-  const { onDuty, newcomers } = updateOnDuty(groups, memory, nowMs);
-  const cached = cachedPlanFor(facts, onDuty, memory);
-  const plan = withSuccessors(withKept(cached.plan, memory.ownership, facts), groups, onDuty);
+  const { activity, newcomers } = updateActivity(groups, memory, nowMs);
+  const cached = cachedPlanFor(facts, activity, memory);
+  const plan = withSuccessors(withKept(cached.plan, memory.ownership, facts), groups, activity);
   const step = planHandover({
     current: memory.ownership,
     desired: plan.owners,
@@ -65,7 +65,7 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
     nowMs,
   });
   const draft = sharedContent(facts, plan, step.next);
-  const change = changeKindOf(draft, memory.documents, facts, {
+  const change = classifyChange(draft, memory.documents, facts, {
     revision: before,
     ownersChanged: step.changed,
   });
@@ -83,18 +83,20 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
     revision,
     documents,
     plan,
-    offDuty: new Set([...onDuty].filter(([, is]) => !is).map(([name]) => name)),
+    inactiveGroups: new Set([...activity].filter(([, is]) => !is).map(([name]) => name)),
     wakeAtMs: earliest([
       step.wakeAtMs,
       isNew ? null : releaseMs,
-      ...groups.map((group) => nextActivityChangeMs(livenessOf(group, onDuty.get(group.name)), group.times)),
+      ...groups.map((group) =>
+        nextActivityChangeMs(toGroupLiveness(group, activity.get(group.name)), group.times),
+      ),
     ]),
     memory: {
       // A change that has to wait is not remembered as applied.
       ownership: isNew ? { ...step.next, revision } : memory.ownership,
-      onDuty,
+      activity,
       newcomers,
-      placements: placementsOf(groups, memory),
+      placements: updatePlacements(groups, memory),
       previous: cached.plan,
       cached,
       documents,
@@ -110,7 +112,7 @@ export function isReleased(group: GroupName, { memory }: CdnPlan): boolean {
 }
 
 /** The problems to report for one group: its own, and those that concern all groups, such as gaps. */
-export function problemsOf(group: GroupName, problems: readonly PlanProblem[]): PlanProblem[] {
+export function selectProblems(group: GroupName, problems: readonly PlanProblem[]): PlanProblem[] {
   return problems.filter((problem) => {
     if ('group' in problem) return problem.group === group;
     if (problem.kind === 'claimed-twice') return problem.winner === group || problem.loser === group;
@@ -148,7 +150,7 @@ function isWritten({ documents: planned, ownership }: PlanMemory, { groups, docu
  */
 function cachedPlanFor(
   facts: PlanFacts,
-  onDuty: ReadonlyMap<GroupName, boolean>,
+  activity: ReadonlyMap<GroupName, boolean>,
   { cached, previous, placements, ownership }: PlanMemory,
 ): CachedPlan {
   const { cachegroups } = facts;
@@ -156,7 +158,7 @@ function cachedPlanFor(
   const groups = facts.groups
     .filter(({ state }) => state !== 'leaving')
     .toSorted((a, b) => byByteOrder(a.name, b.name))
-    .map((group) => assignable(group, onDuty.get(group.name) ?? true, facts, ownership));
+    .map((group) => assignable(group, activity.get(group.name) ?? true, facts, ownership));
   const inputKey = JSON.stringify(groups);
   if (cached?.inputKey === inputKey && cached.cachegroups === cachegroups) return cached;
   const past = pastWithout(movedGroups(facts.groups, placements), { groups, cachegroups, previous });
@@ -165,12 +167,12 @@ function cachedPlanFor(
 
 function assignable(
   group: GroupFacts,
-  onDuty: boolean,
+  isActive: boolean,
   { cachegroups, documents }: PlanFacts,
   { owners }: Ownership,
 ): AssignableGroup {
   const { name, coordinates, strategy, claims, excludes, state } = group;
-  const base = { name, coordinates, strategy, onDuty };
+  const base = { name, coordinates, strategy, onDuty: isActive };
   if (state !== 'paused') return { ...base, claims, excludes };
   // The document of a paused group stays as it is, so the group keeps these cachegroups and gets no new ones.
   const planned = documents.get(name);
@@ -201,10 +203,10 @@ function withKept(plan: Plan, { owners }: Ownership, { groups, cachegroups }: Pl
   if (paused.length === 0) return plan;
   // Paused groups are left out. If the document of one has the cachegroup, the plan already gives it to that
   // group; the others do not know the cachegroup.
-  const takers = new Set(groups.filter(({ state }) => state !== 'paused').map(({ name }) => name));
+  const candidates = new Set(groups.filter(({ state }) => state !== 'paused').map(({ name }) => name));
   for (const { name } of cachegroups) {
     if (plan.owners.has(name) || paused.every(({ excludes }) => excludes.includes(name))) continue;
-    const owner = owners.get(name)?.find((one) => takers.has(one));
+    const owner = owners.get(name)?.find((one) => candidates.has(one));
     if (owner === undefined) waiting.add(name);
     else kept.set(name, owner);
   }
@@ -266,12 +268,12 @@ function earliest(times: readonly (number | null)[]): number | null {
 function withSuccessors(
   plan: Plan,
   groups: readonly GroupFacts[],
-  onDuty: ReadonlyMap<GroupName, boolean>,
+  activity: ReadonlyMap<GroupName, boolean>,
 ): Plan {
   if (!groups.some(({ state }) => state === 'leaving')) return plan;
-  const takers = groups.filter(({ name, state }) => state === 'active' && onDuty.get(name) === true);
+  const candidates = groups.filter(({ name, state }) => state === 'normal' && activity.get(name) === true);
   const chosen = bucketOwners(
-    takers.map(({ name }) => name),
+    candidates.map(({ name }) => name),
     1,
   );
   const successors = plan.problems.flatMap((problem): [CachegroupName, GroupName][] => {

@@ -32,7 +32,7 @@ export function sharedContent(facts: PlanFacts, plan: Plan, { owners, pending }:
  * @param planned the documents of the current revision
  * @param current the number of that revision, and whether the owners have changed since
  */
-export function changeKindOf(
+export function classifyChange(
   draft: SharedContent,
   planned: ReadonlyMap<GroupName, AssignmentDocument>,
   { documents, groups }: PlanFacts,

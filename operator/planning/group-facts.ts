@@ -9,7 +9,7 @@ import type { Coordinates } from '../../common/traffic-ops/monitoring.ts';
 export interface GroupFacts {
   readonly name: GroupName;
   /** `paused`: keeps its cachegroups, gets no new ones. `leaving`: deleted, polls until others take over. */
-  readonly state: 'active' | 'paused' | 'leaving';
+  readonly state: 'normal' | 'paused' | 'leaving';
   readonly coordinates: Coordinates | null;
   readonly strategy: Strategy;
   readonly claims: readonly CachegroupName[];

@@ -10,8 +10,9 @@ import { movedGroups, type Placement } from './moved-groups.ts';
 /** The state carried from one plan to the next. A new process recovers it from the stored documents. */
 export interface PlanMemory {
   readonly ownership: Ownership;
-  readonly onDuty: ReadonlyMap<GroupName, boolean>;
-  /** Groups that are on duty as soon as they are live: they never were, or went down with all others. */
+  /** True for each group that is active, that is, polls its own cachegroups: `status.onDuty`. */
+  readonly activity: ReadonlyMap<GroupName, boolean>;
+  /** Groups that are active as soon as they are live: they never were, or went down with all others. */
   readonly newcomers: ReadonlySet<GroupName>;
   /** The last positions of groups: a group that has moved gets a new share. */
   readonly placements: ReadonlyMap<GroupName, Placement>;
@@ -40,7 +41,7 @@ export function memoryFor(facts: PlanFacts, remembered: PlanMemory | null): Plan
 }
 
 /** The positions to remember: a group that has not moved keeps its old one. */
-export function placementsOf(
+export function updatePlacements(
   groups: readonly GroupFacts[],
   { placements }: PlanMemory,
 ): PlanMemory['placements'] {
@@ -72,7 +73,7 @@ function recovered(
   return {
     // Monitors refuse a document that is not newer than theirs.
     ownership: { ...ownership, revision: Math.max(ownership.revision, reportedRevision) },
-    onDuty: new Map(groups.map(({ name, wasOnDuty }) => [name, wasOnDuty && !homesDown.has(name)])),
+    activity: new Map(groups.map(({ name, wasOnDuty }) => [name, wasOnDuty && !homesDown.has(name)])),
     newcomers: new Set(groups.filter(({ hasLived }) => !hasLived).map(({ name }) => name)),
     placements: new Map(),
     previous: current === null ? null : plannedIn(current, staying),
@@ -84,34 +85,36 @@ function recovered(
 }
 
 /**
- * Decides which groups are on duty, that is, poll their own cachegroups. A group that comes back stays off
- * duty for a while, and others poll for it. But if no live group is on duty, all live groups go on duty
- * immediately, and the rest as soon as they are live.
+ * Decides which groups are active. A group that comes back stays inactive for a while, and others poll for
+ * it. But if no live group is active, all live groups become active immediately, and the rest as soon as
+ * they are live.
  */
-export function updateOnDuty(
+export function updateActivity(
   groups: readonly GroupFacts[],
   memory: PlanMemory,
   nowMs: number,
-): Pick<PlanMemory, 'onDuty' | 'newcomers'> {
-  const onDutyNow = new Map(groups.map((group) => [group.name, isGroupOnDuty(group, memory, nowMs)]));
-  const isAnyone = groups.some(({ name, state, live }) => state === 'active' && live && onDutyNow.get(name));
+): Pick<PlanMemory, 'activity' | 'newcomers'> {
+  const activityNow = new Map(groups.map((group) => [group.name, isActive(group, memory, nowMs)]));
+  const isAnyActive = groups.some(
+    ({ name, state, live }) => state === 'normal' && live && activityNow.get(name),
+  );
   const isNewcomer = ({ name, live, hasLived }: GroupFacts): boolean =>
-    !hasLived || (!live && (memory.newcomers.has(name) || !isAnyone));
+    !hasLived || (!live && (memory.newcomers.has(name) || !isAnyActive));
   return {
-    onDuty: isAnyone
-      ? onDutyNow
-      : new Map(groups.map(({ name, live }) => [name, live || onDutyNow.get(name) === true])),
+    activity: isAnyActive
+      ? activityNow
+      : new Map(groups.map(({ name, live }) => [name, live || activityNow.get(name) === true])),
     newcomers: new Set(groups.filter(isNewcomer).map(({ name }) => name)),
   };
 }
 
-function isGroupOnDuty(group: GroupFacts, { onDuty, newcomers }: PlanMemory, nowMs: number): boolean {
+function isActive(group: GroupFacts, { activity, newcomers }: PlanMemory, nowMs: number): boolean {
   // A newcomer does not have to stay live for a while first.
   if (group.live && newcomers.has(group.name)) return true;
-  return isOnDuty(livenessOf(group, onDuty.get(group.name)), group.times, nowMs);
+  return isOnDuty(toGroupLiveness(group, activity.get(group.name)), group.times, nowMs);
 }
 
-export const livenessOf = ({ live, sinceMs }: GroupFacts, wasOnDuty = true): GroupLiveness => ({
+export const toGroupLiveness = ({ live, sinceMs }: GroupFacts, wasOnDuty = true): GroupLiveness => ({
   wasOnDuty,
   live,
   sinceMs,

@@ -35,7 +35,7 @@ test('monitors can read the documents, whatever cachegroup names Traffic Ops sen
 
 test('after all changes every cachegroup has an owner, soon a live one, and no revision ever changes its content', async () => {
   const step = fc.record({
-    states: fc.array(fc.constantFrom('active' as const, 'active', 'paused', 'leaving'), {
+    states: fc.array(fc.constantFrom('normal' as const, 'normal', 'paused', 'leaving'), {
       minLength: 4,
       maxLength: 4,
     }),
@@ -62,7 +62,7 @@ test('after all changes every cachegroup has an owner, soon a live one, and no r
           group(name, {
             live: live[i] ?? true,
             sinceMs: since[i] ?? 0,
-            state: states[i] ?? 'active',
+            state: states[i] ?? 'normal',
             redundancy: i === 0 ? redundancy : 'All',
           }),
         );
@@ -80,7 +80,7 @@ test('after all changes every cachegroup has an owner, soon a live one, and no r
         documents = new Map([...documents, ...plan.documents]);
         ({ memory } = plan);
         // Plan once more, as if nothing else happened.
-        if (!groups.some((one) => one.live && one.state === 'active')) continue;
+        if (!groups.some((one) => one.live && one.state === 'normal')) continue;
         const alive = new Set(
           groups.filter((one) => one.live && one.state !== 'leaving').map(({ name }) => name),
         );

@@ -4,7 +4,7 @@ import { groupName } from '../../common/ids.ts';
 import { CONFIG_MAPS, collectionPath, type KubeObject, type Stored } from '../../common/kube/objects.ts';
 import { Store } from '../../common/kube/store.ts';
 import { configMap, fakeApi, MAPS_PATH, NAMESPACE } from '../../common/kube/testing/harness.ts';
-import { kindOf } from '../kube/kinds.ts';
+import { findAppliedKind } from '../kube/kinds.ts';
 import { FIELD_MANAGER, ownerReference } from '../resources/names.ts';
 import { Applier } from './applier.ts';
 import { WaitError } from './controller.ts';
@@ -44,7 +44,7 @@ const setOf = (serviceName: string): KubeObject => ({
 /** An API server that has this StatefulSet, and an applier that knows it. */
 async function knowing(t: TestContext, live: KubeObject) {
   const { server, api } = await fakeApi(t);
-  const path = collectionPath(kindOf(live), NAMESPACE);
+  const path = collectionPath(findAppliedKind(live), NAMESPACE);
   const sets = new Store<KubeObject>();
   sets.set(server.objects.put(path, live) as Stored<KubeObject>);
   const applier = new Applier({ api, storeOf: () => sets, onApplied: () => {} });
@@ -78,7 +78,7 @@ test('a StatefulSet is recreated even if a webhook does not support dry runs', a
 
 test('objects get the common labels, and are written again when these change', async (t) => {
   const { server, api } = await fakeApi(t);
-  const path = collectionPath(kindOf(setOf('a')), NAMESPACE);
+  const path = collectionPath(findAppliedKind(setOf('a')), NAMESPACE);
   const sets = new Store<KubeObject>();
   const applierWith = (labels: Record<string, string>): Applier =>
     new Applier({ api, storeOf: () => sets, onApplied: () => {}, labels });
@@ -92,7 +92,7 @@ test('objects get the common labels, and are written again when these change', a
 
 test('a change counts as new until the watch has reported it', async (t) => {
   const { server, api } = await fakeApi(t);
-  const path = collectionPath(kindOf(setOf('a')), NAMESPACE);
+  const path = collectionPath(findAppliedKind(setOf('a')), NAMESPACE);
   const sets = new Store<KubeObject>();
   sets.set(server.objects.put(path, setOf('before')) as Stored<KubeObject>);
   const applier = new Applier({ api, storeOf: () => sets, onApplied: () => {} });
@@ -106,5 +106,5 @@ test('it is no error to remove an object that is gone already', async (t) => {
   const { server, path, applier, signal } = await knowing(t, setOf('before'));
   const live = server.objects.get(path, 'tm-emea') as Stored<KubeObject>;
   server.objects.remove(path, 'tm-emea');
-  await applier.remove(kindOf(live), live, signal);
+  await applier.remove(findAppliedKind(live), live, signal);
 });

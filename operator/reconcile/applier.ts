@@ -10,7 +10,7 @@ import {
 } from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
 import { messageOf } from '../../common/log.ts';
-import { kindOf } from '../kube/kinds.ts';
+import { findAppliedKind } from '../kube/kinds.ts';
 import { isApplied } from '../resources/applied.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
 import { TerminalError, WaitError } from './controller.ts';
@@ -88,7 +88,7 @@ export class Applier {
 
   /** @throws {Error} if an object of that name has another owner */
   #compare(manifest: KubeObject): Comparison {
-    const kind = kindOf(manifest);
+    const kind = findAppliedKind(manifest);
     const labelled = withLabels(manifest, this.#options.labels ?? {});
     const hash = this.#hashes.get(manifest) ?? hashOf(labelled);
     this.#hashes.set(manifest, hash);

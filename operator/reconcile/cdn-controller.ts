@@ -7,16 +7,16 @@ import type { Log } from '../../common/log.ts';
 import { namedCachegroupPlaces } from '../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { type Connection, connectionRisk } from '../../common/traffic-ops/session.ts';
-import { type CdnPlan, planCdn, problemsOf } from '../planning/cdn-plan.ts';
+import { type CdnPlan, planCdn, selectProblems } from '../planning/cdn-plan.ts';
 import type { GroupFacts, PlanFacts } from '../planning/group-facts.ts';
 import type { TrafficOpsAccess } from '../resources/group-plan.ts';
 import { groupObjectName, snapshotConfigMapName } from '../resources/names.ts';
 import { SNAPSHOT_PIECES } from '../resources/snapshot-config-maps.ts';
 import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
-import { groupLife, membersOf, type Watching } from './group-members.ts';
-import { cdnKey, groupsOf, type OperatorContext, reportsOf } from './operator-context.ts';
-import { byAge, type ResolvedGroup, trafficOpsOf } from './resolve-group.ts';
+import { buildMembers, groupLife, type Watching } from './group-members.ts';
+import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
+import { byAge, chooseTrafficOps, type ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { StoredDocuments } from './stored-documents.ts';
@@ -75,14 +75,14 @@ export class CdnController {
   }
 
   /** Plans a CDN again soon. */
-  touch(cdn: CdnName): void {
+  enqueue(cdn: CdnName): void {
     const planMs = this.#views.get(cdn)?.planMs ?? 0;
     this.#context.cdnQueue.addAfter(cdn, Math.max(BATCH_MS, REST_FACTOR * planMs));
   }
 
   async reconcile(key: string): Promise<Outcome> {
     const cdn = cdnName(key);
-    const [first, ...others] = groupsOf(this.#context, cdn);
+    const [first, ...others] = listGroups(this.#context, cdn);
     if (first === undefined) {
       await this.#forget(cdn);
       return {};
@@ -101,7 +101,7 @@ export class CdnController {
       this.#context.metrics.planned(cdn, view.plan);
       logPlan(this.#logOf(cdn), before, view.plan);
     }
-    this.#touchGroups(view, groups);
+    this.#enqueueGroups(view, groups);
     this.#context.cdnObjectsQueue.add(cdn);
     const wakeAtMs = view.plan?.wakeAtMs ?? null;
     return wakeAtMs === null ? {} : { requeueAfterMs: Math.max(BATCH_MS, wakeAtMs - nowMs) };
@@ -113,10 +113,10 @@ export class CdnController {
   async keepObjects(key: string, signal: AbortSignal): Promise<Outcome> {
     const cdn = cdnName(key);
     const view = this.#views.get(cdn);
-    const groups = groupsOf(this.#context, cdn);
+    const groups = listGroups(this.#context, cdn);
     if (view === undefined || groups.length === 0) return {};
     view.writeFailure = await keepCdnObjects(this.#context, cdn, view.keeper.gzipped, groups, signal);
-    this.#touchGroups(view, groups);
+    this.#enqueueGroups(view, groups);
     return view.writeFailure?.isTransient === true ? { requeueAfterMs: RETRY_MS } : {};
   }
 
@@ -136,7 +136,7 @@ export class CdnController {
     const facts = groups.map(({ plan, state, location, wasOnDuty, assignment }): GroupFacts => {
       const replicas = monitorsNow(plan.replicas, runningPods(cluster, plan));
       const known = documents.get(plan.name) ?? null;
-      const members = membersOf({ plan: { ...plan, replicas }, state }, cluster.pods, known);
+      const members = buildMembers({ plan: { ...plan, replicas }, state }, cluster.pods, known);
       return {
         ...assignment,
         ...groupLife(members, liveness, this.#watching(plan, members, nowMs), nowMs),
@@ -147,7 +147,7 @@ export class CdnController {
         members,
       };
     });
-    const reports = groups.flatMap(({ plan }) => reportsOf(plan, liveness));
+    const reports = groups.flatMap(({ plan }) => listReports(plan, liveness));
     return {
       cdn,
       groups: facts,
@@ -180,7 +180,7 @@ export class CdnController {
 
   /** Starts a new keeper if the access to Traffic Ops has changed. */
   #viewFor(cdn: CdnName, groups: readonly [ResolvedGroup, ...ResolvedGroup[]]): CdnView {
-    const access = trafficOpsOf(groups, (plan) => allowedAccess(this.#context, plan));
+    const access = chooseTrafficOps(groups, (plan) => allowedAccess(this.#context, plan));
     const known = this.#views.get(cdn);
     if (known !== undefined && isDeepStrictEqual(known.access, access)) return known;
     void known?.keeper.stop();
@@ -199,7 +199,7 @@ export class CdnController {
       maxBytes: settings.trafficOpsMaxBytes,
       kept,
       log: this.#logOf(cdn),
-      onChange: () => this.touch(cdn),
+      onChange: () => this.enqueue(cdn),
       onStatus: (status) => this.#context.metrics.trafficOps(cdn, status),
     });
     const plan = known?.plan ?? null;
@@ -211,7 +211,7 @@ export class CdnController {
 
   /** Connects with the credentials of the oldest group whose Secret can be used. */
   async #connect(cdn: CdnName, url: string, signal: AbortSignal): Promise<Connection> {
-    const accesses = byAge(groupsOf(this.#context, cdn))
+    const accesses = byAge(listGroups(this.#context, cdn))
       .flatMap(({ plan }) => allowedAccess(this.#context, plan) ?? [])
       .filter((access) => access.url === url);
     const different = new Map(accesses.map((access) => [JSON.stringify(access), access]));
@@ -239,28 +239,28 @@ export class CdnController {
   }
 
   /** Queues the groups for which something has changed. */
-  #touchGroups({ plan, keeper, writeFailure, queuedFor }: CdnView, groups: readonly ResolvedGroup[]): void {
+  #enqueueGroups({ plan, keeper, writeFailure, queuedFor }: CdnView, groups: readonly ResolvedGroup[]): void {
     const common = JSON.stringify([plan?.revision, keeper.facts, writeFailure]);
-    const takers = takingOverIn(plan);
+    const targets = findTakeoverTargets(plan);
     for (const { plan: group } of groups) {
       const own = JSON.stringify([
         // A resumed group needs the document that the others already have.
         plan?.documents.get(group.name)?.revision,
-        plan?.offDuty.has(group.name),
-        plan === null ? [] : problemsOf(group.name, plan.plan.problems),
+        plan?.inactiveGroups.has(group.name),
+        plan === null ? [] : selectProblems(group.name, plan.plan.problems),
       ]);
       const now = `${group.uid} ${common} ${own}`;
       if (queuedFor.get(group.name) === now) continue;
       queuedFor.set(group.name, now);
       const key = `${group.namespace}/${group.name}`;
-      if (takers.has(group.name)) this.#context.groupQueue.addFirst(key);
+      if (targets.has(group.name)) this.#context.groupQueue.addFirst(key);
       else this.#context.groupQueue.add(key);
     }
   }
 }
 
-/** Groups that take over cachegroups from others. Their documents are written first. */
-function takingOverIn(plan: CdnPlan | null): ReadonlySet<GroupName> {
+/** The targets of failovers and handovers. Their documents are written first. */
+function findTakeoverTargets(plan: CdnPlan | null): ReadonlySet<GroupName> {
   if (plan === null) return new Set();
   return new Set([
     ...plan.plan.failovers.map(({ standIn }) => standIn),
@@ -268,15 +268,15 @@ function takingOverIn(plan: CdnPlan | null): ReadonlySet<GroupName> {
   ]);
 }
 
-/** Logs what is new in a plan: groups that are off duty or back, and each revision. */
+/** Logs what is new in a plan: groups that are inactive or back, and each revision. */
 function logPlan(log: Log, before: CdnPlan | null, plan: CdnPlan): void {
-  for (const group of plan.offDuty) {
-    if (before?.offDuty.has(group) !== true) {
+  for (const group of plan.inactiveGroups) {
+    if (before?.inactiveGroups.has(group) !== true) {
       log.warning(`group ${group} has no live monitor: other groups poll its cachegroups until it is back`);
     }
   }
-  for (const group of before?.offDuty ?? []) {
-    if (!plan.offDuty.has(group)) log.info(`group ${group} is back: it gets its cachegroups again`);
+  for (const group of before?.inactiveGroups ?? []) {
+    if (!plan.inactiveGroups.has(group)) log.info(`group ${group} is back: it gets its cachegroups again`);
   }
   if (before?.revision === plan.revision) return;
   const { owners } = plan.plan;

@@ -6,7 +6,7 @@ import { Store } from '../../common/kube/store.ts';
 import { fakeApi } from '../../common/kube/testing/harness.ts';
 import { plainSpec } from '../api/v1alpha1/testing/plain-spec.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
-import { kindOf, POD_DISRUPTION_BUDGETS, type PodObject } from '../kube/kinds.ts';
+import { findAppliedKind, POD_DISRUPTION_BUDGETS, type PodObject } from '../kube/kinds.ts';
 import { jsonLog } from '../log.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
 import { readSettings } from '../settings.ts';
@@ -139,7 +139,7 @@ test('a group that keeps a surplus monitor has one budget: with two, Kubernetes 
   // The first monitor does not serve, so the second one stays, although the spec asks for only one.
   pods.set(podOf('tm-a-0', 'False'));
   pods.set(podOf('tm-a-1', 'True'));
-  const SETS = kindOf({ kind: 'StatefulSet' });
+  const SETS = findAppliedKind({ kind: 'StatefulSet' });
   const setOf = (replicas: number) =>
     ({ metadata: { name: 'tm-a', namespace: 'cdn' }, spec: { replicas } }) as KubeObject;
   server.objects.put(pathOf(SETS), setOf(2));

@@ -18,8 +18,8 @@ import {
   SNAPSHOT_PIECES,
   snapshotConfigMaps,
 } from '../resources/snapshot-config-maps.ts';
-import { failuresOf, TerminalError } from './controller.ts';
-import { cdnKey, groupsOf, type OperatorContext } from './operator-context.ts';
+import { runSteps, TerminalError } from './controller.ts';
+import { cdnKey, listGroups, type OperatorContext } from './operator-context.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, type StatefulSetFacts } from './running-pods.ts';
 import type { GzippedSnapshot } from './snapshot-keeper.ts';
@@ -73,7 +73,7 @@ export async function keepCdnObjects(
       await remove({ kind: CONFIG_MAPS, name, why: 'the snapshot is smaller' });
     }
   };
-  const failures = await failuresOf(signal, [
+  const failures = await runSteps(signal, [
     () =>
       parameters === null
         ? remove({ kind: SERVICES, name: routerServiceName(cdn), why: 'it is no longer needed' })
@@ -120,7 +120,7 @@ export async function keepSharedObjects(
   signal: AbortSignal,
 ): Promise<void> {
   const { api, cluster, settings } = context;
-  const staying = groupsOf(context, cdn).filter(({ state }) => state !== 'leaving');
+  const staying = listGroups(context, cdn).filter(({ state }) => state !== 'leaving');
   if (staying.length === 0) return;
   const uids = new Set(staying.map(({ plan }) => plan.uid));
   const names: (readonly [ResourceKind<KubeObject>, string])[] = [

@@ -160,7 +160,7 @@ const isBug = (error: unknown): error is Error =>
  *
  * @throws the reason of the signal once that is aborted
  */
-export async function failuresOf(
+export async function runSteps(
   signal: AbortSignal,
   steps: readonly (() => Promise<unknown>)[],
 ): Promise<readonly unknown[]> {

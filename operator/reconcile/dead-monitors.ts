@@ -101,7 +101,7 @@ export class DeadMonitors {
     const { liveness, cdnOf, nowMs } = this.#options;
     const cdn = cdnOf(member);
     return [...liveness.members].some(
-      (other) => other !== member && liveness.isPunctual(other, nowMs()) && cdnOf(other) === cdn,
+      (other) => other !== member && liveness.isFresh(other, nowMs()) && cdnOf(other) === cdn,
     );
   }
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { cachegroupName, groupName } from '../../common/ids.ts';
 import type { ConditionType } from './conditions.ts';
-import { type ConditionFacts, conditionsOf } from './group-conditions.ts';
+import { buildConditions, type ConditionFacts } from './group-conditions.ts';
 
 const member = (name: string, changes: Partial<ConditionFacts['members'][number]> = {}) => ({
   name,
@@ -27,7 +27,7 @@ const well: ConditionFacts = {
   rollingOut: false,
   wait: null,
   handovers: 0,
-  offDuty: false,
+  inactive: false,
   failoverCount: 0,
   applyError: null,
   trafficOps: {
@@ -173,7 +173,7 @@ const cases: readonly [
   ],
   [
     'no member can start',
-    { offDuty: true, members: [member('tm-a-0', { live: false, notReadyReason: 'Unschedulable' })] },
+    { inactive: true, members: [member('tm-a-0', { live: false, notReadyReason: 'Unschedulable' })] },
     'Degraded',
     'True',
     'FailedOver',
@@ -189,7 +189,7 @@ const cases: readonly [
   ],
   [
     'others have taken over',
-    { offDuty: true, members: [member('tm-a-0', { live: false })] },
+    { inactive: true, members: [member('tm-a-0', { live: false })] },
     'Degraded',
     'True',
     'FailedOver',
@@ -197,7 +197,7 @@ const cases: readonly [
   ],
   [
     'it is back, but others still poll for it',
-    { offDuty: true },
+    { inactive: true },
     'Degraded',
     'True',
     'FailedOver',
@@ -352,7 +352,7 @@ const cases: readonly [
 
 for (const [what, changes, type, status, reason, message] of cases) {
   test(`${what}: ${type} is ${status}, ${reason}`, () => {
-    const found = conditionsOf({ ...well, ...changes })[type];
+    const found = buildConditions({ ...well, ...changes })[type];
     assert.deepEqual([found.status, found.reason], [status, reason]);
     assert.match(found.message, message);
   });
@@ -363,7 +363,7 @@ test('a condition stays readable however many problems there are', () => {
     { length: 500 },
     (_, i) => ({ kind: 'excluded-by-all', cachegroup: cachegroupName(`cg-${i}`) }) as const,
   );
-  const { message } = conditionsOf({ ...well, problems }).CoverageComplete;
+  const { message } = buildConditions({ ...well, problems }).CoverageComplete;
   assert.match(message, /and 495 more$/);
   assert.ok(message.length < 1500);
 });

@@ -43,7 +43,7 @@ export interface ConditionFacts {
   /** The number of cachegroups that it is taking over or handing over. */
   readonly handovers: number;
   /** It is down, and others poll its cachegroups. */
-  readonly offDuty: boolean;
+  readonly inactive: boolean;
   /** The number of cachegroups that it polls for groups that are down. */
   readonly failoverCount: number;
   /** The error from applying its objects, or null. */
@@ -75,7 +75,7 @@ export interface TrafficOpsFacts {
 const MAX_LISTED_PROBLEMS = 5;
 
 /** Makes the conditions of a group from facts alone. docs/conditions.md explains the reasons. */
-export function conditionsOf(facts: ConditionFacts): Findings {
+export function buildConditions(facts: ConditionFacts): Findings {
   return {
     Available: available(facts),
     Progressing: progressing(facts),
@@ -142,7 +142,7 @@ const settledMessage = (revision: number): string =>
     : `the assignment is at revision ${revision}`;
 
 function degraded(facts: ConditionFacts): Finding {
-  const { foregroundDeleted, applyError, offDuty, failoverCount, members, problems } = facts;
+  const { foregroundDeleted, applyError, inactive, failoverCount, members, problems } = facts;
   if (foregroundDeleted) {
     return finding(
       'True',
@@ -153,7 +153,7 @@ function degraded(facts: ConditionFacts): Finding {
   if (applyError !== null) return finding('True', 'ApplyFailed', applyError);
   const silent = members.filter(({ live }) => !live);
   const down = silent.filter(({ starting }) => !starting);
-  if (offDuty && silent.length < members.length) {
+  if (inactive && silent.length < members.length) {
     return finding(
       'True',
       'FailedOver',
@@ -162,7 +162,7 @@ function degraded(facts: ConditionFacts): Finding {
   }
   if (down.length > 0) {
     const silence = `no Lease renewal from ${namesWithCause(down)}; look at these pods, their nodes and logs`;
-    return offDuty
+    return inactive
       ? finding(
           'True',
           'FailedOver',

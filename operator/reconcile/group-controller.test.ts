@@ -31,7 +31,7 @@ const SHARED: readonly (readonly [ResourceKind<KubeObject>, string])[] = [
 ];
 
 /** Groups of one CDN that poll nothing, and their shared objects, which the first two groups own. */
-async function lettingGo(t: TestContext, names: readonly string[], deleted: readonly string[]) {
+async function deletingGroups(t: TestContext, names: readonly string[], deleted: readonly string[]) {
   const { server, api } = await fakeApi(t);
   const groups = new Store<TrafficMonitorGroup>();
   for (const [index, name] of names.entries()) {
@@ -72,7 +72,7 @@ async function lettingGo(t: TestContext, names: readonly string[], deleted: read
     } as unknown as OperatorContext,
     cdns as unknown as CdnController,
   );
-  const letGo = (name: string) => controller.reconcile(`${NAMESPACE}/${name}`, never);
+  const finalize = (name: string) => controller.reconcile(`${NAMESPACE}/${name}`, never);
   const owners = SHARED.map(
     ([kind, name]) =>
       () =>
@@ -83,12 +83,12 @@ async function lettingGo(t: TestContext, names: readonly string[], deleted: read
   const written = () =>
     server.requests.filter(({ method }) => method === 'PATCH').map(({ path }) => path.split('/').at(-1));
   const errorOf = (name: string) => controller.errorOf(`${NAMESPACE}/${name}`);
-  return { server, letGo, owners, written, errorOf };
+  return { server, finalize, owners, written, errorOf };
 }
 
 test('the last owner of shared objects is deleted only when a group that stays owns them too', async (t) => {
-  const { letGo, owners, written } = await lettingGo(t, ['a', 'b', 'c', 'd'], ['a', 'b']);
-  await letGo('a');
+  const { finalize, owners, written } = await deletingGroups(t, ['a', 'b', 'c', 'd'], ['a', 'b']);
+  await finalize('a');
   for (const of of owners) assert.deepEqual(of(), ['a', 'b', 'c', 'd']);
   assert.deepEqual(written(), [
     'traffic-monitor-cdn1',
@@ -99,24 +99,24 @@ test('the last owner of shared objects is deleted only when a group that stays o
 });
 
 test('if a group that stays owns the shared objects, only the finalizer of the deleted group is written', async (t) => {
-  const { letGo, written } = await lettingGo(t, ['a', 'b', 'c'], ['a']);
-  await letGo('a');
+  const { finalize, written } = await deletingGroups(t, ['a', 'b', 'c'], ['a']);
+  await finalize('a');
   assert.deepEqual(written(), ['a']);
 });
 
 test('if all groups are deleted, the shared objects get no other owner', async (t) => {
-  const { letGo, written } = await lettingGo(t, ['a', 'b'], ['a', 'b']);
-  await letGo('a');
+  const { finalize, written } = await deletingGroups(t, ['a', 'b'], ['a', 'b']);
+  await finalize('a');
   assert.deepEqual(written(), ['a']);
 });
 
 test('a deleted group that stays because of a refused write reports that error', async (t) => {
-  const { server, letGo, errorOf } = await lettingGo(t, ['a', 'b', 'c', 'd'], ['a', 'b']);
+  const { server, finalize, errorOf } = await deletingGroups(t, ['a', 'b', 'c', 'd'], ['a', 'b']);
   server.fault = ({ method, path }) =>
     method === 'PATCH' && path.includes('/services/')
       ? { kind: 'status', code: 500, message: 'no endpoints for service "webhook"' }
       : null;
-  await assert.rejects(letGo('a'));
+  await assert.rejects(finalize('a'));
   assert.match(errorOf('a') ?? '', /no endpoints for service "webhook"/);
 });
 

@@ -10,9 +10,9 @@ import { groupManifests } from '../resources/manifests.ts';
 import { memberName } from '../resources/names.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
 import { keepSharedObjects } from './cdn-objects.ts';
-import { failuresOf, type Outcome, TerminalError, WaitError } from './controller.ts';
+import { type Outcome, runSteps, TerminalError, WaitError } from './controller.ts';
 import { FINALIZER, setFinalizer, unsetFinalizer } from './finalizer.ts';
-import { groupsOf, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
+import { listGroups, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
 import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
@@ -139,7 +139,7 @@ export class GroupController {
     const refusals =
       allowed === wanted
         ? []
-        : await failuresOf(signal, [() => checkSecretAllows(this.#context, wanted, signal)]);
+        : await runSteps(signal, [() => checkSecretAllows(this.#context, wanted, signal)]);
     const trafficOps = refusals.length === 0 ? wanted : allowed;
     if (trafficOps === null) return refusals;
     const plan = { ...group.plan, trafficOps };
@@ -151,8 +151,8 @@ export class GroupController {
       oldOpsCfg(cluster, plan),
     );
     const hasFinalizer = resource.metadata.finalizers?.includes(FINALIZER) === true;
-    const failures = await failuresOf(signal, [
-      ...(group.state === 'active' && !hasFinalizer ? [() => setFinalizer(api, resource, signal)] : []),
+    const failures = await runSteps(signal, [
+      ...(group.state === 'normal' && !hasFinalizer ? [() => setFinalizer(api, resource, signal)] : []),
       ...manifests.map(
         (manifest) => () =>
           manifest.kind === 'StatefulSet'
@@ -224,15 +224,15 @@ export class GroupController {
 
   #runningOf(plan: GroupPlan): RunningGroup {
     const { cluster, liveness, nowMs } = this.#context;
-    const offDuty = this.#cdns.viewOf(plan.cdn)?.plan?.offDuty;
+    const inactiveGroups = this.#cdns.viewOf(plan.cdn)?.plan?.inactiveGroups;
     const otherOf = (other: GroupPlan): OtherGroup[] => {
       const { live, pods } = runningPods(cluster, other);
       const isReturning =
-        offDuty?.has(other.name) === true && liveness.isLive(memberName(other.name, 0), nowMs());
+        inactiveGroups?.has(other.name) === true && liveness.isLive(memberName(other.name, 0), nowMs());
       return live === undefined ? [] : [{ live, pods, isReturning }];
     };
     const others = () =>
-      groupsOf(this.#context, plan.cdn).flatMap((other) =>
+      listGroups(this.#context, plan.cdn).flatMap((other) =>
         other.plan.name === plan.name ? [] : otherOf(other.plan),
       );
     return { ...runningPods(cluster, plan), replicas: plan.replicas, others };

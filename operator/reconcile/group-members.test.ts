@@ -5,7 +5,7 @@ import { monitorName } from '../../common/ids.ts';
 import { Store } from '../../common/kube/store.ts';
 import type { PodObject } from '../kube/kinds.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
-import { groupLife, membersOf, type Watching } from './group-members.ts';
+import { buildMembers, groupLife, type Watching } from './group-members.ts';
 import { Liveness } from './liveness.ts';
 
 test('a paused group keeps its members, whatever its replicas say: peers must not ask monitors that do not exist', () => {
@@ -26,10 +26,10 @@ test('a paused group keeps its members, whatever its replicas say: peers must no
     handovers: [],
     failovers: [],
   };
-  const count = (state: 'paused' | 'active') =>
-    membersOf({ plan, state }, new Store<PodObject>(), known).length;
+  const count = (state: 'paused' | 'normal') =>
+    buildMembers({ plan, state }, new Store<PodObject>(), known).length;
   assert.equal(count('paused'), 2);
-  assert.equal(count('active'), 3);
+  assert.equal(count('normal'), 3);
 });
 
 const LEASE_MS = 10_000;

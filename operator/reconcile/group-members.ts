@@ -13,7 +13,7 @@ import type { ResolvedGroup } from './resolve-group.ts';
  * need no DNS. While a pod is being replaced, its last address stays. A pod that never had one gets its DNS
  * name. A paused group keeps its members.
  */
-export function membersOf(
+export function buildMembers(
   { plan, state }: Pick<ResolvedGroup, 'plan' | 'state'>,
   pods: Store<PodObject>,
   known: AssignmentDocument | null,

@@ -118,10 +118,10 @@ export class Liveness {
   }
 
   /**
-   * Returns true if it has missed no renewal. If all stop together, none is punctual when the first is
+   * Returns true if it has missed no renewal. If all stop together, none is fresh when the first is
    * suspect.
    */
-  isPunctual(member: string, nowMs: number): boolean {
+  isFresh(member: string, nowMs: number): boolean {
     return (this.silentMs(member, nowMs) ?? Number.POSITIVE_INFINITY) <= LATE_RENEWALS * this.renewalMs;
   }
 

@@ -72,14 +72,14 @@ export function queueStatusUpdate(
 }
 
 /** The last reports of the members of a group. */
-export function reportsOf({ name, replicas }: GroupPlan, liveness: Liveness): LeaseReport[] {
+export function listReports({ name, replicas }: GroupPlan, liveness: Liveness): LeaseReport[] {
   return Array.from({ length: replicas }, (_, ordinal) => liveness.of(memberName(name, ordinal))).flatMap(
     (life) => (life === null ? [] : [life.report]),
   );
 }
 
 /** The groups of a CDN in any order, also those that are being deleted. */
-export function groupsOf(
+export function listGroups(
   { cluster, settings }: Pick<OperatorContext, 'cluster' | 'settings'>,
   cdn: CdnName,
 ): ResolvedGroup[] {

@@ -1,6 +1,6 @@
 import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
-import { memberName, memberOf } from '../resources/names.ts';
+import { memberName, parseMemberName } from '../resources/names.ts';
 import { podProblem } from './pod-trouble.ts';
 import { isObserved, isOutdated, type RunningPods, type StatefulSetFacts } from './running-pods.ts';
 
@@ -56,7 +56,7 @@ export class PodReplacement {
     const outdated = pods.filter((pod) => !this.#isGoing(pod) && isOutdated(pod, set));
     const useless = outdated.filter((pod) => !isUseful(pod));
     if (useless.length > 0) return { evict: useless, until: null };
-    const staying = outdated.filter(({ metadata }) => memberOf(metadata.name).ordinal < replicas);
+    const staying = outdated.filter(({ metadata }) => parseMemberName(metadata.name).ordinal < replicas);
     const next = staying.findLast((pod) => !isReady(pod)) ?? staying.at(-1);
     if (next === undefined) return this.#isUnfinished(pods) ? { evict: [], until: null } : null;
     const until =
@@ -83,7 +83,7 @@ export class PodReplacement {
     { pods, replicas }: RunningGroup,
     { status }: StatefulSetFacts,
   ): string | null {
-    const { group, ordinal } = memberOf(next.metadata.name);
+    const { group, ordinal } = parseMemberName(next.metadata.name);
     const serving = pods.filter((pod) => this.#serves(pod));
     const isServing = new Set(serving.map(({ metadata }) => metadata.name));
     const away = Array.from({ length: replicas }, (_, other) => memberName(group, other)).filter(

@@ -27,7 +27,7 @@ const STUCK_MS = 5000;
 const RECHECK_MS = 30_000;
 
 /** Finds out why a monitor does not renew its Lease, and whether that is normal. */
-export async function silenceOf(
+export async function explainSilence(
   context: Pick<OperatorContext, 'liveness' | 'nowMs' | 'wallMs' | 'cluster' | 'statusApi'>,
   { name: group, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
   member: string,

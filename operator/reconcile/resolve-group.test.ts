@@ -7,7 +7,7 @@ import type { GroupPlan } from '../resources/group-plan.ts';
 import { networkPolicy } from '../resources/manifests.ts';
 import { monitorCfg } from '../resources/monitor-files.ts';
 import { type OperatorSettings, readSettings } from '../settings.ts';
-import { type ResolvedGroup, resolveGroup, trafficOpsOf } from './resolve-group.ts';
+import { chooseTrafficOps, type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 
 const settings = readSettings({
   NAMESPACE: 'cdn',
@@ -65,8 +65,8 @@ test('the operator follows the Traffic Ops of the oldest group that may use one'
     { ...groupWith({ trafficOps: own }, 'a'), createdAt: '2026-12-02T00:00:00Z' },
     { ...groupWith({}, 'b'), createdAt: '2026-12-01T00:00:00Z' },
   ] as const;
-  assert.equal(trafficOpsOf(groups).url, 'https://to.test');
+  assert.equal(chooseTrafficOps(groups).url, 'https://to.test');
   const accessOf = ({ trafficOps }: GroupPlan) => (trafficOps.url === 'https://to.test' ? null : trafficOps);
-  assert.equal(trafficOpsOf(groups, accessOf).url, 'https://own.test');
-  assert.equal(trafficOpsOf(groups, () => null).url, 'https://own.test');
+  assert.equal(chooseTrafficOps(groups, accessOf).url, 'https://own.test');
+  assert.equal(chooseTrafficOps(groups, () => null).url, 'https://own.test');
 });

@@ -75,7 +75,7 @@ export function resolveGroup(
       networkPolicy: spec.networkPolicy || settings.networkPolicy,
       networkPolicySources: settings.networkPolicySources,
     },
-    state: metadata.deletionTimestamp !== undefined ? 'leaving' : spec.paused ? 'paused' : 'active',
+    state: metadata.deletionTimestamp !== undefined ? 'leaving' : spec.paused ? 'paused' : 'normal',
     isForegroundDeleted: metadata.finalizers?.includes('foregroundDeletion') === true,
     wasOnDuty: status?.onDuty ?? true,
     createdAt: metadata.creationTimestamp ?? '',
@@ -100,7 +100,7 @@ export function resolveGroup(
  *
  * @param allowedOf returns the access that a group is allowed, or null
  */
-export function trafficOpsOf(
+export function chooseTrafficOps(
   groups: readonly [ResolvedGroup, ...ResolvedGroup[]],
   allowedOf: (plan: GroupPlan) => TrafficOpsAccess | null = ({ trafficOps }) => trafficOps,
 ): TrafficOpsAccess {

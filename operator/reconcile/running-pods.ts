@@ -2,7 +2,7 @@ import type { KubeObject, Stored } from '../../common/kube/objects.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import { isReady, type PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
-import { groupObjectName, memberName, memberOf } from '../resources/names.ts';
+import { groupObjectName, memberName, parseMemberName } from '../resources/names.ts';
 
 /** The StatefulSet of a group, and its pods. */
 export interface RunningPods {
@@ -68,7 +68,8 @@ export function monitorsNow(replicas: number, { live, pods }: RunningPods): numb
  * all together, so the remaining ones must be serving and up to date.
  */
 export function surplusWaitsFor(replicas: number, { live, pods }: RunningPods): string | null {
-  const isStaying = ({ metadata }: Stored<PodObject>): boolean => memberOf(metadata.name).ordinal < replicas;
+  const isStaying = ({ metadata }: Stored<PodObject>): boolean =>
+    parseMemberName(metadata.name).ordinal < replicas;
   const staying = pods.filter(isStaying);
   // The surplus monitors do not serve, and may be what the others are waiting for.
   if (staying.some(isServing) && !pods.some((pod) => isServing(pod) && !isStaying(pod))) return null;

@@ -8,15 +8,15 @@ import type {
   TrafficMonitorGroupStatus,
 } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
-import { type CdnPlan, problemsOf } from '../planning/cdn-plan.ts';
+import { type CdnPlan, selectProblems } from '../planning/cdn-plan.ts';
 import { FIELD_MANAGER, groupSelector, memberName } from '../resources/names.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
 import { type Findings, isGood, type KnownCondition, transitions, updateConditions } from './conditions.ts';
 import type { Outcome } from './controller.ts';
-import { type ConditionFacts, conditionsOf, type MemberFacts, type Wait } from './group-conditions.ts';
+import { buildConditions, type ConditionFacts, type MemberFacts, type Wait } from './group-conditions.ts';
 import type { GroupController } from './group-controller.ts';
 import type { OperatorContext } from './operator-context.ts';
-import { silenceOf } from './pod-trouble.ts';
+import { explainSilence } from './pod-trouble.ts';
 import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
 import {
   isRollingOut,
@@ -87,7 +87,7 @@ class GroupStatusWriter {
   /** Key → the last written status and the version before it. Counts until the watch reports the write. */
   readonly #written = new Map<
     string,
-    { readonly upon: string; readonly status: TrafficMonitorGroupStatus }
+    { readonly baseVersion: string; readonly status: TrafficMonitorGroupStatus }
   >();
 
   constructor(context: OperatorContext) {
@@ -111,16 +111,16 @@ class GroupStatusWriter {
     const key = `${namespace}/${name}`;
     const { view } = inputs;
     const written = this.#written.get(key);
-    const current = written?.upon === resourceVersion ? written.status : resource.status;
+    const current = written?.baseVersion === resourceVersion ? written.status : resource.status;
     const before = current?.conditions ?? [];
     const running = runningPods(this.#context.cluster, group.plan);
     const set = (running.live ?? {}) as StatefulSetFacts;
-    const members = await this.#membersOf(group, running, signal);
+    const members = await this.#collectMembers(group, running, signal);
     // A new operator counts all members as live at first, so the old status is more accurate.
     if (before.length > 0 && members.some(({ name }) => liveness.isUnconfirmed(name, nowMs())))
       return UNCONFIRMED_RECHECK_MS;
     const facts = this.#factsOf(group, inputs, running, members, before);
-    const findings = conditionsOf(facts);
+    const findings = buildConditions(facts);
     const cachegroups = cachegroupsOf(group, view);
     const status: TrafficMonitorGroupStatus = {
       observedGeneration: generation,
@@ -129,7 +129,7 @@ class GroupStatusWriter {
       selector: selectorText(groupSelector(group.plan.cdn, group.plan.name)),
       revision: facts.revision,
       appliedMembers: `${appliedCount(facts)}/${facts.members.length}`,
-      onDuty: !facts.offDuty,
+      onDuty: !facts.inactive,
       cachegroupCount: cachegroups.length,
       cachegroups,
       handovers: handoversOf(group, view),
@@ -157,7 +157,7 @@ class GroupStatusWriter {
       { status },
       { subresource: 'status', fieldManager: FIELD_MANAGER, signal },
     );
-    this.#written.set(key, { upon: resourceVersion, status });
+    this.#written.set(key, { baseVersion: resourceVersion, status });
     this.#announce(resource, before, findings);
     return wakeMs;
   }
@@ -205,18 +205,18 @@ class GroupStatusWriter {
       rollingOut: isRollingOut(live as StatefulSetFacts | undefined, pods),
       wait,
       handovers: handoversOf(group, view).length,
-      offDuty: cdnPlan?.offDuty.has(plan.name) ?? false,
+      inactive: cdnPlan?.inactiveGroups.has(plan.name) ?? false,
       failoverCount: failoversOf(group, view).filter(({ standIn }) => standIn === plan.name).length,
       applyError: writeFailure,
       trafficOps: keeper.facts,
       secret: `${plan.namespace}/${plan.trafficOps.secretName}`,
       lastTrafficOpsCondition: before.find(({ type }) => type === 'TrafficOpsReachable') ?? null,
-      problems: problemsOf(plan.name, cdnPlan?.plan.problems ?? []),
+      problems: selectProblems(plan.name, cdnPlan?.plan.problems ?? []),
       cachegroups: cdnPlan?.plan.owners.size ?? 0,
     };
   }
 
-  async #membersOf(
+  async #collectMembers(
     { plan, state }: ResolvedGroup,
     running: RunningPods,
     signal: AbortSignal,
@@ -229,7 +229,7 @@ class GroupStatusWriter {
       const name = memberName(plan.name, ordinal);
       const report = liveness.of(name)?.report;
       const live = liveness.isLive(name, nowMs());
-      const silence = live ? null : await silenceOf(this.#context, plan, name, running, signal);
+      const silence = live ? null : await explainSilence(this.#context, plan, name, running, signal);
       return {
         name,
         live,
@@ -287,7 +287,7 @@ const appliedCount = ({ members, revision }: ConditionFacts): number =>
 
 /** The monotonic time by which all monitors should have applied the revision. */
 const appliedByMs = ({ memory }: CdnPlan): number =>
-  memory.revisedMs + APPLYING_MS + APPLYING_GROUP_MS * memory.onDuty.size;
+  memory.revisedMs + APPLYING_MS + APPLYING_GROUP_MS * memory.activity.size;
 
 /** Returns the ms until a revision that is not applied everywhere must be reported, or null. */
 function applyingMs(

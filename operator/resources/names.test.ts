@@ -7,7 +7,7 @@ import {
   groupObjectName,
   headlessServiceName,
   memberName,
-  memberOf,
+  parseMemberName,
   routerServiceName,
   snapshotConfigMapName,
 } from './names.ts';
@@ -27,7 +27,7 @@ test('no two Services have the same name, whatever the names of groups and CDNs 
 });
 
 test('the name of a member contains its group and ordinal', () => {
-  assert.deepEqual(memberOf(memberName(groupName('emea-1'), 12)), { group: 'emea-1', ordinal: 12 });
+  assert.deepEqual(parseMemberName(memberName(groupName('emea-1'), 12)), { group: 'emea-1', ordinal: 12 });
 });
 
 test('CDN names that differ only in forbidden characters give different object names', () => {

@@ -48,7 +48,7 @@ export const memberName = (group: GroupName, ordinal: number): string =>
   `${groupObjectName(group)}-${ordinal}`;
 
 /** Group and ordinal of a member: the reverse of `memberName`. */
-export function memberOf(name: string): { readonly group: GroupName; readonly ordinal: number } {
+export function parseMemberName(name: string): { readonly group: GroupName; readonly ordinal: number } {
   const [, group = '', ordinal = ''] = /^tm-(.+)-(\d+)$/.exec(name) ?? [];
   return { group: groupName(group), ordinal: Number(ordinal) };
 }

@@ -89,7 +89,7 @@ export class GroupMetrics {
     this.#set('tm_operator_handovers', cdn, memory.ownership.pending.length);
     this.#set('tm_operator_failovers', cdn, plan.failovers.length);
     this.#set('tm_operator_coverage_gaps', cdn, plan.problems.filter(leavesGap).length);
-    this.#set('tm_operator_groups', cdn, memory.onDuty.size);
+    this.#set('tm_operator_groups', cdn, memory.activity.size);
   }
 
   trafficOps(cdn: CdnName, { trafficOpsReachable, acceptedAt, heldBackCaches }: TrafficOpsStatus): void {

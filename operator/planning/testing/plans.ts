@@ -9,7 +9,7 @@ export const times = { failoverAfterMs: 10_000, failbackAfterMs: 20_000, handove
 export function group(name: string, changes: Partial<GroupFacts> = {}): GroupFacts {
   return {
     name: groupName(name),
-    state: 'active',
+    state: 'normal',
     coordinates: { latitude: 0, longitude: name.charCodeAt(0) },
     strategy: 'closest',
     claims: [],

@@ -11,7 +11,7 @@ import type { FakeApiServer } from '../../../common/kube/testing/fake-api-server
 import { fakeApi, NAMESPACE } from '../../../common/kube/testing/harness.ts';
 import { plainSpec } from '../../api/v1alpha1/testing/plain-spec.ts';
 import type { TrafficMonitorGroup, TrafficMonitorGroupSpec } from '../../api/v1alpha1/trafficmonitorgroup.ts';
-import { APPLIED_KINDS, GROUPS, kindOf, type PodObject } from '../../kube/kinds.ts';
+import { APPLIED_KINDS, findAppliedKind, GROUPS, type PodObject } from '../../kube/kinds.ts';
 import { jsonLog } from '../../log.ts';
 import { readSettings } from '../../settings.ts';
 import { Applier } from '../applier.ts';
@@ -81,7 +81,7 @@ export async function groupsOnFake(t: TestContext) {
     { viewOf: () => ({ plan: null }), documents: { of: () => document } } as unknown as CdnController,
   );
   let version = 0;
-  const SETS = kindOf({ kind: 'StatefulSet' });
+  const SETS = findAppliedKind({ kind: 'StatefulSet' });
   const setOf = (group: string) =>
     (server.objects.get(pathOf(SETS), `tm-${group}`) ?? assert.fail(group)) as KubeObject & StatefulSetParts;
   return {
