@@ -147,6 +147,21 @@ test('a change is written immediately, also while a monitor is down; its pods fo
   assert.equal(waitOf('a'), 'its pods are being replaced one by one');
 });
 
+test('no pod is replaced until the watch has reported the latest change of the StatefulSet', async (t) => {
+  const { server, reconcile, want, see, imageOf, evicted } = await running(t, 'ready', 'old, ready');
+  const { onEvent } = server.objects;
+  server.objects.onEvent = () => {};
+  want('a', { image: 'tm:2' });
+  // The first reconcile writes the change, and the second still sees the StatefulSet without it.
+  await reconcile('a');
+  await reconcile('a');
+  assert.deepEqual([imageOf('a'), evicted()], ['tm:2', []]);
+  server.objects.onEvent = onEvent;
+  see('a');
+  await reconcile('a');
+  assert.deepEqual(evicted(), ['tm-a-1']);
+});
+
 test('a disruption budget delays the replacement, which is no error', async (t) => {
   const { server, reconcile, waitOf } = await running(t, 'ready', 'old, ready');
   server.fault = ({ path }) =>
