@@ -86,6 +86,7 @@ export async function groupsOnFake(t: TestContext) {
     (server.objects.get(pathOf(SETS), `tm-${group}`) ?? assert.fail(group)) as KubeObject & StatefulSetParts;
   return {
     server,
+    context,
     storeOf,
     reconcile: (group: string) => controller.reconcile(`${NAMESPACE}/${group}`, AbortSignal.timeout(20_000)),
     /** Returns the message that says what a group is waiting for. */

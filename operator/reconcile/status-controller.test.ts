@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
+import { GROUPS } from '../kube/kinds.ts';
+import { GroupController } from './group-controller.ts';
+import { StatusController } from './status-controller.ts';
+import { cdnOnFake } from './testing/cdn-on-fake.ts';
+import { pathOf } from './testing/groups-on-fake.ts';
+
+async function reporting(t: TestContext) {
+  const ground = await cdnOnFake(t);
+  const { server, context, cdns } = ground;
+  const controller = new StatusController(context, cdns, new GroupController(context, cdns));
+  /** Returns the status on the API server. The watch never reports it. */
+  const report = async (name: string) => {
+    await controller.reconcile(`cdn/${name}`, t.signal);
+    return (server.objects.get(pathOf(GROUPS), name) as TrafficMonitorGroup).status ?? assert.fail(name);
+  };
+  const writes = (): number => server.requests.filter(({ path }) => path.endsWith('/status')).length;
+  return { ...ground, report, writes };
+}
+
+test('the status of a healthy group has its cachegroups and members', async (t) => {
+  const { report } = await reporting(t);
+  const { cachegroups, appliedMembers, onDuty, conditions } = await report('a');
+  assert.deepEqual([cachegroups, appliedMembers, onDuty], [['cg-a'], '1/1', true]);
+  assert.equal(conditions?.find(({ type }) => type === 'Available')?.status, 'True');
+});
+
+test('an unchanged status is not written or announced again, even before the watch reports it', async (t) => {
+  const { report, pass, writes, events } = await reporting(t);
+  await report('a');
+  events.length = 0;
+  await pass(1, ['a', 'b']);
+  await report('a');
+  assert.deepEqual([writes(), events], [1, []]);
+});
+
+test('a status that could not be written is written by the next reconcile', async (t) => {
+  const { server, report, events } = await reporting(t);
+  server.fault = ({ path }) => (path.endsWith('/status') ? { kind: 'status', code: 403 } : null);
+  await assert.rejects(report('a'));
+  assert.deepEqual(events, []);
+  server.fault = () => null;
+  assert.deepEqual((await report('a')).cachegroups, ['cg-a']);
+});
+
+test('a failover shows in the status of both groups, and in an event', async (t) => {
+  const { report, pass, events } = await reporting(t);
+  await report('a');
+  await pass(15, ['b']);
+  const [silent, target] = [await report('a'), await report('b')];
+  const failovers = [{ cachegroup: 'cg-a', home: 'a', standIn: 'b' }];
+  assert.deepEqual([silent.onDuty, silent.members?.[0]?.live, silent.failovers], [false, false, failovers]);
+  assert.deepEqual(
+    [target.onDuty, target.cachegroups, target.failovers],
+    [true, ['cg-a', 'cg-b'], failovers],
+  );
+  assert.match(events.join('\n'), /^Available is False/m);
+});
