@@ -5,7 +5,7 @@ import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { GateScope } from '../../health/readiness-gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
-import { LargeResponses } from './large-responses.ts';
+import { LargeResponses, type MakeReply } from './large-responses.ts';
 import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout } from './reply.ts';
 import type { RequestCounters } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
@@ -18,7 +18,7 @@ export interface Route {
   readonly path: string;
   /** Responds even while the readiness gate is closed. */
   readonly isUngated?: true;
-  /** Routers and verdicts depend on it, so its requests never wait behind others. */
+  /** Routers and verdicts depend on it, so its requests never wait behind others. It never streams. */
   readonly isUrgent?: true;
   answer(request: RouteRequest): Reply | Promise<Reply>;
 }
@@ -70,7 +70,7 @@ export function createApp(options: AppOptions): RequestListener {
     setWriteTimeout(response, options.writeTimeoutMs());
     const logError = errorLogger(request.originalUrl, options);
     const reply = (): Promise<Reply> =>
-      options.metrics().then((result) => limitLarge(result, scrapes, request, response));
+      options.metrics().then((result) => limitLarge(() => result, scrapes, request, response));
     void Promise.resolve(enqueue(response, reply))
       .catch((error) => internalError(error, logError))
       .then((result) => send(request, response, result, logError));
@@ -130,22 +130,25 @@ function dataHandler(route: Route, options: AppOptions): DataHandler {
       // `send` may have responded 304. If it responds later, only `reply` has the right status by now.
       count(response.statusCode === 304 ? 304 : reply.status, url, request.headers['user-agent']);
     };
-    const make = (): Reply | Promise<Reply> => {
-      const reply = replyOf(route, url, options);
-      return reply instanceof Promise ? reply : limitLarge(reply, large, request, response, url);
-    };
-    const reply = route.isUrgent === true ? make() : enqueue(response, make);
+    const make: MakeReply = () => replyOf(route, url, options);
+    const reply =
+      route.isUrgent === true
+        ? make()
+        : enqueue(response, () => limitLarge(make, large, request, response, url));
     if (reply instanceof Promise)
       void reply.catch((error) => internalError(error, errorLogger(url, options))).then(finish);
     else finish(reply);
   };
 }
 
-/** Interleaves requests with polls: a request may take milliseconds, and a client can send thousands. */
+/**
+ * Interleaves requests with polls: a request may take milliseconds, and a client can send thousands. In
+ * `responseSlicer`, each piece of a large response would wait for all of them.
+ */
 const requestSlicer = new Slicer();
 const MAX_WAITING_REQUESTS = 2000;
 
-function enqueue(response: ServerResponse, make: () => Reply | Promise<Reply>): Reply | Promise<Reply> {
+function enqueue(response: ServerResponse, make: MakeReply): Reply | Promise<Reply> {
   if (requestSlicer.size >= MAX_WAITING_REQUESTS) return busy('too many requests are waiting');
   const reply = (): Reply | Promise<Reply> => (response.req.socket.destroyed ? CLIENT_GONE : make());
   return requestSlicer.run(oneStep(reply)).then((result) => result);
@@ -156,21 +159,21 @@ const CLIENT_GONE: Reply = { status: 408, contentType: 'text/plain; charset=utf-
 
 /** Applies the limits for large responses to a streamed body: it may be shared, or refused with 503. */
 function limitLarge(
-  reply: Reply,
+  make: MakeReply,
   large: LargeResponses,
   { method, socket }: IncomingMessage,
   response: ServerResponse,
   key = '',
 ): Reply | Promise<Reply> {
-  const { body } = reply;
-  if (typeof body !== 'object' || !('pieces' in body) || method === 'HEAD') return reply;
+  if (method === 'HEAD') return make();
   if (socket.destroyed) return CLIENT_GONE;
   const ended = new AbortController();
-  response.once('close', () => ended.abort());
+  // Without a reason, `abort` builds an error with a stack.
+  response.once('close', () => ended.abort('closed'));
   return large
-    .answer({ key, client: socket.remoteAddress ?? '', ended: ended.signal }, body.pieces)
+    .answer({ key, client: socket.remoteAddress ?? '', ended: ended.signal }, make)
     .then((result) => {
-      if (result !== null) return { ...reply, body: result };
+      if (result !== null) return result;
       return ended.signal.aborted
         ? CLIENT_GONE
         : busy('too many large answers are being sent; try again, or request less');
@@ -204,11 +207,13 @@ function gateClosedReasonFor(url: string, { gateClosedReason }: AppOptions): str
 }
 
 function replyOf(route: Route, url: string, options: AppOptions): Reply | Promise<Reply> {
+  const fail = (error: unknown): Reply => internalError(error, errorLogger(url, options));
   try {
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
-    return route.answer({ query: parseQuery(queryOf(url)), argument });
+    const reply = route.answer({ query: parseQuery(queryOf(url)), argument });
+    return reply instanceof Promise ? reply.catch(fail) : reply;
   } catch (error) {
-    return internalError(error, errorLogger(url, options));
+    return fail(error);
   }
 }
 

@@ -1,5 +1,6 @@
 import { type ResponseBody, responseBody } from './cached-response.ts';
-import { type Pieces, withPauses } from './pieces.ts';
+import { withPauses } from './pieces.ts';
+import { isStreamed, type Reply } from './reply.ts';
 
 /** Identical requests share a response up to this size, if it is built within `MAX_BUFFERING_MS`. */
 export const MAX_SHARED_BYTES = 4 * 2 ** 20;
@@ -21,26 +22,30 @@ export interface LargeRequest {
   readonly ended: AbortSignal;
 }
 
+export type MakeReply = () => Reply | Promise<Reply>;
+
 /** Limits concurrent large responses of one route. Identical requests share a response of moderate size. */
 export class LargeResponses {
   readonly #buffering = new Slots(BUFFERING);
   readonly #streams = new Slots(STREAMS);
   /** Responses being buffered, by request key. One that turns out too large to share resolves to null. */
-  readonly #shared = new Map<string, Promise<ResponseBody | null>>();
+  readonly #shared = new Map<string, Promise<Reply | null>>();
 
-  /** Returns the body, or null if too many are in progress. */
-  async answer(
-    request: LargeRequest,
-    pieces: Pieces,
-  ): Promise<ResponseBody | { readonly pieces: Pieces } | null> {
+  /**
+   * Returns the reply, or null if too many are in progress. While an identical request is in progress, `make`
+   * is called only if this one gets a stream of its own, so a flood of them costs little.
+   */
+  async answer(request: LargeRequest, make: MakeReply): Promise<Reply | null> {
     const { key } = request;
     const shared = this.#shared.get(key);
-    if (shared !== undefined) return (await shared) ?? this.#stream(request, pieces);
-    if (this.#streams.has(key)) return this.#stream(request, pieces);
+    if (shared !== undefined) return (await shared) ?? this.#stream(request, make);
+    if (this.#streams.has(key)) return this.#stream(request, make);
+    const reply = make();
+    if (reply instanceof Promise || !isStreamed(reply.body)) return reply;
     if (!this.#buffering.acquire(request)) return null;
-    const rest = withPauses(pieces);
+    const rest = withPauses(reply.body.pieces);
     const buffered: Buffer[] = [];
-    const buffering = bufferWhole(rest, buffered);
+    const buffering = bufferWhole(rest, buffered).then((body) => (body === null ? null : { ...reply, body }));
     this.#shared.set(key, buffering);
     try {
       const whole = await buffering;
@@ -49,7 +54,7 @@ export class LargeResponses {
       this.#shared.delete(key);
       this.#buffering.release(request);
     }
-    const stream = this.#stream(request, continued(buffered, rest));
+    const stream = this.#stream(request, () => ({ ...reply, body: { pieces: continued(buffered, rest) } }));
     // This also aborts requests to other monitors.
     const close = (): void => void rest.return(undefined).catch(() => {});
     if (stream === null) close();
@@ -57,10 +62,10 @@ export class LargeResponses {
     return stream;
   }
 
-  #stream(request: LargeRequest, pieces: Pieces): { readonly pieces: Pieces } | null {
+  #stream(request: LargeRequest, make: MakeReply): ReturnType<MakeReply> | null {
     if (request.ended.aborted || !this.#streams.acquire(request)) return null;
     request.ended.addEventListener('abort', () => this.#streams.release(request));
-    return { pieces };
+    return make();
   }
 }
 

@@ -23,6 +23,9 @@ export interface Reply {
   readonly refusal?: string;
 }
 
+export const isStreamed = (body: Reply['body']): body is Streamed =>
+  typeof body === 'object' && 'pieces' in body;
+
 export const json = (body: Reply['body'], headers: Reply['headers'] = {}): Reply => ({
   status: 200,
   contentType: 'application/json',
@@ -99,7 +102,7 @@ export function send(
     ...(reply.isPlain === true ? {} : { Vary: 'Accept-Encoding' }),
     ...reply.headers,
   };
-  if (typeof reply.body === 'object' && 'pieces' in reply.body) {
+  if (isStreamed(reply.body)) {
     sendStreamed(request, response, reply.status, reply.body, headers, onError);
     return;
   }

@@ -8,7 +8,7 @@ import {
 } from '../distributed/group-statistics.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
 import { coalesced } from '../http/pieces.ts';
-import { badRequest, json, type Reply } from '../http/reply.ts';
+import { badRequest, isStreamed, json, type Reply } from '../http/reply.ts';
 import {
   type CacheDocument,
   type CacheRequest,
@@ -38,7 +38,7 @@ export function statisticsRoutes(served: StatisticsServed): readonly Route[] {
   const cache = new StatisticsCache(lagMs, boot);
   const cached = (path: string, request: RouteRequest, reply: Reply): Reply => {
     const { body } = reply;
-    if (typeof body !== 'object' || !('pieces' in body)) return reply;
+    if (!isStreamed(body)) return reply;
     const { pieces } = body;
     if (!(Symbol.iterator in pieces)) return reply;
     const key = JSON.stringify([path, request.argument, ...request.query]);
