@@ -11,7 +11,7 @@ import { arrayParts } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 
-/** Columns of `/api/caches`, in their order. */
+/** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
 export const cacheTableFields = [
   'name',
   'cachegroup',

@@ -66,6 +66,12 @@ describe('the table of caches', () => {
     return Object.fromEntries(table.fields.map((field: string, index: number) => [field, cells[index]]));
   };
 
+  it('keeps the released columns in their positions; new ones may only follow them', () => {
+    const released = `name cachegroup type status state own sinceMs isLonger ipv4 ipv6 loadAverage kbps
+      capacityKbps connections healthMs lastPollMs reason upFrom`.split(/\s+/);
+    assert.deepEqual(table.fields.slice(0, released.length), released);
+  });
+
   it('has each cache of the config by name, OFFLINE ones too', () => {
     assert.deepEqual(
       table.rows.map(([name]: [string]) => name),
