@@ -1,6 +1,6 @@
 import type { Work } from './work.ts';
 
-/** Time budget of one slicer per event loop turn. */
+/** Time budget of one slicer per event loop iteration. */
 export const SLICE_MS = 4;
 
 /** Accumulates the CPU time of a piece of work. */
@@ -9,7 +9,7 @@ export interface CpuMeter {
 }
 
 export interface SlicerOptions {
-  /** Finish each piece of work before the next one starts. By default they take turns. */
+  /** Finish each piece of work before the next one starts. By default they alternate. */
   readonly isSerial?: boolean;
   /** A monotonic clock in ms, for tests. */
   readonly now?: () => number;
@@ -24,7 +24,7 @@ interface Job {
 
 /**
  * Runs long computations in slices, with timers and I/O in between. All jobs of a slicer share one slice per
- * event loop turn, so however many there are, they delay polls and other slicers by only that slice.
+ * event loop iteration, so however many there are, they delay polls and other slicers by only that slice.
  */
 export class Slicer {
   readonly #isSerial: boolean;
@@ -32,7 +32,7 @@ export class Slicer {
   readonly #jobs: Job[] = [];
   #spentMs = 0;
   #isWorking = false;
-  #isTurnScheduled = false;
+  #isSliceScheduled = false;
 
   constructor({ isSerial = false, now = () => performance.now() }: SlicerOptions = {}) {
     this.#isSerial = isSerial;
@@ -63,10 +63,10 @@ export class Slicer {
     }
     this.#isWorking = false;
     this.#spentMs += this.#now() - startMs;
-    if (this.#isTurnScheduled) return;
-    this.#isTurnScheduled = true;
+    if (this.#isSliceScheduled) return;
+    this.#isSliceScheduled = true;
     inNextTurn(() => {
-      this.#isTurnScheduled = false;
+      this.#isSliceScheduled = false;
       this.#spentMs = 0;
       if (this.#jobs.length > 0) this.#work();
     });
@@ -98,8 +98,8 @@ function threadCpuMs(): number {
 /** Work yields to new connections for at most this long, so that a flood of them cannot starve it. */
 const MAX_WAIT_MS = 25;
 
-/** No further action starts in an event loop turn after this long. */
-const TURN_MS = 6;
+/** No further action starts in an event loop iteration after this long. */
+const ITERATION_MS = 6;
 
 let connections = 0;
 let isScheduled = false;
@@ -111,9 +111,9 @@ export function countConnection(): void {
 }
 
 /**
- * Like `setImmediate`, for work that would otherwise fill every event loop turn. Actions run in order.
- * Node.js accepts one connection per turn, so a router queued behind 300 others would wait for 300 busy
- * turns. The work therefore skips turns while connections are arriving.
+ * Like `setImmediate`, for work that would otherwise fill every event loop iteration. Actions run in order.
+ * Node.js accepts one connection per iteration, so a router queued behind 300 others would wait for 300 busy
+ * iterations. The work therefore skips iterations while connections are arriving.
  */
 export function inNextTurn(action: () => void, now: () => number = () => performance.now()): void {
   waiting.push(action);
@@ -131,7 +131,7 @@ function scheduleWaiting(now: () => number): void {
 }
 
 function runWaiting(now: () => number): void {
-  const endMs = now() + TURN_MS;
+  const endMs = now() + ITERATION_MS;
   let started = 0;
   try {
     for (const action of waiting.slice()) {

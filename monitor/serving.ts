@@ -11,7 +11,7 @@ import type { StaticPages } from './serve/http/static-pages.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
 import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
-import { routesOf } from './serve/routes.ts';
+import { createRoutes } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
 import type { VerdictNews } from './serve/verdict-news.ts';
 import { HistoryRecorder } from './serve/web-ui/history.ts';
@@ -90,7 +90,7 @@ export class Serving {
   #createApp(metrics: MetricsRegistry, requestCounters: RequestCounters) {
     const { served, events, news, logs, gateClosedReason, notReadyReason, onError } = this.#options;
     return createApp({
-      routes: routesOf(served),
+      routes: createRoutes(served),
       metrics: () => metrics.reply(),
       requestCounters,
       streams: new Map([

@@ -48,11 +48,11 @@ describe('recent polls', () => {
 
   it('keep their order when the 32 bits that store times overflow', () => {
     const recent = new RecentPolls();
-    const turn = Math.ceil(T / 2 ** 32) * 2 ** 32;
-    for (const timeMs of [turn - 1, turn, turn + 1]) recent.record(edge, poll({ timeMs }));
+    const wrapMs = Math.ceil(T / 2 ** 32) * 2 ** 32;
+    for (const timeMs of [wrapMs - 1, wrapMs, wrapMs + 1]) recent.record(edge, poll({ timeMs }));
     assert.deepEqual(
       recent.of(edge).map(({ timeMs }) => timeMs),
-      [turn - 1, turn, turn + 1],
+      [wrapMs - 1, wrapMs, wrapMs + 1],
     );
   });
 

@@ -26,7 +26,7 @@ import {
   statesOf,
 } from '../testing/configs.ts';
 import { parseQuery } from './http/url.ts';
-import { routesOf } from './routes.ts';
+import { createRoutes } from './routes.ts';
 import type { Served } from './served.ts';
 import { goDocuments, otherRoutes } from './testing/go-documents.ts';
 import { float64, int64, literalJson, string, struct, time, uint64 } from './testing/go-types.ts';
@@ -175,7 +175,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     errors: () => 0,
     garbageCollection: () => ({ lastMs: T + 0.5, totalMs: 0.5 }),
   };
-  return routesOf(served as Served);
+  return createRoutes(served as Served);
 }
 
 describe('Go clients can decode every field of every route', () => {

@@ -35,7 +35,7 @@ import { webUiRoutes } from './web-ui/routes.ts';
 const GROUPS_SETTLE_MS = 1000;
 
 /** Returns the data routes. The busiest come first, because Express tries them in order. */
-export function routesOf(served: Served): readonly Route[] {
+export function createRoutes(served: Served): readonly Route[] {
   const { identity, states, combined, peering } = served;
   const boot = identity.startedMs.toString(36);
   const settleMs = (): number => served.settings().monitor.healthFlushIntervalMs;

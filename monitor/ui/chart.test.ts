@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { roundTop, spanOf, ticksOf, withGaps } from './page/chart.js';
+import { chooseTicks, fitSpan, roundTop, withGaps } from './page/chart.js';
 
 const MINUTE = 60_000;
 
 it('a chart covers its points until now, five minutes at least and its range at most', () => {
   const from = (minute: number) =>
-    spanOf([{ timeMs: minute * MINUTE }], 60 * MINUTE, 100 * MINUTE).fromMs / MINUTE;
+    fitSpan([{ timeMs: minute * MINUTE }], 60 * MINUTE, 100 * MINUTE).fromMs / MINUTE;
   assert.deepEqual([99, 70, 0].map(from), [95, 70, 40]);
 });
 
 it('the time axis has a few round times', () => {
   const ticks = (from: number, to: number) =>
-    ticksOf({ fromMs: from * MINUTE, toMs: to * MINUTE }).map((ms) => ms / MINUTE);
+    chooseTicks({ fromMs: from * MINUTE, toMs: to * MINUTE }).map((ms) => ms / MINUTE);
   assert.deepEqual(ticks(7, 22), [10, 15, 20]);
   assert.deepEqual(ticks(7, 367), [60, 120, 180, 240, 300, 360]);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthOf, homesOf, othersOf, pageOf, pollersOf, stateOf } from './page/groups.js';
+import { healthOf, homesOf, othersOf, pollersOf, stateOf, webUiUrl } from './page/groups.js';
 import type { GroupMember, MonitorGroup, MonitorGroups } from './types.ts';
 
 const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember => ({
@@ -93,9 +93,9 @@ describe('a group', () => {
 });
 
 describe('the page of a member', () => {
-  it('is where it listens', () => assert.equal(pageOf(member('a'), 'http:'), 'http://192.0.2.1:80/'));
+  it('is where it listens', () => assert.equal(webUiUrl(member('a'), 'http:'), 'http://192.0.2.1:80/'));
   it('is in brackets if its host is an IPv6 address', () =>
-    assert.equal(pageOf({ host: '2001:db8::1', port: 443 }, 'https:'), 'https://[2001:db8::1]:443/'));
+    assert.equal(webUiUrl({ host: '2001:db8::1', port: 443 }, 'https:'), 'https://[2001:db8::1]:443/'));
 });
 
 it('the suggested other monitors are live ones, the nearest first', () => {

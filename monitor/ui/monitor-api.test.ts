@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { monitorNow, Reader, setMonitorClock } from './page/monitor-api.js';
 
 describe('a reader that is refreshed while a request runs', () => {
@@ -18,7 +18,7 @@ describe('a reader that is refreshed while a request runs', () => {
       reader.start();
       reader.refresh();
       if (isStopped) reader.stop();
-      await turn();
+      await nextIteration();
       assert.equal(fetch.mock.callCount(), requests);
     });
   }

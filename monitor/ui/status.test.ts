@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { statusOf } from './page/status.js';
+import { summarizeStatus } from './page/status.js';
 import type { Overview } from './types.ts';
 
 const caches = { all: 9, available: 9, down: 0, outOfService: 0, unpolled: 0 };
@@ -18,23 +18,32 @@ const healthy = {
   pollTimeoutMs: 2000,
 } as Overview;
 
-const cases: [changes: Partial<Overview>, others: Partial<Parameters<typeof statusOf>[0]>, status: string][] =
-  [
-    [{}, {}, 'good cdn'],
-    [{ caches: { ...caches, down: 2 }, disputed: 1 }, {}, 'bad 2 down · 1 disputed · cdn'],
-    [{}, { servicesDown: 1 }, 'bad 1 service down · cdn'],
-    [{ quorumProblem: 'too few' }, {}, 'bad no quorum · cdn'],
-    [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],
-    [{ usingDummyTO: true }, {}, 'warn old snapshot · cdn'],
-    [{ snapshot: null }, {}, 'unknown no configuration · cdn'],
-    [{ closedBecause: 'cut off' }, {}, 'unknown not ready · cdn'],
-    [{ lastResultAgeMs: 30_000 }, {}, 'unknown no new polls · cdn'],
-    [{}, { silence: 'not answering' }, 'unknown not answering · cdn'],
-  ];
+const cases: [
+  changes: Partial<Overview>,
+  others: Partial<Parameters<typeof summarizeStatus>[0]>,
+  status: string,
+][] = [
+  [{}, {}, 'good cdn'],
+  [{ caches: { ...caches, down: 2 }, disputed: 1 }, {}, 'bad 2 down · 1 disputed · cdn'],
+  [{}, { servicesDown: 1 }, 'bad 1 service down · cdn'],
+  [{ quorumProblem: 'too few' }, {}, 'bad no quorum · cdn'],
+  [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],
+  [{ usingDummyTO: true }, {}, 'warn old snapshot · cdn'],
+  [{ snapshot: null }, {}, 'unknown no configuration · cdn'],
+  [{ closedBecause: 'cut off' }, {}, 'unknown not ready · cdn'],
+  [{ lastResultAgeMs: 30_000 }, {}, 'unknown no new polls · cdn'],
+  [{}, { silence: 'not answering' }, 'unknown not answering · cdn'],
+];
 for (const [changes, others, status] of cases) {
   it(`the tab shows: ${status}`, () => {
     const overview = { ...healthy, ...changes };
-    const { level, title } = statusOf({ overview, silence: null, servicesDown: 0, groups: null, ...others });
+    const { level, title } = summarizeStatus({
+      overview,
+      silence: null,
+      servicesDown: 0,
+      groups: null,
+      ...others,
+    });
     assert.equal(`${level} ${title}`, `${status} · Traffic Monitor`);
   });
 }

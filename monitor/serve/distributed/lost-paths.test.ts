@@ -4,7 +4,7 @@ import { cachegroupName, cacheName, groupName } from '../../../common/ids.ts';
 import { SecondOpinions } from '../../distributed/reachability/second-opinions.ts';
 import type { SecondOpinion } from '../../health/verdict.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../../testing/configs.ts';
-import { lostPathsOf, upFromOf } from './lost-paths.ts';
+import { findLostPaths, upFromOf } from './lost-paths.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 7);
 const edge = cacheName('edge-1');
@@ -80,12 +80,12 @@ describe('the lost paths of a monitor', () => {
     for (const name of ['edge-1', 'edge-2', 'edge-4']) recordPathLost(states, name, NOW_MS, 'amer');
     recordPathLost(states, 'edge-3', NOW_MS, 'apac');
     recordError(states, 'edge-5', NOW_MS, 'gone');
-    assert.deepEqual(lostPathsOf(states.sorted), [
+    assert.deepEqual(findLostPaths(states.sorted), [
       { cachegroup: london, upFrom: 'amer', caches: 2 },
       { cachegroup: london, upFrom: 'apac', caches: 1 },
       { cachegroup: paris, upFrom: 'amer', caches: 1 },
     ]);
     for (const name of ['edge-1', 'edge-2', 'edge-3', 'edge-4']) recordGood(states, name, NOW_MS + 1000);
-    assert.deepEqual(lostPathsOf(states.sorted), []);
+    assert.deepEqual(findLostPaths(states.sorted), []);
   });
 });

@@ -10,7 +10,7 @@ export interface LostPath {
 }
 
 /** Counts only this monitor's own polls, not the reports of others. */
-export function lostPathsOf(caches: readonly CacheState[]): readonly LostPath[] {
+export function findLostPaths(caches: readonly CacheState[]): readonly LostPath[] {
   const paths = new Map<string, LostPath>();
   caches.forEach(({ upFrom: groups, monitored }) => {
     const upFrom = groups.ipv4 ?? groups.ipv6;

@@ -9,7 +9,7 @@ import { LargeResponses, type MakeReply } from './large-responses.ts';
 import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout } from './reply.ts';
 import type { RequestCounters } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
-import { cleanPath, parseQuery, pathOf, type Query, queryOf, routedPath, targetOf } from './url.ts';
+import { cleanPath, parseQuery, parseTarget, pathOf, type Query, queryOf, routedPath } from './url.ts';
 
 /**
  * A data route. Requests are logged, and responses are gzipped on request. Most wait for the readiness gate.
@@ -77,7 +77,7 @@ export function createApp(options: AppOptions): RequestListener {
   });
   router.use((request, response) => sendPage(request, response, options));
   return (request, response) => {
-    request.url = targetOf(request);
+    request.url = parseTarget(request);
     if (redirectUnclean(request.url, response)) return;
     // The last handler answers every request, so only an exception reaches the callback.
     router(request as Request, response as Response, (error) => {

@@ -9,7 +9,7 @@ import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import type { Settings } from '../../config/settings.ts';
 import { admit, limitClients } from './client-limits.ts';
 import { NO_SNIFFING } from './reply.ts';
-import { targetOf } from './url.ts';
+import { parseTarget } from './url.ts';
 
 /** The time that a replaced listener gets to finish its responses. */
 const RETIRE_GRACE_MS = 1000;
@@ -259,7 +259,7 @@ export function redirectTo(httpsPort: number): RequestListener {
       response.end(body);
       return;
     }
-    const location = `https://${host}:${httpsPort}${targetOf(request)}`;
+    const location = `https://${host}:${httpsPort}${parseTarget(request)}`;
     const isRead = request.method === 'GET' || request.method === 'HEAD';
     const body = isRead ? `<a href="${htmlEscaped(location)}">Moved Permanently</a>.\n\n` : '';
     response.writeHead(301, {

@@ -88,10 +88,10 @@ describe('a body in pieces', () => {
 });
 
 it('the event loop keeps running while pieces are built', async () => {
-  let turns = 0;
+  let iterations = 0;
   let busy = true;
   const count = (): void => {
-    turns++;
+    iterations++;
     if (busy) setImmediate(count);
   };
   setImmediate(count);
@@ -107,7 +107,7 @@ it('the event loop keeps running while pieces are built', async () => {
   for await (const piece of withPauses(pieces)) text += piece;
   busy = false;
   assert.equal(text.length, 20);
-  assert.ok(turns >= 8, `${turns} turns in 60 ms`);
+  assert.ok(iterations >= 8, `${iterations} iterations in 60 ms`);
 });
 
 it('the write timeout of a streamed response restarts with each piece', async (t) => {

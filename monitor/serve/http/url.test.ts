@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { askRaw } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { redirectTo } from './listeners.ts';
-import { cleanPath, parseQuery, queryProblem, queryText, targetOf } from './url.ts';
+import { cleanPath, parseQuery, parseTarget, queryProblem, queryText } from './url.ts';
 
 describe('a clean path', () => {
   const rows: readonly [path: string, clean: string][] = [
@@ -47,7 +47,7 @@ describe('the target of a request', () => {
     ['*', '/*'],
   ];
   for (const [url, target] of rows)
-    it(`for ${url} is ${target}`, () => assert.equal(targetOf({ url }), target));
+    it(`for ${url} is ${target}`, () => assert.equal(parseTarget({ url }), target));
 });
 
 describe('a query', () => {

@@ -218,7 +218,7 @@ describe('metrics of polls', () => {
     assert.deepEqual(await samplesOf('tm_polls_for_other_groups_total', readState), [' 5']);
   });
 
-  it('count missed turns and late ones', async () => {
+  it('count missed ticks and late ones', async () => {
     const { health, readState } = monitorOf();
     health.started(3);
     health.started(300);

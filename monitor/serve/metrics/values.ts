@@ -13,7 +13,7 @@ import {
   type PollCounters,
 } from '../../poll/cache-poller.ts';
 import { currentVitals } from '../cache-statuses.ts';
-import { lostPathsOf } from '../distributed/lost-paths.ts';
+import { findLostPaths } from '../distributed/lost-paths.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
 import {
@@ -107,7 +107,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     monitor.isOverridden,
     monitor.isFamilyDown,
   );
-  const lostPaths = lostPathsOf(monitor.caches);
+  const lostPaths = findLostPaths(monitor.caches);
   const cachegroups = [...sumsOf];
   // Leave out poll metrics of other groups' cachegroups. With many groups, they would be most of the output.
   const isPolledHere = (cachegroup: string): boolean => (sumsOf.get(cachegroup)?.direct ?? 0) > 0;

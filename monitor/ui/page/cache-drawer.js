@@ -17,9 +17,9 @@ import {
   shareOf,
   shortReason,
 } from './format.js';
-import { pageOf } from './groups.js';
-import { historyOf, trendOf } from './history-charts.js';
-import { changeWords, incidentOf, incidentTexts } from './incidents.js';
+import { webUiUrl } from './groups.js';
+import { drawPolls, drawTrend } from './history-charts.js';
+import { asIncident, changeWords, incidentTexts } from './incidents.js';
 import { monitorNow, Reader, read } from './monitor-api.js';
 import { writeState } from './page-state.js';
 import { silenceLinks } from './silence.js';
@@ -113,10 +113,10 @@ export class CacheDrawer {
     const reports = opinions.map((states, index) => ({ kind: kinds[index] ?? '', states }));
     replaceChanged(byId('drawer-body'), [
       ...summaryOf(detail, this.#options.cacheOf(name)),
-      section('Recent polls', ...(history === null ? noResponse() : this.#historyOf(detail, history.polls))),
-      section('Verdicts', opinionTable(opinionsOf(detail, reports))),
+      section('Recent polls', ...(history === null ? noResponse() : this.#drawPolls(detail, history.polls))),
+      section('Verdicts', opinionTable(listVerdicts(detail, reports))),
       section('Events', ...(changes === null ? noResponse() : eventsOf(name, changes))),
-      section('History', ...(history === null ? noResponse() : trendOf(history.trend))),
+      section('History', ...(history === null ? noResponse() : drawTrend(history.trend))),
       section('Interfaces', ...interfacesOf(detail)),
       section('Configuration', factsOf(detail, poller)),
       section('Polls', pollsOf(detail)),
@@ -127,8 +127,8 @@ export class CacheDrawer {
    * A cache's history exists only on the monitors that poll it. If those are others, this links to them.
    * @param {CacheDetail} detail @param {readonly HistoryPoll[]} polls
    */
-  #historyOf({ name, status, cachegroup, isPolledHere }, polls) {
-    if (isPolledHere) return historyOf(polls);
+  #drawPolls({ name, status, cachegroup, isPolledHere }, polls) {
+    if (isPolledHere) return drawPolls(polls);
     if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') {
       return [element('p', { class: 'quiet' }, `${status}: it is not polled.`)];
     }
@@ -137,7 +137,7 @@ export class CacheDrawer {
       .map((member) =>
         element(
           'a',
-          { href: `${pageOf(member, location.protocol)}${writeState({ cache: name })}` },
+          { href: `${webUiUrl(member, location.protocol)}${writeState({ cache: name })}` },
           member.name,
         ),
       );
@@ -269,7 +269,7 @@ function eventsOf(name, changes) {
       { 'data-condition': condition },
       element('time', {}, dayAndTime(change.timeMs)),
       element('span', { class: 'event-sign', 'aria-hidden': 'true' }, sign),
-      element('span', {}, incidentTexts(incidentOf(change)).what),
+      element('span', {}, incidentTexts(asIncident(change)).what),
     );
   });
   return [
@@ -291,7 +291,7 @@ function eventsOf(name, changes) {
  * @param {CacheDetail} cache @param {readonly { kind: string, states: PeerStates }[]} reports
  * @returns {OpinionRow[]}
  */
-export function opinionsOf({ name, isAvailable, own }, reports) {
+export function listVerdicts({ name, isAvailable, own }, reports) {
   /** @type {OpinionRow[]} */
   const opinions = [
     {

@@ -17,13 +17,13 @@ const TOOLTIPS = 60;
  * Returns the time range of a chart: from the first point until now, limited to `rangeMs`.
  * @param {readonly { timeMs: number }[]} points oldest first @param {number} rangeMs @param {number} nowMs
  */
-export function spanOf(points, rangeMs, nowMs) {
+export function fitSpan(points, rangeMs, nowMs) {
   const fromMs = Math.max(nowMs - rangeMs, points[0]?.timeMs ?? nowMs);
   return { fromMs: Math.min(fromMs, nowMs - MIN_SPAN_MS), toMs: nowMs };
 }
 
 /** Returns the round times within the span. @param {Span} span */
-export function ticksOf({ fromMs, toMs }) {
+export function chooseTicks({ fromMs, toMs }) {
   const stepMs =
     (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MAX_TICKS) ?? 240) * MINUTE_MS;
   const ticks = [];
@@ -60,7 +60,7 @@ function column(fromMs, toMs, span, kind, title) {
 
 /** @param {Span} span */
 function axisOf(span) {
-  const labels = ticksOf(span).flatMap((ms) => {
+  const labels = chooseTicks(span).flatMap((ms) => {
     const at = percentAt(ms, span);
     const x = `${at.toFixed(2)}%`;
     const anchor = at < 6 ? 'start' : at > 94 ? 'end' : 'middle';

@@ -5,7 +5,7 @@
  */
 import { byId, setText } from './dom.js';
 import { count, dayAndTime, moment } from './format.js';
-import { IncidentList, incidentOf, loggedChanges, queryOf } from './incidents.js';
+import { asIncident, buildQuery, IncidentList, loggedChanges } from './incidents.js';
 import { monitorNow, Reader, read } from './monitor-api.js';
 import { initialState } from './page-state.js';
 
@@ -97,7 +97,7 @@ export class EventsView {
 
   /** @param {PageState} state */
   filter(state) {
-    const isOtherQuery = queryOf(state) !== queryOf(this.#state);
+    const isOtherQuery = buildQuery(state) !== buildQuery(this.#state);
     const isOtherIncident = isOtherQuery || state.incident !== this.#state.incident;
     this.#state = state;
     if (isOtherQuery) [this.#found, this.#limit] = [null, LINES.view];
@@ -125,7 +125,7 @@ export class EventsView {
   /** Returns all individual changes that pass the filters. @returns {Promise<readonly Change[]>} */
   async changes() {
     if (this.#state.only === 'log') return loggedChanges(this.#log, this.#state, this.#cachegroupOf);
-    return (await read(`api/changes?${queryOf(this.#state)}`)).document.changes;
+    return (await read(`api/changes?${buildQuery(this.#state)}`)).document.changes;
   }
 
   #makeReaders() {
@@ -140,7 +140,7 @@ export class EventsView {
         },
       }),
       view: new Reader({
-        route: () => `api/incidents?limit=${this.#limit}&${queryOf(this.#state)}`,
+        route: () => `api/incidents?limit=${this.#limit}&${buildQuery(this.#state)}`,
         everyMs: 3000,
         show: ({ count: all, incidents }) => {
           this.#found = withEarlier(this.#found ?? [], incidents, this.#limit);
@@ -150,7 +150,7 @@ export class EventsView {
       }),
       opened: new Reader({
         route: () =>
-          `api/changes?limit=${LINES.opened}&incident=${encodeURIComponent(this.#state.incident)}&${queryOf(this.#state)}`,
+          `api/changes?limit=${LINES.opened}&incident=${encodeURIComponent(this.#state.incident)}&${buildQuery(this.#state)}`,
         everyMs: 3000,
         show: ({ count: all, changes }) => {
           this.#open =
@@ -166,7 +166,7 @@ export class EventsView {
     const state = this.#state;
     if (state.view !== 'events') return;
     const logged = state.only === 'log' ? loggedChanges(this.#log, state, this.#cachegroupOf) : null;
-    const shown = logged?.slice(0, this.#limit).map(incidentOf) ?? this.#found;
+    const shown = logged?.slice(0, this.#limit).map(asIncident) ?? this.#found;
     const all = logged?.length ?? this.#foundCount;
     // An expanded incident shows its first changes until the monitor responds, or if it has dropped the rest.
     const chosen = shown?.find(({ id }) => id === state.incident);
@@ -177,7 +177,7 @@ export class EventsView {
     const empty = byId('events-empty');
     empty.hidden = shown !== null && shown.length > 0;
     const none =
-      queryOf(state) === '' ? 'Nothing has changed since this monitor started.' : 'No event matches.';
+      buildQuery(state) === '' ? 'Nothing has changed since this monitor started.' : 'No event matches.';
     setText(empty, shown === null ? 'Loading…' : none);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { byId, element, replaceChanged } from './dom.js';
 import { duration, lastingText, shortReason } from './format.js';
-import { healthOf, homesOf, pageOf, signOf, sortedGroups, stateOf } from './groups.js';
+import { healthOf, homesOf, signOf, sortedGroups, stateOf, webUiUrl } from './groups.js';
 import { monitorNow } from './monitor-api.js';
 
 /** A group's data counts as stale after this long. */
@@ -133,7 +133,7 @@ function memberOf(member, own) {
     { 'data-sign': sign },
     element('span', { class: 'dot', 'aria-hidden': 'true' }, sign === 'live' ? '●' : '○'),
     // A monitor that Traffic Ops does not list has no address.
-    host === '' ? name : element('a', { href: pageOf({ host, port }, location.protocol) }, name),
+    host === '' ? name : element('a', { href: webUiUrl({ host, port }, location.protocol) }, name),
     element(
       'span',
       { class: 'member-state' },

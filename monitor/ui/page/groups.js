@@ -92,7 +92,7 @@ export function healthOf({ members, reachable, own }) {
  * @param {Pick<GroupMember, 'host' | 'port'>} member @param {string} protocol of this page, `http:` or
  * `https:`
  */
-export function pageOf({ host, port }, protocol) {
+export function webUiUrl({ host, port }, protocol) {
   const name = host.includes(':') ? `[${host}]` : host;
   return `${protocol}//${name}:${port}/`;
 }

@@ -2,13 +2,13 @@
  * History charts for one cache in its details, and for the whole CDN in the Trends view.
  * @import { CachePoint, CdnPoint, HistoryPoll, Trend, TrendRange } from '../types.ts'
  */
-import { availabilityChart, chart, spanOf, sparkline, verdictBand, withGaps } from './chart.js';
+import { availabilityChart, chart, fitSpan, sparkline, verdictBand, withGaps } from './chart.js';
 import { byId, element, replaceChanged } from './dom.js';
 import { bitRate, count, decimal, interval, timeOfDay } from './format.js';
 import { monitorNow } from './monitor-api.js';
 
 /** @param {readonly HistoryPoll[]} polls oldest first */
-export function historyOf(polls) {
+export function drawPolls(polls) {
   const [first, last] = [polls[0], polls.at(-1)];
   if (first === undefined || last === undefined) {
     return [element('p', { class: 'quiet' }, 'This monitor has not polled it yet.')];
@@ -48,9 +48,9 @@ export function historyOf(polls) {
 }
 
 /** @param {Trend<CachePoint>} trend */
-export function trendOf({ points, stepMs }) {
+export function drawTrend({ points, stepMs }) {
   if (points.length === 0) return [element('p', { class: 'quiet' }, 'No history yet.')];
-  const options = { span: spanOf(points, Number.POSITIVE_INFINITY, monitorNow()), stepMs };
+  const options = { span: fitSpan(points, Number.POSITIVE_INFINITY, monitorNow()), stepMs };
   /** @type {(name: string, key: 'kbps' | 'loadAverage', format: (value: number) => string) => Element[]} */
   const chartOf = (name, key, format) => {
     const line = points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
@@ -78,7 +78,7 @@ const lineOf = (points, key) => points.map((point) => ({ timeMs: point.timeMs, v
 /** @param {Trend<CdnPoint>} trend @param {TrendRange} range */
 export function showTrends({ points, stepMs }, range) {
   byId('trends-empty').hidden = points.length > 0;
-  const options = { span: spanOf(points, rangesMs[range], monitorNow()), stepMs };
+  const options = { span: fitSpan(points, rangesMs[range], monitorNow()), stepMs };
   replaceChanged(
     byId('trends-charts'),
     points.length === 0

@@ -75,7 +75,7 @@ export class IncidentList {
     const lines = changes.map((change, index) => {
       const { condition } = changeWords[change.kind];
       const attributes = { type: 'button', class: 'event', 'data-condition': condition, 'data-index': index };
-      return element('li', {}, element('button', attributes, ...this.#cellsOf(incidentOf(change))));
+      return element('li', {}, element('button', attributes, ...this.#cellsOf(asIncident(change))));
     });
     const rest = `${count(all - changes.length)} more are not shown. Narrow the filters, or save the CSV file.`;
     return all > changes.length ? [...lines, element('li', { class: 'quiet rest' }, rest)] : lines;
@@ -135,7 +135,7 @@ export function incidentTexts({ subject, kind, count: all, cachegroups, first })
 }
 
 /** Wraps a single change as an incident. @param {Change} change @returns {Incident} */
-export function incidentOf(change) {
+export function asIncident(change) {
   const { incident: id, subject, kind, timeMs, cachegroup } = change;
   const names = cachegroup === null ? [] : [cachegroup];
   const cachegroups = { count: names.length, first: names };
@@ -146,7 +146,7 @@ export function incidentOf(change) {
  * Returns the query for `/api/incidents` and `/api/changes` that matches the view's filters.
  * @param {PageState} state
  */
-export function queryOf({ only, eventCache, cachegroup, event }) {
+export function buildQuery({ only, eventCache, cachegroup, event }) {
   const given = { only, cache: eventCache.trim(), cachegroup, q: wordsIn(event).slice(0, 20).join(' ') };
   return new URLSearchParams(Object.entries(given).filter(([, value]) => value !== '')).toString();
 }

@@ -45,7 +45,7 @@ export class StatusSigns {
     // A hidden page does not request all routes, so failures of the others may be outdated.
     const isSilent = this.#failing.includes('api/overview');
     const silence = isSilent ? 'not answering' : this.#isPaused ? 'paused' : null;
-    const { level, title } = statusOf({ ...this.#known, silence });
+    const { level, title } = summarizeStatus({ ...this.#known, silence });
     if (document.title !== title) document.title = title;
     setAttribute(byId('icon'), 'href', iconOf(level));
     setAttribute(byId('icon'), 'data-level', level);
@@ -73,7 +73,7 @@ export const hasNoResults = ({ lastResultAgeMs, healthIntervalMs, pollTimeoutMs 
  * @param {MonitorGroups | null} known.groups
  * @returns {{ level: Level, title: string }}
  */
-export function statusOf({ overview, silence, servicesDown, groups }) {
+export function summarizeStatus({ overview, silence, servicesDown, groups }) {
   /** @type {(level: Level, words: readonly string[]) => { level: Level, title: string }} */
   const status = (level, words) => ({
     level,

@@ -4,7 +4,7 @@
  */
 import { byId, element, setAttribute, setMeter, setText } from './dom.js';
 import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.js';
-import { healthOf, lostPeersOf, pageOf, peersOf, stateOf } from './groups.js';
+import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.js';
 import { setMonitorClock } from './monitor-api.js';
 import { hasNoResults } from './status.js';
 
@@ -171,7 +171,7 @@ export class Summary {
       `This monitor has not answered since ${timeOfDay(sinceMs)} UTC: this page shows its last known state. (${routes.join(', ')})`,
       ...(others.length === 0 ? [] : [' Try another monitor: ']),
       ...others.flatMap((member) => [
-        element('a', { href: pageOf(member, location.protocol) + location.hash }, member.name),
+        element('a', { href: webUiUrl(member, location.protocol) + location.hash }, member.name),
         ' ',
       ]),
     );
