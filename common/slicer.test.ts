@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { countConnection, inNextTurn, Slicer } from './slicer.ts';
 import { oneStep, type Work } from './work.ts';
 
@@ -19,7 +19,7 @@ function slicerOf(isSerial = false) {
 }
 
 describe('a slicer', () => {
-  it('works for 4 ms in a turn of the event loop, however much work it has', async () => {
+  it('works for 4 ms in an iteration of the event loop, however much work it has', async () => {
     const { slicer, work, done } = slicerOf();
     const results = Promise.all([slicer.run(work('a', 10)), slicer.run(work('b', 6))]);
     assert.deepEqual([done(), slicer.size], ['aaaa', 2]);
@@ -32,6 +32,25 @@ describe('a slicer', () => {
     await Promise.all([slicer.run(work('a', 10)), slicer.run(work('b', 2))]);
     assert.equal(done(), 'aaaaaaaaaabb');
   });
+
+  for (const [maxOverrunMs, expected] of [
+    [0, 1],
+    [8, 3],
+    [100, 10],
+  ] as const) {
+    it(`with maxOverrunMs ${maxOverrunMs} continues in iteration ${expected} after a step of 40 ms`, async () => {
+      let [nowMs, iterations] = [0, 0];
+      const slicer = new Slicer({ maxOverrunMs, now: () => nowMs });
+      void slicer.run(
+        oneStep(() => {
+          nowMs += 40;
+        }),
+      );
+      void slicer.run(oneStep(() => {}));
+      for (; slicer.size > 0; iterations++) await nextIteration();
+      assert.equal(iterations, expected);
+    });
+  }
 
   it('continues after work that throws', async () => {
     const { slicer, work } = slicerOf(true);
@@ -51,44 +70,45 @@ describe('a slicer', () => {
   });
 });
 
-/** @returns after how many turns the action ran, if a connection arrives in each of the first ones */
-async function turnsUntilAction(connections: number, turnMs: number) {
-  let turns = 0;
+/** @returns after how many iterations the action ran, if a connection arrives in each of the first ones */
+async function iterationsUntilAction(connections: number, iterationMs: number) {
+  let iterations = 0;
   let hasRun = false;
   inNextTurn(
     () => {
       hasRun = true;
     },
-    () => turns * turnMs,
+    () => iterations * iterationMs,
   );
   while (!hasRun) {
-    if (turns++ < connections) countConnection();
-    await turn();
+    if (iterations++ < connections) countConnection();
+    await nextIteration();
   }
-  return turns;
+  return iterations;
 }
 
-describe('work for the next turn', () => {
-  it('runs in that turn if no client connects', async () => assert.equal(await turnsUntilAction(0, 1), 1));
+describe('work for the next iteration', () => {
+  it('runs in that iteration if no client connects', async () =>
+    assert.equal(await iterationsUntilAction(0, 1), 1));
 
-  it('waits until no more clients connect', async () => assert.equal(await turnsUntilAction(10, 1), 11));
+  it('waits until no more clients connect', async () => assert.equal(await iterationsUntilAction(10, 1), 11));
 
-  it('waits for 25 ms at most', async () => assert.equal(await turnsUntilAction(1000, 5), 6));
+  it('waits for 25 ms at most', async () => assert.equal(await iterationsUntilAction(1000, 5), 6));
 
-  it('is spread over several turns if it takes long, and keeps its order', async () => {
+  it('is spread over several iterations if it takes long, and keeps its order', async () => {
     let nowMs = 0;
-    const turns: number[][] = [];
+    const iterations: number[][] = [];
     for (const number of [1, 2, 3, 4, 5]) {
       const slice = () => {
         nowMs += 4;
-        turns.at(-1)?.push(number);
+        iterations.at(-1)?.push(number);
       };
       inNextTurn(slice, () => nowMs);
     }
     while (nowMs < 20) {
-      turns.push([]);
-      await turn();
+      iterations.push([]);
+      await nextIteration();
     }
-    assert.deepEqual(turns, [[1, 2], [3, 4], [5]]);
+    assert.deepEqual(iterations, [[1, 2], [3, 4], [5]]);
   });
 });

@@ -11,6 +11,8 @@ export interface CpuMeter {
 export interface SlicerOptions {
   /** Finish each piece of work before the next one starts. By default they alternate. */
   readonly isSerial?: boolean;
+  /** After a step that overruns its slice, skip slices to make up for at most this long. Default: 0. */
+  readonly maxOverrunMs?: number;
   /** A monotonic clock in ms, for tests. */
   readonly now?: () => number;
 }
@@ -28,14 +30,16 @@ interface Job {
  */
 export class Slicer {
   readonly #isSerial: boolean;
+  readonly #maxOverrunMs: number;
   readonly #now: () => number;
   readonly #jobs: Job[] = [];
   #spentMs = 0;
   #isWorking = false;
   #isSliceScheduled = false;
 
-  constructor({ isSerial = false, now = () => performance.now() }: SlicerOptions = {}) {
+  constructor({ isSerial = false, maxOverrunMs = 0, now = () => performance.now() }: SlicerOptions = {}) {
     this.#isSerial = isSerial;
+    this.#maxOverrunMs = maxOverrunMs;
     this.#now = now;
   }
 
@@ -67,8 +71,8 @@ export class Slicer {
     this.#isSliceScheduled = true;
     inNextTurn(() => {
       this.#isSliceScheduled = false;
-      this.#spentMs = 0;
-      if (this.#jobs.length > 0) this.#work();
+      this.#spentMs = Math.min(this.#maxOverrunMs, Math.max(0, this.#spentMs - SLICE_MS));
+      if (this.#jobs.length > 0 || this.#spentMs > 0) this.#work();
     });
   }
 

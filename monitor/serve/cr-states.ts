@@ -30,6 +30,9 @@ const byteString = (text: string): ByteString => Buffer.from(text).toString('lat
 const TIME_KEY = '"lastPoll":"';
 const NEVER_POLLED = Number.NEGATIVE_INFINITY;
 
+/** Entries are joined in batches, which is quicker than building one string of several megabytes. */
+const BATCH_SIZE = 256;
+
 /** Writes `/publish/CrStates`. It keeps the text of each entry, and rebuilds only those that have changed. */
 export class CrStatesWriter {
   readonly #view: CrStatesView;
@@ -46,20 +49,28 @@ export class CrStatesWriter {
   /** Returns the current document in a new buffer, so the previous one can still be sent. */
   write(): Buffer {
     const { sorted, deliveryServices } = this.#view;
-    for (let index = 0; index < sorted.length; index++) {
-      const cache = sorted[index] as PublishedCache;
-      const hasSameHead = this.#caches[index] === cache && this.#verdicts[index] === cache.verdict;
-      if (!hasSameHead || this.#timesMs[index] !== (cache.lastPollMs ?? NEVER_POLLED))
-        this.#rebuild(index, cache, hasSameHead);
-    }
+    const parts = ['{"caches":{'];
+    for (let start = 0; start < sorted.length; start += BATCH_SIZE) parts.push(this.#batchAt(start, sorted));
     for (const kept of [this.#texts, this.#caches, this.#verdicts, this.#timesMs])
       kept.length = sorted.length;
     const services = deliveryServices.sorted.map(
       (id) =>
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
     );
-    const tail = byteString(`},"deliveryServices":{${services.join(',')}}}`);
-    return encode(['{"caches":{', this.#texts.join(''), tail]);
+    parts.push(byteString(`},"deliveryServices":{${services.join(',')}}}`));
+    return encode(parts);
+  }
+
+  /** Returns the current text of the batch of caches that begins at `start`. */
+  #batchAt(start: number, sorted: readonly PublishedCache[]): ByteString {
+    const end = Math.min(start + BATCH_SIZE, sorted.length);
+    for (let index = start; index < end; index++) {
+      const cache = sorted[index] as PublishedCache;
+      const hasSameHead = this.#caches[index] === cache && this.#verdicts[index] === cache.verdict;
+      if (!hasSameHead || this.#timesMs[index] !== (cache.lastPollMs ?? NEVER_POLLED))
+        this.#rebuild(index, cache, hasSameHead);
+    }
+    return this.#texts.slice(start, end).join('');
   }
 
   #rebuild(index: number, cache: PublishedCache, hasSameHead: boolean): void {

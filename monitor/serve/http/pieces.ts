@@ -101,8 +101,11 @@ export class Members {
 /** A text that is built lazily, piece by piece. */
 export type Pieces = Iterable<string> | AsyncIterable<string | Buffer>;
 
-/** Builds all large responses. */
-export const responseSlicer = new Slicer();
+/**
+ * Builds all large responses. Some steps go through all caches and take tens of ms; it makes up for those, so
+ * that a flood of requests cannot starve polls.
+ */
+const responseSlicer = new Slicer({ maxOverrunMs: 100 });
 
 /** The time that a request may spend on a body before `responseSlicer` takes over. */
 export const MAX_INLINE_MS = 5;
