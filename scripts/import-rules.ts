@@ -1,17 +1,10 @@
+/** The import rules that `biome.json` cannot hold; see docs/decisions/0004-import-rules-are-a-test.md. */
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
-import { type ModuleImport, type ScannedModule, scanModule } from './module-scanner.ts';
+import { type ESTree, parseSync } from 'rolldown/utils';
 
 /** The text of all modules, keyed by their path in the project. */
 export type Modules = ReadonlyMap<string, string>;
-
-/** The other top-level folders that each one may import. Folders that are not listed may import anything. */
-const mayImport: Readonly<Record<string, readonly string[]>> = {
-  common: [],
-  monitor: ['common'],
-  operator: ['common'],
-  sim: ['common'],
-};
 
 /** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
 const lastStages = ['intake', 'distributed', 'serve', 'ui'];
@@ -72,110 +65,73 @@ const pureBuiltins: ReadonlySet<string> = new Set([
 
 const purePackages: ReadonlySet<string> = new Set(['re2js']);
 
-const impureCode: readonly (readonly [name: string, pattern: RegExp])[] = [
-  ['Date.now', /\bDate\s*\.\s*now\b/],
-  ['new Date()', /\bnew\s+Date\s*(?:\(\s*\)|(?!\s*\())/],
-  ['Date()', /(?<!new\s+)(?<![.\w])Date\s*\(/],
-  ['performance', /(?<![.\w])performance\s*\./],
-  ['process.hrtime', /\bprocess\s*\.\s*hrtime\b/],
-  ['a timer', /(?<![.\w])(?:setTimeout|setInterval|setImmediate)\s*\(/],
-  ['Math.random', /\bMath\s*\.\s*random\b/],
-  ['crypto.randomUUID', /\brandom(?:UUID|Bytes|Int)\s*\(/],
-  ['fetch', /(?<![.\w#])fetch\s*\(/],
-];
+/** Calls that read a clock, wait, do I/O or return random values. */
+const impureCall =
+  /^(Date|Date\.now|performance\..*|process\.hrtime.*|set(Timeout|Interval|Immediate)|fetch|Math\.random|(\w+\.)?random(UUID|Bytes|Int))$/;
 
-/** Returns true for tests and test helpers, to which the rules do not apply. */
-export function isTest(file: string): boolean {
-  return /\.i?test\.ts$/.test(file) || /(^|\/)testing\//.test(file);
+interface ParsedModule {
+  /** `target` is the imported file, or the name of a package or of one of Node's own modules. */
+  readonly imports: readonly { readonly target: string; readonly typeOnly: boolean }[];
+  readonly impureCalls: readonly string[];
 }
 
-/** Folders that are not part of the product. */
-const usesTestHelp = /^(bench|e2e)\//;
-
-/** Returns one line for each violation of the import rules. */
-export function findBreaches(modules: Modules): string[] {
-  const scanned = new Map([...modules].map(([file, text]) => [file, scanModule(text)]));
-  const breaches: string[] = [];
-  for (const [file, { imports }] of scanned) {
-    if (isTest(file)) continue;
-    for (const one of imports) {
-      const target = resolve(file, one);
-      if (target === null) {
-        const folders = one.typeOnly ? undefined : packagesOnlyIn[one.specifier];
-        if (folders !== undefined && !folders.some((folder) => file.startsWith(`${folder}/`)))
-          breaches.push(`${file} imports ${one.specifier}: only ${folders.join(' and ')} may load it`);
-        continue;
-      }
-      if (isTest(target) && !usesTestHelp.test(file))
-        breaches.push(`${file} imports ${target}, which is only for tests`);
-      const rule = brokenRule(file, target, one.typeOnly);
-      if (rule !== null) breaches.push(`${file} imports ${target}: ${rule}`);
+function parseModule(file: string, text: string): ParsedModule {
+  const imports: { target: string; typeOnly: boolean }[] = [];
+  const impureCalls: string[] = [];
+  const visit = (node: ESTree.Node): void => {
+    if ('source' in node && node.source?.type === 'Literal') {
+      const name = String(node.source.value);
+      const kind = 'importKind' in node ? node.importKind : 'exportKind' in node ? node.exportKind : 'value';
+      const target = name.startsWith('.') ? path.posix.join(path.posix.dirname(file), name) : name;
+      imports.push({ target, typeOnly: kind === 'type' || node.type === 'TSImportType' });
     }
-    if (pureFiles.includes(file) || pureFolders.some((folder) => file.startsWith(`${folder}/`)))
-      breaches.push(...findImpurities(file, scanned));
-  }
-  return [...breaches, ...findCircles(scanned)];
-}
-
-/** Returns the imported file, or null for a package or one of Node's own modules. */
-function resolve(file: string, { specifier }: ModuleImport): string | null {
-  return specifier.startsWith('.') ? path.posix.join(path.posix.dirname(file), specifier) : null;
-}
-
-function brokenRule(file: string, target: string, typeOnly: boolean): string | null {
-  const [from = '', to = ''] = [file, target].map((name) => name.split('/')[0]);
-  const allowed = mayImport[from];
-  if (allowed !== undefined && from !== to && !allowed.includes(to)) {
-    return `${from}/ may import only ${[...allowed, from].map((folder) => `${folder}/`).join(' and ')}`;
-  }
-  const stage = file.split('/').slice(0, 2).join('/');
-  const next = target.split('/').slice(0, 2).join('/');
-  const later = mayNotImport[stage]?.some((name) => next === `monitor/${name}`) ?? false;
-  // Every stage may import the types of the settings.
-  if (!later || (typeOnly && target === 'monitor/config/settings.ts')) return null;
-  return `${stage}/ comes before ${next}/ and may not import it`;
-}
-
-/**
- * Finds modules that import each other in a circle, even if only for types. To understand one of them, you
- * have to read them all.
- */
-function findCircles(scanned: ReadonlyMap<string, ScannedModule>): string[] {
-  const circles: string[] = [];
-  const done = new Set<string>();
-  const visit = (file: string, chain: readonly string[]): void => {
-    const start = chain.indexOf(file);
-    if (start >= 0) circles.push(`${[...chain.slice(start), file].join(' → ')} is a circle`);
-    if (start >= 0 || done.has(file)) return;
-    for (const one of scanned.get(file)?.imports ?? []) {
-      const target = resolve(file, one);
-      if (target !== null) visit(target, [...chain, file]);
-    }
-    done.add(file);
+    // `Date.now` and `Math.random` count even without a call; `new Date(time)` reads no clock.
+    const isCall =
+      node.type === 'CallExpression' || (node.type === 'NewExpression' && node.arguments.length === 0);
+    const used = isCall ? node.callee : node.type === 'MemberExpression' ? node : null;
+    const name = used === null ? '' : text.slice(used.start, used.end);
+    if (impureCall.test(name) && !impureCalls.includes(name)) impureCalls.push(name);
+    for (const child of Object.values(node).flat()) if (typeof child?.type === 'string') visit(child);
   };
-  for (const file of scanned.keys()) visit(file, []);
-  return circles;
+  visit(parseSync(file, text).program);
+  return { imports, impureCalls };
+}
+
+/** Returns one line for each violation. Tests and test helpers may import anything. */
+export function findBreaches(modules: Modules): string[] {
+  const checked = [...modules].filter(([file]) => !/\.i?test\.ts$|(^|\/)testing\//.test(file));
+  const parsed = new Map(checked.map(([file, text]) => [file, parseModule(file, text)]));
+  const breaches: string[] = [];
+  for (const [file, { imports }] of parsed) {
+    const isIn = (folder: string): boolean => file.startsWith(`${folder}/`);
+    const stage = file.split('/').slice(0, 2).join('/');
+    for (const { target, typeOnly } of imports) {
+      const folders = packagesOnlyIn[target];
+      if (folders !== undefined && !typeOnly && !folders.some(isIn))
+        breaches.push(`${file} imports ${target}: only ${folders.join(' and ')} may load it`);
+      if (mayNotImport[stage]?.some((later) => target.startsWith(`monitor/${later}/`)))
+        breaches.push(`${file} imports ${target}, which belongs to a later stage`);
+    }
+    if (pureFiles.includes(file) || pureFolders.some(isIn)) breaches.push(...findImpurities(file, parsed));
+  }
+  return breaches;
 }
 
 /** Finds I/O and clocks in a pure module, and in the modules that it needs at run time. */
-function findImpurities(start: string, scanned: ReadonlyMap<string, ScannedModule>): string[] {
+function findImpurities(start: string, parsed: ReadonlyMap<string, ParsedModule>): string[] {
   const breaches: string[] = [];
   const seen = new Set<string>([start]);
   const chains: string[][] = [[start]];
   for (let chain = chains.shift(); chain !== undefined; chain = chains.shift()) {
     const file = chain.at(-1) ?? start;
-    const module = scanned.get(file);
+    const module = parsed.get(file);
     if (module === undefined) continue;
     const trail = chain.join(' → ');
-    for (const [name, pattern] of impureCode) {
-      if (pattern.test(module.code)) breaches.push(`${trail} uses ${name}: ${start} has to be pure`);
-    }
-    for (const one of module.imports) {
-      if (one.typeOnly) continue;
-      const target = resolve(file, one);
-      if (target === null) {
-        if (isImpure(one.specifier))
-          breaches.push(`${trail} imports ${one.specifier}: ${start} has to be pure`);
+    for (const name of module.impureCalls) breaches.push(`${trail} uses ${name}: ${start} has to be pure`);
+    for (const { target, typeOnly } of module.imports) {
+      if (typeOnly) continue;
+      if (!parsed.has(target)) {
+        if (isImpure(target)) breaches.push(`${trail} imports ${target}: ${start} has to be pure`);
       } else if (!seen.has(target)) {
         seen.add(target);
         chains.push([...chain, target]);
