@@ -46,6 +46,10 @@ export function printMissingPackages(): void {
   console.log('To install them on Debian, as root: npm run setup');
 }
 
+/** Returns true for root on Debian. */
+export const canInstallPackages = (): boolean =>
+  process.getuid?.() === 0 && fs.existsSync('/etc/debian_version');
+
 /**
  * Installs the missing packages, without starting their services. Needs root on Debian.
  * @throws Error that names the packages that could not be installed
@@ -53,7 +57,7 @@ export function printMissingPackages(): void {
 export async function installMissingPackages(): Promise<void> {
   const names = missingPackages().map(({ name }) => name);
   if (names.length === 0) return;
-  if (process.getuid?.() !== 0 || !fs.existsSync('/etc/debian_version')) {
+  if (!canInstallPackages()) {
     throw new Error(`only root on Debian can install packages; missing: ${names.join(', ')}`);
   }
   await install(names);

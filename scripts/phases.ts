@@ -1,24 +1,19 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { type SharedControlPlane, startSharedControlPlane } from '../e2e/api/shared-control-plane.ts';
-import { type Job, program, testFiles } from './jobs.ts';
-import { projectRoot } from './project-files.ts';
+import { type FileOptions, type Job, program, testFiles } from './jobs.ts';
+import { projectRoot, readProjectFile } from './project-files.ts';
+import { slowFiles, slowTitles } from './slow-tests.ts';
 
 /** A part of the tests that can be run by its name. */
 export interface Phase {
   readonly name: string;
   readonly about: string;
-  readonly jobs: () => readonly Job[];
+  readonly jobs: (withSlow: boolean) => readonly Job[];
   /** Runs only when it is named, and one job after the other. */
   readonly isOnRequest?: true;
 }
 
-const inProject = (...names: readonly string[]): string => path.join(projectRoot, ...names);
-const bin = (name: string): string => inProject('node_modules', '.bin', name);
-
-const SLOW_BROWSER_TESTS = path.join('e2e', 'ui', 'slow');
-
-const clusterLimitMs = 3_600_000;
+const bin = (name: string): string => path.join(projectRoot, 'node_modules', '.bin', name);
 
 /** The longest come first, so that no processor is idle at the end. */
 export const phases: readonly Phase[] = [
@@ -34,113 +29,74 @@ export const phases: readonly Phase[] = [
   {
     name: 'smoke',
     about: 'the chart on a Kubernetes cluster of three nodes',
-    jobs: () => [fileJob(inProject('e2e', 'cluster', 'smoke.itest.ts'))],
+    jobs: eachFile('e2e/cluster/smoke.itest.ts'),
   },
   {
     name: 'api',
     about: 'the operator against a real Kubernetes API server',
-    jobs: () => filesIn('e2e/api'),
+    jobs: eachFile('e2e/api/**/*.itest.ts'),
   },
   {
     name: 'chart',
     about: 'the Helm chart: its manifests, and releases on a real Kubernetes API server',
-    jobs: () => filesIn('e2e/chart'),
+    jobs: eachFile('e2e/chart/**/*.itest.ts'),
   },
   {
     name: 'browser',
     about: 'the web UI and the demo in Chromium',
-    jobs: () => filesIn('e2e/ui').filter(({ name }) => !name.startsWith(SLOW_BROWSER_TESTS)),
+    jobs: eachFile('e2e/ui/**/*.itest.ts', ['e2e/ui/slow/**']),
   },
   {
     name: 'programs',
     about: 'other *.itest.ts: whole programs',
-    jobs() {
-      const others = ['e2e/api', 'e2e/chart', 'e2e/ui', 'e2e/trafficserver', 'e2e/cluster'];
-      return findTestFiles(projectRoot, 'itest')
-        .filter((file) => !others.some((folder) => file.startsWith(inProject(folder) + path.sep)))
-        .map(fileJob);
-    },
+    jobs: eachFile('**/*.itest.ts', ['e2e/{api,chart,cluster,trafficserver,ui}/**']),
   },
   {
     name: 'conformance',
     about: 'the monitor against the recordings of the Go Traffic Monitor',
-    jobs: () => [
-      program('conformance', process.execPath, [inProject('e2e/conformance/run.ts'), '--jobs', '3']),
-    ],
+    jobs: () => [program('conformance', process.execPath, ['e2e/conformance/run.ts', '--jobs', '3'])],
   },
   {
     name: 'trafficserver',
     about: 'the monitor against a real Apache Traffic Server',
-    jobs: () => filesIn('e2e/trafficserver'),
+    jobs: eachFile('e2e/trafficserver/**/*.itest.ts'),
   },
-  {
-    name: 'quick',
-    about: '*.test.ts: functions, and servers within the process',
-    jobs: quickJobs,
-  },
+  { name: 'quick', about: '*.test.ts: functions, and servers within the process', jobs: quickJobs },
   {
     name: 'browser-slow',
-    about: 'tests of the web UI for which CI has no time',
+    about: 'more tests of the web UI',
     isOnRequest: true,
-    jobs: () => filesIn(SLOW_BROWSER_TESTS),
+    jobs: eachFile('e2e/ui/slow/**/*.itest.ts'),
   },
   {
     name: 'cluster',
     about: 'operator and monitors on three local nodes (needs root), or on the cluster in KUBECONFIG',
     isOnRequest: true,
-    jobs: () =>
-      findTestFiles(inProject('e2e/cluster'), 'itest').map((file) =>
-        testFiles(path.relative(projectRoot, file), [file], clusterLimitMs),
-      ),
+    jobs: eachFile('e2e/cluster/**/*.itest.ts', [], { limitMs: 3_600_000 }),
   },
+  { name: 'packages', about: 'deprecated: installs the Debian packages; use npm run setup', jobs: () => [] },
 ];
 
-const fileJob = (file: string): Job => testFiles(path.relative(projectRoot, file), [file]);
-const filesIn = (folder: string): readonly Job[] => findTestFiles(inProject(folder), 'itest').map(fileJob);
-
-/** The first line of a test file that cannot share a process with others. */
-const ownProcess = '// Own process: ';
-
-/** One process for each folder, because starting Node takes longer than most tests. */
-function quickJobs(): readonly Job[] {
-  const folders = new Map<string, string[]>();
-  const jobs: Job[] = [];
-  for (const file of findTestFiles(projectRoot, 'test')) {
-    const name = path.relative(projectRoot, file);
-    if (fs.readFileSync(file, 'utf8').startsWith(ownProcess)) {
-      jobs.push(fileJob(file));
-      continue;
-    }
-    const folder = name.split(path.sep)[0] ?? '';
-    folders.set(folder, [...(folders.get(folder) ?? []), file]);
-  }
-  return [...jobs, ...[...folders].map(([folder, files]) => testFiles(`quick tests of ${folder}`, files))];
-}
-
-/**
- * The name of a test file shows its kind. `*.test.ts` is quick: functions, and servers within the process;
- * all of them together take seconds. `*.itest.ts` runs whole programs.
- */
-export type TestKind = 'test' | 'itest';
-
-const ignored: ReadonlySet<string> = new Set(['node_modules', '.git', '.cache']);
-
-/** The test files of a kind below a folder, by path; none when there is no such folder. */
-export function findTestFiles(folder: string, kind: TestKind): string[] {
-  if (!fs.existsSync(folder)) return [];
+function findFiles(glob: string, withSlow: boolean, except: readonly string[] = []): string[] {
+  const excluded = [...except, ...(withSlow ? [] : slowFiles)];
   return fs
-    .readdirSync(folder, { withFileTypes: true })
-    .filter((entry) => !ignored.has(entry.name))
-    .flatMap((entry) => {
-      const name = path.join(folder, entry.name);
-      if (entry.isDirectory()) return findTestFiles(name, kind);
-      return entry.name.endsWith(`.${kind}.ts`) ? [name] : [];
-    })
+    .globSync(glob, { cwd: projectRoot, exclude: (file) => path.basename(file) === 'node_modules' })
+    .filter((file) => !excluded.some((pattern) => path.matchesGlob(file, pattern)))
     .sort();
 }
 
-/** Starts the servers that several files of these phases use. */
-export async function startSharedServers(phases: readonly string[]): Promise<SharedControlPlane> {
-  const needsApiServer = phases.includes('api') || phases.includes('chart');
-  return needsApiServer ? startSharedControlPlane() : { environment: {}, stop: async () => {} };
+/** One process for each file. */
+function eachFile(glob: string, except: readonly string[] = [], options: FileOptions = {}): Phase['jobs'] {
+  return (withSlow) =>
+    findFiles(glob, withSlow, except).map((file) =>
+      testFiles(file, [file], { ...options, without: withSlow ? [] : (slowTitles[file] ?? []) }),
+    );
+}
+
+/** One process for each top-level folder, because starting Node takes longer than most tests. */
+function quickJobs(withSlow: boolean): readonly Job[] {
+  const groups = Map.groupBy(findFiles('**/*.test.ts', withSlow), (file) =>
+    readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${file.split('/')[0]}`,
+  );
+  return [...groups].map(([name, files]) => testFiles(name, files));
 }

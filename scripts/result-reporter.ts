@@ -1,42 +1,31 @@
 import type { TestEvent } from 'node:test/reporters';
-import type { TestResult } from './test-results.ts';
 
-interface Open {
-  readonly nesting: number;
-  readonly result: TestResult;
+export interface TestResult {
+  readonly name: string;
+  /** The file that defines the test, or empty if unknown. */
+  readonly file: string;
+  readonly outcome: 'passed' | 'failed' | 'skipped';
+  /** The reason for a skip. */
+  readonly reason?: string;
 }
 
-/**
- * A reporter for `node --test`: one JSON line for each test, with the names of its suites. Node reports a suite
- * after its tests. A suite itself counts only if it is skipped, or if one of its hooks fails.
- */
+/** Writes one JSON line per test. Node's own summary leaves out skipped suites and failed hooks. */
 // biome-ignore lint/style/noDefaultExport: Node.js takes a reporter's default export.
 export default async function* resultReporter(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
-  let open: Open[] = [];
-  for await (const event of events) {
-    if (event.type !== 'test:pass' && event.type !== 'test:fail') continue;
-    const { name, nesting, skip, todo, file = '', details } = event.data;
-    // A file without tests counts as a test with its path.
-    if (event.type === 'test:pass' && name === file) continue;
-    const isSuite = details.type === 'suite';
-    const inside = open.filter((one) => one.nesting > nesting);
-    open = open.filter((one) => one.nesting <= nesting);
-    open.push(
-      ...inside.map(({ result }) => ({ nesting, result: { ...result, name: `${name} > ${result.name}` } })),
-    );
-    const skipped = skip ?? todo;
-    const isSkipped = skipped !== undefined && skipped !== false;
-    const failure = event.type === 'test:fail' ? failureType(event.data.details.error) : null;
-    if (!isSuite || isSkipped || failure === 'hookFailed') {
-      const outcome = isSkipped ? 'skipped' : failure === null ? 'passed' : 'failed';
-      const reason = typeof skipped === 'string' ? skipped : '';
-      open.push({ nesting, result: { name, file, outcome, reason } });
+  const line = (result: TestResult): string => `${JSON.stringify(result)}\n`;
+  for await (const { type, data } of events) {
+    if (type !== 'test:pass' && type !== 'test:fail') continue;
+    const { name, file = '', skip, todo, details } = data;
+    const reason = skip ?? todo ?? false;
+    if (type === 'test:fail') {
+      // A failed subtest has its own line.
+      const { failureType } = data.details.error as { readonly failureType?: string };
+      if (failureType !== 'subtestsFailed') yield line({ name, file, outcome: 'failed' });
+    } else if (reason !== false) {
+      yield line({ name, file, outcome: 'skipped', reason: reason === true ? 'no reason given' : reason });
+    } else if (details.type !== 'suite' && !file.endsWith(name)) {
+      // A file without tests is reported as a passed test with the file's name.
+      yield line({ name, file, outcome: 'passed' });
     }
-    if (nesting > 0) continue;
-    for (const { result } of open) yield `${JSON.stringify(result)}\n`;
-    open = [];
   }
 }
-
-const failureType = (error: unknown): string =>
-  String((error as { readonly failureType?: string } | undefined)?.failureType ?? 'unknown');

@@ -10,7 +10,7 @@ export interface ProgramRun {
 export interface ProgramOptions {
   readonly environment?: NodeJS.ProcessEnv;
   /** A program that takes longer is killed, with all processes that it started. */
-  readonly limitMs?: number;
+  readonly limitMs?: number | undefined;
   /** Prints its output as it arrives. */
   readonly isShown?: boolean;
 }

@@ -1,76 +1,154 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { test } from 'node:test';
-import { type JobRun, runJobs, testFiles } from './jobs.ts';
-import { countResults } from './test-results.ts';
+import { after, describe, test } from 'node:test';
+import { until } from '../common/testing/waiting.ts';
+import { program, testFiles } from './jobs.ts';
 
-/** Runs these test files, each in a process of its own. */
-async function runFiles(
-  t: { after(action: () => void): void },
-  texts: readonly string[],
-): Promise<readonly JobRun[]> {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-runner-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
-  const jobs = texts.map((text, index) => {
-    const file = path.join(folder, `${index}.test.mjs`);
-    fs.writeFileSync(file, `import { after, describe, test } from 'node:test';\n${text}`);
-    return testFiles(String(index), [file]);
-  });
-  // Drop this variable, or Node treats the inner run as part of this one.
-  const { NODE_TEST_CONTEXT: _, ...environment } = process.env;
-  return runJobs(jobs, jobs.length, { environment });
+const runner = path.join(import.meta.dirname, 'test.ts');
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-runner-'));
+after(() => fs.rmSync(folder, { recursive: true }));
+
+/** Only these, so that the settings of this run do not reach the inner one. */
+const environment = { PATH: process.env['PATH'] };
+
+/** Writes a test file. In it, `isFirst` is true only in the first run, and `note` appends to `FILE.notes`. */
+function fixture(text: string): string {
+  const file = path.join(fs.mkdtempSync(path.join(folder, 'case-')), 'a.test.ts');
+  const start = `import { spawn } from 'node:child_process';
+    import fs from 'node:fs';
+    import { after, describe, test } from 'node:test';
+    const isFirst = !fs.existsSync('${file}.notes');
+    const note = (text) => fs.appendFileSync('${file}.notes', text);
+    const fail = () => { throw new Error('expected'); };
+    note('');`;
+  fs.writeFileSync(file, `${start}\n${text}`);
+  return file;
 }
 
-test('Ctrl-C ends all running jobs, and no other one starts', async (t) => {
-  const program = path.join(import.meta.dirname, 'test.ts');
-  const child = spawn(process.execPath, [program, 'check'], { stdio: ['ignore', 'pipe', 'ignore'] });
-  t.after(() => child.kill('SIGKILL'));
-  let output = '';
-  // Signal only once, because an exiting process has no signal handlers.
-  child.stdout.once('data', () => child.kill('SIGINT'));
-  child.stdout.on('data', (text: Buffer) => {
-    output += text;
+const notes = (file: string): string => fs.readFileSync(`${file}.notes`, 'utf8');
+
+function run(file: string, more: NodeJS.ProcessEnv = {}): Promise<{ status: unknown; output: string }> {
+  return new Promise((resolve) => {
+    execFile(process.execPath, [runner, file], { env: { ...environment, ...more } }, (error, output) =>
+      resolve({ status: error === null ? 0 : error.code, output }),
+    );
   });
+}
+
+/** Waits until the process is gone or a zombie. */
+const untilEnded = (pid: string): Promise<void> =>
+  until(`the end of process ${pid}`, async () => {
+    const stat = await fs.promises.readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
+    return stat === '' || stat.includes(') Z ');
+  });
+
+describe('a run fails, and names the file at its end, for', () => {
+  const broken = {
+    'a failed test': `test('a', () => {}); test('b', fail);`,
+    'a failed subtest': `test('a', (t) => t.test('b', fail));`,
+    'one failed test of two with the same name': `test('a', () => {}); test('a', fail);`,
+    'a failed hook of a suite': `describe('s', () => { after(fail); test('a', () => {}); });`,
+    'a failed hook of a file': `after(fail); test('a', () => {});`,
+    'a suite that throws': `test('a', () => {}); describe('s', fail);`,
+    'an error after the last test': `test('a', () => { setTimeout(fail, 50); });`,
+    'a syntax error': 'syntax error',
+    'a file without tests': '',
+    'an exit with status 0': `test('a', () => {}); test('b', () => process.exit(0));`,
+    'a crash': `test('a', () => process.kill(process.pid, 'SIGKILL'));`,
+    'a failure, and then an exit in the retry': `test('a', () => (isFirst ? fail() : process.exit(0)));`,
+  };
+  for (const [what, text] of Object.entries(broken)) {
+    test(what, async () => {
+      const { status, output } = await run(fixture(text));
+      assert.equal(status, 1, output);
+      assert.match(output, /\nFAILED TWICE: .*a\.test\.ts: .*\n\d passed, [12] failed\n$/);
+    });
+  }
+});
+
+for (const text of [
+  `test('a', { skip: 'no etcd' }, fail);`,
+  `describe('s', { skip: 'no etcd' }, () => test('a', fail));`,
+]) {
+  test(`a skip fails the run only with ALL_MUST_RUN=yes: ${text}`, async () => {
+    const { status, output } = await run(fixture(text));
+    assert.equal(status, 0);
+    assert.match(output, /SKIPPED: 1 tests: no etcd\n0 passed, 0 failed, 1 skipped\n$/);
+    assert.equal((await run(fixture(text), { ALL_MUST_RUN: 'yes' })).status, 1);
+  });
+}
+
+test('the retry repeats the earlier tests of the file, and only a test that fails twice counts', async () => {
+  const file = fixture(`describe('s', () => {
+    test('a', () => { note('a'); if (!isFirst) fail(); });
+    test('b', () => { note('b'); if (isFirst) fail(); });
+  });`);
+  const { status, output } = await run(file);
+  assert.deepEqual([status, notes(file)], [0, 'abab']);
+  assert.match(output, /NEEDED A SECOND RUN: .*: b\n2 passed, 0 failed\n$/);
+});
+
+test('properties get the same cases in every run and retry, and new ones with FULL=yes', async () => {
+  const draw = async (more: NodeJS.ProcessEnv): Promise<string> => {
+    const file = fixture(`import * as fc from '${import.meta.resolve('fast-check')}';
+      test('a', async () => { note(await fc.sample(fc.integer(), 9) + ' '); fail(); });`);
+    await run(file, more);
+    const [first = '', retry] = notes(file).split(' ');
+    assert.equal(retry, first);
+    return first;
+  };
+  assert.equal(await draw({}), await draw({}));
+  assert.notEqual(await draw({ FULL: 'yes' }), await draw({ FULL: 'yes' }));
+});
+
+test('a file that leaves a process running still ends, loses no result, and the process is killed', async () => {
+  const file = fixture(`for (let i = 0; i < 200; i++) test('x'.repeat(500) + i, () => {});
+    test('a', () => note(String(spawn('sleep', ['600'], { stdio: 'inherit' }).pid)));`);
+  const { status, output } = await run(file);
+  assert.equal(status, 0);
+  assert.match(output, /\n201 passed, 0 failed\n$/);
+  await untilEnded(notes(file));
+});
+
+for (const body of ['{ for (;;); }', 'new Promise(() => {})']) {
+  test(`a test that hangs is ended, and fails: ${body}`, async () => {
+    const job = testFiles('hangs', [fixture(`test('a', () => ${body});`)], { limitMs: 2000 });
+    const { results, output } = await job.run({ environment });
+    assert.match(output, /ENDED: .* was still running after 2 s/);
+    assert.equal(results.at(-1)?.outcome, 'failed');
+  });
+}
+
+test('tests that are left out do not count as skipped', async () => {
+  const file = fixture(`test('a', async (t) => { await t.test('slow 1', fail); }); test('slow 2', fail);`);
+  const { results } = await testFiles('some', [file], { without: ['slow 1', 'slow 2'] }).run({ environment });
+  assert.deepEqual(results, [{ name: 'a', file, outcome: 'passed' }]);
+});
+
+for (const [script, outcomes] of [
+  ['true', 'passed'],
+  ['exit 1', 'failed'],
+  ['echo 1 passed, 0 failed; exit 1', 'passed,failed'],
+  ['echo 2 passed, 1 failed, 1 skipped', 'passed,passed,failed,skipped'],
+] as const) {
+  test(`the program "${script}" counts as ${outcomes}`, async () => {
+    const { results } = await program('shell', 'sh', ['-c', script]).run({ environment });
+    assert.equal(results.map(({ outcome }) => outcome).join(), outcomes);
+  });
+}
+
+test('Ctrl-C ends the running tests', async (t) => {
+  const file = fixture(
+    `test('a', () => { note(String(process.pid)); return new Promise(() => setInterval(() => {}, 99)); });`,
+  );
+  const child = spawn(process.execPath, [runner, file], { stdio: 'ignore', env: environment });
+  t.after(() => child.kill());
+  await until('the test to start', () => fs.existsSync(`${file}.notes`) && notes(file) !== '');
+  child.kill('SIGINT');
   assert.deepEqual(await once(child, 'close'), [130, null]);
-  assert.ok(output.endsWith('\n0 passed, 0 failed\n'), output);
-});
-
-test('a file whose tests leave something open still ends, and no result is lost', async (t) => {
-  const text = `for (let i = 0; i < 200; i++) test('x'.repeat(500) + i, () => {});
-    test('fails', () => { setInterval(() => {}, 1000); throw new Error('expected'); });`;
-  for (const { results } of await runFiles(t, [text, text, text])) {
-    assert.deepEqual(countResults(results), { passed: 200, failed: 1, skipped: 0 });
-  }
-});
-
-test('if a process of several files ends early, all of them run again', async (t) => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-runner-'));
-  t.after(() => fs.rmSync(folder, { recursive: true }));
-  const files = ['1', '2'].map((name) => path.join(folder, `${name}.test.mjs`));
-  for (const file of files) {
-    fs.writeFileSync(file, `import { test } from 'node:test';\ntest('a', () => process.exit(0));`);
-  }
-  const job = testFiles('two', files);
-  const { NODE_TEST_CONTEXT: _, ...environment } = process.env;
-  const { results } = await job.run({ environment });
-  assert.equal(job.repeat(results.filter(({ outcome }) => outcome === 'failed')).length, 2);
-});
-
-test('skipped suites, failed hooks and broken files are counted', async (t) => {
-  const runs = await runFiles(t, [
-    `describe('s', { skip: 'no etcd' }, () => { test('a', () => {}); test('b', () => {}); });`,
-    `describe('s', () => { after(() => { throw new Error('expected'); }); test('a', () => {}); });`,
-    `process.exit(0);`,
-    `test('a', () => process.exit(0));`,
-    `test('a', () => {}); test('b', () => process.exit(0));`,
-    `syntax error`,
-  ]);
-  const counts = new Map(runs.map(({ job, results }) => [job.name, countResults(results)]));
-  assert.deepEqual(counts.get('0'), { passed: 0, failed: 0, skipped: 1 });
-  assert.deepEqual(counts.get('1'), { passed: 1, failed: 1, skipped: 0 });
-  for (const broken of ['2', '3', '4', '5']) assert.equal(counts.get(broken)?.failed, 1, broken);
+  await untilEnded(notes(file));
 });

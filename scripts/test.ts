@@ -1,71 +1,107 @@
 /**
- * Runs the tests: `node scripts/test.ts [phase…]`; without arguments all phases except those that run only on
- * request. What fails runs a second time, on its own, and counts as failed only if it fails again. Measured
- * times go to `timings.json`. The last line is `N passed, N failed, N skipped`. The exit status is 1 if
- * something failed, or if something was skipped while `ALL_MUST_RUN=yes`.
+ * Runs the tests: `node scripts/test.ts [phase or file…]`. What fails runs a second time, alone. The exit
+ * status is 1 if it fails again, or if a test was skipped while `ALL_MUST_RUN=yes`.
  */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { printMissingPackages } from './debian-packages.ts';
-import { type JobRun, runJobs } from './jobs.ts';
-import { type Phase, phases, startSharedServers } from './phases.ts';
+import { isFullRun, seed } from '../common/testing/full-run.ts';
+import { startSharedControlPlane } from '../e2e/api/shared-control-plane.ts';
+import { canInstallPackages, installMissingPackages, printMissingPackages } from './debian-packages.ts';
+import { type Job, testFiles } from './jobs.ts';
+import { phases } from './phases.ts';
 import { projectRoot } from './project-files.ts';
-import { endProgramsOnInterrupt, isInterrupted } from './run-program.ts';
-import { closingLine, countResults, failuresOf, mergeRerun, type TestResult } from './test-results.ts';
+import type { TestResult } from './result-reporter.ts';
+import { endProgramsOnInterrupt, isInterrupted, type ProgramOptions } from './run-program.ts';
 
 /** Many tests wait most of their time. */
 const JOBS_PER_PROCESSOR = 2;
 
-interface FinalResults {
+interface JobRun {
+  readonly job: Job;
+  readonly seconds: number;
   readonly results: readonly TestResult[];
-  readonly unstable: readonly string[];
 }
 
-/** Runs each job that failed again, one at a time. */
-async function repeatFailures(
-  runs: readonly JobRun[],
-  environment: NodeJS.ProcessEnv,
-): Promise<FinalResults> {
-  const unstable: string[] = [];
-  const results: TestResult[] = [];
-  for (const run of runs) {
-    const failures = failuresOf(run.results);
-    if (failures.length === 0) {
-      results.push(...run.results);
-      continue;
+const having = (results: readonly TestResult[], wanted: TestResult['outcome']): readonly TestResult[] =>
+  results.filter(({ outcome }) => outcome === wanted);
+
+/** The last line of a run: `3 passed, 1 failed, 2 skipped`. CI reads it. */
+function closingLine(results: readonly TestResult[]): string {
+  const line = `${having(results, 'passed').length} passed, ${having(results, 'failed').length} failed`;
+  const skipped = having(results, 'skipped').length;
+  return skipped > 0 ? `${line}, ${skipped} skipped` : line;
+}
+
+/** Runs `concurrency` jobs at a time, and prints the full output of those that fail. */
+async function runJobs(
+  jobs: readonly Job[],
+  concurrency: number,
+  options: ProgramOptions,
+): Promise<JobRun[]> {
+  const waiting = jobs.values();
+  const runs: JobRun[] = [];
+  const work = async (): Promise<void> => {
+    for (const job of waiting) {
+      const started = performance.now();
+      const { results, output } = await job.run(options);
+      if (isInterrupted()) return;
+      const seconds = Math.round((performance.now() - started) / 100) / 10;
+      const hasFailed = having(results, 'failed').length > 0;
+      if (hasFailed && options.isShown !== true) console.log(`\n--- ${job.name} failed:\n${output}`);
+      const sign = hasFailed ? '✖' : '✔';
+      console.log(`${sign} ${seconds.toFixed(1).padStart(6)} s  ${job.name}: ${closingLine(results)}`);
+      runs.push({ job, seconds, results });
     }
-    console.log(`\n=== rerunning the failures of ${run.job.name}`);
-    const second = await runJobs(run.job.repeat(failures), 1, { environment });
-    const settled = mergeRerun(
-      run.results,
-      second.flatMap((one) => one.results),
-    );
-    results.push(...settled.results);
-    unstable.push(...settled.unstable.map(({ name }) => `${run.job.name}: ${name}`));
-  }
-  return { results, unstable };
+  };
+  await Promise.all(Array.from({ length: concurrency }, work));
+  return runs;
 }
 
-function choosePhases(names: readonly string[]): readonly Phase[] | null {
-  const unknown = names.filter((name) => !phases.some((phase) => phase.name === name));
-  if (unknown.length === 0) {
-    return phases.filter(({ name, isOnRequest }) =>
-      names.length === 0 ? isOnRequest !== true : names.includes(name),
-    );
-  }
-  const known = phases.map((phase) => `  ${phase.name.padEnd(15)} ${phase.about}`).join('\n');
-  console.error(`no such phase: ${unknown.join(', ')}; the phases are\n${known}`);
-  return null;
-}
-
-/** Prints each reason for skipped tests once. */
-function printSkipped(results: readonly TestResult[]): void {
-  const reasons = Map.groupBy(
-    results.filter(({ outcome }) => outcome === 'skipped'),
-    ({ reason }) => reason,
+/**
+ * Repeats the failed jobs, prints the summary and returns the exit status. `--test-rerun-failures` cannot
+ * repeat them: it leaves out passed tests, whose steps later tests need.
+ */
+async function retryAndReport(runs: readonly JobRun[], options: ProgramOptions): Promise<number> {
+  const failed = runs.filter(({ results }) => having(results, 'failed').length > 0);
+  if (failed.length > 0) console.log('\n=== repeating what failed');
+  const repeated = await runJobs(
+    failed.map(({ job }) => job),
+    1,
+    options,
   );
-  for (const [reason, tests] of reasons) console.log(`SKIPPED: ${tests.length} tests: ${reason}`);
+  const final = runs.map((first) => {
+    const second = repeated.find(({ job }) => job === first.job);
+    return second === undefined ? first : { ...first, results: merge(first.results, second.results) };
+  });
+  const results = final.flatMap((run) => run.results);
+  const skipped = having(results, 'skipped');
+  console.log('');
+  for (const [reason, tests] of Map.groupBy(skipped, ({ reason }) => reason))
+    console.log(`SKIPPED: ${tests.length} tests: ${reason}`);
+  printFailures('NEEDED A SECOND RUN', failed);
+  printFailures('FAILED TWICE', final);
+  const mustNotSkip = skipped.length > 0 && process.env['ALL_MUST_RUN'] === 'yes';
+  if (mustNotSkip) console.log('tests were skipped although ALL_MUST_RUN is set');
+  console.log(closingLine(results));
+  return mustNotSkip || having(results, 'failed').length > 0 ? 1 : 0;
+}
+
+/** Returns the results of the second run, in which a test that passed the first run counts as passed. */
+function merge(first: readonly TestResult[], second: readonly TestResult[]): readonly TestResult[] {
+  return second.map((result) => {
+    // Table tests may share a name.
+    const earlier = first.filter(({ name, file }) => name === result.name && file === result.file);
+    const hasPassed = earlier.length > 0 && earlier.every(({ outcome }) => outcome === 'passed');
+    return hasPassed ? { ...result, outcome: 'passed' } : result;
+  });
+}
+
+function printFailures(label: string, runs: readonly JobRun[]): void {
+  for (const { job, results } of runs) {
+    for (const { name, file } of having(results, 'failed'))
+      console.log(`${label}: ${file === '' ? job.name : path.relative(projectRoot, file)}: ${name}`);
+  }
 }
 
 function writeTimings(runs: readonly JobRun[], file: string): void {
@@ -76,50 +112,50 @@ function writeTimings(runs: readonly JobRun[], file: string): void {
 }
 
 async function main(names: readonly string[]): Promise<number> {
-  const chosen = choosePhases(names);
-  if (chosen === null) return 2;
   // Tests use paths relative to the project's folder, wherever this was started.
   process.chdir(projectRoot);
-  console.log(`node ${process.version}: ${chosen.map(({ name }) => name).join(', ')}`);
+  const files = names.filter((name) => /\.i?test\.ts$/.test(name) && fs.existsSync(name));
+  const unknown = names.filter((name) => !files.includes(name) && !phases.some((one) => one.name === name));
+  if (unknown.length > 0) {
+    const known = phases.map((phase) => `  ${phase.name.padEnd(15)} ${phase.about}`).join('\n');
+    console.error(`no such phase or test file: ${unknown.join(', ')}; the phases are\n${known}`);
+    return 2;
+  }
+  const chosen = phases.filter((one) => (names.length === 0 ? !one.isOnRequest : names.includes(one.name)));
+  console.log(`node ${process.version}, SEED=${seed}`);
+  if (names.includes('packages')) {
+    console.log('"npm test -- packages" is deprecated; use "npm run setup"');
+    if (canInstallPackages()) await installMissingPackages();
+  }
   printMissingPackages();
-  const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-timings-'));
-  const timings = path.join(scratch, 'times');
+  const jobs = [
+    ...chosen.flatMap((phase) => phase.jobs(isFullRun || names.length > 0)),
+    ...files.map((file) => testFiles(file, [file])),
+  ];
+  using scratch = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tm-timings-'));
+  const timings = path.join(scratch.path, 'times');
   // Kubernetes and Helm then collect garbage less often, which saves a quarter of their CPU time.
   process.env['GOGC'] ??= '400';
-  const servers = await startSharedServers(chosen.map(({ name }) => name));
+  const needsApiServer = chosen.some(({ name }) => name === 'api' || name === 'chart');
+  const server = needsApiServer ? await startSharedControlPlane() : null;
   const environment = {
     ...process.env,
-    ...servers.environment,
+    ...server?.environment,
+    // A retry gets the same cases, so that it cannot hide a counterexample.
+    SEED: String(seed),
     TEST_TIMINGS: timings,
     // Tests start hundreds of programs. With this they compile the same sources once.
-    NODE_COMPILE_CACHE: path.join(scratch, 'compiled'),
+    NODE_COMPILE_CACHE: path.join(scratch.path, 'compiled'),
   };
   try {
-    const isOnRequest = chosen.some((phase) => phase.isOnRequest === true);
+    const isOnRequest = chosen.some((phase) => phase.isOnRequest);
     const concurrency = isOnRequest ? 1 : os.availableParallelism() * JOBS_PER_PROCESSOR;
-    const jobs = chosen.flatMap((phase) => phase.jobs());
     const runs = await runJobs(jobs, concurrency, { environment, isShown: isOnRequest });
-    const { results, unstable } = await repeatFailures(runs, environment);
-    if (!isInterrupted()) writeTimings(runs, timings);
-    return report(results, unstable);
+    if (files.length === 0 && !isInterrupted()) writeTimings(runs, timings);
+    return await retryAndReport(runs, { environment });
   } finally {
-    await servers.stop();
-    fs.rmSync(scratch, { recursive: true });
+    await server?.stop();
   }
-}
-
-function report(results: readonly TestResult[], unstable: readonly string[]): number {
-  console.log('');
-  printSkipped(results);
-  for (const name of unstable) console.log(`NEEDED A SECOND RUN: ${name}`);
-  for (const { name, file } of failuresOf(results)) {
-    console.log(`FAILED TWICE: ${path.relative(projectRoot, file)}: ${name}`);
-  }
-  const counts = countResults(results);
-  const mustNotSkip = counts.skipped > 0 && process.env['ALL_MUST_RUN'] === 'yes';
-  if (mustNotSkip) console.log('tests were skipped although ALL_MUST_RUN is set');
-  console.log(closingLine(counts));
-  return mustNotSkip || counts.failed > 0 ? 1 : 0;
 }
 
 endProgramsOnInterrupt();

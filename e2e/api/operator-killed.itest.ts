@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isFullRun, seed } from '../../common/testing/full-run.ts';
 import { integerBetween, oneOf, seededRandom } from '../../sim/seeded-random.ts';
 import { DocumentRecorder } from './document-recorder.ts';
 import { describeOnGround } from './on-ground.ts';
 
-const KILLS = process.env['FULL'] === 'yes' ? 50 : 8;
-const seed = Number(process.env['SEED'] ?? Date.now() % 100_000);
+const KILLS = isFullRun ? 50 : 8;
 const random = seededRandom(seed);
 const NAMES = ['emea', 'apac', 'latam', 'nam'];
 

@@ -1,0 +1,40 @@
+/** What plain `npm test`, and so CI, leaves out. It runs with `FULL=yes`, and when its phase or file is named. */
+import { newestKubernetes } from '../e2e/tools/programs.ts';
+
+/** Globs of whole files. */
+export const slowFiles: readonly string[] = [
+  // Tests of the test equipment.
+  'e2e/api/{control-plane,found-cluster}.itest.ts',
+  'e2e/{api,cluster/found,conformance,distributed/testing,tools}/*.test.ts',
+  'scripts/test.itest.ts',
+  'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
+  // Slow variants of what other tests cover.
+  'e2e/api/operator-{cdns,killed,outage}.itest.ts',
+  'e2e/chart/uninstall.itest.ts',
+  'e2e/monitor/neighbours.itest.ts',
+  'e2e/rules/prometheus.itest.ts',
+  'e2e/ui/{demo,outage,small-screens}.itest.ts',
+  'scripts/release/release.itest.ts',
+];
+
+/** Single tests, by file: patterns for `--test-skip-pattern`. */
+export const slowTitles: Readonly<Record<string, readonly string[]>> = {
+  'e2e/chart/release.itest.ts': [
+    'a field of a group can become empty',
+    'groups can be replaced even if',
+    'helm test sends the requests of a router',
+    'a second CDN can run',
+    'the same release can be installed again',
+    'an incomplete release can be uninstalled',
+  ],
+  // The other tests with Kubernetes use the newest version.
+  'e2e/cluster/smoke.itest.ts': [`Kubernetes ${newestKubernetes}:`],
+  'e2e/ui/page.itest.ts': [
+    'sorts by a column',
+    'while the pointer is over them',
+    'links from a delivery service',
+    'like a steering one',
+    'is readable in dark colours',
+    'keeps the selected colours',
+  ],
+};
