@@ -8,9 +8,10 @@ export const slowFiles: readonly string[] = [
   'e2e/{api,cluster/found,conformance,distributed/testing,tools}/*.test.ts',
   'scripts/test.itest.ts',
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
-  // Slow variants of what other tests cover.
-  'e2e/api/operator-{cdns,killed,outage}.itest.ts',
-  'e2e/chart/uninstall.itest.ts',
+  // Slow tests of rarer cases.
+  'e2e/api/kube-watch.itest.ts',
+  'e2e/api/operator-{cdns,killed,outage,single-monitors}.itest.ts',
+  'e2e/chart/{scraping,uninstall}.itest.ts',
   'e2e/monitor/neighbours.itest.ts',
   'e2e/rules/prometheus.itest.ts',
   'e2e/ui/{demo,outage,small-screens}.itest.ts',
@@ -21,6 +22,7 @@ export const slowFiles: readonly string[] = [
 export const slowTitles: Readonly<Record<string, readonly string[]>> = {
   'e2e/chart/release.itest.ts': [
     'a field of a group can become empty',
+    'the values of another CDN are refused',
     'groups can be replaced even if',
     'helm test sends the requests of a router',
     'a second CDN can run',
