@@ -101,6 +101,12 @@ export class MonitorUnderTest {
     return this.#trafficOps.prepare(world);
   }
 
+  /** Resolves when the program next requests the monitoring config, the first of a snapshot's two documents. */
+  async nextDownload(): Promise<void> {
+    const { counts } = this.#trafficOps;
+    for (const before = counts.monitoring; counts.monitoring === before; ) await sleep(5);
+  }
+
   async stop(): Promise<void> {
     // Its port is free only after it has ended.
     if (this.#child.kill('SIGKILL')) await once(this.#child, 'exit');

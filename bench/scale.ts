@@ -98,10 +98,13 @@ export async function measureBlocks(scenario: Scenario): Promise<void> {
     const cores = await step(tested, 'polls, peer, unchanged Traffic Ops', null, () => sleep(12_000, null));
     for (const revision of [1, 2]) {
       const world = largeCdn(optionsOf(scenario), revision);
-      const publish = tested.prepareSnapshot(world);
-      await step(tested, 'new snapshot', cores, () => applied(tested, world, publish));
+      tested.prepareSnapshot(world)();
+      await tested.nextDownload();
+      await step(tested, 'new snapshot', cores, () => applied(tested, world));
     }
+    const peak = peakMb(tested.pid).toFixed(0);
     for (const route of ROUTES) await step(tested, route, cores, () => download(tested.url + route));
+    console.log(`\npeak memory with new snapshots: ${peak} MB`);
   } finally {
     await tested.stop();
   }
@@ -162,7 +165,8 @@ export async function measureSize(scenario: Scenario): Promise<void> {
       ((await nginx.answered()) - before.answered) / (elapsedMs * pollsPerMs * polledCaches(caches));
     const steadyMb = residentMb(tested.pid);
     const world = largeCdn(optionsOf(scenario), 1);
-    await applied(tested, world, tested.prepareSnapshot(world));
+    tested.prepareSnapshot(world)();
+    await applied(tested, world);
     const cells = [
       caches,
       `${health / 1000} s`,
@@ -244,11 +248,10 @@ async function step(
   return cpu / seconds;
 }
 
-/** Publishes a snapshot, and waits until routers get it. */
-async function applied(tested: MonitorUnderTest, { snapshot }: World, publish: () => void): Promise<null> {
-  publish();
+/** Waits until routers get a snapshot. */
+async function applied(tested: MonitorUnderTest, { snapshot }: World): Promise<null> {
   for (;;) {
-    await sleep(250);
+    await sleep(100);
     const overview = (await (await fetch(`${tested.url}/api/overview`)).json()) as {
       snapshot: { dateMs: number };
     };
