@@ -1,10 +1,9 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
-import { Slicer } from '../common/slicer.ts';
-import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
-import { filtered, type Work } from '../common/work.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
+import { MissingAssignmentError } from './distributed/group-plan.ts';
 import { GuestPolls } from './distributed/reachability/guest-polls.ts';
+import { scheduleGc } from './garbage-collection.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
@@ -12,13 +11,14 @@ import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
 import type { CachePlan } from './intake/cache-plan.ts';
 import { CachePolling } from './intake/cache-polling.ts';
+import { familiesOfHost } from './intake/host-families.ts';
 import { Peering } from './intake/peering.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
-import type { Plan } from './plan.ts';
+import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
 import type { ConnectionOptions } from './poll/cache-connection.ts';
-import { type PollTarget, planTargetsInSteps } from './poll/poll-targets.ts';
+import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import { type Identity, userAgentOf } from './serve/identity.ts';
 import type { ServedGroupsView } from './serve/served.ts';
 import type { Statistics } from './stats/statistics.ts';
@@ -33,23 +33,20 @@ export interface MonitoringOptions {
   readonly notReadyReason: () => string | null;
   /** Returns a lasting problem with Traffic Ops, or null if there is none. */
   readonly trafficOpsProblem: () => string | null;
-  /** Returns the latest snapshot, even if it is not applied yet. */
-  readonly latestSnapshot: () => Snapshot | null;
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called when other monitors should poll this one early. */
   readonly onNews: () => void;
   readonly onError: (component: string, message: string) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
-  /** Called when a new assignment document needs a new plan. */
-  readonly onAssignment: () => void;
 }
 
-type ChangeKind = 'plan' | 'ownership';
+/** A snapshot, with the parts of its documents that a plan needs. */
+export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'document'>;
 
 const NONE: ReadonlySet<CacheName> = new Set();
 
-/** Connects poll → parse → health → peers, and applies each plan to them. */
+/** Connects poll → parse → health → peers, and applies each snapshot to them in one step. */
 export class Monitoring {
   readonly polling: CachePolling;
   readonly states: CacheStates;
@@ -59,15 +56,12 @@ export class Monitoring {
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
   readonly guests: GuestPolls;
-  /** Runs changes in slices, one after the other. Polls and requests continue between the slices. */
-  readonly changes = new Slicer({ isSerial: true });
-  readonly #queued = new Map<ChangeKind, Promise<void>>();
   readonly #gate: ReadinessGate;
   readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
-  /** The plan that the pollers follow. It is newer than `#applied` if the last `apply` failed. */
-  #polledPlan: CachePlan | null = null;
-  #isUpdatingStates = false;
+  /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
+  #latest: ReceivedSnapshot | null = null;
+  #warned: ReadonlySet<string> = new Set();
   #isStopped = false;
 
   constructor(options: MonitoringOptions) {
@@ -111,6 +105,8 @@ export class Monitoring {
           startedMs: options.identity.startedMs,
           states: this.states,
           members: this.peering.states,
+          cdn: () => this.#latest?.snapshot.cdn ?? null,
+          onAssignment: () => this.#onAssignment(),
           onOwnershipChange: () => this.#updateOwnership(),
         })
       : null;
@@ -134,10 +130,7 @@ export class Monitoring {
     });
     this.#gate = new ReadinessGate(
       this.states,
-      () =>
-        this.#applied === null
-          ? 'the first snapshot is being applied'
-          : (this.peering.waitingReason() ?? this.distributed?.exchange?.waitingReason() ?? null),
+      () => this.peering.waitingReason() ?? this.distributed?.exchange?.waitingReason() ?? null,
       () => this.distributed?.cutOffReason ?? null,
       onNews,
     );
@@ -148,39 +141,32 @@ export class Monitoring {
     return monitorName(shortHostname(this.#options.settings()));
   }
 
-  /** The last plan that was applied completely, or null if there is none yet. */
+  /** The plan in force, or null if there is none yet. */
   get applied(): Pick<Plan, 'snapshot' | 'caches'> | null {
     return this.#applied;
   }
 
-  /** Queues a change. One of each kind is enough, because `start` reads the latest input when it runs. */
-  enqueue(kind: ChangeKind, start: () => Work): Promise<void> {
-    const queued = this.#queued.get(kind);
-    if (queued !== undefined) return queued;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#queued.set(kind, promise);
-    resolve(this.changes.run(this.#runUntilStopped(kind, start)));
-    return promise;
+  /** Applies a snapshot, and keeps it for new settings and assignments. */
+  receive(received: ReceivedSnapshot): void {
+    this.#latest = received;
+    this.applyLatest();
   }
 
-  /** Gives each part its piece of the plan. Returns the warnings of the statistics. */
-  *apply({ snapshot, caches, targets, peers, groups }: Plan): Work<readonly string[]> {
-    const { health, settings } = caches;
-    const nowMs = Date.now();
-    if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
-    yield* this.#applyStates(caches, nowMs);
-    this.peering.apply(peers);
-    if (groups !== null) this.distributed?.apply(groups);
-    yield;
-    yield* this.combined.applyCaches(this.states.sorted, settings.healthProtocol, nowMs);
-    yield;
-    this.#polledPlan = caches;
-    const warnings = yield* this.#applyPolls(caches, targets);
-    // The isolation check is on by now, so a monitor that reaches no cache gives no second opinions.
-    this.guests.apply(caches);
-    yield* this.combined.applyServices(health.deliveryServices, Date.now());
-    this.#applied = { snapshot, caches };
-    return warnings;
+  /** Applies the latest snapshot with the current settings and assignment. */
+  applyLatest(): void {
+    const plan = this.#isStopped ? null : this.#plan();
+    if (plan === null) return;
+    const warnings = [...plan.warnings, ...this.#apply(plan)];
+    scheduleGc();
+    const log = this.#options.logs.for('config');
+    // A warning is logged when it appears, not with every snapshot that still has the problem.
+    for (const warning of warnings) if (!this.#warned.has(warning)) log.warning(warning);
+    this.#warned = new Set(warnings);
+    const { cdn, source } = plan.snapshot;
+    const intervalMs = Math.round(plan.caches.parameters.healthIntervalMs);
+    log.info(
+      `applied a snapshot of CDN ${cdn} from ${source}: ${this.polling.size} caches to poll every ${intervalMs} ms`,
+    );
   }
 
   /** Returns the reason why data routes answer 503, or null if the readiness gate is open. */
@@ -213,42 +199,61 @@ export class Monitoring {
     return this.distributed?.ownership.polledElsewhere ?? NONE;
   }
 
-  *#applyStates({ health }: CachePlan, nowMs: number): Work {
-    const polledElsewhere = this.#polledElsewhere;
-    this.#isUpdatingStates = true;
+  /** Returns null while there is no snapshot, or no usable assignment. */
+  #plan(): Plan | null {
+    if (this.#latest === null) return null;
+    const { settings, onError } = this.#options;
     try {
-      yield;
-      yield* this.states.applyInSteps({ ...health, polledElsewhere }, nowMs);
-    } finally {
-      this.#isUpdatingStates = false;
+      return planMonitoring({
+        ...this.#latest,
+        settings: settings().monitor,
+        self: this.self,
+        hostFamilies: familiesOfHost(),
+        assignment: this.distributed?.sources ?? null,
+      });
+    } catch (error) {
+      if (!(error instanceof MissingAssignmentError)) throw error;
+      onError('groups', `the snapshot is not applied: ${error.message}; keeping the previous state`);
+      return null;
     }
-    // The ownership may have changed between two steps.
-    if (this.#polledElsewhere !== polledElsewhere) this.states.setPolledElsewhere(this.#polledElsewhere);
   }
 
-  *#applyPolls(caches: CachePlan, targets: readonly PollTarget[]): Work<readonly string[]> {
+  /** Gives each part its piece of the plan. Returns the warnings of the statistics. */
+  #apply({ snapshot, caches, targets, peers, groups }: Plan): readonly string[] {
+    const { health, settings } = caches;
+    const nowMs = Date.now();
+    this.#applied = { snapshot, caches };
+    if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
+    this.states.apply({ ...health, polledElsewhere: this.#polledElsewhere }, nowMs);
+    this.peering.apply(peers);
+    if (groups !== null) this.distributed?.apply(groups);
+    const warnings = this.#applyPolls(caches, targets);
+    this.guests.apply(caches);
+    // This recounts the delivery services, so the statistics must have their config by now.
+    this.combined.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
+    return warnings;
+  }
+
+  #applyPolls(caches: CachePlan, targets: readonly PollTarget[]): readonly string[] {
     const elsewhere = this.#polledElsewhere;
-    const own = yield* filtered(targets, ({ cache }) => !elsewhere.has(cache));
-    const others = yield* filtered(targets, ({ cache }) => elsewhere.has(cache));
-    return yield* this.polling.apply(caches, { own, others });
+    const own = targets.filter(({ cache }) => !elsewhere.has(cache));
+    const others = targets.filter(({ cache }) => elsewhere.has(cache));
+    return this.polling.apply(caches, { own, others });
+  }
+
+  #onAssignment(): void {
+    try {
+      this.applyLatest();
+    } catch (error) {
+      this.#options.onFault(error);
+    }
   }
 
   /** Moves caches between this monitor and others under the same plan, after a failover or a handover. */
   #updateOwnership(): void {
-    if (!this.#isUpdatingStates) this.states.setPolledElsewhere(this.#polledElsewhere);
-    this.enqueue('ownership', () => this.#updatePolls()).catch(this.#options.onFault);
-  }
-
-  *#updatePolls(): Work {
-    const caches = this.#polledPlan;
-    if (caches === null) return;
-    const { targets } = yield* planTargetsInSteps(caches.monitoring, caches.settings.cachePollingProtocol);
-    yield* this.#applyPolls(caches, targets);
-  }
-
-  *#runUntilStopped(kind: ChangeKind, start: () => Work): Work {
-    this.#queued.delete(kind);
-    const work = start();
-    while (!this.#isStopped && work.next().done !== true) yield;
+    if (this.#applied === null || this.#isStopped) return;
+    const { caches } = this.#applied;
+    this.states.setPolledElsewhere(this.#polledElsewhere);
+    this.#applyPolls(caches, planTargets(caches.monitoring, caches.settings.cachePollingProtocol).targets);
   }
 }

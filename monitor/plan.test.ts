@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AssignmentDocument } from '../common/assignment/document.ts';
 import { cacheName, cdnName, groupName, monitorName } from '../common/ids.ts';
-import { finish } from '../common/work.ts';
 import { type AssignmentState, MissingAssignmentError } from './distributed/group-plan.ts';
 import { planMonitoring } from './plan.ts';
 import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
@@ -12,16 +11,14 @@ const snapshot = snapshotOf({
 });
 
 const planWith = (assignment: AssignmentState | null) =>
-  finish(
-    planMonitoring({
-      snapshot,
-      document: null,
-      settings: settings().monitor,
-      self: monitorName('tm-1'),
-      hostFamilies: new Set(['ipv4', 'ipv6']),
-      assignment,
-    }),
-  );
+  planMonitoring({
+    snapshot,
+    document: null,
+    settings: settings().monitor,
+    self: monitorName('tm-1'),
+    hostFamilies: new Set(['ipv4', 'ipv6']),
+    assignment,
+  });
 
 const member = (name: string) => ({ name: monitorName(name), host: `${name}.test`, port: 80 });
 

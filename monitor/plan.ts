@@ -1,10 +1,9 @@
 import type { MonitorName } from '../common/ids.ts';
 import type { Family } from '../common/traffic-ops/cache-probes.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
-import type { Work } from '../common/work.ts';
 import type { MonitorSettings } from './config/settings.ts';
 import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';
-import { type CachePlan, healthConfigInSteps, missingFamilyWarnings } from './intake/cache-plan.ts';
+import { type CachePlan, healthConfigOf, missingFamilyWarnings } from './intake/cache-plan.ts';
 import type { PeeringConfig } from './intake/peering.ts';
 import { planPeers } from './poll/peer-targets.ts';
 import type { PollTarget } from './poll/poll-targets.ts';
@@ -40,10 +39,10 @@ export interface Plan {
  *
  * @throws MissingAssignmentError in distributed mode, if there is no usable assignment
  */
-export function* planMonitoring(input: PlanInput): Work<Plan> {
+export function planMonitoring(input: PlanInput): Plan {
   const { snapshot, document, settings, self, hostFamilies, assignment } = input;
   const { monitoring } = snapshot;
-  const { health, targets, warnings } = yield* healthConfigInSteps(monitoring, document, settings);
+  const { health, targets, warnings } = healthConfigOf(snapshot, settings, document);
   const parameters = pollingParameters(monitoring);
   const caches = { health, monitoring, document, parameters, settings };
   const peerOptions = {
@@ -53,10 +52,8 @@ export function* planMonitoring(input: PlanInput): Work<Plan> {
     timeoutMs: settings.httpTimeoutMs,
     keepAlive: parameters.peerKeepAlive,
   };
-  const groups =
-    assignment === null ? null : yield* planGroups({ snapshot, assignment, self, caches, peerOptions });
+  const groups = assignment === null ? null : planGroups({ snapshot, assignment, self, caches, peerOptions });
   const { peers, warnings: peerWarnings } = groups ?? planPeers(monitoring, self);
-  yield;
   return {
     snapshot,
     caches,

@@ -4,39 +4,26 @@ import { BackupFiles } from '../common/traffic-ops/backup-files.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import { seedBackupFiles } from '../common/traffic-ops/snapshot-seed.ts';
-import type { Work } from '../common/work.ts';
+import { finish } from '../common/work.ts';
 import { type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
-import { MissingAssignmentError } from './distributed/group-plan.ts';
-import { scheduleGc } from './garbage-collection.ts';
 import { needsSnapshot } from './health/assigned-caches.ts';
-import { familiesOfHost } from './intake/host-families.ts';
-import type { MonitorLogs } from './log/logs.ts';
-import type { Monitoring } from './monitoring.ts';
-import { planMonitoring } from './plan.ts';
+import type { ReceivedSnapshot } from './monitoring.ts';
 
 export interface SnapshotsOptions {
-  readonly monitoring: Monitoring;
   readonly settings: () => Settings;
   readonly userAgent: string;
-  readonly logs: MonitorLogs;
-  readonly onError: (component: string, message: string) => void;
+  readonly log: Log;
+  readonly onSnapshot: (received: ReceivedSnapshot) => void;
 }
 
-/** The entry point of every snapshot: receives it from Traffic Ops or a backup file, plans it and applies it. */
+/** The entry point of every snapshot: receives it from Traffic Ops or the backup files. */
 export class Snapshots {
   readonly feed: TrafficOpsFeed;
   readonly #options: SnapshotsOptions;
-  #latest: { readonly snapshot: Snapshot; readonly document: unknown } | null = null;
-  #warned: ReadonlySet<string> = new Set();
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
     this.feed = new TrafficOpsFeed(this.#feedOptions());
-  }
-
-  /** The latest snapshot received. In distributed mode it is applied only once an assignment exists. */
-  get latest(): Snapshot | null {
-    return this.#latest?.snapshot ?? null;
   }
 
   /** Logs in to Traffic Ops again, with the current settings. */
@@ -44,56 +31,16 @@ export class Snapshots {
     this.feed.reconfigure(this.#feedOptions());
   }
 
-  /** Applies the latest snapshot with the current settings and assignment. */
-  async applyLatest(): Promise<void> {
-    const { monitoring, onError } = this.#options;
-    try {
-      await monitoring.enqueue('plan', () => this.#apply());
-    } catch (error) {
-      if (!(error instanceof MissingAssignmentError)) throw error;
-      onError('groups', `the snapshot is not applied: ${error.message}; keeping the previous state`);
-    }
-  }
-
   async #receive(snapshot: Snapshot): Promise<void> {
     const bytes = needsSnapshot(snapshot.monitoring)
       ? await snapshot.crConfig.document.decompressAsync()
       : null;
-    const document = bytes === null ? null : await this.#options.monitoring.changes.run(parseDocument(bytes));
-    this.#latest = { snapshot, document };
-    await this.applyLatest();
-  }
-
-  *#apply(): Work {
-    if (this.#latest === null) return;
-    const { monitoring, settings, logs } = this.#options;
-    const plan = yield* planMonitoring({
-      ...this.#latest,
-      settings: settings().monitor,
-      self: monitoring.self,
-      hostFamilies: familiesOfHost(),
-      assignment: monitoring.distributed?.sources ?? null,
-    });
-    const warnings = [...plan.warnings, ...(yield* monitoring.apply(plan))];
-    scheduleGc();
-    const log = logs.for('config');
-    // A warning is logged when it appears, not with every snapshot that still has the problem.
-    for (const warning of warnings) if (!this.#warned.has(warning)) log.warning(warning);
-    this.#warned = new Set(warnings);
-    const { cdn, source } = plan.snapshot;
-    const intervalMs = Math.round(plan.caches.parameters.healthIntervalMs);
-    log.info(
-      `applied a snapshot of CDN ${cdn} from ${source}: ${monitoring.polling.size} caches to poll every ${intervalMs} ms`,
-    );
+    this.#options.onSnapshot({ snapshot, document: bytes === null ? null : finish(parseDocument(bytes)) });
   }
 
   #feedOptions(): TrafficOpsFeedOptions {
-    const { settings, userAgent, logs } = this.#options;
-    return feedOptionsOf(settings(), {
-      userAgent,
-      log: logs.for('traffic-ops'),
-      onSnapshot: (snapshot) => this.#receive(snapshot),
-    });
+    const { settings, userAgent, log } = this.#options;
+    return feedOptionsOf(settings(), { userAgent, log, onSnapshot: (snapshot) => this.#receive(snapshot) });
   }
 }
 

@@ -59,19 +59,16 @@ export class TrafficMonitor {
       notReadyReason: () => this.notReadyReason(),
       // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
       trafficOpsProblem: () => (this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem),
-      latestSnapshot: () => this.#snapshots.latest,
       onEvent,
       onNews: () => news.publish(),
       onError,
       onFault,
-      onAssignment: () => void this.#snapshots.applyLatest().catch(onFault),
     });
     this.#snapshots = new Snapshots({
-      monitoring: this.#monitoring,
       settings: () => this.#settings,
       userAgent: userAgentOf(identity),
-      logs,
-      onError,
+      log: logs.for('traffic-ops'),
+      onSnapshot: (received) => this.#monitoring.receive(received),
     });
     this.#credentials = new CredentialFiles({
       inUse: () => this.#settings.ops,
@@ -115,7 +112,7 @@ export class TrafficMonitor {
     await this.#authorities.follow(settings.monitor.cachePollingCaFile);
     await this.#monitoring.distributed?.sources.watch();
     this.#snapshots.reconfigure();
-    await this.#snapshots.applyLatest();
+    this.#monitoring.applyLatest();
   }
 
   /** Reopens the logs. Log rotation sends SIGHUP too, and needs this even if the new settings are refused. */

@@ -1,8 +1,7 @@
 import type { CachegroupName, GroupName } from '../ids.ts';
 import { byByteOrder } from '../strings.ts';
 import type { Coordinates } from '../traffic-ops/monitoring.ts';
-import { finish, mapped, type Work } from '../work.ts';
-import { shareOutInSteps, UNASSIGNED } from './share-out.ts';
+import { shareOut, UNASSIGNED } from './share-out.ts';
 
 /** The location of a monitor group. */
 export interface GroupPlace {
@@ -33,17 +32,10 @@ export function assignClosest(
   groups: readonly LoadedGroup[],
   cachegroups: readonly CachegroupPlace[],
 ): Map<GroupName, CachegroupName[]> {
-  return finish(assignClosestInSteps(groups, cachegroups));
-}
-
-export function* assignClosestInSteps(
-  groups: readonly LoadedGroup[],
-  cachegroups: readonly CachegroupPlace[],
-): Work<Map<GroupName, CachegroupName[]>> {
   const sortedGroups = inByteOrder(groups);
   const items = inByteOrder(cachegroups);
-  const owners = yield* shareOutInSteps({
-    costs: yield* distancesInSteps(sortedGroups, items),
+  const owners = shareOut({
+    costs: distancesKm(sortedGroups, items),
     loads: sortedGroups.map(({ load = 0 }) => load),
     previous: new Int32Array(items.length).fill(UNASSIGNED),
   });
@@ -57,15 +49,8 @@ export function distancesKm(
   groups: readonly GroupPlace[],
   cachegroups: readonly CachegroupPlace[],
 ): Float64Array[] {
-  return finish(distancesInSteps(groups, cachegroups));
-}
-
-function distancesInSteps(
-  groups: readonly GroupPlace[],
-  cachegroups: readonly CachegroupPlace[],
-): Work<Float64Array[]> {
   const places = cachegroups.map(({ coordinates }) => placeAt(coordinates));
-  return mapped(groups, ({ coordinates }) => {
+  return groups.map(({ coordinates }) => {
     const from = placeAt(coordinates);
     return Float64Array.from(places, (place) => distanceKm(from, place));
   });

@@ -1,5 +1,3 @@
-import { finish, type Work } from '../work.ts';
-
 /** The input for distributing items over groups. Both are indexes, and the lower index wins a tie. */
 export interface Sharing {
   /** The cost of an item for a group, indexed by group and then by item. Infinity forbids the pairing. */
@@ -22,12 +20,10 @@ export const UNASSIGNED = -1;
  * If no pairing is forbidden, loads differ by at most one. Adding a group moves at most ceil(n / groups) of
  * `n` items, and removing one moves only its own. Items forbidden to all groups stay with `UNASSIGNED`.
  */
-export const shareOut = (sharing: Sharing): Int32Array => finish(shareOutInSteps(sharing));
-
-export function* shareOutInSteps(sharing: Sharing): Work<Int32Array> {
+export function shareOut(sharing: Sharing): Int32Array {
   const run = new ShareOut(sharing);
-  yield* run.assignFree();
-  while (yield* run.rebalance());
+  run.assignFree();
+  while (run.rebalance());
   return run.owners;
 }
 
@@ -43,12 +39,11 @@ class ShareOut {
     for (const group of this.owners) this.#addLoad(group, 1);
   }
 
-  *assignFree(): Work {
+  assignFree(): void {
     const free = Uint32Array.from([...this.owners.keys()].filter((item) => this.owners[item] === UNASSIGNED));
     let count = free.length;
     const groups = new Set(this.#costs.keys());
     while (count > 0) {
-      yield;
       const group = this.#leastLoaded(groups);
       if (group === UNASSIGNED) return;
       const place = this.#cheapest(group, free.subarray(0, count));
@@ -68,11 +63,10 @@ class ShareOut {
    * Evens out the loads. Returns true if anything moved; call it again then, because a group that found
    * nothing to take may find something now.
    */
-  *rebalance(): Work<boolean> {
+  rebalance(): boolean {
     let moved = false;
     const groups = new Set(this.#costs.keys());
     for (let group = this.#leastLoaded(groups); group !== UNASSIGNED; group = this.#leastLoaded(groups)) {
-      yield;
       const item = this.#itemToMove(group);
       if (item === UNASSIGNED) {
         groups.delete(group);

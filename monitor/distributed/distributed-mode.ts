@@ -1,7 +1,6 @@
-import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
+import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Settings } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
@@ -39,7 +38,8 @@ export interface DistributedOptions {
   readonly statistics: Statistics;
   /** The other members of this monitor's group, with their last answers. */
   readonly members: PeerStates<MonitorName>;
-  readonly latestSnapshot: () => Snapshot | null;
+  /** Returns the CDN of the latest snapshot, even if that is not applied yet. */
+  readonly cdn: () => CdnName | null;
   readonly notReadyReason: () => string | null;
   readonly trafficOpsProblem: () => string | null;
   readonly onEvent: (event: AvailabilityEvent) => void;
@@ -100,7 +100,7 @@ export class DistributedMode {
       log,
       onError: (message) => options.onError('groups', message),
       settings: () => settings().monitor,
-      cdn: () => options.latestSnapshot()?.cdn ?? null,
+      cdn: options.cdn,
       onAccepted: () => {
         options.onAssignment();
         this.sources.reportNow();
@@ -165,7 +165,7 @@ export class DistributedMode {
   }
 
   /** Records the caches that a member of this monitor's group reports. */
-  memberReported(name: MonitorName, caches: readonly CacheName[], timeMs: number): void {
+  memberReported(name: MonitorName, caches: Iterable<CacheName>, timeMs: number): void {
     if (this.ownership.recordReport({ kind: 'member', name }, caches, timeMs))
       this.#options.onOwnershipChange();
   }

@@ -3,9 +3,8 @@ import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import { type Log, LogThrottle } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { PeerAnswers, polledPeerInSteps } from '../intake/peer-answers.ts';
+import { polledPeer } from '../intake/peer-answers.ts';
 import { DISTRIBUTED_PEERS, type PeerContact, PeerStates, sinceAfter } from '../peers/peer-states.ts';
 import { newsListeners } from '../poll/news-listener.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
@@ -25,8 +24,8 @@ export interface GroupPeeringOptions {
   /** The log for warnings while no running monitor answers a developer's monitor. */
   readonly log?: Log;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  /** Called with batches of the caches in a group's answer, after `states` has recorded it. */
-  readonly onAnswer: (group: GroupName, caches: readonly CacheName[], timeMs: number) => void;
+  /** Called with the caches in a group's answer, after `states` has recorded it. */
+  readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -36,24 +35,27 @@ export class GroupPeering {
   readonly states: PeerStates<GroupName>;
   readonly #options: GroupPeeringOptions;
   readonly #poller: GroupPoller;
-  readonly #answers: PeerAnswers;
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   /** The last answers of groups and their members, in ms since the epoch. */
   readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
   readonly #contacts = new Map<MonitorName, PeerContact>();
-  /** The monotonic arrival time of the last recorded result of each group. */
-  readonly #recordedMs = new Map<GroupName, number>();
 
   constructor(options: GroupPeeringOptions) {
     this.#options = options;
-    this.#answers = new PeerAnswers(options.onFault);
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
       seed: `${options.self} groups`,
       ...(options.isDeveloperMonitor === true ? {} : { listen: newsListeners(options.userAgent) }),
-      onResult: (answer) => this.#answers.add(answer.member, this.#record(answer, monotonicNow())),
+      onResult: (result) => {
+        try {
+          this.#record(result);
+        } catch (error) {
+          // One group's answer must not stop the polls of the others.
+          options.onFault(error);
+        }
+      },
     });
   }
 
@@ -66,11 +68,8 @@ export class GroupPeering {
     const names = new Set<string>(
       groups.flatMap(({ name, members }) => [name, ...members.map((one) => one.name)]),
     );
-    for (const times of [this.#recordedMs, this.#lastAnswerMs.groups, this.#lastAnswerMs.members] as Map<
-      string,
-      number
-    >[])
-      keepOnly(times, names);
+    keepOnly(this.#lastAnswerMs.groups, names);
+    keepOnly(this.#lastAnswerMs.members, names);
     keepOnly(this.#contacts, names);
     const view = this.#options.isDeveloperMonitor === true ? 'all' : 'local';
     const asked = groups.map(({ name, members }) => ({
@@ -105,15 +104,10 @@ export class GroupPeering {
 
   stop(): void {
     this.#poller.stop();
-    this.#answers.stop();
   }
 
-  *#record(
-    { group, member, url, endMs, durationMs, outcome, isGroupUnreachable }: GroupResult,
-    arrivedMs: number,
-  ): Work {
-    const polled = yield* polledPeerInSteps(group, url, { endMs, monotonicMs: arrivedMs, outcome });
-    const compared = yield* this.states.compare(polled);
+  #record({ group, member, url, endMs, durationMs, outcome, isGroupUnreachable }: GroupResult): void {
+    const polled = polledPeer(group, url, { endMs, monotonicMs: monotonicNow(), outcome });
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { isolation, onAnswer } = this.#options;
     isolation.recordGroupRequest({ group, durationMs, isAnswered: caches !== null });
@@ -123,10 +117,7 @@ export class GroupPeering {
     if (outcome.kind === 'failure' && !isGroupUnreachable) return;
     // An unreadable answer does not either. The last answer of another member counts until it expires.
     if (outcome.kind === 'answer' && caches === null && this.states.get(group)?.isAvailable === true) return;
-    // A later answer of another member was parsed first.
-    if (arrivedMs < (this.#recordedMs.get(group) ?? 0)) return;
-    this.#recordedMs.set(group, arrivedMs);
-    this.states.record(polled, compared);
+    this.states.record(polled);
     if (polled.outcome.kind === 'error') {
       const reason = outcome.kind === 'failure' ? outcome.failure.text : polled.outcome.reason;
       this.#logSilence(group, member, reason, endMs);
@@ -136,7 +127,7 @@ export class GroupPeering {
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
     this.#lastAnswerMs.members.set(member, endMs);
     this.#lastAnswerMs.groups.set(group, endMs);
-    yield* inBatches(caches.keys(), (names) => onAnswer(group, names, endMs));
+    onAnswer(group, caches.keys(), endMs);
   }
 
   #noteContact(member: MonitorName, error: string | null, timeMs: number): void {

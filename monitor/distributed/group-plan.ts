@@ -1,17 +1,16 @@
 import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import type { Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { CachePlan } from '../intake/cache-plan.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import { developerAssignment } from './assignment/developer.ts';
-import { computeAssignmentInSteps, NotInSnapshotError } from './assignment/from-snapshot.ts';
+import { computeAssignment, NotInSnapshotError } from './assignment/from-snapshot.ts';
 import type { Assignment } from './assignment/offers.ts';
 import type { OwnershipConfig } from './ownership/cache-ownership.ts';
-import { groupsByCachegroup, membersOf, Responsibility } from './ownership/responsibility.ts';
+import { membersOf, Responsibility } from './ownership/responsibility.ts';
 
 /** The monitor cannot determine which caches it has to poll. */
 export class MissingAssignmentError extends Error {
@@ -44,18 +43,11 @@ export interface GroupPlan extends PeerPlan, Pick<CachePlan, 'parameters' | 'set
 }
 
 /** @throws MissingAssignmentError */
-export function* planGroups(input: GroupPlanInput): Work<GroupPlan> {
+export function planGroups(input: GroupPlanInput): GroupPlan {
   const { snapshot, self, caches, peerOptions } = input;
   const { health, parameters, settings } = caches;
-  const { assignment, onlyCaches, warnings } = yield* chooseAssignment(
-    snapshot,
-    input.assignment,
-    self,
-    settings,
-  );
+  const { assignment, onlyCaches, warnings } = chooseAssignment(snapshot, input.assignment, self, settings);
   const { document } = assignment;
-  // The result is cached, so `Responsibility` does not have to compute it in one long step.
-  yield* groupsByCachegroup(document);
   const { healthIntervalMs, statIntervalMs, peerIntervalMs } = parameters;
   return {
     assignment,
@@ -90,12 +82,12 @@ interface AssignmentChoice {
   readonly warnings: readonly string[];
 }
 
-function* chooseAssignment(
+function chooseAssignment(
   snapshot: Snapshot,
   { isConfigured, current, waitingReason }: AssignmentState,
   self: MonitorName,
   settings: MonitorSettings,
-): Work<AssignmentChoice> {
+): AssignmentChoice {
   const { cdn, monitoring } = snapshot;
   if (settings.developerCaches.length > 0) {
     const { document, onlyCaches, warnings } = developerAssignment(snapshot, self, settings);
@@ -103,7 +95,7 @@ function* chooseAssignment(
   }
   if (!isConfigured) {
     try {
-      const { document, warnings } = yield* computeAssignmentInSteps(cdn, monitoring, self);
+      const { document, warnings } = computeAssignment(cdn, monitoring, self);
       return { assignment: { document, source: 'snapshot' }, onlyCaches: null, warnings };
     } catch (error) {
       if (error instanceof NotInSnapshotError) throw new MissingAssignmentError(error.message);

@@ -9,7 +9,6 @@ import {
 import { isJsonObject } from '../../common/json/fields.ts';
 import { StringInterner } from '../../common/strings.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../common/work.ts';
 
 /** The assignments in the CDN snapshot. They are a fallback for an older Traffic Ops. */
 export interface SnapshotAssignments {
@@ -27,13 +26,6 @@ export function deliveryServicesByCache(
   config: MonitoringConfig,
   snapshot: SnapshotAssignments,
 ): ReadonlyMap<CacheName, readonly DeliveryServiceId[]> {
-  return finish(deliveryServicesInSteps(config, snapshot));
-}
-
-export function* deliveryServicesInSteps(
-  config: MonitoringConfig,
-  snapshot: SnapshotAssignments,
-): Work<ReadonlyMap<CacheName, readonly DeliveryServiceId[]>> {
   const byCachegroup = new Map<CachegroupName, DeliveryServiceId[]>();
   const untyped = new Set<DeliveryServiceId>();
   for (const { xmlId, topology, type } of config.deliveryServices.values()) {
@@ -43,7 +35,6 @@ export function* deliveryServicesInSteps(
       nodes ??= snapshot.topologies.get(snapshot.topologyOf.get(xmlId) ?? '');
     }
     for (const cachegroup of nodes ?? []) append(byCachegroup, cachegroup, xmlId);
-    yield;
   }
   const assigned = new Map<CacheName, readonly DeliveryServiceId[]>();
   // Most caches have identical lists, which share one array to save memory.
@@ -65,7 +56,6 @@ export function* deliveryServicesInSteps(
       assigned.set(name, all);
       if (fromSnapshot.length === 0) last.set(cachegroup, { own, all });
     }
-    yield;
   }
   return assigned;
 }
@@ -75,10 +65,7 @@ export const needsSnapshot = (config: MonitoringConfig): boolean =>
   [...config.deliveryServices.values()].some((deliveryService) => deliveryService.type === '');
 
 /** Reads the assignments from a parsed snapshot, ignoring parts with an unexpected shape. */
-export const snapshotAssignments = (document: unknown): SnapshotAssignments =>
-  finish(snapshotAssignmentsInSteps(document));
-
-export function* snapshotAssignmentsInSteps(document: unknown): Work<SnapshotAssignments> {
+export function snapshotAssignments(document: unknown): SnapshotAssignments {
   const topologyOf = new Map<DeliveryServiceId, string>();
   for (const [xmlId, deliveryService] of members(field(document, 'deliveryServices'))) {
     const topology = field(deliveryService, 'topology');
@@ -93,7 +80,6 @@ export function* snapshotAssignmentsInSteps(document: unknown): Work<SnapshotAss
   for (const [name, server] of members(field(document, 'contentServers'))) {
     const xmlIds = members(field(server, 'deliveryServices')).map(([xmlId]) => deliveryServiceId(xmlId));
     if (xmlIds.length > 0) explicit.set(cacheName(name), xmlIds);
-    yield;
   }
   return { topologyOf, topologies, explicit };
 }

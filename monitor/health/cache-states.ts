@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
-import { finish, STEP_ITEMS, sorted, type Work } from '../../common/work.ts';
 import {
   type CacheState,
   FROM_CONFIG,
@@ -177,25 +176,19 @@ export class CacheStates {
    * - handed to another monitor keeps its verdict until that monitor reports one.
    */
   apply(config: HealthConfig, nowMs: number): void {
-    finish(this.applyInSteps(config, nowMs));
-  }
-
-  /** Runs `apply` in steps; the last adds and removes caches. Not safe to overlap with `setPolledElsewhere`. */
-  *applyInSteps(config: HealthConfig, nowMs: number): Work {
     const states = new Map<CacheName, CacheState>();
     const offline: CacheState[] = [];
     this.#protocol = config.protocol;
     this.#gatedBy = config.gatedBy;
     if (config.polledElsewhere.size > 0) this.#hasSharedPolling = true;
     this.#unpollable = config.unpollable;
-    for (const [index, monitored] of config.monitoredCaches.entries()) {
-      if (index % STEP_ITEMS === STEP_ITEMS - 1) yield;
+    for (const monitored of config.monitoredCaches) {
       if (monitored.status === 'OFFLINE' || monitored.status === 'invalid')
         offline.push(newCacheState(monitored));
       else states.set(monitored.name, this.#applyCache(monitored, config, nowMs));
     }
-    const all = yield* sorted([...states.values()], byName);
-    this.#configured = offline.length === 0 ? all : yield* sorted([...all, ...offline], byName);
+    const all = [...states.values()].sort(byName);
+    this.#configured = offline.length === 0 ? all : [...all, ...offline].sort(byName);
     this.#states = states;
     this.#sorted = all;
     this.#unknownCount = all.reduce((count, { isKnown }) => count + (isKnown ? 0 : 1), 0);

@@ -1,20 +1,11 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-
-/** The configured caches. `isAvailable` is live, so it may change between reads. */
-export type CountedCaches = ReadonlyMap<
-  CacheName,
-  { readonly monitored: MonitoredCache; readonly isAvailable: boolean }
->;
 
 /** Tracks which delivery services are available as caches go up and down. */
 export interface DeliveryServiceAvailability {
   /** Recounts from the full list of available caches. */
   apply(ids: readonly DeliveryServiceId[], available: readonly MonitoredCache[], nowMs: number): void;
-  /** Runs `apply` in steps. The published delivery services and their availability only change in the last step. */
-  applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work;
   /** Counts a cache that went up or down. Only called for actual changes. */
   cacheChanged(cache: MonitoredCache, isAvailable: boolean, timeMs: number): void;
   isAvailable(id: DeliveryServiceId): boolean;
@@ -37,7 +28,6 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
   readonly #counted = new Map<CacheName, readonly DeliveryServiceId[]>();
   /** The configured delivery services and their availability. */
   #published = new Map<DeliveryServiceId, boolean>();
-  #isApplying = false;
   #sorted: readonly DeliveryServiceId[] = [];
   readonly #onEvent: (event: AvailabilityEvent) => void;
 
@@ -46,21 +36,10 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
   }
 
   apply(ids: readonly DeliveryServiceId[], available: readonly MonitoredCache[], nowMs: number): void {
-    const caches = new Map(available.map((monitored) => [monitored.name, { monitored, isAvailable: true }]));
-    finish(this.applyInSteps(ids, caches, nowMs));
-  }
-
-  *applyInSteps(ids: readonly DeliveryServiceId[], caches: CountedCaches, nowMs: number): Work {
-    this.#isApplying = true;
-    for (const [name, { monitored, isAvailable }] of caches) {
-      this.#count(name, isAvailable ? monitored.deliveryServices : NONE);
-      yield;
-    }
-    for (const name of this.#counted.keys()) {
-      if (!caches.has(name)) this.#count(name, NONE);
-      yield;
-    }
-    this.#isApplying = false;
+    this.#counted.clear();
+    this.#cachesPerList.clear();
+    this.#listsPerService.clear();
+    for (const { name, deliveryServices } of available) this.#count(name, deliveryServices);
     const before = this.#published;
     this.#published = new Map(ids.map((id) => [id, before.get(id) ?? false]));
     this.#sorted = [...this.#published.keys()].sort();
@@ -69,7 +48,7 @@ export class DeliveryServiceStates implements DeliveryServiceAvailability {
 
   cacheChanged({ name, deliveryServices }: MonitoredCache, isAvailable: boolean, timeMs: number): void {
     this.#count(name, isAvailable ? deliveryServices : NONE);
-    if (!this.#isApplying) this.#publish(deliveryServices, timeMs);
+    this.#publish(deliveryServices, timeMs);
   }
 
   isAvailable(id: DeliveryServiceId): boolean {

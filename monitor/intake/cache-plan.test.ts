@@ -42,10 +42,11 @@ describe('the health config', () => {
       ['HTTP', []],
     ] as const) {
       const monitoring = monitoringOf({ caches: [serverOf()], services: { x: { type } } });
-      const { health } = healthConfigOf(snapshotOf(monitoring, { contentServers }), {
-        cachePollingProtocol: 'both',
-        statPolling: false,
-      });
+      const { health } = healthConfigOf(
+        snapshotOf(monitoring),
+        { cachePollingProtocol: 'both', statPolling: false },
+        { contentServers },
+      );
       assert.deepEqual(health.monitoredCaches[0]?.deliveryServices, services);
     }
   });

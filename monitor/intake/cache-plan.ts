@@ -6,17 +6,12 @@ import {
   serviceAddressesOf,
 } from '../../common/traffic-ops/cache-probes.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { finish, mapped, type Work } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import {
-  deliveryServicesInSteps,
-  needsSnapshot,
-  snapshotAssignmentsInSteps,
-} from '../health/assigned-caches.ts';
+import { deliveryServicesByCache, snapshotAssignments } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
 import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/verdict.ts';
-import { type PollTarget, planTargetsInSteps } from '../poll/poll-targets.ts';
+import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 
 type PollingSettings = Pick<MonitorSettings, 'cachePollingProtocol' | 'statPolling'> &
@@ -38,38 +33,29 @@ export interface PollShares {
   readonly others: readonly PollTarget[];
 }
 
-export interface AppliedConfig {
-  readonly document: unknown;
+export interface HealthPlan {
   readonly health: HealthConfig;
   readonly targets: readonly PollTarget[];
   /** Settings in Traffic Ops that cannot work as they are written. */
   readonly warnings: readonly string[];
 }
 
-/** Returns the caches of a snapshot, with their thresholds and polls. */
-export function healthConfigOf({ monitoring, crConfig }: Snapshot, settings: PollingSettings): AppliedConfig {
-  const document: unknown = needsSnapshot(monitoring)
-    ? JSON.parse(crConfig.document.decompress().toString())
-    : null;
-  return finish(healthConfigInSteps(monitoring, document, settings));
-}
-
-/** @param document the parsed CDN snapshot if `needsSnapshot` is true, otherwise null */
-export function* healthConfigInSteps(
-  monitoring: Snapshot['monitoring'],
-  document: unknown,
+/**
+ * Returns the caches of a snapshot, with their thresholds and polls.
+ *
+ * @param document the parsed CDN snapshot if `needsSnapshot` is true, otherwise null
+ */
+export function healthConfigOf(
+  { monitoring }: Snapshot,
   { cachePollingProtocol: protocol, statPolling, bandwidthHistoryPolls }: PollingSettings,
-): Work<AppliedConfig> {
-  const plan = yield* planTargetsInSteps(monitoring, protocol);
-  const deliveryServices = yield* deliveryServicesInSteps(
-    monitoring,
-    yield* snapshotAssignmentsInSteps(document),
-  );
-  const monitoredCaches = yield* mapped(monitoring.caches.values(), (server) =>
+  document: unknown = null,
+): HealthPlan {
+  const plan = planTargets(monitoring, protocol);
+  const deliveryServices = deliveryServicesByCache(monitoring, snapshotAssignments(document));
+  const monitoredCaches = Array.from(monitoring.caches.values(), (server) =>
     monitoredCacheOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
   );
   return {
-    document,
     targets: plan.targets,
     health: {
       monitoredCaches,

@@ -1,7 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import { LogThrottle } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { finish, mapped, oneStep, setOf, type Work } from '../../common/work.ts';
+import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { CacheState, ParsedPoll, PollerName } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
@@ -49,7 +49,7 @@ export interface CachePollingOptions {
 export interface PollReview {
   /** True if a refused connection counts only when it is refused twice. */
   readonly retriesRefusals: boolean;
-  apply(plan: CachePlan, shares: PollShares, polling: CachePolling): Work;
+  apply(plan: CachePlan, shares: PollShares, polling: CachePolling): void;
   /** Returns true if the poll counts now. Otherwise the review drops it, or records it later. */
   accepts(poll: ParsedPoll, result: PollResult, polling: CachePolling): boolean;
 }
@@ -102,7 +102,7 @@ export class CachePolling {
   }
 
   /** Polls this monitor's share of the caches from now on. Returns the warnings of the statistics. */
-  *apply(plan: CachePlan, shares: PollShares): Work<readonly string[]> {
+  apply(plan: CachePlan, shares: PollShares): readonly string[] {
     const { parameters, settings, health } = plan;
     const { own } = shares;
     const limits = { accept: settings.httpPollingFormat, maxBodyBytes: settings.maxBodyBytes };
@@ -110,21 +110,18 @@ export class CachePolling {
     this.#intervalsMs = { health: healthIntervalMs, stat: statIntervalMs };
     this.#size = own.length;
     this.#isStopped = false;
-    const cachegroups = yield* setOf(health.monitoredCaches, ({ server }) => server.cachegroup);
+    const cachegroups = new Set(health.monitoredCaches.map(({ server }) => server.cachegroup));
     for (const counters of Object.values(this.counters)) counters.retain(cachegroups);
-    const warnings = settings.statPolling ? yield* this.#stats.apply(plan, shares) : [];
-    if (this.#options.review !== null) yield* this.#options.review.apply(plan, shares, this);
+    const warnings = settings.statPolling ? this.#stats.apply(plan, shares) : [];
+    this.#options.review?.apply(plan, shares, this);
     const healthOptions = { ...limits, intervalMs: healthIntervalMs, keepAlive: healthKeepAlive };
-    yield* this.#pollers.health.applyInSteps(own, healthOptions);
+    this.#pollers.health.apply(own, healthOptions);
     if (settings.statPolling) {
       const statOptions = { ...limits, intervalMs: statIntervalMs, keepAlive: statKeepAlive };
-      yield* this.#pollers.stat.applyInSteps(yield* mapped(own, statTarget), statOptions);
+      this.#pollers.stat.apply(own.map(statTarget), statOptions);
     }
-    const polled = yield* setOf(own, ({ cache }) => cache);
-    for (const perCache of [this.#shapes, this.recent, this.costly]) {
-      yield;
-      perCache.keepOnly(polled);
-    }
+    const polled = new Set(own.map(({ cache }) => cache));
+    for (const perCache of [this.#shapes, this.recent, this.costly]) perCache.keepOnly(polled);
     return warnings;
   }
 

@@ -1,13 +1,12 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { inBatches, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
 import { newsListeners } from '../poll/news-listener.ts';
 import { PeerPoller, type PeerPollOptions, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
-import { PeerAnswers, polledPeerInSteps } from './peer-answers.ts';
+import { polledPeer } from './peer-answers.ts';
 
 /** A peer is idle if it has polled no cache for this many intervals, and for at least a minute. */
 const IDLE_INTERVALS = 4;
@@ -25,8 +24,8 @@ export interface PeeringOptions {
   readonly onChange: (change: PeerChange, timeMs: number) => void;
   /** Called with every result, after `onChange`. */
   readonly onResult: (polled: PolledPeer<MonitorName>) => void;
-  /** Called with batches of the caches in each valid answer, after `onResult`. */
-  readonly onCaches?: (peer: MonitorName, caches: readonly CacheName[], timeMs: number) => void;
+  /** Called with the caches in each valid answer, after `onResult`. */
+  readonly onCaches?: (peer: MonitorName, caches: Iterable<CacheName>, timeMs: number) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -46,7 +45,6 @@ export class Peering {
   readonly states: PeerStates<MonitorName>;
   readonly #quorum = new Quorum();
   readonly #poller: PeerPoller;
-  readonly #answers: PeerAnswers;
   readonly #onChange: PeeringOptions['onChange'];
   readonly #onResult: PeeringOptions['onResult'];
   readonly #onCaches: PeeringOptions['onCaches'];
@@ -56,12 +54,18 @@ export class Peering {
     this.#onChange = onChange;
     this.#onResult = onResult;
     this.#onCaches = onCaches;
-    this.#answers = new PeerAnswers(onFault);
     this.#poller = new PeerPoller({
       userAgent,
       seed,
       listen: newsListeners(userAgent),
-      onResult: (result) => this.#answers.add(result.target.peer, this.#read(result, monotonicNow())),
+      onResult: (result) => {
+        try {
+          this.#record(result);
+        } catch (error) {
+          // One peer's answer must not stop the polls of the others.
+          onFault(error);
+        }
+      },
     });
   }
 
@@ -98,14 +102,12 @@ export class Peering {
 
   stop(): void {
     this.#poller.stop();
-    this.#answers.stop();
   }
 
-  *#read(result: PeerResult, arrivedMs: number): Work {
+  #record(result: PeerResult): void {
     const { peer, url } = result.target;
-    const polled = yield* polledPeerInSteps(peer, url, { ...result, monotonicMs: arrivedMs });
-    const compared = yield* this.states.compare(polled);
-    this.#onChange(this.states.record(polled, compared), polled.endMs);
+    const polled = polledPeer(peer, url, { ...result, monotonicMs: monotonicNow() });
+    this.#onChange(this.states.record(polled), polled.endMs);
     this.#observe(monotonicNow());
     // A peer that has stopped polling still answers, but its answer does not count (D154).
     const reason = polled.outcome.kind === 'answer' ? (this.states.get(peer)?.error ?? null) : null;
@@ -114,11 +116,7 @@ export class Peering {
       if (result.outcome.kind === 'answer') this.#poller.reconnect(peer);
       return;
     }
-    if (this.#onCaches === undefined) return;
-    yield;
-    yield* inBatches(polled.outcome.answer.caches.keys(), (caches) =>
-      this.#onCaches?.(peer, caches, polled.endMs),
-    );
+    this.#onCaches?.(peer, polled.outcome.answer.caches.keys(), polled.endMs);
   }
 
   /** Drops the answers of peers that are too old. Returns the monotonic time. */

@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import { mapOf, setOf, type Work } from '../../common/work.ts';
+import type { Work } from '../../common/work.ts';
 import type { ParsedPoll } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { MissingStatistics } from '../health/missing-statistics.ts';
@@ -27,16 +27,15 @@ export class StatRecorder {
   }
 
   /** Configures the statistics. Returns warnings about delivery services that they cannot match. */
-  *apply({ health, monitoring, document }: CachePlan, { own, others }: PollShares): Work<readonly string[]> {
+  apply({ health, monitoring, document }: CachePlan, { own, others }: PollShares): readonly string[] {
     const { statistics } = this.#options;
     const { monitoredCaches } = health;
-    const replaced =
-      monitoredCaches === this.#caches ? [] : yield* replacedCaches(this.#caches, monitoredCaches);
+    const replaced = monitoredCaches === this.#caches ? [] : replacedCaches(this.#caches, monitoredCaches);
     this.#caches = monitoredCaches;
-    const polled = yield* setOf(own, ({ cache }) => cache);
-    const polledElsewhere = yield* setOf(others, ({ cache }) => cache);
+    const polled = new Set(own.map(({ cache }) => cache));
+    const polledElsewhere = new Set(others.map(({ cache }) => cache));
     const input = { config: monitoring, monitoredCaches, polled, polledElsewhere, document };
-    const warnings = yield* statistics.configureInSteps(input, Date.now());
+    const warnings = statistics.configure(input, Date.now());
     // A rate between the counters of two different machines would be meaningless.
     for (const cache of replaced) {
       statistics.traffic.forgetOwn(cache);
@@ -63,16 +62,15 @@ export class StatRecorder {
 }
 
 /** Returns the caches that kept their name but are now a different machine. */
-function* replacedCaches(
+function replacedCaches(
   before: readonly MonitoredCache[],
   after: readonly MonitoredCache[],
-): Work<readonly CacheName[]> {
-  const byName = yield* mapOf(before, (cache) => [cache.name, cache]);
+): readonly CacheName[] {
+  const byName = new Map(before.map((cache) => [cache.name, cache]));
   const replaced: CacheName[] = [];
   for (const cache of after) {
     const previous = byName.get(cache.name);
     if (previous !== undefined && !isSameMachine(previous, cache)) replaced.push(cache.name);
-    yield;
   }
   return replaced;
 }

@@ -3,12 +3,13 @@ import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
 import { readPeerAnswer } from './peer-answer.ts';
 
+const read = (text: string) => readPeerAnswer(Buffer.from(text));
 const edge1 = cacheName('edge-1');
-const ofCache = (entry: string) => readPeerAnswer(`{"caches":{"edge-1":${entry}}}`).caches.get(edge1);
+const ofCache = (entry: string) => read(`{"caches":{"edge-1":${entry}}}`).caches.get(edge1);
 
 describe('the CrStates of a peer', () => {
   it('has verdicts for caches and delivery services', () => {
-    const { caches, deliveryServices } = readPeerAnswer(
+    const { caches, deliveryServices } = read(
       '{"caches":{"edge-1":{"isAvailable":true,"ipv4Available":true,"ipv6Available":false,"status":"REPORTED - available","lastPoll":"2024-03-01T10:00:00.123456789Z"}},' +
         '"deliveryServices":{"one":{"disabledLocations":[],"isAvailable":true},"two":{"isAvailable":false}}}',
     );
@@ -39,12 +40,12 @@ describe('the CrStates of a peer', () => {
     assert.deepEqual(ofCache('{}'), nothing);
     assert.deepEqual(ofCache('{"isAvailable":null,"lastPoll":"0001-01-01T00:00:00Z"}'), nothing);
     assert.equal(ofCache('{"ISAVAILABLE":true}')?.isAvailable, true);
-    assert.equal(readPeerAnswer('{}').caches.size, 0);
-    assert.equal(readPeerAnswer('{"Caches":{"a":{}},"deliveryServices":null} and more').caches.size, 1);
+    assert.equal(read('{}').caches.size, 0);
+    assert.equal(read('{"Caches":{"a":{}},"deliveryServices":null} and more').caches.size, 1);
   });
 
   it('may have a cache with the name of a JavaScript property', () => {
-    const { caches } = readPeerAnswer('{"caches":{"__proto__":{"isAvailable":true},"constructor":{}}}');
+    const { caches } = read('{"caches":{"__proto__":{"isAvailable":true},"constructor":{}}}');
     assert.deepEqual([...caches.keys()], ['__proto__', 'constructor']);
   });
 
@@ -80,6 +81,6 @@ describe('the CrStates of a peer', () => {
     ],
   ];
   for (const [what, text, message] of refused) {
-    it(`is refused: ${what}`, () => assert.throws(() => readPeerAnswer(text), { message }));
+    it(`is refused: ${what}`, () => assert.throws(() => read(text), { message }));
   }
 });

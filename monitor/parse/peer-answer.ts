@@ -1,8 +1,8 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
-import { isJsonObject, type JsonObject, keysOf } from '../../common/json/fields.ts';
+import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
 import { StringInterner } from '../../common/strings.ts';
-import { finish, type Work } from '../../common/work.ts';
+import { finish } from '../../common/work.ts';
 import { PayloadFields, readJsonObject, readLargeJsonObject } from './payload.ts';
 import { quotable, typeName, Unreadable, withPrefix } from './unreadable.ts';
 
@@ -26,26 +26,20 @@ export interface PeerAnswer {
 /** The answer of a peer that has not responded, or whose response was unreadable. */
 export const NO_ANSWER: PeerAnswer = { caches: new Map(), deliveryServices: new Map() };
 
+/** Each cache needs six values, so this allows 150,000 caches. */
+const MAX_VALUES = 1_000_000;
+
 /**
  * Reads the CrStates of a peer, which may be a Go monitor. Keys are case-insensitive, missing fields are false
  * or empty, and text after the document is ignored.
  *
  * @throws Unreadable naming the invalid entry
  */
-export const readPeerAnswer = (text: string): PeerAnswer => finish(answerOf(readJsonObject(text)));
-
-/** Each cache needs six values, so this allows 150,000 caches. */
-const MAX_VALUES = 1_000_000;
-
-/** Reads the CrStates of a peer in steps. */
-export function* readPeerBody(body: Buffer): Work<PeerAnswer> {
+export function readPeerAnswer(body: Buffer): PeerAnswer {
   const isSmall = body.length <= PART_BYTES;
-  return yield* answerOf(
-    isSmall ? readJsonObject(body.toString(), body) : yield* readLargeJsonObject(body, MAX_VALUES),
-  );
-}
-
-function* answerOf(object: JsonObject): Work<PeerAnswer> {
+  const object = isSmall
+    ? readJsonObject(body.toString(), body)
+    : finish(readLargeJsonObject(body, MAX_VALUES));
   const document = new PayloadFields(object);
   const caches = new Map<CacheName, PeerOpinion>();
   const shared = new StringInterner();
@@ -53,14 +47,12 @@ function* answerOf(object: JsonObject): Work<PeerAnswer> {
   for (const name of keysOf(cacheEntries)) {
     const opinion = readEntry('caches', name, cacheEntries[name], (entry) => opinionOf(entry, shared));
     caches.set(cacheName(name), opinion);
-    yield;
   }
   const services = new Map<DeliveryServiceId, boolean>();
   const serviceEntries = document.dictionary('deliveryServices');
   for (const id of keysOf(serviceEntries)) {
     const read = (entry: PayloadFields): boolean => entry.boolean('isAvailable');
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
-    yield;
   }
   return { caches, deliveryServices: services };
 }

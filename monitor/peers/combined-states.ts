@@ -1,5 +1,4 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import { finish, type Work } from '../../common/work.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
@@ -108,34 +107,16 @@ export class CombinedStates {
     protocol: HealthProtocol,
     nowMs: number,
   ): void {
-    finish(this.applyCaches(locals, protocol, nowMs));
-    finish(this.applyServices(deliveryServices, nowMs));
-  }
-
-  /** Applies the caches of a config. The last step adds and removes caches, together with their verdicts. */
-  *applyCaches(locals: readonly CacheState[], protocol: HealthProtocol, nowMs: number): Work {
     this.#protocol = protocol;
     this.deliveryServices.apply(protocol);
-    const before = this.#caches;
-    const caches = new Map<CacheName, CombinedCache>();
-    for (const state of locals) {
-      const { name } = state.monitored;
-      const known = before.get(name);
-      const cache = known?.state === state ? known : new CombinedCache(state);
-      caches.set(name, cache);
-      // The cache is not published yet, but must already follow changes.
-      before.set(name, cache);
-      this.#combine(cache, nowMs);
-      yield;
-    }
-    this.#caches = caches;
-    this.#sorted = [...caches.values()];
-    this.#revision++;
-  }
-
-  /** Recounts the delivery services from the current combined caches. Verdicts may change between steps. */
-  *applyServices(deliveryServices: readonly DeliveryServiceId[], nowMs: number): Work {
-    yield* this.localServices.applyInSteps(deliveryServices, this.#caches, nowMs);
+    this.#sorted = locals.map((state) => {
+      const known = this.#caches.get(state.monitored.name);
+      return known?.state === state ? known : new CombinedCache(state);
+    });
+    this.#caches = new Map(this.#sorted.map((cache) => [cache.monitored.name, cache]));
+    for (const cache of this.#sorted) this.#combine(cache, nowMs);
+    const available = this.#sorted.filter(({ isAvailable }) => isAvailable).map(({ monitored }) => monitored);
+    this.localServices.apply(deliveryServices, available, nowMs);
     this.#revision++;
   }
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { finish } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { DISTRIBUTED_PEERS, PEERS, type PeerKind, PeerStates } from './peer-states.ts';
 import { answered, answerOf, failed, opinion } from './testing/answers.ts';
@@ -34,14 +33,13 @@ describe('a peer', () => {
     assert.deepEqual(drainEvents(), ['tm-b: Peer is reachable']);
   });
 
-  it('reports all of its caches as changed if its last answer expired during the comparison', () => {
+  it('reports its caches as changed if the same answer returns after it has expired', () => {
     const { peers } = watched();
-    peers.record(answered('tm-b', answerOf({ 'edge-1': 'up 4' })));
     const same = answered('tm-b', answerOf({ 'edge-1': 'up 4' }));
-    const compared = finish(peers.compare(same));
-    assert.deepEqual(compared.change.caches, []);
+    peers.record(same);
+    assert.deepEqual(peers.record(same).caches, []);
     assert.deepEqual(peers.expire(same.monotonicMs + STALE_MS, 0).caches, [edge1]);
-    assert.deepEqual(peers.record(same, compared).caches, [edge1]);
+    assert.deepEqual(peers.record(same).caches, [edge1]);
   });
 
   it('has an event when it becomes reachable or unreachable, not in between', () => {

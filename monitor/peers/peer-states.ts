@@ -1,5 +1,4 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import { finish, STEP_ITEMS, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from '../parse/peer-answer.ts';
 
@@ -53,15 +52,6 @@ export interface PeerChange {
   readonly deliveryServices: readonly DeliveryServiceId[];
 }
 
-/** The difference between two responses of a peer. It covers all caches, so it is computed in steps. */
-export interface Comparison {
-  readonly before: PeerAnswer;
-  readonly now: PeerAnswer;
-  readonly change: PeerChange;
-  /** The `pollChecksumOf` the new response. */
-  readonly checksum: number;
-}
-
 const NO_CHANGE: PeerChange = { caches: [], deliveryServices: [] };
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -110,30 +100,20 @@ export class PeerStates<Name extends string> {
     this.#countAvailable();
   }
 
-  /** Compares a result with the peer's last response, without changing any state. */
-  *compare({ peer, outcome }: PolledPeer<Name>): Work<Comparison> {
-    const before = this.#peers.get(peer)?.answer ?? NO_ANSWER;
-    const now = outcome.kind === 'answer' ? outcome.answer : NO_ANSWER;
-    return { before, now, change: yield* changeOf(before, now), checksum: yield* pollChecksumOf(now) };
-  }
-
   /** Records a result. Ignores peers that are not in the config. */
-  record(polled: PolledPeer<Name>, compared: Comparison = finish(this.compare(polled))): PeerChange {
-    const { peer: name, endMs, monotonicMs, outcome } = polled;
+  record({ peer: name, endMs, monotonicMs, outcome }: PolledPeer<Name>): PeerChange {
     const peer = this.#peers.get(name);
     if (peer === undefined) return NO_CHANGE;
     const before = peer.answer;
     peer.lastMs = endMs;
     peer.monotonicMs = monotonicMs;
-    peer.error = outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, compared.checksum);
+    peer.error =
+      outcome.kind === 'error' ? outcome.reason : this.#idleReason(peer, pollChecksumOf(outcome.answer));
     peer.answer = outcome.kind === 'answer' && peer.error === null ? outcome.answer : NO_ANSWER;
     if (peer.error === null) peer.lastSuccessMs = endMs;
     this.#updateAvailability(peer, endMs);
     this.#revision++;
-    // The old response may have expired or been replaced during the comparison, and the new one may not
-    // count.
-    const isValid = compared.before === before && compared.now === peer.answer;
-    return isValid ? compared.change : finish(changeOf(before, peer.answer));
+    return changeOf(before, peer.answer);
   }
 
   /**
@@ -247,21 +227,19 @@ const newPeer = <Name extends string>(name: Name): KnownPeer<Name> => ({
 /**
  * Returns a number that changes with every poll the peer reports, or 0 if it reports none, like old monitors.
  */
-function* pollChecksumOf({ caches }: PeerAnswer): Work<number> {
+function pollChecksumOf({ caches }: PeerAnswer): number {
   let checksum = 0;
-  let seen = 0;
   for (const { lastPollMs } of caches.values()) {
     // A sum of full timestamps would be too large to be exact.
     checksum += (lastPollMs ?? 0) % 2 ** 31;
-    if (++seen % STEP_ITEMS === 0) yield;
   }
   return checksum;
 }
 
-function* changeOf(before: PeerAnswer, now: PeerAnswer): Work<PeerChange> {
+function changeOf(before: PeerAnswer, now: PeerAnswer): PeerChange {
   return {
-    caches: yield* differing(before.caches, now.caches, sameOpinion),
-    deliveryServices: yield* differing(before.deliveryServices, now.deliveryServices, (a, b) => a === b),
+    caches: differing(before.caches, now.caches, sameOpinion),
+    deliveryServices: differing(before.deliveryServices, now.deliveryServices, (a, b) => a === b),
   };
 }
 
@@ -273,19 +251,17 @@ const sameOpinion = (a: PeerOpinion, b: PeerOpinion): boolean =>
   (a.isAvailable || a.status === b.status);
 
 /** Returns the keys whose values differ or that are in only one of the maps. */
-function* differing<K, V>(
+function differing<K, V>(
   before: ReadonlyMap<K, V>,
   now: ReadonlyMap<K, V>,
   same: (a: V, b: V) => boolean,
-): Work<K[]> {
+): K[] {
   const keys: K[] = [];
   let kept = 0;
-  let seen = 0;
   for (const [key, value] of now) {
     const was = before.get(key);
     if (was !== undefined) kept++;
     if (was === undefined || !same(was, value)) keys.push(key);
-    if (++seen % STEP_ITEMS === 0) yield;
   }
   if (kept < before.size) for (const key of before.keys()) if (!now.has(key)) keys.push(key);
   return keys;

@@ -1,7 +1,6 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
-import type { Work } from '../../common/work.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import { Backlog, BatchedTimers, EventLoopStalls } from './event-loop.ts';
 import { attemptStartMs, type FetchOutcome } from './exchange.ts';
@@ -119,10 +118,6 @@ export class CachePoller {
   /** Polls these targets from now on. Unchanged targets keep their connections and their slots. */
   apply(targets: readonly PollTarget[], options: PollOptions): void {
     this.#loop.apply(targets, options);
-  }
-
-  applyInSteps(targets: readonly PollTarget[], options: PollOptions): Work {
-    return this.#loop.applyInSteps(targets, options);
   }
 
   /** Skips the turns of a cache for this long. They count neither as due nor as missed. */

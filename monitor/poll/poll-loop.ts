@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { stableHash } from '../../common/strings.ts';
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
-import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 
 /** Everything that differs between the pollers of caches, peers and groups. */
 export interface PollLoopDriver<Target, Options, State> {
@@ -46,16 +45,11 @@ export class PollLoop<
 
   /** Polls these targets from now on. Changed targets are reopened; changed options reopen all targets. */
   apply(targets: readonly Target[], options: Options): void {
-    finish(this.applyInSteps(targets, options));
-  }
-
-  *applyInSteps(targets: readonly Target[], options: Options): Work {
     const driver = this.#driver;
-    const previous = yield* setOf(this.#states.keys(), (name) => name);
-    const wanted = yield* mapOf(targets, (target) => [driver.nameOf(target), target]);
+    const previous = new Set(this.#states.keys());
+    const wanted = new Map(targets.map((target) => [driver.nameOf(target), target]));
     const hasSameOptions = isDeepStrictEqual(this.#options, options);
     for (const [name, state] of this.#states) {
-      yield;
       const target = wanted.get(name);
       if (hasSameOptions && target !== undefined && driver.isSame(target, state.target))
         state.target = target;
@@ -63,7 +57,6 @@ export class PollLoop<
     }
     const schedule = (hasSameOptions ? this.#schedule : null) ?? this.#restart(options);
     for (const [name, target] of wanted) {
-      yield;
       if (this.#states.has(name)) continue;
       this.#states.set(name, driver.open(target, options));
       // Only new targets get an early turn. At startup the network may not be ready, and the rates of a

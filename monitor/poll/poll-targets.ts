@@ -7,7 +7,6 @@ import {
   type ServerStatus,
   statusOf,
 } from '../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../common/work.ts';
 
 export type { Probe } from '../../common/traffic-ops/cache-probes.ts';
 
@@ -40,18 +39,14 @@ const MAX_TIMEOUT_MS = 600_000;
  * Plans which caches to poll under `config`, and how.
  * @param statuses plans only caches with these statuses; defaults to the statuses that are polled
  */
-export const planTargets = (...args: Parameters<typeof planTargetsInSteps>): TargetPlan =>
-  finish(planTargetsInSteps(...args));
-
-export function* planTargetsInSteps(
+export function planTargets(
   config: MonitoringConfig,
   protocol: PollingProtocol,
   statuses: readonly ServerStatus[] = ['REPORTED', 'ADMIN_DOWN'],
-): Work<TargetPlan> {
+): TargetPlan {
   const targets: PollTarget[] = [];
   const unpollable = new Map<CacheName, string>();
   for (const server of config.caches.values()) {
-    yield;
     if (!statuses.includes(statusOf(server.status))) continue;
     const target = planTarget(server, config, protocol);
     if (typeof target === 'string') unpollable.set(server.name, target);

@@ -2,7 +2,6 @@ import { RE2JS } from 're2js';
 import { type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../common/work.ts';
 import { detached } from './history/entries.ts';
 
 /** The counters that caches report per delivery service, in storage order. */
@@ -38,9 +37,8 @@ export class DeliveryServiceLookup {
   /** Cached results, keyed by host name. Null means that no delivery service matches. */
   readonly #hosts = new Map<string, DeliveryServiceId | null>();
 
-  /** @param classes the result of `classify(all)`, if the caller already has it */
-  constructor(all: readonly HostRegexes[], classes: RegexClasses = classify(all)) {
-    this.#classes = classes;
+  constructor(all: readonly HostRegexes[]) {
+    this.#classes = classify(all);
     this.#known = new Set(all.map(({ xmlId }) => xmlId));
   }
 
@@ -125,7 +123,7 @@ const MAX_REGEX_LENGTH = 1000;
  * Sorts regexes into classes. An invalid or duplicate regex is ignored with a warning, whereas the Go monitor
  * stops updating everything that it derives from the config (D42).
  */
-export function* classifyInSteps(all: readonly HostRegexes[]): Work<RegexClasses> {
+export function classify(all: readonly HostRegexes[]): RegexClasses {
   const dotFoo = new Map<string, DeliveryServiceId>();
   const exact = new Map<string, DeliveryServiceId>();
   const patterns: { regex: RE2JS; xmlId: DeliveryServiceId }[] = [];
@@ -133,7 +131,6 @@ export function* classifyInSteps(all: readonly HostRegexes[]): Work<RegexClasses
   const warnings: string[] = [];
   for (const { xmlId, regexes } of all) {
     for (const source of regexes) {
-      yield;
       const warn = (reason: string): void => {
         const name = JSON.stringify(source.length > 100 ? `${source.slice(0, 100)}…` : source);
         warnings.push(`delivery service "${xmlId}": the host regex ${name} is ignored: ${reason}`);
@@ -156,8 +153,6 @@ export function* classifyInSteps(all: readonly HostRegexes[]): Work<RegexClasses
   }
   return { dotFoo, exact, patterns, warnings };
 }
-
-export const classify = (all: readonly HostRegexes[]): RegexClasses => finish(classifyInSteps(all));
 
 /**
  * Compiles a regex with RE2, as Go does, so that matching takes linear time. Returns the error if it is

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { type CacheName, cacheName, deliveryServiceId } from '../../common/ids.ts';
-import { finish } from '../../common/work.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
@@ -320,7 +319,7 @@ describe('availability of delivery services', () => {
   }
 });
 
-describe('a config that is applied in steps', () => {
+describe('a new config', () => {
   const names = ['edge-1', 'edge-2', 'edge-3'];
   const services = ['one', 'two', 'three'];
   const cache = fc.record({ group: fc.constantFrom('near', 'far'), services: fc.subarray(services) });
@@ -339,7 +338,7 @@ describe('a config that is applied in steps', () => {
     const states = new DeliveryServiceStates(() => {});
     const known = new Map<CacheName, { monitored: MonitoredCache; isAvailable: boolean }>();
     let nowMs = 0;
-    function* apply(next: Config) {
+    function apply(next: Config) {
       const monitoredCaches = next.caches.map((parts, index) =>
         monitoredWith({ ...parts, name: names[index] ?? '' }),
       );
@@ -350,7 +349,8 @@ describe('a config that is applied in steps', () => {
         polled: polledOf(monitoredCaches),
         services: next.services.map((id) => serviceWith(id)),
       });
-      for (const one of [statistics, states]) yield* one.applyInSteps(ids(...next.services), known, 0);
+      const available = [...known.values()].flatMap((one) => (one.isAvailable ? [one.monitored] : []));
+      for (const one of [statistics, states]) one.apply(ids(...next.services), available, 0);
     }
     const make = ({ cache: index, kind, services: reported }: Change) => {
       const name = cacheName(names[index] ?? '');
@@ -364,30 +364,32 @@ describe('a config that is applied in steps', () => {
         for (const one of [statistics, states]) one.cacheChanged(state.monitored, state.isAvailable, nowMs);
       }
     };
-    const result = () => [everything(statistics), states.sorted.map((id) => [id, states.isAvailable(id)])];
-    return { apply, make, result };
+    const availability = (one: DsStatistics | DeliveryServiceStates) =>
+      one.sorted.map((id) => [id, one.isAvailable(id)]);
+    const expected = ({ services }: Config) =>
+      ids(...services.toSorted()).map((id) => [
+        id,
+        [...known.values()].some((one) => one.isAvailable && one.monitored.deliveryServices.includes(id)),
+      ]);
+    const check = (config: Config) => {
+      assert.deepEqual(availability(statistics), expected(config));
+      assert.deepEqual(availability(states), expected(config));
+    };
+    return { apply, make, check };
   }
 
-  it('has the same result if polls come between the steps as if they come after them', async () => {
-    const changes = fc.array(change, { maxLength: 20, size: 'max' });
+  it('leaves a delivery service available exactly if one of its caches is', async () => {
+    const rounds = fc.array(fc.tuple(config, fc.array(change, { maxLength: 20 })), { minLength: 2 });
     await fc.assert(
-      fc.property(config, changes, config, changes, (first, early, second, late) => {
-        const [mixed, ordered] = [fed(), fed()];
-        for (const one of [mixed, ordered]) {
-          finish(one.apply(first));
-          early.forEach(one.make);
+      fc.property(rounds, (all) => {
+        const { apply, make, check } = fed();
+        for (const [next, changes] of all) {
+          apply(next);
+          check(next);
+          changes.forEach(make);
+          check(next);
         }
-        finish(ordered.apply(second));
-        late.forEach(ordered.make);
-        const steps = mixed.apply(second);
-        for (const one of late) {
-          steps.next();
-          mixed.make(one);
-        }
-        finish(steps);
-        assert.deepEqual(mixed.result(), ordered.result());
       }),
-      { seed: 18, numRuns: 300 },
     );
   });
 });

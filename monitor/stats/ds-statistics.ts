@@ -1,6 +1,5 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
-import { finish, mapOf, setOf, type Work } from '../../common/work.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
@@ -44,7 +43,6 @@ export class DsStatistics implements DeliveryServiceAvailability {
   #sorted: readonly DeliveryServiceId[] = [];
   #computedMs = 0;
   #revision = 0;
-  #isApplying = false;
 
   constructor(onEvent: (event: AvailabilityEvent) => void) {
     this.#onEvent = onEvent;
@@ -61,60 +59,42 @@ export class DsStatistics implements DeliveryServiceAvailability {
     available: readonly Pick<MonitoredCache, 'name'>[],
     nowMs: number,
   ): void {
-    finish(
-      this.applyInSteps(ids, new Map(available.map(({ name }) => [name, { isAvailable: true }])), nowMs),
-    );
-  }
-
-  /** Like `apply`, one cache at a time. Polls may be recorded between steps. */
-  *applyInSteps(
-    ids: readonly DeliveryServiceId[],
-    caches: ReadonlyMap<CacheName, { readonly isAvailable: boolean }>,
-    nowMs: number,
-  ): Work {
     const { monitoredCaches, polled, services } = this.#config;
-    const configs = yield* mapOf(services, (config) => [config.xmlId, config]);
+    const configs = new Map(services.map((config) => [config.xmlId, config]));
+    const availableNames = new Set(available.map(({ name }) => name));
     const wanted = new Set(ids);
     let hasNewService = false;
-    this.#isApplying = true;
     for (const id of ids) {
       const config = configs.get(id) ?? withoutLimits(id);
       const known = this.#services.get(id);
       if (known !== undefined) known.config = config;
       else this.#services.set(id, new ServiceStatistics(config));
       hasNewService ||= known === undefined;
-      yield;
     }
     const assignments = new AssignmentDiffer(wanted);
-    const gone = yield* setOf(this.#caches.keys(), (name) => name);
+    const gone = new Set(this.#caches.keys());
     for (const monitored of monitoredCaches) {
       gone.delete(monitored.name);
       const cache = this.#cacheOf(monitored, polled.has(monitored.name));
       const change = assignments.changeOf(cache.assigned, monitored.deliveryServices);
       this.#assign(cache, change);
       if (hasNewService || change.added.length + change.removed.length > 0) this.#retarget(cache);
-      this.cacheChanged(monitored, caches.get(monitored.name)?.isAvailable ?? false, nowMs);
-      yield;
+      this.#setAvailable(cache, availableNames.has(monitored.name));
     }
-    for (const name of gone) {
-      this.#remove(name);
-      yield;
-    }
-    this.#isApplying = false;
+    for (const name of gone) this.#remove(name);
     keepOnly(this.#services, wanted);
     this.#sorted = [...wanted].sort();
     this.#updateAvailabilities(ids, nowMs);
-    this.#touch(nowMs);
+    this.#markChanged(nowMs);
   }
 
   /** Counts a cache that went up or down. */
   cacheChanged({ name }: Pick<MonitoredCache, 'name'>, isAvailable: boolean, timeMs: number): void {
     const cache = this.#caches.get(name);
     if (cache === undefined || cache.isAvailable === isAvailable) return;
-    cache.isAvailable = isAvailable;
-    this.#countAvailable(cache, cache.assigned, isAvailable ? 1 : -1);
+    this.#setAvailable(cache, isAvailable);
     this.#updateAvailabilities(cache.assigned, timeMs);
-    this.#touch(timeMs);
+    this.#markChanged(timeMs);
   }
 
   /**
@@ -221,6 +201,12 @@ export class DsStatistics implements DeliveryServiceAvailability {
     subtract(cache, targets, contribution);
   }
 
+  #setAvailable(cache: ReportingCache, isAvailable: boolean): void {
+    if (cache.isAvailable === isAvailable) return;
+    cache.isAvailable = isAvailable;
+    this.#countAvailable(cache, cache.assigned, isAvailable ? 1 : -1);
+  }
+
   #countAvailable(cache: ReportingCache, ids: Iterable<DeliveryServiceId>, by: 1 | -1): void {
     for (const id of ids) {
       this.#services.get(id)?.change(cache.group, cache.type, (part) => {
@@ -247,7 +233,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     }
     this.#updateAvailabilities(now.deliveryServices, nowMs);
     if (!isSameSet) this.#updateAvailabilities(before.deliveryServices, nowMs);
-    this.#touch(nowMs);
+    this.#markChanged(nowMs);
   }
 
   #countReporting(ids: Iterable<DeliveryServiceId>, by: 1 | -1): void {
@@ -268,8 +254,6 @@ export class DsStatistics implements DeliveryServiceAvailability {
   }
 
   #updateAvailabilities(ids: Iterable<DeliveryServiceId>, timeMs: number): void {
-    // The sums still partly reflect the old config, so a delivery service could appear to have no caches.
-    if (this.#isApplying) return;
     for (const id of ids) this.#updateAvailability(this.#services.get(id), timeMs);
   }
 
@@ -289,7 +273,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
     });
   }
 
-  #touch(nowMs: number): void {
+  #markChanged(nowMs: number): void {
     this.#computedMs = Math.round(nowMs);
     this.#revision++;
   }

@@ -1,5 +1,4 @@
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import { finish, setOf, type Work } from '../../common/work.ts';
 import { sameNames } from './history/stat-layout.ts';
 import type { Contribution } from './reporting-cache.ts';
 
@@ -120,10 +119,6 @@ export class ReceivedReports {
 
   /** The caches that have local polls or a report. */
   get caches(): ReadonlySet<CacheName> {
-    return finish(this.cachesInSteps());
-  }
-
-  *cachesInSteps(): Work<ReadonlySet<CacheName>> {
-    return yield* setOf([...this.#own.keys(), ...this.#held.keys()], (name) => name);
+    return new Set([...this.#own.keys(), ...this.#held.keys()]);
   }
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { finish, setOf, type Work } from '../../common/work.ts';
+import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { countersMsOf, resultTimeMs } from '../health/poll-evaluation.ts';
@@ -10,13 +10,12 @@ import type { ParseOutcome } from '../parse/sample.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';
 import { statInfoOf } from './computed-stats.ts';
 import {
-  classifyInSteps,
   type DeliveryServiceHosts,
   DeliveryServiceLookup,
   deliveryServiceHosts,
 } from './delivery-service-lookup.ts';
 import { DsStatistics } from './ds-statistics.ts';
-import { historyLimitsInSteps, StatHistory } from './history/stat-history.ts';
+import { historyLimits, StatHistory } from './history/stat-history.ts';
 import { type CacheReport, ReceivedReports } from './received-reports.ts';
 import { copyContribution } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
@@ -83,27 +82,20 @@ export class Statistics {
    *
    * @returns warnings about unusable parts of the config
    */
-  configure(input: StatisticsInput, nowMs: number): readonly string[] {
-    return finish(this.configureInSteps(input, nowMs));
-  }
-
-  *configureInSteps(
+  configure(
     { config, monitoredCaches, polled, polledElsewhere, document }: StatisticsInput,
     nowMs: number,
-  ): Work<readonly string[]> {
+  ): readonly string[] {
     const hosts = deliveryServiceHosts(config, document);
-    yield;
     // A new lookup means resolving every statistic of every cache again.
     if (!isDeepStrictEqual(hosts, this.#hosts)) {
-      this.#lookup = new DeliveryServiceLookup(hosts, yield* classifyInSteps(hosts));
+      this.#lookup = new DeliveryServiceLookup(hosts);
       this.#hosts = hosts;
     }
-    yield;
-    yield* this.history.applyInSteps(yield* historyLimitsInSteps(config, polled));
-    this.#polledAnywhere = yield* setOf([...polled, ...polledElsewhere], (name) => name);
-    yield* this.#applyHandovers(polled, polledElsewhere, nowMs);
+    this.history.apply(historyLimits(config, polled));
+    this.#polledAnywhere = new Set([...polled, ...polledElsewhere]);
+    this.#applyHandovers(polled, polledElsewhere, nowMs);
     this.traffic.apply(this.#polledAnywhere);
-    yield;
     this.services.configure({
       monitoredCaches,
       polled: this.#polledAnywhere,
@@ -199,13 +191,12 @@ export class Statistics {
     this.traffic.receive(report.cache, report);
   }
 
-  *#applyHandovers(
+  #applyHandovers(
     polled: ReadonlySet<CacheName>,
     polledElsewhere: ReadonlySet<CacheName>,
     nowMs: number,
-  ): Work {
-    for (const cache of yield* this.#received.cachesInSteps()) {
-      yield;
+  ): void {
+    for (const cache of this.#received.caches) {
       if (polled.has(cache)) continue;
       const last = this.report(cache);
       this.#reports.delete(cache);

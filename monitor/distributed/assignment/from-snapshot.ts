@@ -1,4 +1,4 @@
-import { assignClosestInSteps } from '../../../common/assignment/closest.ts';
+import { assignClosest } from '../../../common/assignment/closest.ts';
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import {
   type CachegroupName,
@@ -12,7 +12,6 @@ import { byByteOrder } from '../../../common/strings.ts';
 import { cachegroupPlaces } from '../../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/traffic-ops/parameters.ts';
-import { finish, type Work } from '../../../common/work.ts';
 import { nameFinder, typedNames } from '../../config/typed-names.ts';
 
 /** The snapshot does not list this monitor, so its group is unknown. */
@@ -51,14 +50,6 @@ export function computeAssignment(
   config: MonitoringConfig,
   self: MonitorName,
 ): ComputedAssignment {
-  return finish(computeAssignmentInSteps(cdn, config, self));
-}
-
-export function* computeAssignmentInSteps(
-  cdn: CdnName,
-  config: MonitoringConfig,
-  self: MonitorName,
-): Work<ComputedAssignment> {
   const own = config.monitors.get(self);
   if (own === undefined || own.status === '' || own.cachegroup === '') {
     throw new NotInSnapshotError(
@@ -75,7 +66,7 @@ export function* computeAssignmentInSteps(
     else others.push(member);
   }
   const names = [...members.keys()].sort(byByteOrder);
-  const { polled, warnings } = yield* cachegroupsOf(names, config);
+  const { polled, warnings } = cachegroupsOf(names, config);
   const groups = names.map(
     (name): AssignedGroup => ({
       name,
@@ -97,15 +88,14 @@ export function* computeAssignmentInSteps(
 }
 
 /** Returns the cachegroups of each group: those that its parameter lists, and its share of the rest. */
-function* cachegroupsOf(
+function cachegroupsOf(
   groups: readonly GroupName[],
   config: MonitoringConfig,
-): Work<{
+): {
   readonly polled: ReadonlyMap<GroupName, readonly CachegroupName[]>;
   readonly warnings: readonly string[];
-}> {
+} {
   const { byGroup, warnings } = listedCachegroups(config, groups);
-  yield;
   const places = cachegroupPlaces(config);
   const placed = new Set(places.map(({ name }) => name));
   const takers = groups.map((group) => ({
@@ -115,9 +105,8 @@ function* cachegroupsOf(
   }));
   const listed = new Set([...byGroup.values()].flatMap((names) => [...names]));
   const free = places.filter(({ name }) => !listed.has(name));
-  yield;
   const polled = new Map(
-    [...(yield* assignClosestInSteps(takers, free))].map(([group, taken]) => [
+    [...assignClosest(takers, free)].map(([group, taken]) => [
       group,
       [...(byGroup.get(group) ?? []), ...taken].sort(byByteOrder),
     ]),

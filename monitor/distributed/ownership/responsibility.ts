@@ -6,7 +6,6 @@ import {
 } from '../../../common/assignment/buckets.ts';
 import type { AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import { finish, type Work } from '../../../common/work.ts';
 
 /** The monitors that are alive. This can change without a new assignment. */
 export interface Presence {
@@ -22,21 +21,15 @@ export const membersOf = ({ groups, group }: AssignmentDocument): readonly Group
 
 type GroupsByCachegroup = ReadonlyMap<CachegroupName, readonly GroupName[]>;
 
-const known = new WeakMap<AssignmentDocument, GroupsByCachegroup>();
-
-/** Returns the groups that an assignment names for each cachegroup. The result is cached per document. */
-export function* groupsByCachegroup(assignment: AssignmentDocument): Work<GroupsByCachegroup> {
-  const found = known.get(assignment);
-  if (found !== undefined) return found;
+/** Returns the groups that an assignment names for each cachegroup. */
+function groupsByCachegroup(assignment: AssignmentDocument): GroupsByCachegroup {
   const groups = new Map<CachegroupName, readonly GroupName[]>();
   for (const { name, cachegroups } of assignment.groups) {
     const alone = [name];
     for (const cachegroup of cachegroups) {
       groups.set(cachegroup, groups.get(cachegroup)?.concat(name) ?? alone);
-      yield;
     }
   }
-  known.set(assignment, groups);
   return groups;
 }
 
@@ -70,7 +63,7 @@ export class Responsibility {
     this.#self = self;
     this.#presence = presence;
     this.#onlyCaches = onlyCaches;
-    this.#groups = finish(groupsByCachegroup(assignment));
+    this.#groups = groupsByCachegroup(assignment);
     const { redundancy, groups, group: own } = assignment;
     const names = [self, ...membersOf(assignment).map(({ name }) => name)];
     const live = new Set([self, ...presence.liveMembers]);

@@ -1,5 +1,4 @@
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
-import { filtered, setOf, type Work } from '../../../common/work.ts';
 import type { CacheState, ParsedPoll } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import { isSameMachine } from '../../health/monitored-cache.ts';
@@ -11,7 +10,7 @@ import { familiesOfHost } from '../../intake/host-families.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { isNetworkFailure, isNoResponse } from '../../poll/fetch-failure.ts';
-import { type PollTarget, planTargetsInSteps } from '../../poll/poll-targets.ts';
+import { type PollTarget, planTargets } from '../../poll/poll-targets.ts';
 import type { IsolationDetector } from './isolation-detector.ts';
 import { ReferencePolls, sampleOf } from './reference-polls.ts';
 import type { SecondOpinions } from './second-opinions.ts';
@@ -48,19 +47,18 @@ export class FailedPollReview implements PollReview {
     return this.#options.isolation.isEnabled;
   }
 
-  *apply({ monitoring, settings }: CachePlan, { own, others }: PollShares, polling: CachePolling): Work {
+  apply({ monitoring, settings }: CachePlan, { own, others }: PollShares, polling: CachePolling): void {
     this.#missingFamily = missingFamily(familiesOfHost());
-    const online = yield* planTargetsInSteps(monitoring, settings.cachePollingProtocol, ['ONLINE']);
-    const timeoutMs = yield* shortestTimeoutMs(own.concat(others));
-    const requested = yield* filtered(own, sendsRequests);
-    this.#options.isolation.setCaches(yield* setOf(requested, ({ cache }) => cache), timeoutMs);
+    const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']);
+    const timeoutMs = shortestTimeoutMs(own.concat(others));
+    const requested = own.filter(sendsRequests);
+    this.#options.isolation.setCaches(new Set(requested.map(({ cache }) => cache)), timeoutMs);
     this.#references.apply({
       pools: [requested, sampleOf(others.concat(online.targets))],
       accept: settings.httpPollingFormat,
       maxBodyBytes: settings.maxBodyBytes,
       isPolling: () => polling.isPolling,
     });
-    yield;
   }
 
   accepts(poll: ParsedPoll, result: PollResult, polling: CachePolling): boolean {
@@ -130,11 +128,10 @@ const needsOpinion = (state: CacheState, { poller, outcome }: ParsedPoll): boole
 const sendsRequests = ({ probes }: PollTarget): boolean => probes[0]?.kind === 'http';
 
 /** Returns null if no target sends requests. */
-function* shortestTimeoutMs(targets: readonly PollTarget[]): Work<number | null> {
+function shortestTimeoutMs(targets: readonly PollTarget[]): number | null {
   let shortest: number | null = null;
   for (const target of targets) {
     if (sendsRequests(target)) shortest = Math.min(shortest ?? target.timeoutMs, target.timeoutMs);
-    yield;
   }
   return shortest;
 }

@@ -36,11 +36,11 @@ export function monitoringOf(parts: Parts = {}): MonitoringConfig {
   };
 }
 
-export const snapshotOf = (monitoring: MonitoringConfig, crConfig: unknown = {}): Snapshot => ({
+export const snapshotOf = (monitoring: MonitoringConfig): Snapshot => ({
   cdn: cdnName('test-cdn'),
   monitoring,
   crConfig: {
-    document: new GzippedDocument(Buffer.from(JSON.stringify(crConfig))),
+    document: new GzippedDocument(Buffer.from('{}')),
     stats: {},
     caches: new Map(),
   },

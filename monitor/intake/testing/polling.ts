@@ -2,7 +2,6 @@ import net from 'node:net';
 import type { TestContext } from 'node:test';
 import { cacheName, deliveryServiceId, monitorName } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
-import { finish } from '../../../common/work.ts';
 import type { ParsedPoll } from '../../health/cache-state.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
@@ -72,7 +71,7 @@ export function pollingOf(
     };
     const plan = { health, monitoring, document: null, parameters, settings: monitor };
     states.apply(health, 0);
-    finish(polling.apply(plan, isOwn ? { own: targets, others: [] } : { own: [], others: targets }));
+    polling.apply(plan, isOwn ? { own: targets, others: [] } : { own: [], others: targets });
     statistics.services.apply(deliveryServices, health.monitoredCaches, 0);
   };
   return { polling, states, statistics, errors, events, apply };

@@ -21,13 +21,13 @@ describe('the histories of all caches', () => {
         caches: new Map([[edge1, { name: edge1, profile: 'P' }]]),
         profiles: new Map([['P', { historyCount: given }]]),
       } as unknown as MonitoringConfig;
-      assert.deepEqual([...historyLimits(config)], [[edge1, kept]]);
+      assert.deepEqual([...historyLimits(config, [edge1])], [[edge1, kept]]);
     }
     const lost = {
       caches: new Map([[edge1, { name: edge1, profile: 'P' }]]),
       profiles: new Map(),
     } as unknown as MonitoringConfig;
-    assert.deepEqual([...historyLimits(lost)], [[edge1, 1]]);
+    assert.deepEqual([...historyLimits(lost, [edge1])], [[edge1, 1]]);
   });
 
   it('keep exactly `limit` poll results (D32), including failed ones', () => {

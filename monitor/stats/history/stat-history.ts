@@ -14,22 +14,16 @@ const MAX_HISTORY_LENGTH = 1000;
  * Returns the number of values to keep per statistic for each cache: its profile's `history.count`, at least
  * 1.
  */
-export function historyLimits(config: MonitoringConfig): ReadonlyMap<CacheName, number> {
-  return finish(historyLimitsInSteps(config, config.caches.keys()));
-}
-
-/** Like `historyLimits`, for the given caches only. */
-export function* historyLimitsInSteps(
+export function historyLimits(
   config: MonitoringConfig,
   caches: Iterable<CacheName>,
-): Work<ReadonlyMap<CacheName, number>> {
+): ReadonlyMap<CacheName, number> {
   const limits = new Map<CacheName, number>();
   for (const name of caches) {
     const cache = config.caches.get(name);
     if (cache === undefined) continue;
     const count = Math.trunc(config.profiles.get(cache.profile)?.historyCount ?? 1);
     limits.set(name, Math.min(Math.max(1, count), MAX_HISTORY_LENGTH));
-    yield;
   }
   return limits;
 }
@@ -56,16 +50,10 @@ export class StatHistory {
 
   /** Applies a new config. Drops removed caches (D39) and trims histories to their new length (D32). */
   apply(limits: ReadonlyMap<CacheName, number>): void {
-    finish(this.applyInSteps(limits));
-  }
-
-  /** Runs `apply` in steps. Polls may be recorded between steps. */
-  *applyInSteps(limits: ReadonlyMap<CacheName, number>): Work {
     keepOnly(this.#caches, limits, ({ stats }) => {
       if (stats !== null) this.#memory.release(stats);
     });
     for (const [name, limit] of limits) {
-      yield;
       const entry = this.#caches.get(name);
       if (entry === undefined) this.#caches.set(name, { limit, stats: null, isAdding: false, infos: [] });
       else if (entry.limit !== limit) {
