@@ -40,6 +40,8 @@ export function stableHash(text: string): number {
 export class StringInterner {
   readonly #texts = new Map<string, string>();
   readonly #lists = new Map<string, readonly string[]>();
+  /** The result for each list that was passed in, so that a list that is already shared is not read again. */
+  readonly #results = new WeakMap<readonly string[], readonly string[]>();
 
   text<Text extends string | null>(text: Text): Text {
     if (text === null) return text;
@@ -50,10 +52,16 @@ export class StringInterner {
   }
 
   list<Text extends string>(texts: readonly Text[]): readonly Text[] {
+    const result = this.#results.get(texts) ?? this.#sharedList(texts);
+    this.#results.set(texts, result);
+    return result as readonly Text[];
+  }
+
+  #sharedList(texts: readonly string[]): readonly string[] {
     // Hash the key, because there may be thousands of lists with thousands of strings each.
     const key = `${texts.length} ${stableHash(texts.join())}`;
     const known = this.#lists.get(key);
-    if (known?.every((text, index) => text === texts[index])) return known as readonly Text[];
+    if (known?.every((text, index) => text === texts[index])) return known;
     const list = texts.map((text) => this.text(text));
     this.#lists.set(key, list);
     return list;

@@ -1,5 +1,6 @@
 import type { MonitorName } from '../common/ids.ts';
 import type { Family } from '../common/traffic-ops/cache-probes.ts';
+import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { MonitorSettings } from './config/settings.ts';
 import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';
@@ -11,8 +12,8 @@ import { pollingParameters } from './poll/polling-parameters.ts';
 
 export interface PlanInput {
   readonly snapshot: Snapshot;
-  /** The parsed CDN snapshot if `needsSnapshot` is true, otherwise null. */
-  readonly document: unknown;
+  /** Null unless `needsCrConfigServices` is true. */
+  readonly document: CrConfigServices | null;
   readonly settings: MonitorSettings;
   readonly self: MonitorName;
   /** The IP families in which this host has an address. */

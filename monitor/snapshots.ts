@@ -1,12 +1,11 @@
-import { parseDocument } from '../common/json/document.ts';
 import { type Log, messageOf } from '../common/log.ts';
 import { BackupFiles } from '../common/traffic-ops/backup-files.ts';
+import { needsCrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../common/traffic-ops/feed.ts';
+import { loadCrConfigServices } from '../common/traffic-ops/load-documents.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import { seedBackupFiles } from '../common/traffic-ops/snapshot-seed.ts';
-import { finish } from '../common/work.ts';
 import { type MonitorSettings, type Settings, shortHostname } from './config/settings.ts';
-import { needsSnapshot } from './health/assigned-caches.ts';
 import type { ReceivedSnapshot } from './monitoring.ts';
 
 export interface SnapshotsOptions {
@@ -32,10 +31,10 @@ export class Snapshots {
   }
 
   async #receive(snapshot: Snapshot): Promise<void> {
-    const bytes = needsSnapshot(snapshot.monitoring)
-      ? await snapshot.crConfig.document.decompressAsync()
+    const document = needsCrConfigServices(snapshot.monitoring)
+      ? await loadCrConfigServices(snapshot.crConfig)
       : null;
-    this.#options.onSnapshot({ snapshot, document: bytes === null ? null : finish(parseDocument(bytes)) });
+    this.#options.onSnapshot({ snapshot, document });
   }
 
   #feedOptions(): TrafficOpsFeedOptions {

@@ -1,5 +1,5 @@
 import { messageOf } from '../log.ts';
-import { finish, type Work } from '../work.ts';
+import { finish } from '../work.ts';
 import { type LargeJsonOptions, PART_BYTES, parseLargeJson } from './large-json.ts';
 import { Tokenizer } from './tokenizer.ts';
 
@@ -8,16 +8,16 @@ export { JsonDocumentError } from './tokenizer.ts';
 /** Real documents have at least 7 bytes per value. With far fewer, the objects would need 20 times their size. */
 const MIN_VALUE_BYTES = 5;
 
-/** Parses a document of any size in steps. `LargeJsonOptions` explains `condense`. */
-export function* parseDocument(bytes: Buffer, condense?: LargeJsonOptions['condense']): Work<unknown> {
+/**
+ * Parses a document of any size. A large one is parsed in parts, so that `condense` can drop what is not needed
+ * (see `LargeJsonOptions`): that takes a fraction of the memory of `JSON.parse`, and less time.
+ */
+export function parseDocument(bytes: Buffer, condense?: LargeJsonOptions['condense']): unknown {
   if (bytes.length <= PART_BYTES) return parseJson(bytes.toString());
   const maxValues = Math.max(1_000_000, Math.ceil(bytes.length / MIN_VALUE_BYTES));
-  const { value, end } = yield* parseLargeJson(bytes, {
-    maxDepth: 256,
-    maxValues,
-    parse: parseJson,
-    condense,
-  });
+  const { value, end } = finish(
+    parseLargeJson(bytes, { maxDepth: 256, maxValues, parse: parseJson, condense }),
+  );
   if (new Tokenizer(bytes, end).peek() !== undefined)
     throw new Error(`Unexpected text after the JSON at byte ${end}`);
   return value;
@@ -40,18 +40,14 @@ export function parseJson(text: string): unknown {
  *
  * @throws JsonDocumentError if the document is not an object, or is truncated
  */
-export function* topLevelValueInSteps(document: Buffer, wanted: string): Work<Buffer | undefined> {
+export function topLevelValue(document: Buffer, wanted: string): Buffer | undefined {
   const tokens = new Tokenizer(document);
   let found: Buffer | undefined;
   for (let key = tokens.firstKey(); key !== null; key = tokens.nextKey()) {
     const start = tokens.at;
-    yield* tokens.skipValue();
+    finish(tokens.skipValue());
     if (key.toLowerCase() === wanted.toLowerCase()) found = document.subarray(start, tokens.at);
-    yield;
   }
   if (tokens.peek() !== undefined) throw tokens.error('the end');
   return found;
 }
-
-export const topLevelValue = (document: Buffer, wanted: string): Buffer | undefined =>
-  finish(topLevelValueInSteps(document, wanted));

@@ -1,9 +1,10 @@
 import { open, readFile, realpath, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '../log.ts';
-import { crConfigProblem, decodeCrConfig, loadCrConfig } from './cr-config.ts';
-import { decodeMonitoringBytes, loadMonitoring } from './decode-monitoring.ts';
+import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
+import { decodeMonitoringBytes } from './decode-monitoring.ts';
 import { GzippedDocument } from './gzipped-document.ts';
+import { loadCrConfig, loadMonitoring } from './load-documents.ts';
 import type { CrConfig, MonitoringConfig } from './monitoring.ts';
 
 /** An empty path disables the backup of that document. */
@@ -45,7 +46,7 @@ export class BackupFiles {
   /**
    * Writes both documents as Traffic Ops sent them, each atomically. A file that is already up to date only
    * gets a new mtime. Pass only accepted documents, and do not overlap calls.
-   * @throws Error decodeNamed the file; the other file is still written
+   * @throws Error naming the file; the other file is still written
    * @throws Error if the disk is unresponsive
    */
   save(documents: {
@@ -84,7 +85,7 @@ export class BackupFiles {
 
   /**
    * Reads, decodes and validates both documents. Also reads files written by the Go monitor.
-   * @throws Error decodeNamed the file and the problem, or if the disk is unresponsive
+   * @throws Error naming the file and the problem, or if the disk is unresponsive
    */
   async load(): Promise<BackupDocuments> {
     const paths = this.#paths;
@@ -139,7 +140,7 @@ export class BackupFiles {
 /**
  * Decodes and validates stored copies of both documents.
  * @param names their names in error messages
- * @throws Error decodeNamed the unusable document and the problem
+ * @throws Error naming the unusable document and the problem
  */
 export function decodeBackup(
   monitoringDocument: GzippedDocument,
@@ -149,7 +150,9 @@ export function decodeBackup(
   const monitoring = decodeNamed(names.monitoring, () =>
     decodeMonitoringBytes(monitoringDocument.decompress()),
   );
-  const crConfig = decodeNamed(names.crConfig, () => validated(decodeCrConfig(crConfigDocument)));
+  const crConfig = decodeNamed(names.crConfig, () =>
+    validated({ document: crConfigDocument, ...decodeCrConfig(crConfigDocument.decompress()) }),
+  );
   return { monitoring, monitoringDocument, crConfig };
 }
 

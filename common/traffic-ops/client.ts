@@ -4,7 +4,6 @@ import { Fields } from '../json/fields.ts';
 import { messageOf } from '../log.ts';
 import { TrafficOpsError } from './errors.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import { documentSlicer } from './response-body.ts';
 import { type Connection, TrafficOpsSession } from './session.ts';
 
 export type { Connection } from './session.ts';
@@ -77,12 +76,7 @@ export class TrafficOpsClient {
     return this.#try(async (session, major) => {
       const { document, remoteAddress } = await session.get(path, signal);
       try {
-        return ownCdn(
-          await documentSlicer.run(parseDocument(await document.decompressAsync())),
-          hostName,
-          major,
-          preferred,
-        );
+        return ownCdn(parseDocument(await document.decompressAsync()), hostName, major, preferred);
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
         throw new TrafficOpsError('missing', `GET ${path}: ${reason}`, { remoteAddress });

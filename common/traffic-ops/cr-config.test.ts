@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CrConfigError, crConfigProblem, decodeCrConfig } from './cr-config.ts';
-import { GzippedDocument } from './gzipped-document.ts';
 
 const previous = { cdn: 'a', stats: { CDN_name: 'a', date: 100 }, acceptedAt: Date.UTC(2026, 0, 2) };
 
-test('the fields of stats are read, and the bytes are kept', () => {
+test('the fields of stats are read', () => {
   const bytes = Buffer.from(
     '{"Stats":{"cdn_name":"a","DATE":5,"tm_user":null,"x":1},"ContentServers":{"edge-1":{"status":"ADMIN_DOWN"},"edge-2":{"status":1},"edge-3":null},"n":1.0}',
   );
-  const crConfig = decodeCrConfig(new GzippedDocument(bytes));
-  assert.deepEqual(crConfig.document.decompress(), bytes);
+  const crConfig = decodeCrConfig(bytes);
   assert.deepEqual(crConfig.stats, { CDN_name: 'a', date: 5 });
   assert.deepEqual(
     crConfig.caches,
@@ -29,8 +27,8 @@ test('a document that is not a snapshot is refused', () => {
     ['{"stats":{"date":"5"}}', /CRConfig stats date is "5": must be an integer/],
     ['{"stats":{"CDN_name":5}}', /CRConfig stats CDN_name is 5: must be a string/],
   ] as const) {
-    assert.throws(() => decodeCrConfig(new GzippedDocument(Buffer.from(text))), CrConfigError);
-    assert.throws(() => decodeCrConfig(new GzippedDocument(Buffer.from(text))), message);
+    assert.throws(() => decodeCrConfig(Buffer.from(text)), CrConfigError);
+    assert.throws(() => decodeCrConfig(Buffer.from(text)), message);
   }
 });
 

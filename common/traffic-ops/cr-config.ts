@@ -2,28 +2,12 @@ import { type CacheName, cacheName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
 import { FieldError, Fields, type JsonObject, keysOf } from '../json/fields.ts';
 import { messageOf } from '../log.ts';
-import { StringInterner } from '../strings.ts';
-import { finish, mapOf, type Work } from '../work.ts';
-import type { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfig, CrConfigStats } from './monitoring.ts';
-import { documentSlicer } from './response-body.ts';
 
 /** The CDN snapshot cannot be used. */
 export class CrConfigError extends Error {
   override readonly name = 'CrConfigError';
 }
-
-/**
- * Decodes the few fields of a CDN snapshot that a monitor needs, and keeps the document unchanged.
- *
- * @throws CrConfigError if it is not a JSON object, or a field of `stats` has the wrong type
- */
-export const decodeCrConfig = (document: GzippedDocument): CrConfig =>
-  finish(decode(document, document.decompress()));
-
-/** Decodes a CDN snapshot without blocking the event loop. */
-export const loadCrConfig = async (document: GzippedDocument): Promise<CrConfig> =>
-  documentSlicer.run(decode(document, await document.decompressAsync()));
 
 /** Drops everything except `stats` and the cache statuses while the document is parsed. */
 function condense([top, ...below]: readonly string[], value: unknown): unknown {
@@ -35,16 +19,17 @@ function condense([top, ...below]: readonly string[], value: unknown): unknown {
 const statusIn = (server: unknown): unknown =>
   typeof server === 'object' && server !== null && 'status' in server ? server.status : '';
 
-function* decode(document: GzippedDocument, bytes: Buffer): Work<CrConfig> {
+/**
+ * Decodes the few fields of a CDN snapshot that a monitor needs.
+ *
+ * @throws CrConfigError if it is not a JSON object, or a field of `stats` has the wrong type
+ */
+export function decodeCrConfig(bytes: Buffer): Omit<CrConfig, 'document'> {
   try {
-    const value = yield* parseDocument(bytes, condense);
+    const value = parseDocument(bytes, condense);
     const fields = new Fields(value, 'CRConfig');
     const stats = decodeStats(fields.object('stats'));
-    return {
-      document,
-      stats,
-      caches: yield* decodeStatuses(fields.dictionary('contentServers')),
-    };
+    return { stats, caches: decodeStatuses(fields.dictionary('contentServers')) };
   } catch (error) {
     if (error instanceof FieldError) throw new CrConfigError(`invalid CRConfig: ${error.message}`);
     throw new CrConfigError(`invalid CRConfig: not JSON: ${messageOf(error)}`);
@@ -52,12 +37,12 @@ function* decode(document: GzippedDocument, bytes: Buffer): Work<CrConfig> {
 }
 
 /** A status of the wrong type becomes empty instead of an error, because a monitor can do without it. */
-function decodeStatuses(servers: JsonObject): Work<Map<CacheName, string>> {
-  const shared = new StringInterner();
-  return mapOf(keysOf(servers), (name) => {
+function decodeStatuses(servers: JsonObject): Map<CacheName, string> {
+  const entries = keysOf(servers).map((name) => {
     const status = statusIn(servers[name]);
-    return [cacheName(name), typeof status === 'string' ? shared.text(status) : ''];
+    return [cacheName(name), typeof status === 'string' ? status : ''] as const;
   });
+  return new Map(entries);
 }
 
 function decodeStats(stats: Fields): CrConfigStats {

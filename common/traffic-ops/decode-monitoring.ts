@@ -3,12 +3,15 @@ import { parseDocument } from '../json/document.ts';
 import { FieldError, Fields, wrongType } from '../json/fields.ts';
 import { messageOf } from '../log.ts';
 import { StringInterner } from '../strings.ts';
-import { finish, mapOf, mapped, type Work } from '../work.ts';
-import { decodeCache, decodeDeliveryService, decodeMonitor, decodeProfile } from './decode-servers.ts';
-import type { GzippedDocument } from './gzipped-document.ts';
+import {
+  decodeCache,
+  decodeDeliveryService,
+  decodeMonitor,
+  decodeProfile,
+  withSharedStrings,
+} from './decode-servers.ts';
 import type { CacheServer, MonitoringConfig } from './monitoring.ts';
 import type { MonitorParameter, ParameterValue } from './parameters.ts';
-import { documentSlicer } from './response-body.ts';
 
 /** The whole monitoring config is unusable. The message gives the reason. */
 export class MonitoringError extends Error {
@@ -21,15 +24,12 @@ export class MonitoringError extends Error {
  *
  * @throws MonitoringError naming the place and the value, or the rule that is broken
  */
-export const decodeMonitoring = (value: unknown): MonitoringConfig =>
-  finish(validated(value, new StringInterner()));
-
-/** Decodes the monitoring config from JSON text. @throws MonitoringError, also for invalid JSON */
-export const decodeMonitoringBytes = (bytes: Buffer): MonitoringConfig => finish(decodeBytes(bytes));
-
-/** Decodes the monitoring config without blocking the event loop. */
-export const loadMonitoring = async (document: GzippedDocument): Promise<MonitoringConfig> =>
-  documentSlicer.run(decodeBytes(await document.decompressAsync()));
+export function decodeMonitoring(value: unknown, shared = new StringInterner()): MonitoringConfig {
+  const config = decode(value, shared);
+  const problem = monitoringProblem(config);
+  if (problem !== undefined) throw new MonitoringError(problem);
+  return config;
+}
 
 /** Marks a cache that was decoded during parsing. Keeping all caches as JSON would take ten times the memory. */
 class DecodedCache {
@@ -40,12 +40,13 @@ class DecodedCache {
   }
 }
 
-function* decodeBytes(bytes: Buffer): Work<MonitoringConfig> {
+/** Decodes the monitoring config from JSON text. @throws MonitoringError, also for invalid JSON */
+export function decodeMonitoringBytes(bytes: Buffer): MonitoringConfig {
   const shared = new StringInterner();
   const condense = (path: readonly string[], member: unknown): unknown => {
     if (path.length !== 1 || path[0]?.toLowerCase() !== 'trafficservers') return member;
     try {
-      return new DecodedCache(decodeCache(new Fields(member, ''), shared));
+      return new DecodedCache(withSharedStrings(decodeCache(new Fields(member, '')), shared));
     } catch {
       // `decode` hits the same error later and reports it with its place.
       return member;
@@ -53,40 +54,32 @@ function* decodeBytes(bytes: Buffer): Work<MonitoringConfig> {
   };
   let value: unknown;
   try {
-    value = yield* parseDocument(bytes, condense);
+    value = parseDocument(bytes, condense);
   } catch (error) {
     throw new MonitoringError(`the monitoring config is not JSON: ${messageOf(error)}`, { cause: error });
   }
-  return yield* validated(value, shared);
+  return decodeMonitoring(value, shared);
 }
 
-function* validated(value: unknown, shared: StringInterner): Work<MonitoringConfig> {
-  const config = yield* decode(value, shared);
-  const problem = monitoringProblem(config);
-  if (problem !== undefined) throw new MonitoringError(problem);
-  return config;
-}
-
-function* decode(value: unknown, shared: StringInterner): Work<MonitoringConfig> {
+function decode(value: unknown, shared: StringInterner): MonitoringConfig {
   try {
     const top = new Fields(value, '');
-    const each = <Item>(key: string, read: (fields: Fields) => Item): Work<Item[]> =>
-      mapped(top.list(key), (item, index) => read(new Fields(item, `${key}[${index}]`)));
-    const caches = yield* mapped(top.list('trafficServers'), (item, index) =>
-      item instanceof DecodedCache
-        ? item.cache
-        : decodeCache(new Fields(item, `trafficServers[${index}]`), shared),
-    );
+    const each = <Item>(key: string, read: (fields: Fields) => Item): Item[] =>
+      top.list(key).map((item, index) => read(new Fields(item, `${key}[${index}]`)));
+    const caches = top
+      .list('trafficServers')
+      .map((item, index) =>
+        item instanceof DecodedCache
+          ? item.cache
+          : withSharedStrings(decodeCache(new Fields(item, `trafficServers[${index}]`)), shared),
+      );
     return {
-      caches: yield* mapBy(caches, (cache) => cache.name),
-      monitors: yield* mapBy(yield* each('trafficMonitors', decodeMonitor), (monitor) => monitor.name),
-      cachegroups: new Map(yield* each('cacheGroups', decodeCachegroup)),
-      profiles: yield* mapBy(yield* each('profiles', decodeProfile), (profile) => profile.name),
-      deliveryServices: yield* mapBy(
-        yield* each('deliveryServices', decodeDeliveryService),
-        (service) => service.xmlId,
-      ),
-      topologies: new Map(yield* mapped(top.entries('topologies'), decodeTopology)),
+      caches: mapBy(caches, (cache) => cache.name),
+      monitors: mapBy(each('trafficMonitors', decodeMonitor), (monitor) => monitor.name),
+      cachegroups: new Map(each('cacheGroups', decodeCachegroup)),
+      profiles: mapBy(each('profiles', decodeProfile), (profile) => profile.name),
+      deliveryServices: mapBy(each('deliveryServices', decodeDeliveryService), (service) => service.xmlId),
+      topologies: new Map(top.entries('topologies').map(decodeTopology)),
       parameters: decodeParameters(top.entries('config')),
     };
   } catch (error) {
@@ -148,6 +141,6 @@ function intervalProblem(config: MonitoringConfig, key: MonitorParameter): strin
   return Math.trunc(interval) > 0 ? undefined : `${place} is ${interval}: must be at least 1 (milliseconds)`;
 }
 
-function mapBy<Key, Item>(items: readonly Item[], keyOf: (item: Item) => Key): Work<Map<Key, Item>> {
-  return mapOf(items, (item) => [keyOf(item), item]);
+function mapBy<Key, Item>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item> {
+  return new Map(items.map((item) => [keyOf(item), item]));
 }

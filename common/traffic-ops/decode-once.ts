@@ -1,4 +1,5 @@
 import type { GzippedDocument } from './gzipped-document.ts';
+import { WorkerError } from './load-documents.ts';
 
 /**
  * Caches the value or error for the last document. Decoding a large CDN again would cost far more than fetching
@@ -20,6 +21,9 @@ export class DecodeOnce<Value> {
     if (accepted?.document.equals(document)) return accepted.value;
     if (!this.#last?.document.equals(document))
       this.#last = { document, result: Promise.resolve(document).then(this.#decode) };
-    return this.#last.result;
+    return this.#last.result.catch((error: unknown) => {
+      if (error instanceof WorkerError) this.#last = undefined;
+      throw error;
+    });
   }
 }

@@ -20,25 +20,40 @@ import type { CacheParameter } from './parameters.ts';
 import { decodeThresholds } from './thresholds.ts';
 
 /** Decodes one element of `trafficServers`. @throws FieldError */
-export function decodeCache(server: Fields, shared: StringInterner): CacheServer {
+export function decodeCache(server: Fields): CacheServer {
   const name = server.string('hostName');
   server.setName(name);
-  const hashId = server.string('hashId');
   return {
     name: cacheName(name),
     fqdn: server.string('fqdn'),
-    status: shared.text(server.string('status')),
-    cachegroup: cachegroupName(shared.text(server.string('cachegroup'))),
-    profile: profileName(shared.text(server.string('profile'))),
+    status: server.string('status'),
+    cachegroup: cachegroupName(server.string('cachegroup')),
+    profile: profileName(server.string('profile')),
     port: server.integer('port'),
     httpsPort: server.integer('httpsPort'),
-    type: shared.text(server.string('type')),
-    // Saves memory: the hash ID usually equals the name, but is a separate string.
-    hashId: hashId === name ? name : hashId,
-    deliveryServices: shared.list(assignedServices(server)),
-    interfaces: server.objects('interfaces').map((each) => decodeInterface(each, shared)),
+    type: server.string('type'),
+    hashId: server.string('hashId'),
+    deliveryServices: assignedServices(server),
+    interfaces: server.objects('interfaces').map(decodeInterface),
   };
 }
+
+/** Returns the cache with one copy of each string and list that caches have in common, to save memory. */
+export const withSharedStrings = (cache: CacheServer, shared: StringInterner): CacheServer => ({
+  ...cache,
+  status: shared.text(cache.status),
+  cachegroup: shared.text(cache.cachegroup),
+  profile: shared.text(cache.profile),
+  type: shared.text(cache.type),
+  // The hash ID usually equals the name, but is a separate string.
+  hashId: cache.hashId === cache.name ? cache.name : cache.hashId,
+  deliveryServices: shared.list(cache.deliveryServices),
+  interfaces: cache.interfaces.map((each) => ({
+    ...each,
+    name: shared.text(each.name),
+    addresses: each.addresses.map((address) => ({ ...address, gateway: shared.text(address.gateway) })),
+  })),
+});
 
 /** A large CDN has millions of these entries, so the usual `{"xmlId":"…"}` is read directly. */
 const assignedServices = (server: Fields): readonly DeliveryServiceId[] =>
@@ -51,22 +66,22 @@ const assignedServices = (server: Fields): readonly DeliveryServiceId[] =>
     );
   });
 
-function decodeInterface(networkInterface: Fields, shared: StringInterner): NetworkInterface {
+function decodeInterface(networkInterface: Fields): NetworkInterface {
   const name = networkInterface.string('name');
   networkInterface.setName(name);
   return {
-    name: shared.text(name),
+    name: name,
     monitor: networkInterface.boolean('monitor'),
     maxBandwidth: networkInterface.optionalUnsigned('maxBandwidth') ?? null,
     mtu: networkInterface.optionalUnsigned('mtu') ?? null,
-    addresses: networkInterface.objects('ipAddresses').map((each) => decodeAddress(each, shared)),
+    addresses: networkInterface.objects('ipAddresses').map(decodeAddress),
   };
 }
 
-function decodeAddress(address: Fields, shared: StringInterner): InterfaceAddress {
+function decodeAddress(address: Fields): InterfaceAddress {
   return {
     address: address.string('address'),
-    gateway: shared.text(address.optionalString('gateway') ?? null),
+    gateway: address.optionalString('gateway') ?? null,
     serviceAddress: address.boolean('serviceAddress'),
   };
 }

@@ -6,19 +6,17 @@ import { type BackupDocuments, BackupFiles } from './backup-files.ts';
 import type { PollingProtocol } from './cache-probes.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
-import { crConfigProblem, loadCrConfig } from './cr-config.ts';
-import { loadMonitoring } from './decode-monitoring.ts';
+import { crConfigProblem } from './cr-config.ts';
 import { DecodeOnce } from './decode-once.ts';
 import { hasResponded, pauseAfter, retryAfterOf, TrafficOpsError } from './errors.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
-import { GzippedDocument } from './gzipped-document.ts';
+import type { GzippedDocument } from './gzipped-document.ts';
+import { loadCrConfig, loadMonitoring, withStatuses } from './load-documents.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
-import { documentSlicer } from './response-body.ts';
 import {
-  bytesWithStatuses,
-  changedStatusesInSteps,
+  changedStatuses,
   type GuardConditions,
   lostPolls,
   RECENT_BACKUP_MS,
@@ -216,7 +214,7 @@ export class FeedRun {
     this.#state.remoteAddress = remoteAddress;
     const fresh = { crConfig, monitoring: monitoring.value };
     await this.#preferRecentBackups(cdn, fresh);
-    const problem = await this.#problemOf(cdn, fresh);
+    const problem = this.#problemOf(cdn, fresh);
     if (problem !== undefined) {
       if (this.#state.shrinkGuard.lost > 0) await this.#applyStatuses(fresh);
       throw new SnapshotRejected(problem, crConfig.stats, remoteAddress);
@@ -230,7 +228,7 @@ export class FeedRun {
   }
 
   /** Returns the reason why a snapshot must not replace the current one, or undefined if it may. */
-  async #problemOf(cdn: CdnName, fresh: FreshDocuments): Promise<string | undefined> {
+  #problemOf(cdn: CdnName, fresh: FreshDocuments): string | undefined {
     const { accepted, shrinkGuard } = this.#state;
     const nowMs = this.#clock.now();
     const problem = crConfigProblem(fresh.crConfig.stats, this.#state.previousOf(cdn), nowMs);
@@ -239,7 +237,7 @@ export class FeedRun {
       return problem;
     }
     const inForce = accepted?.snapshot.cdn === cdn ? accepted.snapshot : undefined;
-    return documentSlicer.run(shrinkGuard.problemInSteps(inForce, fresh, this.#guardConditions(nowMs)));
+    return shrinkGuard.problem(inForce, fresh, this.#guardConditions(nowMs));
   }
 
   #guardConditions(nowMs: number): GuardConditions {
@@ -279,12 +277,9 @@ export class FeedRun {
     if (accepted === undefined) return;
     const { snapshot, acceptedAt } = accepted;
     let { monitoringDocument } = accepted;
-    const statuses = await documentSlicer.run(
-      changedStatusesInSteps(snapshot.monitoring, fresh, this.#pollingProtocol),
-    );
+    const statuses = changedStatuses(snapshot.monitoring, fresh, this.#pollingProtocol);
     if (statuses.size > 0) {
-      const changing = bytesWithStatuses(await monitoringDocument.decompressAsync(), statuses);
-      monitoringDocument = await GzippedDocument.of(await documentSlicer.run(changing));
+      monitoringDocument = await withStatuses(monitoringDocument, statuses);
       const monitoring = await loadMonitoring(monitoringDocument);
       this.#state.accepted = { snapshot: { ...snapshot, monitoring }, monitoringDocument, acceptedAt };
       this.#report.statusesChanged(snapshot.cdn, statuses);

@@ -32,10 +32,8 @@ test('a document that came compressed is not compressed again', () => {
 test('documents are equal if their bytes are', () => {
   const document = documentOf('{"a":1}');
   assert.ok(document.equals(documentOf('{"a":1}')));
-  assert.ok(document.isOf(Buffer.from('{"a":1}')));
   for (const other of ['{"a":2}', '{"a":1} ', '']) {
     assert.ok(!document.equals(documentOf(other)));
-    assert.ok(!document.isOf(Buffer.from(other)));
   }
 });
 

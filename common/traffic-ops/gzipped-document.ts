@@ -1,8 +1,7 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip, gzipSync } from 'node:zlib';
-import { finish, type Work } from '../work.ts';
-import { decompress, documentSlicer } from './response-body.ts';
+import { decompress } from './response-body.ts';
 
 const gzipAsync = promisify(gzip);
 
@@ -21,30 +20,21 @@ export class GzippedDocument {
    * Blocks the event loop for large documents; `of` does not.
    * @param gzipped the gzip of `bytes`
    */
-  constructor(
-    bytes: Buffer,
-    gzipped: Buffer = gzipSync(bytes, { level: 1 }),
-    digest = finish(digestOf(bytes)),
-  ) {
+  constructor(bytes: Buffer, gzipped: Buffer = gzipSync(bytes, { level: 1 }), digest = digestOf(bytes)) {
     this.gzipped = gzipped;
     this.size = bytes.length;
     this.#digest = digest;
   }
 
-  /** Compresses without blocking. Returns `known` if that has the same bytes. */
+  /** Compresses in the thread pool. Returns `known` if that has the same bytes. */
   static async of(bytes: Buffer, known?: GzippedDocument): Promise<GzippedDocument> {
-    const digest = await documentSlicer.run(digestOf(bytes));
+    const digest = digestOf(bytes);
     if (known !== undefined && known.#digest === digest) return known;
     return new GzippedDocument(
       bytes,
       await gzipAsync(bytes, { level: 1, chunkSize: 262_144 }).then(compact),
       digest,
     );
-  }
-
-  /** Returns true if the document consists of these bytes. */
-  isOf(bytes: Buffer): boolean {
-    return this.size === bytes.length && this.#digest === finish(digestOf(bytes));
   }
 
   equals(other: GzippedDocument): boolean {
@@ -66,13 +56,4 @@ export class GzippedDocument {
 const compact = (bytes: Buffer): Buffer =>
   bytes.buffer.byteLength > bytes.length ? Buffer.from(bytes) : bytes;
 
-const HASH_STEP_BYTES = 262_144;
-
-function* digestOf(bytes: Buffer): Work<string> {
-  const hash = createHash('sha256');
-  for (let start = 0; start < bytes.length; start += HASH_STEP_BYTES) {
-    hash.update(bytes.subarray(start, start + HASH_STEP_BYTES));
-    yield;
-  }
-  return hash.digest('base64');
-}
+const digestOf = (bytes: Buffer): string => hash('sha256', bytes, 'base64');

@@ -1,16 +1,11 @@
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { crc32, gunzip } from 'node:zlib';
-import { Slicer } from '../slicer.ts';
-import { concatenated } from '../work.ts';
 
 /**
  * The default response size limit: twice the CDN snapshot of 10,000 caches with 200 delivery services each.
  */
 export const MAX_RESPONSE_BYTES = 128 * 2 ** 20;
-
-/** The slicer for copying, comparing and decoding Traffic Ops documents. */
-export const documentSlicer = new Slicer();
 
 /** A response exceeds the size limit, before or after decompression. */
 export class ResponseTooLarge extends Error {
@@ -39,11 +34,11 @@ export async function receive(stream: Readable, maxBytes: number): Promise<RawBo
 }
 
 /**
- * Joins and decompresses a body without blocking the event loop.
+ * Joins and decompresses a body.
  * @throws ResponseTooLarge, or Error for invalid gzip
  */
 export async function bytesOf({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
-  const bytes = await documentSlicer.run(concatenated(chunks));
+  const bytes = Buffer.concat(chunks);
   return isGzipped && bytes.length > 0 ? decompress(bytes, maxBytes) : bytes;
 }
 

@@ -1,12 +1,11 @@
 import { CookieJar } from 'tough-cookie';
-import { topLevelValueInSteps } from '../json/document.ts';
+import { topLevelValue } from '../json/document.ts';
 import { messageOf } from '../log.ts';
 import { withoutCredentials } from '../secrets.ts';
 import { retryAfterMs } from './backoff.ts';
 import { TrafficOpsError } from './errors.ts';
 import { HttpExchange, type HttpResponse, type Request } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { documentSlicer } from './response-body.ts';
 import { alertsOf, quoteResponse, SessionSecrets } from './server-messages.ts';
 
 export interface Connection {
@@ -211,7 +210,7 @@ export class TrafficOpsSession {
     let bytes: Buffer | undefined;
     let reason = 'it has no "response"';
     try {
-      bytes = await documentSlicer.run(topLevelValueInSteps(answer.body, 'response'));
+      bytes = topLevelValue(answer.body, 'response');
     } catch (error) {
       reason = messageOf(error);
     }

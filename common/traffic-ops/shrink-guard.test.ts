@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type CacheName, cacheName, profileName } from '../ids.ts';
 import { decodeMonitoring, decodeMonitoringBytes } from './decode-monitoring.ts';
-import { GzippedDocument } from './gzipped-document.ts';
 import type { CacheServer, Profile } from './monitoring.ts';
-import { changedStatuses, type GuardedSnapshot, ShrinkGuard, withStatuses } from './shrink-guard.ts';
+import { replaceStatuses } from './replace-statuses.ts';
+import { changedStatuses, type GuardedSnapshot, ShrinkGuard } from './shrink-guard.ts';
 import { goMonitoringBackup, monitoringWithCaches } from './testing/fixtures.ts';
 
 const conditions = { holdMs: 60_000, intervalMs: 10_000, nowMs: 0, pollingProtocol: 'both' } as const;
@@ -242,16 +242,12 @@ test('a time without answers, or a step of the clock, counts only as much as a s
   assert.equal(check(330_000), undefined);
 });
 
-const documentOf = (document: object): GzippedDocument =>
-  new GzippedDocument(Buffer.from(JSON.stringify(document)));
+const bytesOf = (document: object): Buffer => Buffer.from(JSON.stringify(document));
 
 test('the monitoring config counts first, then the CDN snapshot; without both, the old status stays', () => {
   const inForce = decodeMonitoring(monitoringWithCaches(5));
   const fresh = decodeMonitoringBytes(
-    withStatuses(
-      documentOf(monitoringWithCaches(2)),
-      new Map([[cacheName('edge-1'), 'ADMIN_DOWN']]),
-    ).decompress(),
+    replaceStatuses(bytesOf(monitoringWithCaches(2)), new Map([[cacheName('edge-1'), 'ADMIN_DOWN']])),
   );
   const forRouters = {
     'edge-1': 'ONLINE',
@@ -274,9 +270,7 @@ test('only the statuses in a document change, also in one of the Go Traffic Moni
   for (const document of [monitoringWithCaches(2), goMonitoringBackup()]) {
     const before = decodeMonitoring(document);
     const name = cacheName('edge-1');
-    const after = decodeMonitoringBytes(
-      withStatuses(documentOf(document), new Map([[name, 'OFFLINE']])).decompress(),
-    );
+    const after = decodeMonitoringBytes(replaceStatuses(bytesOf(document), new Map([[name, 'OFFLINE']])));
     assert.equal(after.caches.get(name)?.status, 'OFFLINE');
     const caches = new Map([...after.caches].map(([key, cache]) => [key, { ...cache, status: 'REPORTED' }]));
     assert.deepEqual({ ...after, caches }, before);

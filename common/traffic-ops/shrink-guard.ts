@@ -1,9 +1,5 @@
 import type { CacheName } from '../ids.ts';
-import { parseDocument } from '../json/document.ts';
-import { Fields } from '../json/fields.ts';
-import { concatenated, finish, mapped, type Work } from '../work.ts';
 import { type PollingProtocol, pollingProblem } from './cache-probes.ts';
-import { GzippedDocument } from './gzipped-document.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
 
 /**
@@ -69,18 +65,10 @@ export class ShrinkGuard {
   problem(
     inForce: GuardedSnapshot | undefined,
     fresh: GuardedSnapshot,
-    conditions: GuardConditions,
-  ): string | undefined {
-    return finish(this.problemInSteps(inForce, fresh, conditions));
-  }
-
-  *problemInSteps(
-    inForce: GuardedSnapshot | undefined,
-    fresh: GuardedSnapshot,
     { holdMs, intervalMs, nowMs, pollingProtocol }: GuardConditions,
-  ): Work<string | undefined> {
+  ): string | undefined {
     if (inForce === undefined || isSame(inForce, fresh)) return this.#accept();
-    const losses = yield* lossesOf(inForce, fresh, pollingProtocol);
+    const losses = lossesOf(inForce, fresh, pollingProtocol);
     const lost = losses.missing.length + losses.unpollable.length;
     const isBroken = stopsPolls(losses);
     const isShrunk = lost >= MIN_LOST_CACHES && lost > MAX_LOST_SHARE * losses.total;
@@ -132,7 +120,7 @@ export function lostPolls(
   fresh: GuardedSnapshot,
   protocol: PollingProtocol,
 ): string | undefined {
-  const losses = finish(lossesOf(inForce, fresh, protocol));
+  const losses = lossesOf(inForce, fresh, protocol);
   return stopsPolls(losses) ? describeLosses(losses) : undefined;
 }
 
@@ -145,11 +133,7 @@ const stopsPolls = ({ unpollable, polled }: Losses): boolean =>
  * back: otherwise switching caches off would let a broken snapshot through. The CDN snapshot in force still
  * has the earlier status.
  */
-function* lossesOf(
-  inForce: GuardedSnapshot,
-  fresh: GuardedSnapshot,
-  protocol: PollingProtocol,
-): Work<Losses> {
+function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: PollingProtocol): Losses {
   const problemIn = ({ monitoring }: GuardedSnapshot, server: CacheServer): string | null =>
     pollingProblem(server, monitoring.profiles.get(server.profile), protocol);
   let total = 0;
@@ -157,7 +141,6 @@ function* lossesOf(
   const missing: CacheName[] = [];
   const unpollable: [CacheName, string][] = [];
   for (const [name, server] of inForce.monitoring.caches) {
-    yield;
     const status = statusOf(newStatusOf(server, fresh));
     if (!inForce.crConfig.caches.has(name) || status === 'OFFLINE' || status === 'invalid') continue;
     const isPolled = status !== 'ONLINE';
@@ -211,54 +194,17 @@ export const newStatusOf = (
  * Returns the new status of each current cache whose status has changed. A cache that is only pollable with
  * the rest of the new snapshot keeps its status, because it would be reported down.
  */
-export const changedStatuses = (
-  ...args: Parameters<typeof changedStatusesInSteps>
-): ReadonlyMap<CacheName, string> => finish(changedStatusesInSteps(...args));
-
-export function* changedStatusesInSteps(
+export function changedStatuses(
   inForce: Pick<MonitoringConfig, 'caches' | 'profiles'>,
   fresh: StatusSource,
   protocol: PollingProtocol,
-): Work<ReadonlyMap<CacheName, string>> {
+): ReadonlyMap<CacheName, string> {
   const changed = new Map<CacheName, string>();
   for (const server of inForce.caches.values()) {
-    yield;
     const status = newStatusOf(server, fresh);
     if (status === server.status) continue;
     const isPollable = pollingProblem(server, inForce.profiles.get(server.profile), protocol) === null;
     if (isPollable || statusOf(status) !== 'REPORTED') changed.set(server.name, status);
   }
   return changed;
-}
-
-/** Returns the monitoring config with these statuses replaced and everything else unchanged. */
-export const withStatuses = (
-  document: GzippedDocument,
-  statuses: ReadonlyMap<CacheName, string>,
-): GzippedDocument => new GzippedDocument(finish(bytesWithStatuses(document.decompress(), statuses)));
-
-export function* bytesWithStatuses(bytes: Buffer, statuses: ReadonlyMap<CacheName, string>): Work<Buffer> {
-  const parts: Buffer[] = [];
-  const add = (text: string): number => parts.push(Buffer.from(text));
-  for (const [key, value] of Object.entries((yield* parseDocument(bytes)) as object)) {
-    add(`${parts.length === 0 ? '{' : ','}${JSON.stringify(key)}:`);
-    if (key.toLowerCase() !== 'trafficservers' || !Array.isArray(value)) add(JSON.stringify(value));
-    else {
-      add('[');
-      yield* mapped(value, (server, index) =>
-        add(`${index === 0 ? '' : ','}${JSON.stringify(withStatus(server, statuses))}`),
-      );
-      add(']');
-    }
-    yield;
-  }
-  add(parts.length === 0 ? '{}' : '}');
-  return yield* concatenated(parts);
-}
-
-function withStatus(server: unknown, statuses: ReadonlyMap<string, string>): unknown {
-  const status = statuses.get(new Fields(server, '').string('hostName'));
-  if (status === undefined || typeof server !== 'object') return server;
-  const others = Object.entries(server ?? {}).filter(([key]) => key.toLowerCase() !== 'status');
-  return Object.fromEntries([...others, ['status', status]]);
 }

@@ -3,10 +3,8 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { messageOf } from '../log.ts';
-import type { BackupDocuments, BackupFiles } from './backup-files.ts';
+import { type BackupFiles, decodeBackup } from './backup-files.ts';
 import type { PollingProtocol } from './cache-probes.ts';
-import { crConfigProblem, decodeCrConfig } from './cr-config.ts';
-import { decodeMonitoringBytes } from './decode-monitoring.ts';
 import { GzippedDocument } from './gzipped-document.ts';
 import { lostPolls, RECENT_BACKUP_MS } from './shrink-guard.ts';
 
@@ -44,7 +42,10 @@ export async function seedBackupFiles(
       `snapshot seed ${path.join(directory, missing)} is missing, but the other document is there`,
     );
   }
-  const seed = decodedSeed(directory, crConfig, monitoring);
+  const seed = decodeBackup(monitoring, crConfig, {
+    monitoring: `snapshot seed ${path.join(directory, SEED_FILES.monitoring)}`,
+    crConfig: `snapshot seed ${path.join(directory, SEED_FILES.crConfig)}`,
+  });
   const date = seed.crConfig.stats.date ?? 0;
   const backup = await backups.load().catch(() => null);
   if (backup !== null && (backup.crConfig.stats.date ?? 0) >= date) return { kind: 'not needed' };
@@ -52,27 +53,6 @@ export async function seedBackupFiles(
   if (recent !== null && lostPolls(recent, seed, protocol) !== undefined) return { kind: 'not needed' };
   await backups.save({ crConfig, monitoring });
   return { kind: 'used', date };
-}
-
-/** @throws Error if one of the documents could not be used as a backup file */
-function decodedSeed(
-  directory: string,
-  crConfigFile: GzippedDocument,
-  monitoringFile: GzippedDocument,
-): Pick<BackupDocuments, 'monitoring' | 'crConfig'> {
-  let file: string = SEED_FILES.monitoring;
-  try {
-    const monitoring = decodeMonitoringBytes(monitoringFile.decompress());
-    file = SEED_FILES.crConfig;
-    const crConfig = decodeCrConfig(crConfigFile);
-    const problem = crConfigProblem(crConfig.stats, undefined, 0);
-    if (problem !== undefined) throw new Error(problem);
-    return { monitoring, crConfig };
-  } catch (error) {
-    throw new Error(`snapshot seed ${path.join(directory, file)} not usable: ${messageOf(error)}`, {
-      cause: error,
-    });
-  }
 }
 
 /** Returns null if the document is missing. Pieces from two different snapshots fail the gzip checksum. */

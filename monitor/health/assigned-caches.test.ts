@@ -1,19 +1,23 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cachegroupName, cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { cachegroupName, cacheName } from '../../common/ids.ts';
+import {
+  decodeCrConfigServices,
+  needsCrConfigServices,
+} from '../../common/traffic-ops/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { deliveryServicesByCache, needsSnapshot, snapshotAssignments } from './assigned-caches.ts';
+import { deliveryServicesByCache } from './assigned-caches.ts';
 import { serverOf, serviceIds } from './testing/builders.ts';
 import { monitoringOf } from './testing/monitoring.ts';
 
 const cache = (name: string, cachegroup: string, ...services: string[]) =>
   serverOf({ name, cachegroup: cachegroupName(cachegroup), deliveryServices: serviceIds(...services) });
 
-const noAssignments = { topologyOf: new Map(), topologies: new Map(), explicit: new Map() };
+const noAssignments = { services: new Map(), topologies: new Map(), assigned: new Map() };
 
 /** Returns the assignments as `cache: service service; …`. */
 function assigned(config: MonitoringConfig, snapshot: unknown = null): string {
-  const from = snapshot === null ? noAssignments : snapshotAssignments(snapshot);
+  const from = snapshot === null ? null : decodeCrConfigServices(snapshot);
   return [...deliveryServicesByCache(config, from)]
     .map(([name, services]) => `${name}: ${services.join(' ')}`)
     .join('; ');
@@ -73,13 +77,13 @@ describe('the delivery services of a cache', () => {
 
 describe('the snapshot', () => {
   it('is needed only for a delivery service without a type', () => {
-    assert.equal(needsSnapshot(monitoringOf()), false);
-    assert.equal(needsSnapshot(monitoringOf({ services: { x: {}, y: { type: 'DNS' } } })), false);
-    assert.equal(needsSnapshot(monitoringOf({ services: { x: {}, y: { type: '' } } })), true);
+    assert.equal(needsCrConfigServices(monitoringOf()), false);
+    assert.equal(needsCrConfigServices(monitoringOf({ services: { x: {}, y: { type: 'DNS' } } })), false);
+    assert.equal(needsCrConfigServices(monitoringOf({ services: { x: {}, y: { type: '' } } })), true);
   });
 
   it('is read except for malformed parts', () => {
-    const { topologyOf, topologies, explicit } = snapshotAssignments({
+    const { services, topologies, assigned } = decodeCrConfigServices({
       deliveryServices: { x: { topology: 'near' }, y: { topology: 3 }, z: null, w: 'text' },
       topologies: { near: { nodes: ['cg-1', 7, null, 'cg-2'] }, bad: { nodes: 'cg-1' }, worse: [] },
       contentServers: {
@@ -89,21 +93,24 @@ describe('the snapshot', () => {
         d: 1,
       },
     });
-    assert.deepEqual(topologyOf, new Map([[deliveryServiceId('x'), 'near']]));
+    assert.deepEqual(
+      [...services.values()].map(({ topology }) => topology),
+      ['near', '', '', ''],
+    );
     assert.deepEqual(topologies, new Map([['near', ['cg-1', 'cg-2']]]));
-    assert.deepEqual(explicit, new Map([[cacheName('a'), serviceIds('x')]]));
+    assert.deepEqual(assigned, new Map([[cacheName('a'), serviceIds('x')]]));
   });
 
   for (const document of [null, undefined, 7, 'text', [], {}, { deliveryServices: [], topologies: 1 }]) {
     it(`has no assignments if it is ${JSON.stringify(document)}`, () => {
-      assert.deepEqual(snapshotAssignments(document), noAssignments);
+      assert.deepEqual(decodeCrConfigServices(document), noAssignments);
     });
   }
 
   it('may contain names of Object.prototype members', () => {
     const document = JSON.parse('{"contentServers":{"__proto__":{"deliveryServices":{"constructor":[]}}}}');
     assert.deepEqual(
-      snapshotAssignments(document).explicit,
+      decodeCrConfigServices(document).assigned,
       new Map([[cacheName('__proto__'), serviceIds('constructor')]]),
     );
   });

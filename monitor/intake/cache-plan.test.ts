@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
+import { decodeCrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { networkInterface, profileOf, serverOf, serviceIds } from '../health/testing/builders.ts';
 import { monitoringOf, snapshotOf } from '../health/testing/monitoring.ts';
@@ -45,7 +46,7 @@ describe('the health config', () => {
       const { health } = healthConfigOf(
         snapshotOf(monitoring),
         { cachePollingProtocol: 'both', statPolling: false },
-        { contentServers },
+        decodeCrConfigServices({ contentServers }),
       );
       assert.deepEqual(health.monitoredCaches[0]?.deliveryServices, services);
     }

@@ -5,9 +5,10 @@ import {
   type PollingProtocol,
   serviceAddressesOf,
 } from '../../common/traffic-ops/cache-probes.ts';
+import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { deliveryServicesByCache, snapshotAssignments } from '../health/assigned-caches.ts';
+import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
 import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/verdict.ts';
@@ -21,8 +22,8 @@ type PollingSettings = Pick<MonitorSettings, 'cachePollingProtocol' | 'statPolli
 export interface CachePlan {
   readonly health: HealthConfig;
   readonly monitoring: Snapshot['monitoring'];
-  /** The parsed CDN snapshot if `needsSnapshot` is true, otherwise null. */
-  readonly document: unknown;
+  /** Null unless `needsCrConfigServices` is true. */
+  readonly document: CrConfigServices | null;
   readonly parameters: PollingParameters;
   readonly settings: MonitorSettings;
 }
@@ -40,18 +41,14 @@ export interface HealthPlan {
   readonly warnings: readonly string[];
 }
 
-/**
- * Returns the caches of a snapshot, with their thresholds and polls.
- *
- * @param document the parsed CDN snapshot if `needsSnapshot` is true, otherwise null
- */
+/** Returns the caches of a snapshot, with their thresholds and polls. */
 export function healthConfigOf(
   { monitoring }: Snapshot,
   { cachePollingProtocol: protocol, statPolling, bandwidthHistoryPolls }: PollingSettings,
-  document: unknown = null,
+  document: CrConfigServices | null = null,
 ): HealthPlan {
   const plan = planTargets(monitoring, protocol);
-  const deliveryServices = deliveryServicesByCache(monitoring, snapshotAssignments(document));
+  const deliveryServices = deliveryServicesByCache(monitoring, document);
   const monitoredCaches = Array.from(monitoring.caches.values(), (server) =>
     monitoredCacheOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
   );

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { decodeCrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from './delivery-service-lookup.ts';
 import { ids, serviceWith } from './testing/samples.ts';
@@ -163,7 +164,7 @@ describe('types and regexes of delivery services', () => {
         },
       },
     };
-    assert.deepEqual(deliveryServiceHosts(config, document), [
+    assert.deepEqual(deliveryServiceHosts(config, decodeCrConfigServices(document)), [
       { xmlId: 'typed', type: 'DNS', regexes: ['a'] },
       { xmlId: 'untyped', type: 'HTTP', regexes: ['one', 'two'] },
       { xmlId: 'silent', type: null, regexes: [] },
@@ -177,7 +178,7 @@ describe('types and regexes of delivery services', () => {
     { deliveryServices: { untyped: { matchsets: 'x' } } },
   ]) {
     it(`are empty if the snapshot is ${JSON.stringify(document)}`, () => {
-      assert.deepEqual(deliveryServiceHosts(config, document)[1], {
+      assert.deepEqual(deliveryServiceHosts(config, decodeCrConfigServices(document))[1], {
         xmlId: 'untyped',
         type: null,
         regexes: [],

@@ -1,6 +1,7 @@
 import { RE2JS } from 're2js';
-import { type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
+import type { DeliveryServiceId } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
+import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { detached } from './history/entries.ts';
 
@@ -178,44 +179,22 @@ export interface DeliveryServiceHosts extends HostRegexes {
 /**
  * Returns the type and host regexes of each delivery service. If the monitoring config has no type for one,
  * both come from the CDN snapshot, where an older Traffic Ops keeps them (D43).
- *
- * @param document the parsed CDN snapshot, or null if it is not needed. Malformed parts are ignored.
  */
 export function deliveryServiceHosts(
   config: MonitoringConfig,
-  document: unknown,
+  crConfig: CrConfigServices | null,
 ): readonly DeliveryServiceHosts[] {
-  const inSnapshot = field(document, 'deliveryServices');
-  return [...config.deliveryServices.values()].map(({ xmlId, type, hostRegexes }) =>
-    type === ''
-      ? hostsFromSnapshot(xmlId, field(inSnapshot, xmlId))
-      : { xmlId, type: typeOf(type), regexes: hostRegexes },
-  );
+  return [...config.deliveryServices.values()].map((service) => {
+    const { xmlId } = service;
+    const { type, hostRegexes } = (service.type === '' ? crConfig?.services.get(xmlId) : service) ?? UNKNOWN;
+    return { xmlId, type: typeOf(type), regexes: hostRegexes };
+  });
 }
 
-/**
- * Uses the first entry of each match set if it is a HOST match. The first match set's protocol is the type.
- */
-function hostsFromSnapshot(xmlId: DeliveryServiceId, deliveryService: unknown): DeliveryServiceHosts {
-  const matchSets = elements(field(deliveryService, 'matchsets'));
-  const regexes: string[] = [];
-  for (const matchSet of matchSets) {
-    const [first] = elements(field(matchSet, 'matchlist'));
-    const regex = field(first, 'regex');
-    if (field(first, 'match-type') === 'HOST' && typeof regex === 'string') regexes.push(regex);
-  }
-  return { xmlId: deliveryServiceId(xmlId), type: typeOf(field(matchSets[0], 'protocol')), regexes };
-}
+const UNKNOWN = { type: '', hostRegexes: [] };
 
 /** Parses a delivery service type, ignoring case. */
 export function typeOf(type: unknown): DeliveryServiceType | null {
   const upper = typeof type === 'string' ? type.toUpperCase() : '';
   return upper === 'HTTP' || upper === 'DNS' ? upper : null;
 }
-
-const elements = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
-
-const field = (value: unknown, name: string): unknown =>
-  typeof value === 'object' && value !== null && Object.hasOwn(value, name)
-    ? (value as Record<string, unknown>)[name]
-    : undefined;

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
+import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
@@ -44,8 +45,8 @@ export interface StatisticsInput {
   readonly polled: ReadonlySet<CacheName>;
   /** The caches that other monitors poll and report. */
   readonly polledElsewhere: ReadonlySet<CacheName>;
-  /** The parsed CDN snapshot, or null if every delivery service has a type in the monitoring config. */
-  readonly document: unknown;
+  /** Null unless `needsCrConfigServices` is true. */
+  readonly document: CrConfigServices | null;
 }
 
 /** Holds the results of all stat polls. A poll only changes its own cache and the sums that include it. */

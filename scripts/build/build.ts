@@ -10,7 +10,7 @@ import { withoutOutsideLinks } from '../../common/runbook-html.ts';
 import { RUNBOOKS_FOLDER } from '../../common/runbook-pages.ts';
 import { projectRoot } from '../project-files.ts';
 import { licencesOf } from './licences.ts';
-import { commandFile, commands, type ProgramName, programs } from './programs.ts';
+import { commandFile, commands, type ProgramName, programs, workers } from './programs.ts';
 
 /** Code that several programs share. `common/program-info.ts` needs it one folder below the top. */
 const SHARED = 'shared';
@@ -57,7 +57,7 @@ async function bundle(
 ): Promise<readonly string[]> {
   const bundled = await rolldown({
     cwd: projectRoot,
-    input: Object.fromEntries(wanted.map((name) => [name, `${name}.ts`])),
+    input: Object.fromEntries([...wanted, ...workers].map((name) => [name, `${name}.ts`])),
     platform: 'node',
     transform: { target: `node${engine}` },
   });

@@ -8,6 +8,9 @@ export const programs = [
   'sim/end-with-parent',
 ] as const;
 
+/** The entry points of worker threads. Every build has them. */
+export const workers = ['common/traffic-ops/document-worker'] as const;
+
 export type ProgramName = (typeof programs)[number];
 
 /** The entry point of each command. `bin` in `package.json` lists the same commands. */

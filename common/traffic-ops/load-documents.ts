@@ -1,0 +1,78 @@
+/** Decodes Traffic Ops documents while polls and requests continue: large ones go to a worker thread. */
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import type { CacheName } from '../ids.ts';
+import { messageOf } from '../log.ts';
+import { moduleFile } from '../program-info.ts';
+import { StringInterner } from '../strings.ts';
+import type { CrConfigServices } from './cr-config-services.ts';
+import { withSharedStrings } from './decode-servers.ts';
+import {
+  type DocumentJob,
+  type JobReply,
+  type JobRequest,
+  type JobResults,
+  runJob,
+} from './document-jobs.ts';
+import { GzippedDocument } from './gzipped-document.ts';
+import type { CrConfig, MonitoringConfig } from './monitoring.ts';
+
+/** Decoding this much takes about 15 ms, which is less than starting a thread. */
+export const MAX_INLINE_BYTES = 512 * 1024;
+
+/** The worker thread failed. The document may be fine, so it is worth another attempt. */
+export class WorkerError extends Error {
+  override readonly name = 'WorkerError';
+}
+
+/** @throws Error naming the place and the value, or the rule that is broken */
+export async function loadMonitoring(document: GzippedDocument): Promise<MonitoringConfig> {
+  const config = await run({ kind: 'monitoring' }, document);
+  // A result from another thread has a separate copy of every string.
+  const shared = new StringInterner();
+  const caches = Array.from(config.caches.values(), (cache) => withSharedStrings(cache, shared));
+  return { ...config, caches: new Map(caches.map((cache) => [cache.name, cache])) };
+}
+
+/** @throws Error if it is not a JSON object, or a field of `stats` has the wrong type */
+export const loadCrConfig = async (document: GzippedDocument): Promise<CrConfig> => ({
+  document,
+  ...(await run({ kind: 'crConfig' }, document)),
+});
+
+export const loadCrConfigServices = ({ document }: CrConfig): Promise<CrConfigServices> =>
+  run({ kind: 'crConfigServices' }, document);
+
+/** Returns the monitoring config with these statuses replaced. */
+export async function withStatuses(
+  document: GzippedDocument,
+  statuses: ReadonlyMap<CacheName, string>,
+): Promise<GzippedDocument> {
+  const { buffer, byteOffset, length } = await run({ kind: 'statuses', statuses }, document);
+  return GzippedDocument.of(Buffer.from(buffer, byteOffset, length));
+}
+
+async function run<Job extends DocumentJob>(
+  job: Job,
+  document: GzippedDocument,
+): Promise<JobResults[Job['kind']]> {
+  const { gzipped, size } = document;
+  const result =
+    size <= MAX_INLINE_BYTES ? runJob(job, document.decompress()) : await inWorker({ job, gzipped, size });
+  return result as JobResults[Job['kind']];
+}
+
+async function inWorker(workerData: JobRequest): Promise<JobResults[keyof JobResults]> {
+  let reply: JobReply;
+  try {
+    // Options such as `--import` are meant for the main thread.
+    const worker = new Worker(moduleFile('common/traffic-ops/document-worker'), { workerData, execArgv: [] });
+    [reply] = await once(worker, 'message');
+  } catch (error) {
+    throw new WorkerError(
+      `the thread that decodes the document failed: ${messageOf(error)}; check this process's limits on memory and threads`,
+    );
+  }
+  if ('error' in reply) throw new Error(reply.error);
+  return reply.result;
+}
