@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { finish } from '../common/work.ts';
+import { parseStatusText } from '../monitor/health/status-text.ts';
 import { CdnHistory } from '../monitor/history/cdn-history.ts';
 import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from '../monitor/history/trends.ts';
 import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
@@ -27,9 +27,9 @@ export function measureHistoryMemory(count: number): void {
   const history = new CdnHistory();
   const startMs = Date.now();
   for (let ms = 0; ms < 1.2 * TREND_SPAN_MS; ms += CDN_STEP_MS) {
-    finish(history.trends.sampleCdn(caches, { kbps: 1e10, capacityKbps: 1e11 }, startMs + ms));
+    history.trends.addCdnPoint(caches, { kbps: 1e10, capacityKbps: 1e11 }, startMs + ms);
     if (ms % cacheStepMs(count) === 0)
-      finish(history.trends.sampleCaches(caches, () => ({ kbps: 1, loadAverage: 1 }), startMs + ms));
+      history.trends.addCachePoints(caches, () => ({ kbps: 1, loadAverage: 1 }), startMs + ms);
   }
   const trends = usedMb() - before;
   for (let step = 0; step < 2 * FAILURES; step++) {
@@ -37,7 +37,12 @@ export function measureHistoryMemory(count: number): void {
     for (const cache of caches) {
       const failure = `REPORTED - ${cache.monitored.name} ${step} ${'invalid JSON '.repeat(30)}`;
       const status = isAvailable ? 'REPORTED - available' : failure;
-      cache.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status };
+      cache.verdict = {
+        isAvailable,
+        ipv4Available: isAvailable,
+        ipv6Available: false,
+        cause: parseStatusText(status),
+      };
       cache.isDisputed = !isAvailable;
       cache.markChange(startMs + step * 6000, false);
       history.cacheChanged(cache, [], startMs + step * 6000);

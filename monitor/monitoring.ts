@@ -74,7 +74,11 @@ export class Monitoring {
     const onNews = (): void => {
       if (this.gateClosedReason('direct') === null) options.onNews();
     };
-    this.states = new CacheStates(onEvent, (state, timeMs) => this.combined.localChanged(state, timeMs));
+    this.states = new CacheStates(
+      onEvent,
+      (state, timeMs) => this.combined.localChanged(state, timeMs),
+      () => this.#gate.update(),
+    );
     this.peering = new Peering({
       userAgent,
       seed: `${self} peer`,
@@ -222,6 +226,7 @@ export class Monitoring {
   #apply({ snapshot, caches, targets, peers, groups }: Plan): readonly string[] {
     const { health, settings } = caches;
     const nowMs = Date.now();
+    this.#gate.update();
     this.#applied = { snapshot, caches };
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
     this.states.apply({ ...health, polledElsewhere: this.#polledElsewhere }, nowMs);
@@ -231,6 +236,7 @@ export class Monitoring {
     this.guests.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
     this.combined.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
+    this.#gate.update();
     return warnings;
   }
 
@@ -253,7 +259,9 @@ export class Monitoring {
   #updateOwnership(): void {
     if (this.#applied === null || this.#isStopped) return;
     const { caches } = this.#applied;
+    this.#gate.update();
     this.states.setPolledElsewhere(this.#polledElsewhere);
+    this.#gate.update();
     this.#applyPolls(caches, planTargets(caches.monitoring, caches.settings.cachePollingProtocol).targets);
   }
 }

@@ -10,7 +10,7 @@ import {
   THRESHOLD_PREFIX,
 } from '../../common/traffic-ops/parameters.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
-import { COMPUTED_STATS } from '../health/verdict.ts';
+import { COMPUTED_STATS } from '../health/thresholds.ts';
 
 const TEXT = readFileSync(new URL('../../docs/traffic-ops-parameters.md', import.meta.url), 'utf8');
 

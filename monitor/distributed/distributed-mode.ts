@@ -2,7 +2,7 @@ import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/id
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { Settings } from '../config/settings.ts';
-import type { CacheState } from '../health/cache-state.ts';
+import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { someNames } from '../intake/cache-plan.ts';
@@ -205,7 +205,7 @@ export class DistributedMode {
   /** Returns true if this monitor has polled the cache often enough to report it in `?raw`. */
   hasOwnVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
-    return state?.isDirect === true && state.polled;
+    return state !== undefined && hasOwnVerdict(state);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */

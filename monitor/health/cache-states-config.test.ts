@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
+import { hasOwnVerdict } from './cache-state.ts';
+import { statusText } from './status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, networkInterface } from './testing/builders.ts';
 import { NOW, statesOf, upStates } from './testing/watched-states.ts';
 
@@ -10,7 +12,8 @@ const noUrl = 'cannot be polled: its profile "EDGE1" has no health.polling.url';
 describe('a new config', () => {
   it('adds new caches as not polled', () => {
     const states = statesOf(monitoredCache());
-    const { verdict, lastPollMs, polled } = states.of();
+    const { verdict, lastPollMs } = states.of();
+    const polled = hasOwnVerdict(states.of());
     assert.deepEqual({ verdict, lastPollMs, polled }, { verdict: null, lastPollMs: null, polled: false });
   });
 
@@ -25,10 +28,10 @@ describe('a new config', () => {
   it('keeps the state of a cache that stays, and applies the new config to it', () => {
     const states = upStates();
     const { verdict, lastPollMs } = states.of();
-    const { vitals } = states.of().health;
+    const { vitals } = states.of().polls.health;
     states.apply(configOf([monitoredCache({ type: 'MID' })]), NOW);
     assert.equal(states.of().verdict, verdict);
-    assert.equal(states.of().health.vitals, vitals);
+    assert.equal(states.of().polls.health.vitals, vitals);
     assert.equal(states.of().lastPollMs, lastPollMs);
     assert.equal(states.of().monitored.type, 'MID');
     assert.deepEqual(states.drainEvents(), []);
@@ -56,7 +59,7 @@ describe('a new config', () => {
   it('sets ONLINE caches as configured, without an event', () => {
     const states = statesOf(monitoredCache({ status: 'ONLINE', hasIpv6: false }));
     assert.equal(states.flags(), 'up 4');
-    assert.equal(states.of().verdict?.status, '');
+    assert.equal(statusText(states.of().verdict), '');
     assert.equal(states.of().lastPollMs, null);
     states.apply(configOf([monitoredCache({ status: 'ONLINE' })]), NOW);
     assert.equal(states.flags(), 'up 4 6');
@@ -76,7 +79,7 @@ describe('a new config', () => {
       const states = upStates();
       const unpollable = { 'edge-1': noUrl };
       states.apply(configOf([monitoredCache(changes)], 'status' in changes ? {} : { unpollable }), NOW);
-      assert.equal(states.of().health.vitals, null);
+      assert.equal(states.of().polls.health.vitals, null);
     }
   });
 
@@ -127,7 +130,7 @@ describe('a new config', () => {
       configOf(['edge-1', 'new'].map((name) => monitoredCache({ name, status: 'ADMIN_DOWN' }))),
       NOW,
     );
-    assert.equal(states.of().verdict?.status, 'REPORTED - timed out');
+    assert.equal(statusText(states.of().verdict), 'REPORTED - timed out');
     assert.equal(states.of('new').verdict, null);
     assert.deepEqual(states.drainEvents(), []);
   });
@@ -151,7 +154,7 @@ describe('a new config', () => {
     assert.equal(states.flags(), 'down');
     assert.equal(states.of().lastPollMs, null);
     const status = `REPORTED - ${noUrl}; eth0: not found in polled data`;
-    assert.equal(states.of().verdict?.status, status);
+    assert.equal(statusText(states.of().verdict), status);
     assert.deepEqual(states.drainEvents(), [`edge-1: Protocol (IPv4) ${status} (health) `]);
     states.apply(configOf([monitoredCache()], { unpollable: { 'edge-1': noUrl } }), NOW);
     assert.deepEqual(states.drainEvents(), []);

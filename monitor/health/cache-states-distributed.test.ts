@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { hasOwnVerdict, isPolledLocally } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
+import { parseStatusText, statusText } from './status-text.ts';
 import {
   configOf,
   failedPoll,
@@ -15,13 +17,18 @@ import { WatchedStates } from './testing/watched-states.ts';
 import type { Verdict } from './verdict.ts';
 
 const edge1 = cacheName('edge-1');
-const up: Verdict = { isAvailable: true, ipv4Available: true, ipv6Available: false, status: 'seen there' };
+const up: Verdict = {
+  isAvailable: true,
+  ipv4Available: true,
+  ipv6Available: false,
+  cause: parseStatusText('seen there'),
+};
 
 const full: Verdict = {
   isAvailable: false,
   ipv4Available: false,
   ipv6Available: false,
-  status: 'REPORTED - available; eth0: maximum bandwidth exceeded',
+  cause: parseStatusText('REPORTED - available; eth0: maximum bandwidth exceeded'),
 };
 
 const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig =>
@@ -41,7 +48,8 @@ describe('a cache that another monitor polls', () => {
     const watched = states(elsewhere());
     assert.equal(watched.isComplete, false);
     receive(watched);
-    const { verdict, lastPollMs, source, isDirect } = watched.of();
+    const { verdict, lastPollMs, source } = watched.of();
+    const isDirect = isPolledLocally(watched.of());
     assert.deepEqual({ verdict, lastPollMs, isDirect }, { verdict: up, lastPollMs: 8000, isDirect: false });
     assert.deepEqual(source, { kind: 'received', from: 'tm-far', receivedMs: 9000 });
     assert.equal(watched.isComplete, true);
@@ -62,9 +70,9 @@ describe('a cache that another monitor polls', () => {
     const watched = states(elsewhere({ status: 'ADMIN_DOWN' }));
     receive(watched);
     assert.equal(watched.flags(), 'down');
-    assert.equal(watched.of().verdict?.status, 'ADMIN_DOWN - available');
+    assert.equal(statusText(watched.of().verdict), 'ADMIN_DOWN - available');
     receive(watched, full);
-    assert.equal(watched.of().verdict?.status, full.status);
+    assert.equal(statusText(watched.of().verdict), statusText(full));
   });
 
   it("ignores received verdicts if it is ONLINE, unknown, or this monitor's own but unpollable", () => {
@@ -88,7 +96,10 @@ describe('a cache in a handover', () => {
     const watched = states(elsewhere());
     receive(watched);
     watched.apply(configOf([monitoredCache()]), 0);
-    assert.deepEqual([watched.flags(), watched.of().isDirect, watched.isComplete], ['up 4', true, true]);
+    assert.deepEqual(
+      [watched.flags(), isPolledLocally(watched.of()), watched.isComplete],
+      ['up 4', true, true],
+    );
     receive(watched, { ...up, ipv6Available: true });
     assert.equal(watched.flags(), 'up 4 6', 'the previous owner still decides');
     for (let polls = 0; polls < 2; polls++) watched.record(failedPoll());
@@ -102,9 +113,9 @@ describe('a cache in a handover', () => {
     receive(watched);
     watched.setPolledElsewhere(new Set());
     watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), watched.of().polled], ['up 4', false]);
+    assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', false]);
     watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), watched.of().polled], ['down', true]);
+    assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['down', true]);
   });
 
   it('also survives a failed first poll if this monitor owned it earlier while the others were unreachable', () => {
@@ -113,7 +124,7 @@ describe('a cache in a handover', () => {
     receive(watched);
     watched.setPolledElsewhere(new Set());
     watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), watched.of().polled], ['up 4', false]);
+    assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', false]);
   });
 
   it('is not taken down by a failed first poll before others have answered: this monitor may be busy starting', () => {
@@ -123,7 +134,7 @@ describe('a cache in a handover', () => {
       }),
     );
     watched.record(failedPoll());
-    assert.equal(watched.of().polled, false);
+    assert.equal(hasOwnVerdict(watched.of()), false);
     receive(watched);
     assert.equal(watched.flags(), 'up 4');
   });
@@ -133,7 +144,7 @@ describe('a cache in a handover', () => {
     receive(watched, { ...up, isAvailable: false, ipv4Available: false });
     watched.setPolledElsewhere(new Set());
     watched.record(failedPoll());
-    assert.equal(watched.of().polled, true);
+    assert.equal(hasOwnVerdict(watched.of()), true);
   });
 
   for (const [gatedBy, everyMs] of [
@@ -163,7 +174,9 @@ describe('a cache in a handover', () => {
     const watched = states(elsewhere({ monitoredInterfaces: [networkInterface()] }));
     receive(watched, {
       ...full,
-      status: 'REPORTED - id edge-1 url http://192.0.2.1/ fetch error: timed out',
+      cause: parseStatusText(
+        'REPORTED - id edge-100gbps-1 url http://bandwidth.test/ fetch error: timed out',
+      ),
     });
     watched.setPolledElsewhere(new Set());
     for (const endMs of [6000, 12_000])
@@ -185,11 +198,11 @@ describe('a cache in a handover', () => {
     receive(watched);
     watched.setPolledElsewhere(new Set());
     watched.record(goodPoll());
-    assert.deepEqual([watched.of().source?.kind, watched.of().polled], ['received', false]);
+    assert.deepEqual([watched.of().source?.kind, hasOwnVerdict(watched.of())], ['received', false]);
     receive(watched, { ...up, isAvailable: false });
     assert.equal(watched.flags(), 'down 4', 'the old owner sees it fail meanwhile');
     watched.record(goodPoll());
-    assert.deepEqual([watched.of().source?.kind, watched.of().polled], ['poll', true]);
+    assert.deepEqual([watched.of().source?.kind, hasOwnVerdict(watched.of())], ['poll', true]);
     assert.equal(watched.flags(), 'up 4');
   });
 
@@ -198,13 +211,16 @@ describe('a cache in a handover', () => {
     watched.record(goodPoll());
     watched.record(goodPoll());
     watched.setPolledElsewhere(new Set([edge1]));
-    assert.deepEqual([watched.isComplete, watched.of().isDirect, watched.of().polled], [true, false, false]);
+    assert.deepEqual(
+      [watched.isComplete, isPolledLocally(watched.of()), hasOwnVerdict(watched.of())],
+      [true, false, false],
+    );
     watched.record(failedPoll());
     assert.equal(watched.flags(), 'up 4', 'a poll that was in flight is ignored');
     receive(watched);
     watched.setPolledElsewhere(new Set());
     watched.record(goodPoll());
-    assert.equal(watched.of().polled, false);
+    assert.equal(hasOwnVerdict(watched.of()), false);
   });
 
   it('that cannot be polled stays down, whichever monitor owns it', () => {
@@ -239,7 +255,7 @@ describe('a cache in a handover', () => {
       watched.apply(elsewhere(), 0);
       receive(watched);
       watched.setPolledElsewhere(new Set());
-      assert.equal(watched.of().polled, false);
+      assert.equal(hasOwnVerdict(watched.of()), false);
       watched.record(failedPoll());
       assert.equal(watched.flags(), 'up 4');
     });

@@ -3,7 +3,8 @@ import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
 import { healthConfigOf } from '../intake/cache-plan.ts';
 import { cacheServer, networkInterface, sample, snapshotOf, statesOf } from '../testing/configs.ts';
-import type { ParsedPoll } from './cache-state.ts';
+import type { ParsedPoll } from './parsed-poll.ts';
+import { statusText } from './status-text.ts';
 
 const edge1 = cacheName('edge-1');
 const both = cacheServer('edge-1', { interfaces: [networkInterface(['192.0.2.1', '2001:db8::1'])] });
@@ -28,9 +29,9 @@ function lostOverIpv4() {
 describe('a cache whose path over IPv4 is lost', () => {
   it('stays available over both families, and the change is reported', () => {
     const { states, hasChanged } = lostOverIpv4();
-    const { isAvailable, ipv4Available, ipv6Available, status } = states.get(edge1)?.verdict ?? assert.fail();
+    const { isAvailable, ipv4Available, ipv6Available, cause } = states.get(edge1)?.verdict ?? assert.fail();
     assert.deepEqual([hasChanged, isAvailable, ipv4Available, ipv6Available], [true, true, true, true]);
-    assert.equal(status, 'REPORTED - down from emea, up from amer: refused');
+    assert.equal(statusText({ cause }), 'REPORTED - down from emea, up from amer: refused');
   });
 
   it('recovers with a good poll over IPv4, but not over IPv6', () => {
@@ -66,7 +67,7 @@ describe('a cache that was overloaded when its path was lost', () => {
       return states.get(edge1)?.verdict?.isAvailable ?? false;
     };
     for (let second = 1; second <= 30; second++) poll(second, {});
-    assert.match(states.get(edge1)?.verdict?.status ?? '', /maximum bandwidth exceeded/);
+    assert.match(statusText(states.get(edge1)?.verdict), /maximum bandwidth exceeded/);
     const lost = { outcome: { kind: 'error', reason: 'refused' }, second } as const;
     const verdicts = Array.from({ length: 14 }, (_, index) => poll(31 + index, lost));
     assert.equal(verdicts.indexOf(true), 12);

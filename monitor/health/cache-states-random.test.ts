@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
+import { isKnown } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, sampleOf, serviceIds } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
@@ -113,7 +114,9 @@ function checkCounts(states: WatchedStates, count: PolledCount): void {
 }
 
 function checkStatuses(states: WatchedStates, unpollable: HealthConfig['unpollable']): void {
-  for (const { monitored: of, verdict, polled } of states.sorted) {
+  for (const state of states.sorted) {
+    const { monitored: of, verdict } = state;
+    const polled = isKnown(state);
     const isUp = verdict?.isAvailable ?? false;
     if (of.status === 'ONLINE') assert.ok(isUp, 'ONLINE is up');
     else if (of.status === 'ADMIN_DOWN' || unpollable.has(of.name)) assert.ok(!isUp, `${of.name} is down`);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
-import type { ParsedPoll } from './cache-state.ts';
+import { judgedBy } from './cache-state.ts';
 import { CacheStates } from './cache-states.ts';
 import type { AvailabilityEvent } from './events.ts';
+import type { ParsedPoll } from './parsed-poll.ts';
+import { statusText } from './status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, SECOND, sampleOf } from './testing/builders.ts';
 
 const eth0 = { name: 'eth0', monitor: true, maxBandwidth: null, mtu: null, addresses: [] };
@@ -36,8 +38,8 @@ describe('health and stat polls of one cache', () => {
     at('stat', SECOND + 5, 1625n);
     at('health', 2 * SECOND, 126_000n);
     at('stat', 2 * SECOND + 5, 126_625n);
-    assert.equal(state().health.vitals?.kbpsOut, 1000);
-    assert.equal(state().stat.vitals?.kbpsOut, 1000);
+    assert.equal(state().polls.health.vitals?.kbpsOut, 1000);
+    assert.equal(state().polls.stat.vitals?.kbpsOut, 1000);
   });
 
   for (const [slow, quick] of [
@@ -111,10 +113,10 @@ describe('health and stat polls of one cache', () => {
     const { states, events, state } = watched();
     states.record(goodPoll({ poller: 'stat' }));
     assert.equal(events.at(-1)?.description, 'Protocol (IPv4) REPORTED - available (stat) ');
-    assert.equal(state().judgedBy, 'stat');
+    assert.equal(judgedBy(state()), 'stat');
     states.record(failedPoll({ poller: 'health' }, 'gone'));
     assert.equal(events.at(-1)?.description, 'Protocol (IPv4) REPORTED - gone (health) ');
-    assert.equal(state().judgedBy, 'health');
+    assert.equal(judgedBy(state()), 'health');
   });
 
   it('keep the number of connections of a stat poll if health polls do not report it', () => {
@@ -122,14 +124,14 @@ describe('health and stat polls of one cache', () => {
     const stats = { 'proxy.process.http.current_client_connections': 17 };
     states.record(goodPoll({ poller: 'stat' }, sampleOf({ stats })));
     states.record(goodPoll({ poller: 'health' }));
-    assert.equal(state().connections, 17);
+    assert.equal(state().polls.connections, 17);
   });
 
   it('keep the known capacity while a Traffic Server that has just started has not read it', () => {
     const { states, state } = watched();
     states.record(goodPoll({}, sampleOf({ sent: { eth0: 5n } })));
     states.record(goodPoll({}, sampleOf({ sent: { eth0: 0n }, speedMbps: 0 })));
-    assert.equal(state().capacityKbps, 10_000_000);
+    assert.equal(state().polls.capacityKbps, 10_000_000);
   });
 });
 
@@ -154,7 +156,7 @@ describe('a fault that only a stat poll finds', () => {
       for (let turn = 0; turn < 3; turn++) {
         states.record(goodPoll({ poller: 'health' }, sent(1000n)));
         for (const poll of polls) states.record(poll);
-        assert.equal(state().verdict?.status, 'REPORTED - available');
+        assert.equal(statusText(state().verdict), 'REPORTED - available');
       }
       assert.equal(events.length, 1);
     });
@@ -163,7 +165,7 @@ describe('a fault that only a stat poll finds', () => {
       const { states, state } = watched({ computedThresholds: [slow], monitoredInterfaces: [eth1] });
       for (const poll of polls) states.record(poll);
       assert.equal(state().verdict?.isAvailable, false);
-      assert.equal(state().judgedBy, 'stat');
+      assert.equal(judgedBy(state()), 'stat');
     });
   }
 
@@ -201,7 +203,7 @@ describe('a fault that only a stat poll finds', () => {
     const { states, state } = watched();
     states.record(goodPoll({ poller: 'health' }));
     states.record(goodPoll({ poller: 'stat' }, sampleOf({ notAvailable: true })));
-    assert.equal(state().verdict?.status, 'REPORTED - system.notAvailable == true');
+    assert.equal(statusText(state().verdict), 'REPORTED - system.notAvailable == true');
   });
 });
 
@@ -213,7 +215,7 @@ describe('a threshold on a statistic of the payload', () => {
     states.record(goodPoll({ poller: 'stat' }, withMemory(50)));
     for (let poll = 0; poll < 3; poll++) {
       states.record(goodPoll({ poller: 'health' }));
-      assert.equal(state().verdict?.status, tooLow);
+      assert.equal(statusText(state().verdict), tooLow);
       assert.equal(state().verdict?.isAvailable, false);
     }
     states.record(goodPoll({ poller: 'stat' }, withMemory('150')));
@@ -225,7 +227,7 @@ describe('a threshold on a statistic of the payload', () => {
     it(`is violated by ${JSON.stringify(value)}`, () => {
       const { states, state } = watched({ rawThresholds: [memoryThreshold] });
       states.record(goodPoll({ poller: 'stat' }, withMemory(value)));
-      assert.equal(state().verdict?.status, tooLow);
+      assert.equal(statusText(state().verdict), tooLow);
     });
   }
 
@@ -243,9 +245,9 @@ describe('a threshold on a statistic of the payload', () => {
     for (let turn = 0; turn < 100; turn++) {
       states.record(failedPoll({ poller: 'stat' }));
       states.record(goodPoll({ poller: 'health' }));
-      if (turn === 0) assert.equal(state().verdict?.status, tooLow, 'a single failure does not clear it');
+      if (turn === 0) assert.equal(statusText(state().verdict), tooLow, 'a single failure does not clear it');
     }
-    assert.equal(state().verdict?.status, 'REPORTED - available');
+    assert.equal(statusText(state().verdict), 'REPORTED - available');
   });
 
   it('is cleared when polling of the cache stops', () => {
@@ -288,7 +290,7 @@ describe('the last good result of a cache', () => {
     const found: boolean[] = [];
     const poll = (family: 'ipv4' | 'ipv6', isGood: boolean) => {
       states.record(isGood ? goodPoll({ family }) : failedPoll({ family }));
-      found.push(state().health.isAnswering);
+      found.push(state().polls.health.isAnswering);
     };
     for (let turn = 0; turn < 3; turn++) {
       poll('ipv4', true);
@@ -312,7 +314,7 @@ describe('a change in Traffic Ops or in a setting', () => {
       states.record(failedPoll({ poller: 'stat' }));
       states.record(goodPoll({ poller: 'health' }));
     }
-    assert.equal(state().verdict?.status, 'REPORTED - available');
+    assert.equal(statusText(state().verdict), 'REPORTED - available');
   });
 
   it('marks a family down when polling over it stops', () => {

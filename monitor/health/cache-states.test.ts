@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { statusText } from './status-text.ts';
 import {
   configOf,
   failedPoll,
@@ -18,13 +19,17 @@ describe('a poll', () => {
     const states = statesOf(monitoredCache(), monitoredCache({ name: 'edge-2' }));
     const stats = { 'proxy.process.http.current_client_connections': '17' };
     states.record(goodPoll({ endMs: 3000, durationMs: 12.7 }, sampleOf({ sent: { eth0: 5n }, stats })));
-    const { verdict, lastPollMs, health, capacityKbps, connections } = states.of();
+    const {
+      verdict,
+      lastPollMs,
+      polls: { health, capacityKbps, connections },
+    } = states.of();
     const { last, goodDurationMs } = health;
-    assert.equal(verdict?.status, 'REPORTED - available');
+    assert.equal(statusText(verdict), 'REPORTED - available');
     assert.equal(lastPollMs, 3000);
     assert.deepEqual(last, { endMs: 3000, durationMs: 12.7, error: null });
     assert.deepEqual([goodDurationMs, capacityKbps, connections], [12.7, 10_000_000, 17]);
-    assert.equal(states.of('edge-2').health.last, null);
+    assert.equal(states.of('edge-2').polls.health.last, null);
     assert.equal(states.polls, 1);
   });
 
@@ -34,21 +39,21 @@ describe('a poll', () => {
     states.record(goodPoll({ endMs: 9000 }, sampleOf({ timestampMs: 1000, sent: { eth0: 1000n } })));
     states.record(goodPoll({ endMs: 9001 }, sampleOf({ timestampMs: 2000, sent: { eth0: 126_000n } })));
     assert.equal(states.of().lastPollMs, 2000);
-    assert.equal(states.of().health.vitals?.kbpsOut, 1000);
-    assert.equal(states.of().health.spanMs, 1);
+    assert.equal(states.of().polls.health.vitals?.kbpsOut, 1000);
+    assert.equal(states.of().polls.health.spanMs, 1);
     states.record(failedPoll({ endMs: 9500 }));
     assert.equal(states.of().lastPollMs, 9500);
-    assert.equal(states.of().health.spanMs, 499);
+    assert.equal(states.of().polls.health.spanMs, 499);
   });
 
   it('that fails keeps the metrics of the last good one as the base of the next rate', () => {
     const states = statesOf(monitoredCache({ monitoredInterfaces: [networkInterface()] }));
     states.record(goodPoll({ endMs: 1000 }, sampleOf({ sent: { eth0: 1000n } })));
     states.record(failedPoll({ endMs: 2000, durationMs: 99 }));
-    assert.equal(states.of().health.vitals?.timeMs, 1000);
-    assert.equal(states.of().health.goodDurationMs, 12.7);
+    assert.equal(states.of().polls.health.vitals?.timeMs, 1000);
+    assert.equal(states.of().polls.health.goodDurationMs, 12.7);
     states.record(goodPoll({ endMs: 3000 }, sampleOf({ sent: { eth0: 251_000n } })));
-    assert.equal(states.of().health.vitals?.kbpsOut, 1000);
+    assert.equal(states.of().polls.health.vitals?.kbpsOut, 1000);
   });
 
   it('is judged by whole milliseconds', () => {
@@ -57,7 +62,7 @@ describe('a poll', () => {
     states.record(goodPoll({ durationMs: 12.9 }));
     assert.equal(states.flags(), 'up 4');
     states.record(goodPoll({ durationMs: 13 }));
-    assert.equal(states.of().verdict?.status, 'REPORTED - queryTime too high (13.00 >= 12.00)');
+    assert.equal(statusText(states.of().verdict), 'REPORTED - queryTime too high (13.00 >= 12.00)');
   });
 
   const late: readonly [why: string, config: Parameters<typeof configOf>][] = [

@@ -1,52 +1,21 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheState,
-  FROM_CONFIG,
-  forgetPolls,
-  forgetRates,
-  forgetUnpolledPaths,
-  NO_LOST_PATH,
-  newCacheState,
-  type ParsedPoll,
-  type PollerName,
-  setDirect,
-  setOnline,
+  isKnown,
+  isPolledLocally,
+  needsMorePolls,
   type VerdictSource,
 } from './cache-state.ts';
-import { type AvailabilityEvent, pollEvent } from './events.ts';
-import { familyChange } from './family-events.ts';
-import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
-import {
-  defersToHealthPolls,
-  evaluatePoll,
-  hasEnoughPolls,
-  isFailedFirstPoll,
-  isOutdated,
-  isWaitingForRates,
-  lastEvaluation,
-  startOf,
-  storePoll,
-  updateUpFrom,
-  withHealthVitals,
-} from './poll-evaluation.ts';
-import {
-  judge,
-  outOfService,
-  type PollEvaluation,
-  sameVerdict,
-  sharedVerdict,
-  type Verdict,
-} from './verdict.ts';
+import type { AvailabilityEvent } from './events.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
+import type { ParsedPoll } from './parsed-poll.ts';
+import { type Ownership, type PollingRules, TrackedCache } from './tracked-cache.ts';
+import type { Verdict } from './verdict.ts';
 
 /** The part of a snapshot that the health protocol needs. */
-export interface HealthConfig {
+export interface HealthConfig extends Omit<PollingRules, 'hasSharedPolling'> {
   readonly monitoredCaches: readonly MonitoredCache[];
   readonly deliveryServices: readonly DeliveryServiceId[];
-  readonly protocol: PollingProtocol;
-  /** The poller that the readiness gate waits for: `stat` if stat polling is on. */
-  readonly gatedBy: PollerName;
   /** Caches that should be polled but cannot be, each with the reason. */
   readonly unpollable: ReadonlyMap<CacheName, string>;
   /** Caches that other monitors poll and report. Empty in legacy mode. */
@@ -62,24 +31,20 @@ export interface ReceivedVerdict {
   readonly receivedMs: number;
 }
 
-const FROM_POLL: VerdictSource = { kind: 'poll' };
-
 /**
  * Holds the local verdict on every cache, before it is combined with those of peers. A verdict has one of
  * three sources: a poll (`record`), the monitor that polls the cache in distributed mode (`receive`), or the
  * config (`apply`). A poll only touches the state of its own cache.
  */
 export class CacheStates {
-  #states = new Map<CacheName, CacheState>();
-  #sorted: readonly CacheState[] = [];
+  #states = new Map<CacheName, TrackedCache>();
+  #sorted: readonly TrackedCache[] = [];
   #direct: readonly CacheState[] = [];
   #configured: readonly CacheState[] = [];
-  #protocol: PollingProtocol = 'both';
+  #rules: PollingRules = { protocol: 'both', gatedBy: 'health', hasSharedPolling: false };
   #unpollable: ReadonlyMap<CacheName, string> = new Map();
   #unknownCount = 0;
-  #gatedBy: PollerName = 'health';
-  /** True once other monitors have polled any cache. A takeover of all caches does not reset it. */
-  #hasSharedPolling = false;
+  #unpolledCount = 0;
   #isConfigured = false;
   #polls = 0;
   #revision = 0;
@@ -88,14 +53,20 @@ export class CacheStates {
   #lastReceived: Extract<VerdictSource, { kind: 'received' }> | null = null;
   readonly #onEvent: (event: AvailabilityEvent) => void;
   readonly #onVerdict: (state: CacheState, timeMs: number) => void;
+  readonly #onProgress: () => void;
 
-  /** @param onVerdict called when `record` or `receive` changes a verdict, but not when `apply` does */
+  /**
+   * @param onVerdict called when `record` or `receive` changes a verdict, but not when `apply` does
+   * @param onProgress called when a poll or a report leaves the readiness gate less to wait for
+   */
   constructor(
     onEvent: (event: AvailabilityEvent) => void,
     onVerdict: (state: CacheState, timeMs: number) => void,
+    onProgress: () => void = () => {},
   ) {
     this.#onEvent = onEvent;
     this.#onVerdict = onVerdict;
+    this.#onProgress = onProgress;
   }
 
   /**
@@ -104,66 +75,25 @@ export class CacheStates {
    * @returns true if the cache went up or down, or the network path to it was lost or restored
    */
   record(poll: ParsedPoll): boolean {
-    const { cache, poller } = poll;
-    const state = this.#states.get(cache);
-    if (state === undefined || !state.isDirect || this.#unpollable.has(cache)) return false;
+    const cache = this.#states.get(poll.cache);
+    if (cache?.acceptsPolls !== true) return false;
     this.#polls++;
-
-    // Every poll is stored, and counts toward readiness.
-    const evaluation = evaluatePoll(state, poll);
-    const needsSecondPoll = this.#hasSharedPolling && isFailedFirstPoll(state, poller, evaluation);
-    storePoll(state, poll, evaluation);
-    if (!needsSecondPoll && hasEnoughPolls(state, poller, evaluation, this.#gatedBy)) this.#setPolled(state);
-
-    // The verdict stays if there is a better source: a newer poll, the previous owner, or the health poller.
-    const outdated = isOutdated(state, poll);
-    if (poller === 'health') state.wasOutdated = outdated;
-    const keepsReceivedVerdict = !state.polled && state.source?.kind === 'received';
-    const effective = withHealthVitals(state, poller, evaluation);
-    if (outdated || keepsReceivedVerdict || defersToHealthPolls(state, poller, effective)) {
-      this.#revision++;
-      return false;
-    }
-
-    if (poll.isOvertaken !== true)
-      state.lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
-    return this.#judgePoll(state, poll, effective);
-  }
-
-  #judgePoll(state: CacheState, poll: ParsedPoll, evaluation: PollEvaluation): boolean {
-    const verdict = judge(state.monitored, poll.family, evaluation, state.verdict, this.#protocol);
-    state.source = FROM_POLL;
-    state.judgedBy = poll.poller;
-    state.judgedPollStartMs[poll.family] = startOf(poll);
-    // A lost path gets an event too: the cache stays up, but the network needs fixing.
-    const hasPathChanged = updateUpFrom(state, poll.family, evaluation);
-    const hasChanged = hasPathChanged || isAvailable(state) !== verdict.isAvailable;
-    const eventOf = (): AvailabilityEvent => pollEvent(state.monitored, poll, verdict);
-    const { loss, event } = familyChange(state.familyLoss, poll.family, state.verdict, verdict, eventOf);
-    state.familyLoss = loss;
-    if (hasChanged) this.#onEvent(eventOf());
-    else if (event !== null) this.#onEvent(event);
-    this.#setVerdict(state, verdict, poll.endMs);
+    const { phase, verdict } = cache;
+    const { hasChanged, event } = cache.record(poll, this.#rules);
+    if (event !== null) this.#onEvent(event);
+    this.#verdictChanged(cache, verdict, poll.endMs);
+    this.#phaseChanged(cache, phase);
     return hasChanged;
   }
 
-  /**
-   * Adopts another monitor's verdict, unless local polls or the config already decide. A cache that Traffic
-   * Ops has taken out of service stays down, even if the other monitor has not seen that change yet.
-   */
-  receive(name: CacheName, { verdict, lastPollMs, from, receivedMs }: ReceivedVerdict): void {
-    const state = this.#states.get(name);
-    if (state === undefined || state.monitored.status === 'ONLINE') return;
-    if (state.isDirect && (state.polled || this.#unpollable.has(name))) return;
-    state.source = this.#receivedSource(from, receivedMs);
-    // An earlier config may have set this flag, for example while the cache was ONLINE.
-    state.polled = false;
-    state.judgedBy = null;
-    state.lastPollMs = lastPollMs;
-    const isInService = state.monitored.status === 'REPORTED';
-    const adopted = isInService ? sharedVerdict(verdict) : outOfService(state.monitored, verdict);
-    this.#setVerdict(state, adopted, receivedMs);
-    this.#setKnown(state);
+  /** Adopts another monitor's verdict, unless local polls or the config already decide. */
+  receive(name: CacheName, received: ReceivedVerdict): void {
+    const cache = this.#states.get(name);
+    if (cache?.acceptsReports !== true) return;
+    const { phase, verdict } = cache;
+    cache.receive(received.verdict, received.lastPollMs, this.#receivedSource(received));
+    this.#verdictChanged(cache, verdict, received.receivedMs);
+    this.#phaseChanged(cache, phase);
   }
 
   /**
@@ -176,62 +106,42 @@ export class CacheStates {
    * - handed to another monitor keeps its verdict until that monitor reports one.
    */
   apply(config: HealthConfig, nowMs: number): void {
-    const states = new Map<CacheName, CacheState>();
+    const { protocol, gatedBy, polledElsewhere } = config;
+    const states = new Map<CacheName, TrackedCache>();
     const offline: CacheState[] = [];
-    this.#protocol = config.protocol;
-    this.#gatedBy = config.gatedBy;
-    if (config.polledElsewhere.size > 0) this.#hasSharedPolling = true;
+    this.#rules = { ...this.#rules, protocol, gatedBy };
     this.#unpollable = config.unpollable;
     for (const monitored of config.monitoredCaches) {
-      if (monitored.status === 'OFFLINE' || monitored.status === 'invalid')
-        offline.push(newCacheState(monitored));
-      else states.set(monitored.name, this.#applyCache(monitored, config, nowMs));
+      const { name, status } = monitored;
+      if (status === 'OFFLINE' || status === 'invalid') {
+        offline.push(new TrackedCache(monitored));
+        continue;
+      }
+      const cache = this.#states.get(name) ?? new TrackedCache(monitored);
+      states.set(name, cache);
+      const event = cache.configure(monitored, this.#ownership(name, polledElsewhere), protocol, nowMs);
+      if (event !== null) this.#onEvent(event);
     }
-    const all = [...states.values()].sort(byName);
-    this.#configured = offline.length === 0 ? all : [...all, ...offline].sort(byName);
     this.#states = states;
-    this.#sorted = all;
-    this.#unknownCount = all.reduce((count, { isKnown }) => count + (isKnown ? 0 : 1), 0);
+    this.#sorted = [...states.values()].sort(byName);
+    this.#configured = offline.length === 0 ? this.#sorted : [...this.#sorted, ...offline].sort(byName);
     this.#isConfigured = true;
-    this.#pollersChanged();
-  }
-
-  #applyCache(monitored: MonitoredCache, config: HealthConfig, nowMs: number): CacheState {
-    const state = this.#states.get(monitored.name) ?? newCacheState(monitored);
-    if (!isSameMachine(state.monitored, monitored)) forgetRates(state);
-    // Failing stat polls would never clear a violation of the old thresholds.
-    if (
-      state.rawViolation !== null &&
-      !isDeepStrictEqual(state.monitored.rawThresholds, monitored.rawThresholds)
-    )
-      state.rawViolation = null;
-    state.monitored = monitored;
-    setDirect(state, !config.polledElsewhere.has(monitored.name));
-    if (state.upFrom !== NO_LOST_PATH) forgetUnpolledPaths(state, config.protocol);
-
-    const unpollableReason = state.isDirect ? config.unpollable.get(monitored.name) : undefined;
-    if (monitored.status === 'ONLINE') setOnline(state);
-    else if (unpollableReason !== undefined) this.#setUnpollable(state, unpollableReason, nowMs);
-    else if (monitored.status === 'ADMIN_DOWN' && isAvailable(state))
-      this.#setDownByConfig(state, lastEvaluation(state), nowMs);
-    return state;
+    this.#pollersChanged(polledElsewhere);
   }
 
   /** Changes which caches other monitors poll, under the same config. Verdicts stay until new ones arrive. */
   setPolledElsewhere(polledElsewhere: ReadonlySet<CacheName>): void {
-    if (polledElsewhere.size > 0) this.#hasSharedPolling = true;
-    for (const state of this.#sorted) {
-      setDirect(state, !polledElsewhere.has(state.monitored.name));
-      // An unpollable cache keeps its last verdict, so that the gate does not wait for a new one.
-      if (state.isDirect && this.#unpollable.has(state.monitored.name)) this.#setPolled(state);
-    }
-    this.#pollersChanged();
+    for (const cache of this.#sorted) cache.assign(this.#ownership(cache.monitored.name, polledElsewhere));
+    this.#pollersChanged(polledElsewhere);
   }
 
   /** Notes that a cache has had enough successful stat polls for a local verdict. */
   markPolled(name: CacheName): void {
-    const state = this.#states.get(name);
-    if (state !== undefined && !isWaitingForRates(state)) this.#setPolled(state);
+    const cache = this.#states.get(name);
+    if (cache === undefined) return;
+    const { phase } = cache;
+    cache.markPolled();
+    this.#phaseChanged(cache, phase);
   }
 
   get(name: CacheName): CacheState | undefined {
@@ -284,73 +194,56 @@ export class CacheStates {
 
   /** True once there is a config and every cache that this monitor polls has a local verdict. */
   get isDirectComplete(): boolean {
-    return this.#isConfigured && this.#direct.every(({ polled }) => polled);
+    return this.#isConfigured && this.#unpolledCount === 0;
   }
 
   /** Returns up to `limit` caches that keep `isComplete` false. */
   unknown(limit: number): readonly CacheName[] {
-    return namesOf(this.#sorted, ({ isKnown }) => !isKnown, limit);
+    return namesOf(this.#sorted, (cache) => !isKnown(cache), limit);
   }
 
   /** Returns up to `limit` caches that keep `isDirectComplete` false. */
   unpolled(limit: number): readonly CacheName[] {
-    return namesOf(this.#direct, ({ polled }) => !polled, limit);
+    return namesOf(this.#direct, needsMorePolls, limit);
   }
 
-  #pollersChanged(): void {
-    this.#direct = this.#sorted.filter(({ isDirect }) => isDirect);
+  #ownership(name: CacheName, polledElsewhere: ReadonlySet<CacheName>): Ownership {
+    return { isPolledHere: !polledElsewhere.has(name), problem: this.#unpollable.get(name) ?? null };
+  }
+
+  #pollersChanged(polledElsewhere: ReadonlySet<CacheName>): void {
+    if (polledElsewhere.size > 0) this.#rules = { ...this.#rules, hasSharedPolling: true };
+    this.#direct = this.#sorted.filter(isPolledLocally);
+    this.#unknownCount = this.#sorted.filter((cache) => !isKnown(cache)).length;
+    this.#unpolledCount = this.#direct.filter(needsMorePolls).length;
     this.#revision++;
     this.#verdictRevision++;
     this.#pollersRevision++;
   }
 
+  #verdictChanged(cache: CacheState, before: Verdict | null, timeMs: number): void {
+    this.#revision++;
+    if (cache.verdict === before) return;
+    this.#verdictRevision++;
+    this.#onVerdict(cache, timeMs);
+  }
+
+  /** Polls and reports only ever make a cache known, or end its need for polls. */
+  #phaseChanged(cache: CacheState, phase: CacheState['phase']): void {
+    if (cache.phase === phase) return;
+    if (isKnown(cache) !== isKnown({ phase })) this.#unknownCount--;
+    if (needsMorePolls(cache) !== needsMorePolls({ phase })) this.#unpolledCount--;
+    this.#onProgress();
+  }
+
   /** One response reports thousands of caches, which share one source object to save memory. */
-  #receivedSource(from: string, receivedMs: number): VerdictSource {
+  #receivedSource({ from, receivedMs }: ReceivedVerdict): VerdictSource {
     const last = this.#lastReceived;
     if (last?.from === from && last.receivedMs === receivedMs) return last;
     this.#lastReceived = { kind: 'received', from, receivedMs };
     return this.#lastReceived;
   }
-
-  /** Keeps the old object if nothing changed, so that JSON rendered from it can be reused. */
-  #setVerdict(state: CacheState, verdict: Verdict, timeMs: number): void {
-    this.#revision++;
-    if (state.verdict !== null && sameVerdict(state.verdict, verdict)) return;
-    state.verdict = verdict;
-    this.#verdictRevision++;
-    this.#onVerdict(state, timeMs);
-  }
-
-  #setPolled(state: CacheState): void {
-    state.polled = true;
-    this.#setKnown(state);
-  }
-
-  #setKnown(state: CacheState): void {
-    if (state.isKnown) return;
-    state.isKnown = true;
-    this.#unknownCount--;
-  }
-
-  #setUnpollable(state: CacheState, reason: string, nowMs: number): void {
-    this.#setDownByConfig(state, { kind: 'error', reason }, nowMs);
-    forgetPolls(state);
-    state.source = FROM_CONFIG;
-    state.polled = true;
-    state.isKnown = true;
-  }
-
-  #setDownByConfig(state: CacheState, evaluation: PollEvaluation, nowMs: number): void {
-    const { monitored } = state;
-    const wasAvailable = isAvailable(state);
-    const family = monitored.hasIpv4 ? 'ipv4' : 'ipv6';
-    state.verdict = judge(monitored, family, evaluation, null, this.#protocol);
-    if (wasAvailable)
-      this.#onEvent(pollEvent(monitored, { family, poller: 'health', endMs: nowMs }, state.verdict));
-  }
 }
-
-const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?? false;
 
 const byName = (a: CacheState, b: CacheState): number => (a.monitored.name < b.monitored.name ? -1 : 1);
 

@@ -1,6 +1,7 @@
 import type { Family } from '../../common/traffic-ops/cache-probes.ts';
 import type { CacheType } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
+import { statusText } from './status-text.ts';
 import type { Verdict } from './verdict.ts';
 
 export type EventType = CacheEventType | 'DELIVERYSERVICE' | 'PEER' | 'DISTRIBUTED_PEER';
@@ -66,11 +67,11 @@ export function pollEvent(
   { family, poller, endMs }: { readonly family: Family; readonly poller: string; readonly endMs: number },
   verdict: Verdict,
 ): AvailabilityEvent {
-  const { isAvailable, ipv4Available, ipv6Available, status } = verdict;
+  const { isAvailable, ipv4Available, ipv6Available } = verdict;
   const protocol = family === 'ipv4' ? 'IPv4' : 'IPv6';
   return {
     timeMs: endMs,
-    description: `Protocol (${protocol}) ${status} (${poller}) `,
+    description: `Protocol (${protocol}) ${statusText(verdict)} (${poller}) `,
     name: monitored.name,
     type: eventTypeOf(monitored.type),
     isAvailable,

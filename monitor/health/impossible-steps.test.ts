@@ -33,9 +33,12 @@ function polled(
     };
     const dateMs = (clocksS[second] ?? second) * SECOND;
     states.record(goodPoll({ endMs: second * SECOND, durationMs: 0, dateMs }, sample));
-    return (states.of().health.vitals?.kbpsOut ?? 0) / 1e6;
+    return (states.of().polls.health.vitals?.kbpsOut ?? 0) / 1e6;
   });
-  const { verdict, health } = states.of();
+  const {
+    verdict,
+    polls: { health },
+  } = states.of();
   return {
     gbps: gbps.slice(1),
     isAvailable: verdict?.isAvailable,

@@ -3,7 +3,7 @@ import type { ProfileName } from '../../common/ids.ts';
 import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
 import type { Sample } from '../parse/sample.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import { numberOf } from './verdict.ts';
+import { numberOf } from './thresholds.ts';
 
 /** A cache that has just started may lack a statistic, so the warning waits for this many responses. */
 const RESPONSES_BEFORE_WARNING = 30;

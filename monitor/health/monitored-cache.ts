@@ -10,7 +10,8 @@ import {
   statusOf,
   type Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
-import { type HealthRules, isBandwidthStat, isComputedStat, isTextualStat } from './verdict.ts';
+import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
+import type { HealthRules } from './verdict.ts';
 
 /** The settings of one cache, looked up in the monitoring config once per snapshot. */
 export interface MonitoredCache extends HealthRules {

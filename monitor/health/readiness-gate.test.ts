@@ -39,6 +39,7 @@ describe('the readiness gate', () => {
     assert.equal(gate.notReadyReason(), 'service still starting, some peers not asked yet: tm-b');
     awaited = null;
     assert.equal(gate.notReadyReason(), null);
+    gate.update();
     awaited = 'some peers not asked yet: tm-c';
     assert.equal(gate.notReadyReason(), null);
   });
@@ -56,9 +57,23 @@ describe('the readiness gate', () => {
     const { states, gate } = gated();
     states.apply(configOf([]), 0);
     assert.equal(gate.notReadyReason(), null);
+    gate.update();
     states.apply(configOf(named(3)), 0);
     assert.equal(states.isComplete, false);
     assert.equal(gate.notReadyReason(), null);
+  });
+
+  it('announces each scope once, when its last cache gets a verdict, and never because it is asked', (t) => {
+    const ignore = (): void => {};
+    const onOpen = t.mock.fn();
+    const states = new CacheStates(ignore, ignore, () => gate.update());
+    const gate: ReadinessGate = new ReadinessGate(states, () => null, undefined, onOpen);
+    states.apply(configOf([]), 0);
+    assert.deepEqual([gate.notReadyReason(), onOpen.mock.callCount()], [null, 0]);
+    states.apply(configOf([monitoredCache()]), 0);
+    states.record(failedPoll());
+    states.record(failedPoll());
+    assert.equal(onOpen.mock.callCount(), 2);
   });
 
   it('is closed while this monitor is cut off, whether it was open before or not', () => {

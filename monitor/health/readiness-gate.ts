@@ -6,6 +6,8 @@ const MAX_NAMES = 10;
 /** A request covers all caches, or only those that this monitor polls (`?raw` and `?local`). */
 export type GateScope = 'all' | 'direct';
 
+const SCOPES: readonly GateScope[] = ['direct', 'all'];
+
 /**
  * Blocks the data routes until every cache they report has a verdict. All routes share one gate
  * (D61). Once open it stays open, except while the monitor is isolated (D127); caches added later are
@@ -35,15 +37,21 @@ export class ReadinessGate {
     this.#onOpen = onOpen;
   }
 
+  /** Makes the gate stay open for each scope that is complete now. Call it before a change adds caches. */
+  update(): void {
+    for (const scope of SCOPES) {
+      if (this.#open[scope] || !this.#isComplete(scope) || this.#pending(scope) !== null) continue;
+      this.#open[scope] = true;
+      this.#onOpen();
+    }
+  }
+
   /** Returns why the monitor is not ready, or null if it is. */
   notReadyReason(scope: GateScope = 'all'): string | null {
     if (this.#open[scope]) return this.#isolationReason();
-    if (scope === 'all' ? this.#states.isComplete : this.#states.isDirectComplete) {
-      const pending = scope === 'all' ? this.#pendingReason() : null;
-      if (pending !== null) return `service still starting, ${pending}`;
-      this.#open[scope] = true;
-      this.#onOpen();
-      return this.#isolationReason();
+    if (this.#isComplete(scope)) {
+      const pending = this.#pending(scope);
+      return pending === null ? this.#isolationReason() : `service still starting, ${pending}`;
     }
     if (!this.#states.isConfigured) return 'service still starting, no config from Traffic Ops yet';
     const isolated = this.#isolationReason();
@@ -52,5 +60,13 @@ export class ReadinessGate {
       scope === 'all' ? this.#states.unknown(MAX_NAMES + 1) : this.#states.unpolled(MAX_NAMES + 1);
     const more = names.length > MAX_NAMES ? ' and more' : '';
     return `service still starting, some caches unpolled: ${names.slice(0, MAX_NAMES).join(', ')}${more}`;
+  }
+
+  #isComplete(scope: GateScope): boolean {
+    return scope === 'all' ? this.#states.isComplete : this.#states.isDirectComplete;
+  }
+
+  #pending(scope: GateScope): string | null {
+    return scope === 'all' ? this.#pendingReason() : null;
   }
 }

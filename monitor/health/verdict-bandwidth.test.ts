@@ -135,7 +135,10 @@ function check(cache: Cache): void {
           .filter((to) => to > from + 1)
           .map((to) => SPEED_KBPS - ((sent(to) - sent(from)) * 8) / (to - from)),
     );
-    const { verdict, health } = states.of();
+    const {
+      verdict,
+      polls: { health },
+    } = states.of();
     const found = `poll ${poll}: ${health.vitals?.kbpsOut} kbps`;
     if (Math.min(...free) >= FREE_KBPS * 1.2) assert.equal(verdict?.isAvailable, true, found);
     if (isFull && Math.max(...free) <= FREE_KBPS * 0.8) assert.equal(verdict?.isAvailable, false, found);

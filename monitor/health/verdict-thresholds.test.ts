@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Comparator, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import { violationText } from './status-text.ts';
 import { SECOND, sampleOf, vitals } from './testing/builders.ts';
 import {
   computedStat,
@@ -8,9 +9,12 @@ import {
   firstViolation,
   isComputedStat,
   isTextualStat,
+  type Violation,
   violation,
-} from './verdict.ts';
+} from './thresholds.ts';
 import { vitalsOf } from './vitals.ts';
+
+const textOf = (found: Violation | null): string | null => found && violationText(found);
 
 const limit = (comparator: Comparator, value = 25, stat = 'loadavg'): Threshold => ({
   stat,
@@ -46,12 +50,12 @@ describe('a threshold', () => {
   ];
   for (const [comparator, value, reason] of table) {
     it(`${comparator} 25 finds ${value} ${reason === null ? 'healthy' : `bad: ${reason}`}`, () => {
-      assert.equal(violation(limit(comparator), value), reason);
+      assert.equal(textOf(violation(limit(comparator), value)), reason);
     });
   }
 
   it('shows both numbers rounded half to even', () => {
-    assert.equal(violation(limit('<', 0.125), 0.375), 'loadavg too high (0.38 > 0.12)');
+    assert.equal(textOf(violation(limit('<', 0.125), 0.375)), 'loadavg too high (0.38 > 0.12)');
   });
 });
 
@@ -62,27 +66,30 @@ describe('the first violated threshold', () => {
   const slow = limit('<', 500, 'queryTime');
 
   it('is the first in the order of the config', () => {
-    assert.equal(firstViolation([load, bandwidth, slow], metrics), 'loadavg too high (30.50 > 25.00)');
     assert.equal(
-      firstViolation([bandwidth, load, slow], metrics),
+      textOf(firstViolation([load, bandwidth, slow], metrics)),
+      'loadavg too high (30.50 > 25.00)',
+    );
+    assert.equal(
+      textOf(firstViolation([bandwidth, load, slow], metrics)),
       'availableBandwidthInKbps too low (0.00 < 1750000.00)',
     );
     assert.equal(
-      firstViolation([limit('<', 31), slow, load], metrics),
+      textOf(firstViolation([limit('<', 31), slow, load], metrics)),
       'queryTime too high (700.00 > 500.00)',
     );
   });
 
   it('is null if all pass, or if there are none', () => {
-    assert.equal(firstViolation([limit('<', 31), limit('<', 701, 'queryTime')], metrics), null);
-    assert.equal(firstViolation([], metrics), null);
+    assert.equal(textOf(firstViolation([limit('<', 31), limit('<', 701, 'queryTime')], metrics)), null);
+    assert.equal(textOf(firstViolation([], metrics)), null);
   });
 
   it('ignores thresholds on an unknown interface speed, which many virtual machines have', () => {
     const unknown = { vitals: vitals({ kbpsOut: 12, maxKbps: -1000 }), queryTimeMs: 1 };
     for (const stat of ['maxKbps', 'availableBandwidthInKbps', 'availableBandwidthInMbps'])
-      assert.equal(firstViolation([limit('>', 1750, stat)], unknown), null, stat);
-    assert.equal(firstViolation([limit('<', 10, 'kbps')], unknown), 'kbps too high (12.00 > 10.00)');
+      assert.equal(textOf(firstViolation([limit('>', 1750, stat)], unknown)), null, stat);
+    assert.equal(textOf(firstViolation([limit('<', 10, 'kbps')], unknown)), 'kbps too high (12.00 > 10.00)');
   });
 
   for (const [why, sentByEth1, reason] of [
@@ -98,12 +105,12 @@ describe('the first violated threshold', () => {
       const monitored = [{ name: 'eth0' }, { name: 'eth1' }];
       const timing = { timeMs: SECOND, monotonicMs: SECOND, durationMs: 0, missedPolls: 0 };
       const found = vitalsOf({ ...sample, interfaces }, timing, monitored, null, { polls: 1, error: 1 });
-      assert.equal(firstViolation([bandwidth], { vitals: found, queryTimeMs: 1 }), reason);
+      assert.equal(textOf(firstViolation([bandwidth], { vitals: found, queryTimeMs: 1 })), reason);
     });
   }
 
   it('ignores thresholds on stats that are not computed', () => {
-    assert.equal(firstViolation([limit('<', 0, 'proxy.node.uptime'), load], metrics)?.slice(0, 7), 'loadavg');
+    assert.equal(firstViolation([limit('<', 0, 'proxy.node.uptime'), load], metrics)?.stat, 'loadavg');
   });
 });
 
@@ -120,7 +127,7 @@ describe('a threshold on a statistic of the payload', () => {
   ];
   for (const [value, reason] of table) {
     it(`finds ${typeof value} ${value} ${reason === null ? 'healthy' : 'bad'}`, () => {
-      assert.equal(firstRawViolation([connections], new Map([['connections', value]])), reason);
+      assert.equal(textOf(firstRawViolation([connections], new Map([['connections', value]]))), reason);
     });
   }
 });

@@ -3,7 +3,9 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import type { Family, PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { NetworkInterface, ServerStatus } from '../../common/traffic-ops/monitoring.ts';
+import { HEALTHY, NO_CAUSE } from './cause.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
+import { statusText } from './status-text.ts';
 import { monitoredCache, networkInterface, vitals } from './testing/builders.ts';
 import { DOWN, judge, onlineVerdict, type PollEvaluation, type Verdict } from './verdict.ts';
 
@@ -29,11 +31,13 @@ const upAlready: Verdict = {
   isAvailable: true,
   ipv4Available: true,
   ipv6Available: true,
-  status: 'REPORTED - available',
+  cause: HEALTHY,
 };
 
-const judged = (of: MonitoredCache, evaluation: PollEvaluation): Verdict =>
-  judge(of, 'ipv4', evaluation, null, 'both');
+function judged(of: MonitoredCache, evaluation: PollEvaluation) {
+  const verdict = judge(of, 'ipv4', evaluation, null, 'both');
+  return { ...verdict, status: statusText(verdict) };
+}
 
 describe('the status of a cache', () => {
   const noProfile = 'ERROR - server profile missing in Traffic Ops monitor config';
@@ -85,7 +89,7 @@ describe('the status of a cache', () => {
       isAvailable: true,
       ipv4Available: true,
       ipv6Available: false,
-      status: '',
+      cause: NO_CAUSE,
     });
     assert.equal(onlineVerdict(monitoredCache({ hasIpv4: false, hasIpv6: false })).isAvailable, true);
   });

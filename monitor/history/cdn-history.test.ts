@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
 import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
+import { parseStatusText } from '../health/status-text.ts';
 import { healthConfigOf } from '../intake/cache-plan.ts';
 import { CombinedStates } from '../peers/combined-states.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
@@ -77,7 +78,7 @@ describe('the changes of a cache', () => {
         isAvailable,
         ipv4Available: isAvailable,
         ipv6Available: false,
-        status: 'REPORTED - x',
+        cause: parseStatusText('REPORTED - x'),
       };
       states.receive(EDGE, { verdict, lastPollMs: 1, from: 'apac', receivedMs: 7 });
     }

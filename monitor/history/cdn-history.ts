@@ -2,6 +2,7 @@ import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { statusText } from '../health/status-text.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
 import { type ChangeKind, ChangeLog } from './change-log.ts';
@@ -100,7 +101,7 @@ function kindOf({ verdict, monitored, state }: CombinedCache): ChangeKind | null
 /** A verdict that peers have overridden still carries the local reason, so that text is replaced. */
 function reasonOf({ verdict, isAvailable, state }: CombinedCache): string {
   const isPeersVerdict = isAvailable && state.verdict?.isAvailable !== true;
-  return isPeersVerdict ? 'a peer sees it available' : (verdict?.status ?? '');
+  return isPeersVerdict ? 'a peer sees it available' : statusText(verdict);
 }
 
 function disputeText({ monitored, state }: CombinedCache, peers: readonly PeerState<string>[]): string {

@@ -70,7 +70,7 @@ export class ChangeLog {
     const { timeMs, subject, name, cachegroup, kind } = change;
     const own = subject === 'cache' ? this.ofCache(name) : NONE;
     const reason = storedReason(change.reason, own);
-    const incident = this.#incidentOf(change, causeOf({ kind, reason }, own));
+    const incident = this.#incidentOf(change, groupingKey({ kind, reason }, own));
     const stored = { timeMs, subject, name, cachegroup, kind, reason, incident };
     const [list, limit] = isDispute(kind)
       ? [this.#all.disputes, MAX_DISPUTES]
@@ -127,7 +127,7 @@ export class ChangeLog {
 /**
  * Returns the reason without cache-specific details. The cause of a recovery is the incident that it ends.
  */
-function causeOf({ kind, reason }: Pick<Change, 'kind' | 'reason'>, earlier: readonly Change[]): string {
+function groupingKey({ kind, reason }: Pick<Change, 'kind' | 'reason'>, earlier: readonly Change[]): string {
   if (kind === 'up') return earlier.findLast((change) => !isDispute(change.kind))?.incident ?? '';
   return reason.replace(/"[^"]*"|[\d.]+/g, '');
 }

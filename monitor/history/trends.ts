@@ -1,4 +1,3 @@
-import { oneStep, type Work } from '../../common/work.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 
 export const TREND_SPAN_MS = 6 * 3_600_000;
@@ -90,16 +89,6 @@ export class Trends {
       previous?.names.length === length && previous.names.every((name, at) => name === names[at]);
     const sample = { timeMs, names: isSame ? previous.names : names, states, kbps, loads };
     this.#samples = withNewest(this.#samples, sample, cacheStepMs(length));
-  }
-
-  /** @deprecated Only for bench/history-memory.ts; use `addCdnPoint`. */
-  sampleCdn(...args: Parameters<Trends['addCdnPoint']>): Work {
-    return oneStep(() => this.addCdnPoint(...args));
-  }
-
-  /** @deprecated Only for bench/history-memory.ts; use `addCachePoints`. */
-  sampleCaches(...args: Parameters<Trends['addCachePoints']>): Work {
-    return oneStep(() => this.addCachePoints(...args));
   }
 
   get points(): readonly CdnPoint[] {

@@ -8,7 +8,7 @@ import { LOADAVG, NET_DEV } from '../parse/testing/payloads.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { BodyBudget } from '../poll/received-body.ts';
 import { AnswerQueue } from './answer-queue.ts';
-import { parseResult } from './cache-polling.ts';
+import { parseResult } from './parse-poll.ts';
 
 const MIB = 2 ** 20;
 const system = { 'inf.name': 'eth0', 'inf.speed': 1000, 'proc.net.dev': NET_DEV, 'proc.loadavg': LOADAVG };

@@ -59,7 +59,7 @@ for (const status of [502, 404, 200]) {
       const { states, apply } = pollingOf(t);
       apply({ ...at('127.0.0.1'), port });
       await until('both pollers succeed', () =>
-        (['health', 'stat'] as const).every((poller) => states.get(edge1)?.[poller].isAnswering),
+        (['health', 'stat'] as const).every((poller) => states.get(edge1)?.polls[poller].isAnswering),
       );
     });
 

@@ -11,7 +11,7 @@ import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
 import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
-import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/verdict.ts';
+import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/thresholds.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 

@@ -5,10 +5,10 @@ import { profileName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
 import { readReportLine } from '../distributed/statistics-format.ts';
+import { statusText } from '../health/status-text.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
 import { measuring } from '../stats/testing/measured.ts';
 import { sample } from '../testing/configs.ts';
-
 import { at, edge1, goodPoll, noSocket, pollingOf, refused } from './testing/polling.ts';
 
 it('no traffic is computed between the counters of two machines that have the same name in turn', (t) => {
@@ -49,7 +49,7 @@ it('polls that fail because this process has too many files open are an error of
   apply(at('192.0.2.1'));
   const ended = t.mock.method(polling.counters.health, 'ended');
   await until('the cache was polled often', () => ended.mock.callCount() >= 10);
-  assert.match(states.get(edge1)?.verdict?.status ?? '', /socket: too many open files/);
+  assert.match(statusText(states.get(edge1)?.verdict), /socket: too many open files/);
   assert.equal(errors.length, 1);
   assert.match(errors[0] ?? '', /limit of open files/);
 });
@@ -64,7 +64,7 @@ it('a healthy cache is not taken down because this process has too many files op
   const ended = t.mock.method(polling.counters.health, 'ended');
   await until('it was polled often', () => ended.mock.callCount() >= 10);
   assert.equal(ended.mock.calls[0]?.arguments[2], 'out_of_files');
-  assert.equal(states.get(edge1)?.verdict?.status, 'REPORTED - available');
+  assert.equal(statusText(states.get(edge1)?.verdict), 'REPORTED - available');
 });
 
 it('a cache is down if it could not be polled over either family for longer than ten intervals', async (t) => {
@@ -95,7 +95,7 @@ it('a refused connection counts immediately in legacy mode', async (t) => {
   const legacy = pollingOf(t);
   legacy.apply(at('192.0.2.1'));
   await until('the cache was polled', () => legacy.states.polls > 0);
-  assert.match(legacy.states.get(edge1)?.verdict?.status ?? '', /connection refused/);
+  assert.match(statusText(legacy.states.get(edge1)?.verdict), /connection refused/);
 });
 
 describe('a report of other monitors on a cache', () => {

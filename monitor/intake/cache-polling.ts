@@ -1,16 +1,16 @@
 import type { CacheName } from '../../common/ids.ts';
 import { LogThrottle } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
-import { finish, oneStep, type Work } from '../../common/work.ts';
-import type { CacheState, ParsedPoll, PollerName } from '../health/cache-state.ts';
+import { finish, type Work } from '../../common/work.ts';
+import { type CacheState, hasOwnVerdict, isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
+import type { SecondOpinion } from '../health/cause.ts';
+import { isLastSentPollRecent } from '../health/local-polls.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
-import { isLastSentPollRecent } from '../health/poll-evaluation.ts';
-import { hasLostFamily } from '../health/verdict.ts';
+import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
+import { hasLostFamily, isUpOverBoth } from '../health/verdict.ts';
 import { RecentPolls } from '../history/recent-polls.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
-import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
-import type { ParseOutcome } from '../parse/sample.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import {
@@ -25,6 +25,8 @@ import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import { CostlyCaches } from './costly-caches.ts';
+import { parsePoll, parseResult, pollOf } from './parse-poll.ts';
+import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
 
 export interface CachePollingOptions {
@@ -43,15 +45,6 @@ export interface CachePollingOptions {
   readonly onWarning: (message: string) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
-}
-
-/** Checks whether a failed poll was caused by the cache or by this monitor's network. */
-export interface PollReview {
-  /** True if a refused connection counts only when it is refused twice. */
-  readonly retriesRefusals: boolean;
-  apply(plan: CachePlan, shares: PollShares, polling: CachePolling): void;
-  /** Returns true if the poll counts now. Otherwise the review drops it, or records it later. */
-  accepts(poll: ParsedPoll, result: PollResult, polling: CachePolling): boolean;
 }
 
 /** The number of new caches that get their first poll per 10 ms. Stat polls cost several times more. */
@@ -96,67 +89,29 @@ export class CachePolling {
     return this.#size;
   }
 
-  /** True while any poll is in flight. */
-  get isPolling(): boolean {
-    return this.#pollers.health.isPolling || this.#pollers.stat.isPolling;
-  }
-
   /** Polls this monitor's share of the caches from now on. Returns the warnings of the statistics. */
   apply(plan: CachePlan, shares: PollShares): readonly string[] {
-    const { parameters, settings, health } = plan;
+    const { parameters, settings } = plan;
+    const { health, stat } = this.#pollers;
     const { own } = shares;
     const limits = { accept: settings.httpPollingFormat, maxBodyBytes: settings.maxBodyBytes };
     const { healthIntervalMs, healthKeepAlive, statIntervalMs, statKeepAlive } = parameters;
     this.#intervalsMs = { health: healthIntervalMs, stat: statIntervalMs };
     this.#size = own.length;
     this.#isStopped = false;
-    const cachegroups = new Set(health.monitoredCaches.map(({ server }) => server.cachegroup));
+    const cachegroups = new Set(plan.health.monitoredCaches.map(({ server }) => server.cachegroup));
     for (const counters of Object.values(this.counters)) counters.retain(cachegroups);
     const warnings = settings.statPolling ? this.#stats.apply(plan, shares) : [];
-    this.#options.review?.apply(plan, shares, this);
+    this.#options.review?.apply(plan, shares, () => health.isPolling || stat.isPolling);
     const healthOptions = { ...limits, intervalMs: healthIntervalMs, keepAlive: healthKeepAlive };
-    this.#pollers.health.apply(own, healthOptions);
+    health.apply(own, healthOptions);
     if (settings.statPolling) {
       const statOptions = { ...limits, intervalMs: statIntervalMs, keepAlive: statKeepAlive };
-      this.#pollers.stat.apply(own.map(statTarget), statOptions);
+      stat.apply(own.map(statTarget), statOptions);
     }
     const polled = new Set(own.map(({ cache }) => cache));
     for (const perCache of [this.#shapes, this.recent, this.costly]) perCache.keepOnly(polled);
     return warnings;
-  }
-
-  /** Sends the next health poll of a cache immediately. */
-  pollSoon(cache: CacheName): void {
-    this.#pollers.health.pollSoon(cache);
-  }
-
-  /**
-   * Updates the verdict of a cache with a poll.
-   *
-   * @param hasPolledOtherFamily true if `pollSoon` was already called because of this poll
-   */
-  record(state: CacheState, poll: ParsedPoll, { target }: PollResult, hasPolledOtherFamily = false): void {
-    const { states, onNews } = this.#options;
-    const { cache, outcome, endMs, durationMs } = poll;
-    const before = state.verdict;
-    if (states.record(poll)) onNews();
-    if (poll.poller === 'stat') {
-      // The statistics of a good answer take long, so `#handleQueued` records them in steps.
-      if (outcome.kind === 'error') finish(this.#stats.record(poll, target.format));
-      return;
-    }
-    const { verdict, health } = state;
-    // A dead cache stays up until both IP families have failed, so poll the other one now (D152).
-    if (outcome.kind === 'error' && !hasPolledOtherFamily && hasLostFamily(before, verdict))
-      this.pollSoon(cache);
-    this.recent.record(cache, {
-      timeMs: endMs,
-      isAvailable: verdict?.isAvailable ?? false,
-      isAnswered: outcome.kind === 'sample',
-      loadAverage: health.vitals?.loadAverage ?? 0,
-      kbpsOut: health.vitals?.kbpsOut ?? 0,
-      durationMs,
-    });
   }
 
   stop(): void {
@@ -221,7 +176,8 @@ export class CachePolling {
   #charge(cache: CacheName, poller: PollerName, cpuMs: number): void {
     const pauseMs = this.costly.charge(cache, poller, cpuMs, monotonicNow());
     // The first polls are never delayed, because the readiness gate waits for them.
-    if (pauseMs > 0 && this.#options.states.get(cache)?.polled === true)
+    const state = this.#options.states.get(cache);
+    if (pauseMs > 0 && state !== undefined && hasOwnVerdict(state))
       this.#pollers[poller].pause(cache, pauseMs);
   }
 
@@ -244,58 +200,79 @@ export class CachePolling {
     if (failure === 'out_of_files' || isCrowdedOut) {
       if (failure === 'out_of_files' && this.#throttle.shouldLog('files', '', monotonicNow()))
         onError(OUT_OF_FILES);
-      if (state !== undefined && isLastSentPollRecent(state[poller], poll.endMs, this.#intervalsMs[poller]))
+      if (
+        state !== undefined &&
+        isLastSentPollRecent(state.polls[poller], poll.endMs, this.#intervalsMs[poller])
+      )
         return;
       poll = { ...poll, isUnsent: true };
     }
-    if (review !== null && !review.accepts(poll, result, this)) return;
-    if (state !== undefined) this.record(state, poll, result);
+    const reviewed = review?.review(poll, result) ?? 'count';
+    if (state === undefined || reviewed === 'ignore') return;
+    if (reviewed === 'count') this.#record(state, poll, result);
+    else this.#recordWithOpinion(state, poll, result, reviewed).catch(this.#options.onFault);
+  }
+
+  /**
+   * Updates the verdict of a cache with a poll.
+   *
+   * @param hasPolledOtherFamily true if this poll has already caused an early one
+   */
+  #record(state: CacheState, poll: ParsedPoll, { target }: PollResult, hasPolledOtherFamily = false): void {
+    const { states, onNews } = this.#options;
+    const { cache, outcome, endMs, durationMs } = poll;
+    const before = state.verdict;
+    if (states.record(poll)) onNews();
+    if (poll.poller === 'stat') {
+      // The statistics of a good answer take long, so `#handleQueued` records them in steps.
+      if (outcome.kind === 'error') finish(this.#stats.record(poll, target.format));
+      return;
+    }
+    const { verdict } = state;
+    const { health } = state.polls;
+    // A dead cache stays up until both IP families have failed, so poll the other one now (D152).
+    if (outcome.kind === 'error' && !hasPolledOtherFamily && hasLostFamily(before, verdict))
+      this.#pollers.health.pollSoon(cache);
+    this.recent.record(cache, {
+      timeMs: endMs,
+      isAvailable: verdict?.isAvailable ?? false,
+      isAnswered: outcome.kind === 'sample',
+      loadAverage: health.vitals?.loadAverage ?? 0,
+      kbpsOut: health.vitals?.kbpsOut ?? 0,
+      durationMs,
+    });
+  }
+
+  /** Records a failed poll after other groups have tried to reach the cache. */
+  async #recordWithOpinion(
+    state: CacheState,
+    poll: ParsedPoll,
+    result: PollResult,
+    opinion: Promise<SecondOpinion | null>,
+  ): Promise<void> {
+    const { cache, family, poller } = poll;
+    const { monitored, verdict, upFrom } = state;
+    const { last } = state.polls[poller];
+    // The poll over the other IP family must not wait for this opinion.
+    const pollsOtherFamily =
+      poller === 'health' &&
+      result.target.probes.length > 1 &&
+      upFrom[family] === null &&
+      isUpOverBoth(verdict);
+    if (pollsOtherFamily) this.#pollers.health.pollSoon(cache);
+    const second = await opinion;
+    // The cache may have moved to another monitor, or been replaced by another machine.
+    if (this.#options.states.get(cache) !== state || !isPolledLocally(state)) return;
+    if (!isSameMachine(monitored, state.monitored)) return;
+    let reviewed = second === null ? poll : { ...poll, second };
+    if (state.polls[poller].last !== last) reviewed = { ...reviewed, isOvertaken: true };
+    this.#record(state, reviewed, result, pollsOtherFamily);
   }
 }
 
 /** Returns true if parsing the result is too quick to need a queue. */
 const isCheap = ({ outcome }: PollResult, poller: PollerName): boolean =>
   outcome.kind === 'failure' || (poller === 'health' && outcome.body.length <= SMALL_BYTES);
-
-/** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
-export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>
-  pollOf(result, poller, finish(parseResult(result, shapes)));
-
-/** Parses the body in the format of the cache's profile. The error texts are those of the Go monitor. */
-export function parseResult({ target, probe, outcome }: PollResult, shapes: ShapeMemory): Work<ParseOutcome> {
-  const { cache } = target;
-  if (outcome.kind === 'failure') {
-    const url = probe.kind === 'http' ? probe.url : '';
-    return failed(`id ${cache} url ${url} fetch error: ${outcome.failure.text}`);
-  }
-  const format = formatNamed(target.format);
-  if (format === undefined) return failed(unknownFormatReason(target.format));
-  return format.parseInSteps({ cache, body: outcome.body, contentType: outcome.contentType, shapes });
-}
-
-const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'error', reason }));
-
-/** Combines the times of a poll with its parsed body. */
-export function pollOf(
-  { target, probe, endMs, monotonicMs, durationMs, stalledMs, outcome }: PollResult,
-  poller: PollerName,
-  parsed: ParseOutcome,
-): ParsedPoll {
-  // If the event loop stalled, the answer arrived before it was read, and rates need the earlier time. It
-  // cannot have arrived before the request was sent.
-  const sentMs = outcome.kind === 'answer' ? outcome.sentMs : undefined;
-  const ageMs = sentMs === undefined ? stalledMs : Math.min(stalledMs, monotonicMs - sentMs);
-  return {
-    cache: target.cache,
-    poller,
-    family: probe.family,
-    endMs: Math.round(endMs - ageMs),
-    monotonicMs: monotonicMs - ageMs,
-    durationMs,
-    dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
-    outcome: parsed,
-  };
-}
 
 /** Returns the failure class for metrics, or null if the poll succeeded. */
 function failureOf({ outcome }: PollResult, poll: ParsedPoll): PollFailure | null {

@@ -1,6 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
-import type { PollerName } from '../health/cache-state.ts';
+import type { PollerName } from '../health/parsed-poll.ts';
 
 /** The CPU time that each poll may use without limit, which is enough for 20,000 statistics. */
 const FREE_MS = 5;

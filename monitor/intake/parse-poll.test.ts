@@ -7,7 +7,7 @@ import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
 import { httpServer } from '../testing/servers.ts';
-import { parsePoll } from './cache-polling.ts';
+import { parsePoll } from './parse-poll.ts';
 
 const url = 'http://192.0.2.1:80/_astats';
 

@@ -1,5 +1,5 @@
-import { readPeerAnswer } from '../parse/peer-answer.ts';
 import { reasonOf } from '../parse/unreadable.ts';
+import { readPeerAnswer } from '../peers/peer-answer.ts';
 import type { PolledPeer } from '../peers/peer-states.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
 

@@ -64,22 +64,31 @@ describe('the peers of a monitor', () => {
   });
 
   it('make no quorum with answers that are too old', async (t) => {
-    const servers = [1, 2].map(() => httpServer(t, (_request, response) => response.end(edgeUp)));
+    let isHanging = false;
+    let hanging = 0;
+    const servers = [1, 2].map(() =>
+      httpServer(t, (_request, response) => (isHanging ? hanging++ : response.end(edgeUp))),
+    );
     const [b, c] = await Promise.all(servers);
     assert.ok(b !== undefined && c !== undefined);
     const { peering, changes } = peeringOf(t);
     peering.apply(configOf({ 'tm-b': b.port, 'tm-c': c.port }, 2));
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     await until('both answer', () => peering.quorumProblem() === null);
-    peering.stop();
+    isHanging = true;
+    await until('both peers hang', () => hanging === 2);
     changes.length = 0;
     const [wallMs, monotonicMs] = [Date.now(), performance.now()];
+    const expire = t.mock.method(peering.states, 'expire');
     for (const byMs of [-3_600_000, 3_600_000]) {
       t.mock.method(Date, 'now', () => wallMs + byMs);
-      assert.equal(peering.quorumProblem(), null, 'no word is old because the wall clock is set');
+      const checks = expire.mock.callCount();
+      await until('the ages are checked', () => expire.mock.callCount() > checks);
+      assert.equal(peering.quorumProblem(), null, 'setting the wall clock does not age an answer');
     }
-    // Twice the interval and the timeout; nobody has asked since.
+    // Twice the interval and the timeout.
     t.mock.method(performance, 'now', () => monotonicMs + 2 * 120_025);
+    await until('the answers expire', () => peering.states.available.length === 0);
     assert.match(peering.quorumProblem() ?? '', /^number of peers available \(0\/2\)/);
     assert.deepEqual(
       changes.flatMap(({ caches }) => caches),

@@ -12,6 +12,9 @@ import { polledPeer } from './peer-answers.ts';
 const IDLE_INTERVALS = 4;
 const MIN_IDLE_MS = 60_000;
 
+/** The interval of the check for answers that are too old. */
+const EXPIRY_CHECK_MS = 250;
+
 /** At most this many peers are named in a log line. */
 const MAX_NAMES = 10;
 
@@ -48,6 +51,7 @@ export class Peering {
   readonly #onChange: PeeringOptions['onChange'];
   readonly #onResult: PeeringOptions['onResult'];
   readonly #onCaches: PeeringOptions['onCaches'];
+  #timer: NodeJS.Timeout | null = null;
 
   constructor({ userAgent, seed, onEvent, onChange, onResult, onCaches, onFault }: PeeringOptions) {
     this.states = new PeerStates(PEERS, onEvent);
@@ -79,16 +83,17 @@ export class Peering {
     this.#quorum.apply({ minimum: quorumMin, settleMs: 2 * options.intervalMs });
     this.#observe(monotonicNow());
     this.#poller.apply(targets, options);
+    this.#timer ??= setInterval(() => this.#expire(), EXPIRY_CHECK_MS).unref();
   }
 
   /** Returns the reason why the combined states must not be served, or null if there is a quorum. */
   quorumProblem(): string | null {
-    return this.#quorum.problem(this.#expire());
+    return this.#quorum.problem(monotonicNow());
   }
 
   /** Returns the reason why the quorum makes this monitor not ready, or null if it does not. */
   notReadyReason(): string | null {
-    return this.#quorum.notReadyReason(this.#expire());
+    return this.#quorum.notReadyReason(monotonicNow());
   }
 
   /**
@@ -102,6 +107,8 @@ export class Peering {
 
   stop(): void {
     this.#poller.stop();
+    if (this.#timer !== null) clearInterval(this.#timer);
+    this.#timer = null;
   }
 
   #record(result: PeerResult): void {
@@ -119,15 +126,13 @@ export class Peering {
     this.#onCaches?.(peer, polled.outcome.answer.caches.keys(), polled.endMs);
   }
 
-  /** Drops the answers of peers that are too old. Returns the monotonic time. */
-  #expire(): number {
+  /** Drops the answers of peers that are too old. */
+  #expire(): void {
     const nowMs = Date.now();
     const monotonicNowMs = monotonicNow();
-    // The web UI may ask before there is a config. That must not count as a lost quorum later.
-    if (this.states.sorted.length === 0) return monotonicNowMs;
-    this.#onChange(this.states.expire(monotonicNowMs, nowMs), nowMs);
+    const change = this.states.expire(monotonicNowMs, nowMs);
+    if (change.caches.length + change.deliveryServices.length > 0) this.#onChange(change, nowMs);
     this.#observe(monotonicNowMs);
-    return monotonicNowMs;
   }
 
   #observe(monotonicNowMs: number): void {

@@ -1,9 +1,10 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Work } from '../../common/work.ts';
-import type { ParsedPoll } from '../health/cache-state.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { MissingStatistics } from '../health/missing-statistics.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
+import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import type { CostlyCaches } from './costly-caches.ts';
@@ -49,9 +50,9 @@ export class StatRecorder {
     const { states, statistics, costly } = this.#options;
     const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
     const state = states.get(cache);
-    if (state === undefined || !state.isDirect) return;
+    if (state === undefined || !isPolledLocally(state)) return;
     if (outcome.kind === 'sample') this.#missing.check(state.monitored, outcome.sample);
-    const vitals = state.stat.isAnswering ? state.stat.vitals : null;
+    const vitals = state.polls.stat.isAnswering ? state.polls.stat.vitals : null;
     const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
     const isEnough = yield* statistics.recordInSteps(poll);
     if (outcome.kind === 'error') return;

@@ -3,13 +3,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { it } from 'node:test';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
-import type { ParsedPoll } from '../health/cache-state.ts';
+import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
 import { planTarget, sameTarget } from '../poll/poll-targets.ts';
 import { cacheServer, snapshotOf } from '../testing/configs.ts';
 import { httpServer } from '../testing/servers.ts';
-import { parsePoll } from './cache-polling.ts';
+import { parsePoll } from './parse-poll.ts';
 import { at } from './testing/polling.ts';
 
 it("a retried poll sends the profile's credentials, and has the duration and the Date of its answer", async (t) => {

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HealthProtocol } from '../config/settings.ts';
+import { parseStatusText, statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
-import type { PeerOpinion } from '../parse/peer-answer.ts';
 import { combine } from './combine.ts';
+import type { PeerOpinion } from './peer-answer.ts';
 import { opinion } from './testing/answers.ts';
 
 const verdict = (flags: string): Verdict => {
   const { isAvailable, ipv4Available, ipv6Available } = opinion(flags);
-  return { isAvailable, ipv4Available, ipv6Available, status: 'as seen here' };
+  return { isAvailable, ipv4Available, ipv6Available, cause: parseStatusText('as seen here') };
 };
 
 const opinionsOf = (peers: readonly string[]): PeerOpinion[] => peers.map((flags) => opinion(flags));
@@ -54,7 +55,7 @@ function check(protocol: HealthProtocol, rows: readonly Row[]): void {
       assert.equal(flagsOf(made), combined);
       if (local === combined) assert.equal(made, known, 'the same object, so that nothing is rendered again');
       else if (protocol === 'optimistic')
-        assert.equal(made?.status, known?.status ?? '', 'the local text (D50)');
+        assert.equal(statusText(made), statusText(known), 'the local text (D50)');
     });
   }
 }
@@ -90,12 +91,12 @@ describe('the status of a pessimistic verdict', () => {
     it(what, () => {
       const opinions = opinionsOf(peers);
       const reporterOf = (opinion: PeerOpinion): string => `tm-${opinions.indexOf(opinion) + 1}`;
-      assert.equal(combine(verdict(local), opinions, 'pessimistic', reporterOf)?.status, status);
+      assert.equal(statusText(combine(verdict(local), opinions, 'pessimistic', reporterOf)), status);
     });
   }
 
   it('names no peer if the caller does not know the names', () => {
     const combined = combine(verdict('up 4'), opinionsOf(['down: REPORTED - gone']), 'pessimistic');
-    assert.equal(combined?.status, 'REPORTED - gone');
+    assert.equal(statusText(combined), 'REPORTED - gone');
   });
 });

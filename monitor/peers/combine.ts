@@ -1,7 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import { AVAILABLE, DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
-import type { PeerOpinion } from '../parse/peer-answer.ts';
+import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
+import type { PeerOpinion } from './peer-answer.ts';
 import type { PeerState } from './peer-states.ts';
 
 /** Returns the name of the peer that reported an opinion, or null if it is unknown. */
@@ -13,7 +13,7 @@ type ReporterOf = (opinion: PeerOpinion) => string | null;
  * - Optimistic: the cache, and each family, is up if any monitor sees it up.
  * - Pessimistic: it is up only if every monitor sees it up.
  *
- * The status text is the local one (D50), unless a peer takes the cache down.
+ * The cause is the local one (D50), unless a peer takes the cache down.
  *
  * @param local null if the cache has not been polled yet
  * @param reporterOf only called for the peer that takes the cache down
@@ -44,7 +44,7 @@ function optimistic(local: Verdict, opinions: readonly PeerOpinion[]): Verdict {
     isAvailable: true,
     ipv4Available: local.ipv4Available || opinions.some(({ ipv4Available }) => ipv4Available),
     ipv6Available: local.ipv6Available || opinions.some(({ ipv6Available }) => ipv6Available),
-    status: local.status,
+    cause: local.cause,
   };
 }
 
@@ -54,17 +54,11 @@ function pessimistic(local: Verdict, opinions: readonly PeerOpinion[], reporterO
     isAvailable: local.isAvailable && against === undefined,
     ipv4Available: local.ipv4Available && opinions.every(({ ipv4Available }) => ipv4Available),
     ipv6Available: local.ipv6Available && opinions.every(({ ipv6Available }) => ipv6Available),
-    status: against === undefined ? local.status : reasonOf(against.status, reporterOf(against)),
+    cause:
+      against === undefined
+        ? local.cause
+        : { kind: 'overruled', by: reporterOf(against), cause: against.cause },
   };
-}
-
-/**
- * Returns a peer's reason, e.g. `REPORTED - loadavg too high (30.50 > 25.00); reported by tm-2`. A Go monitor
- * may give no reason, or report a healthy cache as down after its first poll.
- */
-function reasonOf(status: string, reporter: string | null): string {
-  const reason = status === '' || status === AVAILABLE ? 'REPORTED - unavailable' : status;
-  return reporter === null ? reason : `${reason}; reported by ${reporter}`;
 }
 
 /** The inputs for the text of an override event. */

@@ -7,10 +7,11 @@ import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { statusText } from '../health/status-text.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, serviceIds } from '../health/testing/builders.ts';
-import type { PeerOpinion } from '../parse/peer-answer.ts';
 import { combine } from './combine.ts';
 import { CombinedStates } from './combined-states.ts';
+import type { PeerOpinion } from './peer-answer.ts';
 import { PEERS, PeerStates, type PolledPeer } from './peer-states.ts';
 import { answered, answerOf, failed } from './testing/answers.ts';
 
@@ -87,7 +88,7 @@ describe('a cache that fails here', () => {
     monitor.local.record(failedPoll({}, 'another reason'));
     assert.deepEqual(monitor.overrides(), []);
     const { verdict } = monitor.combined.get(cacheName('edge-1')) ?? {};
-    assert.match(verdict?.status ?? '', /another reason/, 'the text is the local one');
+    assert.match(statusText(verdict), /another reason/, 'the text is the local one');
     monitor.local.record(goodPoll());
     assert.deepEqual(monitor.overrides(), ['edge-1: cleared; healthy locally']);
   });
@@ -201,7 +202,7 @@ describe('the pessimistic protocol', () => {
 
   it('gives the current reason of the peer that sees the cache down', () => {
     const monitor = withPeer('pessimistic');
-    const status = (): string | undefined => monitor.combined.get(cacheName('edge-1'))?.verdict?.status;
+    const status = (): string | undefined => statusText(monitor.combined.get(cacheName('edge-1'))?.verdict);
     for (const reason of ['loadavg too high', 'connection refused']) {
       monitor.peer(answered('tm-c', answerOf({ 'edge-1': `down: REPORTED - ${reason}` })));
       assert.equal(status(), `REPORTED - ${reason}; reported by tm-c`);

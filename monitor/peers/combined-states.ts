@@ -5,8 +5,8 @@ import type { DeliveryServiceAvailability } from '../health/delivery-service-sta
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
-import type { PeerAnswer } from '../parse/peer-answer.ts';
 import { clearedText, combine, detectedText, isDisputed } from './combine.ts';
+import type { PeerAnswer } from './peer-answer.ts';
 import type { PeerChange, PeerStates, Since } from './peer-states.ts';
 
 export type { Since } from './peer-states.ts';

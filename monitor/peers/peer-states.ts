@@ -1,6 +1,7 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
-import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from '../parse/peer-answer.ts';
+import { statusText } from '../health/status-text.ts';
+import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from './peer-answer.ts';
 
 /** A finished poll of a peer, with its parsed response. */
 export interface PolledPeer<Name extends string> {
@@ -243,12 +244,12 @@ function changeOf(before: PeerAnswer, now: PeerAnswer): PeerChange {
   };
 }
 
-/** Returns true if two opinions have the same effect. `combine` uses the text only if the cache is down. */
+/** Returns true if two opinions have the same effect. `combine` uses the cause only if the cache is down. */
 const sameOpinion = (a: PeerOpinion, b: PeerOpinion): boolean =>
   a.isAvailable === b.isAvailable &&
   a.ipv4Available === b.ipv4Available &&
   a.ipv6Available === b.ipv6Available &&
-  (a.isAvailable || a.status === b.status);
+  (a.isAvailable || statusText(a) === statusText(b));
 
 /** Returns the keys whose values differ or that are in only one of the maps. */
 function differing<K, V>(

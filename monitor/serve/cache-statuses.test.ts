@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { parseStatusText } from '../health/status-text.ts';
 import { cacheServer, statesOf } from '../testing/configs.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 
@@ -10,7 +11,12 @@ for (const isAvailable of [true, false]) {
   it(`interfaces that others poll are ${isAvailable ? 'up' : 'down'} with their cache`, () => {
     const states = statesOf({ caches: [cacheServer('edge-1')] });
     states.setPolledElsewhere(new Set([edge1]));
-    const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: '' };
+    const verdict = {
+      isAvailable,
+      ipv4Available: isAvailable,
+      ipv6Available: false,
+      cause: parseStatusText(''),
+    };
     states.receive(edge1, { verdict, lastPollMs: 1, from: 'apac', receivedMs: 2 });
     assert.deepEqual(
       JSON.parse([...cacheStatusParts(states.sorted, () => 0)].join(''))['edge-1'].interfaces.bond0,

@@ -1,6 +1,8 @@
 import type { NetworkInterface } from '../../common/traffic-ops/monitoring.ts';
 import type { CacheState } from '../health/cache-state.ts';
+import { judgedBy } from '../health/cache-state.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
+import { statusText } from '../health/status-text.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
 import { objectParts } from './http/pieces.ts';
 
@@ -16,7 +18,8 @@ export const cacheStatusParts = (
   objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, capacityKbps(state))]);
 
 function cacheStatus(state: CacheState, capacityKbps: number): Record<string, unknown> {
-  const { monitored, health, stat, verdict } = state;
+  const { monitored, verdict } = state;
+  const { health, stat } = state.polls;
   const vitals = currentVitals(state);
   return {
     type: monitored.type === 'invalid' ? '' : monitored.type,
@@ -26,11 +29,11 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
     stat_time_ms: Math.round(stat.goodDurationMs),
     stat_span_ms: Math.round(stat.spanMs),
     health_span_ms: Math.round(health.spanMs),
-    status: statusText(state),
-    status_poller: state.judgedBy ?? 'unknown',
+    status: localStatusText(state),
+    status_poller: judgedBy(state) ?? 'unknown',
     bandwidth_kbps: vitals?.kbpsOut ?? 0,
     bandwidth_capacity_kbps: capacityKbps,
-    connection_count: int64(state.connections),
+    connection_count: int64(state.polls.connections),
     ipv4_available: verdict?.ipv4Available ?? false,
     ipv6_available: verdict?.ipv6Available ?? false,
     combined_available: verdict?.isAvailable ?? false,
@@ -44,8 +47,8 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
 }
 
 /** Returns the published reason for the verdict; empty if there is no verdict yet. */
-export const statusText = ({ monitored, verdict }: CacheState): string =>
-  monitored.status === 'ONLINE' ? 'ONLINE - available' : (verdict?.status ?? '');
+export const localStatusText = ({ monitored, verdict }: CacheState): string =>
+  monitored.status === 'ONLINE' ? 'ONLINE - available' : statusText(verdict);
 
 /** The published status of one configured interface. */
 export interface InterfaceStatus {
@@ -72,14 +75,14 @@ export function interfaceStatus(networkInterface: NetworkInterface, state: Cache
       available: state.verdict?.isAvailable ?? false,
     };
   }
-  const { last } = state.health;
+  const { last } = state.polls.health;
   const vitals = currentVitals(state);
   const error = last?.error ?? null;
   const found = vitals === null ? undefined : interfaceVitals(vitals, networkInterface.name);
   const problem = interfaceProblem(networkInterface, found?.kbpsOut ?? null, last !== null);
   return {
     status: problem === null ? 'available' : error === null ? problem : `${problem}; ${error}`,
-    status_poller: state.judgedBy ?? 'unknown',
+    status_poller: judgedBy(state) ?? 'unknown',
     bandwidth_kbps: found?.kbpsOut ?? 0,
     available: problem === null,
   };
@@ -100,5 +103,5 @@ function interfaceProblem(
 /**
  * Returns the values of the last health poll, or null while the cache does not respond: they would be stale.
  */
-export const currentVitals = ({ health }: CacheState): Vitals | null =>
+export const currentVitals = ({ polls: { health } }: CacheState): Vitals | null =>
   health.isAnswering ? health.vitals : null;

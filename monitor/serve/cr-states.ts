@@ -1,5 +1,6 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { statusText } from '../health/status-text.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 
@@ -86,7 +87,8 @@ export class CrStatesWriter {
 
 /** Returns the part of an entry before its poll time. */
 function headOf({ monitored, verdict }: PublishedCache, index: number): ByteString {
-  const { isAvailable, ipv4Available, ipv6Available, status } = verdict ?? DOWN;
+  const { isAvailable, ipv4Available, ipv6Available } = verdict ?? DOWN;
+  const status = statusText(verdict);
   const key = `${index === 0 ? '' : ','}${htmlSafeString(monitored.name)}`;
   const flags = `"isAvailable":${isAvailable},"ipv4Available":${ipv4Available},"ipv6Available":${ipv6Available}`;
   return byteString(`${key}:{${flags},"status":${htmlSafeString(status)},`);

@@ -79,7 +79,7 @@ describe('the counts', () => {
 });
 
 describe('cache-statuses', () => {
-  const written = JSON.parse(cacheStatuses(fiveCaches(), ({ capacityKbps }) => capacityKbps));
+  const written = JSON.parse(cacheStatuses(fiveCaches(), ({ polls }) => polls.capacityKbps));
 
   it('has all fields of a cache that is up, in this order', () => {
     assert.equal(
@@ -131,7 +131,7 @@ describe('cache-statuses', () => {
     recordGood(states, 'edge-1', T);
     recordGood(states, 'edge-1', T + 2000, 2_000_000n);
     const { type, interfaces: published } = JSON.parse(
-      cacheStatuses(states.sorted, ({ capacityKbps }) => capacityKbps),
+      cacheStatuses(states.sorted, ({ polls }) => polls.capacityKbps),
     )['edge-1'];
     assert.equal(type, '');
     assert.deepEqual(

@@ -10,8 +10,8 @@ import {
 } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import { readReportLine } from '../distributed/statistics-format.ts';
-import type { PollerName } from '../health/cache-state.ts';
 import { EventRing } from '../health/events.ts';
+import type { PollerName } from '../health/parsed-poll.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
@@ -119,7 +119,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     const polled = { cache, endMs, durationMs: 3.7, outcome };
     states.record({ ...polled, poller, family: 'ipv4', monotonicMs: endMs });
     if (poller === 'health' || !statPolling) return;
-    const vitals = outcome.kind === 'error' ? null : (states.get(cache)?.stat.vitals ?? null);
+    const vitals = outcome.kind === 'error' ? null : (states.get(cache)?.polls.stat.vitals ?? null);
     statistics.record({ ...polled, format: 'astats', vitals, polledMs: endMs });
   };
   if (isPolled) {

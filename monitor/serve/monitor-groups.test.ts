@@ -3,8 +3,9 @@ import { describe, it } from 'node:test';
 import { cdnName, groupName, monitorName } from '../../common/ids.ts';
 import type { Assignment } from '../distributed/assignment/offers.ts';
 import { groupsView } from '../distributed/groups-view.ts';
-import { NO_ANSWER } from '../parse/peer-answer.ts';
+import { parseStatusText } from '../health/status-text.ts';
 import { legacyView } from '../peers/groups-view.ts';
+import { NO_ANSWER } from '../peers/peer-answer.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { cacheServer, monitoringConfig, recordGood, statesOf } from '../testing/configs.ts';
 import { monitorGroups } from './monitor-groups.ts';
@@ -80,7 +81,7 @@ describe('/api/monitor-groups', () => {
     const [far] = states.sorted;
     assert.ok(far !== undefined);
     states.receive(far.monitored.name, {
-      verdict: { isAvailable: true, ipv4Available: true, ipv6Available: false, status: '' },
+      verdict: { isAvailable: true, ipv4Available: true, ipv6Available: false, cause: parseStatusText('') },
       lastPollMs: 5,
       from: 'apac',
       receivedMs: NOW_MS - 300,

@@ -1,5 +1,6 @@
 import type { GroupName } from '../../common/ids.ts';
 import type { CacheState } from '../health/cache-state.ts';
+import { isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
 import type { PeerContact } from '../peers/peer-states.ts';
 import { rfc3339 } from './http/json-text.ts';
@@ -33,7 +34,7 @@ export function monitorGroups(
 }
 
 function cacheEntry(state: CacheState, group: GroupName | null, self: string, nowMs: number) {
-  const { monitored, source, isDirect, lastPollMs } = state;
+  const { monitored, source, lastPollMs } = state;
   const cachegroup = monitored.server.cachegroup;
   // The age of a received verdict counts from its arrival, because the sender's clock may differ from ours.
   const sinceMs = source?.kind === 'received' ? source.receivedMs : lastPollMs;
@@ -41,7 +42,7 @@ function cacheEntry(state: CacheState, group: GroupName | null, self: string, no
     cachegroup,
     group,
     from: source?.kind === 'received' ? source.from : source?.kind === 'poll' ? self : null,
-    direct: isDirect,
+    direct: isPolledLocally(state),
     ageMs: sinceMs === null ? null : Math.max(0, Math.round(nowMs - sinceMs)),
   };
 }

@@ -43,12 +43,12 @@ export function processStats(
   const spans: number[] = [];
   let slowest: CacheState | undefined;
   for (const state of caches) {
-    const { spanMs } = state.health;
+    const { spanMs } = state.polls.health;
     if (spanMs <= 0) continue;
     spans.push(spanMs);
-    if (spanMs >= (slowest?.health.spanMs ?? 0)) slowest = state;
+    if (spanMs >= (slowest?.polls.health.spanMs ?? 0)) slowest = state;
   }
-  const actual = Math.round(slowest?.health.spanMs ?? 0);
+  const actual = Math.round(slowest?.polls.health.spanMs ?? 0);
   const target = Math.round(runtime.targetIntervalMs);
   // There is no percentile until a cache was polled twice. We report 0; the Go monitor drops the connection.
   const percentile = Math.round(Float64Array.from(spans).sort()[Math.floor(spans.length * 0.95)] ?? 0);

@@ -19,10 +19,12 @@ export function sharedValues({ states, combined, statistics, settings }: Served)
     bandwidthKbps: (): string =>
       hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted),
     capacityOf: (state: CacheState): number =>
-      state.health.vitals === null ? traffic.of(state.monitored.name).monitoredKbps : ownCapacityKbps(state),
+      state.polls.health.vitals === null
+        ? traffic.of(state.monitored.name).monitoredKbps
+        : ownCapacityKbps(state),
     capacityKbps: (): number =>
       hasStatPolling() ? traffic.totalMonitoredKbps : sum(states.sorted, ownCapacityKbps),
-    goCapacityOf: ({ monitored, capacityKbps: byHealth }: CacheState): number =>
+    goCapacityOf: ({ monitored, polls: { capacityKbps: byHealth } }: CacheState): number =>
       hasStatPolling() ? traffic.capacityKbps(monitored.name) : byHealth,
     goCapacityKbps: (): string =>
       hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(states.sorted),
@@ -30,7 +32,8 @@ export function sharedValues({ states, combined, statistics, settings }: Served)
 }
 
 /** Returns the speed of the monitored interfaces in the last successful health poll, or 0 if it is unknown. */
-export const ownCapacityKbps = ({ health }: CacheState): number => monitoredCapacityKbps(health.vitals);
+export const ownCapacityKbps = ({ polls: { health } }: CacheState): number =>
+  monitoredCapacityKbps(health.vitals);
 
 /** Returns the outgoing traffic that other monitors report for a cache, or null if they report none. */
 export function reportedKbps({ statistics }: Served, { monitored }: CacheState): number | null {
@@ -59,7 +62,7 @@ export const bandwidthKbps = (caches: readonly CacheState[]): string =>
 
 /** `/api/bandwidth-capacity-kbps`. */
 export const capacityKbps = (caches: readonly CacheState[]): string =>
-  String(int64(sum(caches, (state) => state.capacityKbps)));
+  String(int64(sum(caches, (state) => state.polls.capacityKbps)));
 
 const sum = (caches: readonly CacheState[], amountOf: (state: CacheState) => number): number =>
   caches.reduce((total, state) => total + amountOf(state), 0);

@@ -1,5 +1,5 @@
 import { floatText, int64 } from '../health/go-numbers.ts';
-import { computedStat } from '../health/verdict.ts';
+import { computedStat } from '../health/thresholds.ts';
 import type { Load } from '../health/vitals.ts';
 
 /** The result of one stat poll, from which the computed statistics are derived. */

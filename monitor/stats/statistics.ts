@@ -5,7 +5,7 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish, type Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { countersMsOf, resultTimeMs } from '../health/poll-evaluation.ts';
+import { countersMsOf, resultTimeMs } from '../health/sample-values.ts';
 import { monitoredCapacityKbps, type Vitals } from '../health/vitals.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';

@@ -1,6 +1,6 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { finish, type Work } from '../../common/work.ts';
-import { capacityKbpsOf } from '../health/poll-evaluation.ts';
+import { capacityKbpsOf } from '../health/sample-values.ts';
 import type { Sample } from '../parse/sample.ts';
 import { counters, type DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import type { CacheHistory } from './history/cache-history.ts';

@@ -19,9 +19,9 @@ import type {
 import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';
-import type { ParsedPoll } from '../health/cache-state.ts';
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
+import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { healthConfigOf } from '../intake/cache-plan.ts';
 import { NO_STATS } from '../parse/payload-stats.ts';
 import type { Sample } from '../parse/sample.ts';

@@ -2,6 +2,7 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
+import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { UnreachableGroups, UnreportedCaches } from './failover.ts';
@@ -156,8 +157,7 @@ export class CacheOwnership {
     const state = this.#options.states.get(cache);
     if (state === undefined || this.#responsibility === null) return false;
     const { cachegroup, name } = state.monitored.server;
-    if (state.isDirect && state.polled)
-      return this.#handover.isLeaving(name) || this.#responsibility.isOwn(cachegroup);
+    if (hasOwnVerdict(state)) return this.#handover.isLeaving(name) || this.#responsibility.isOwn(cachegroup);
     return this.#responsibility.isOwn(cachegroup) && this.#options.sources.members.opinions(name).length > 0;
   }
 
@@ -166,7 +166,7 @@ export class CacheOwnership {
     const { states, sources } = this.#options;
     const state = states.get(cache);
     if (state === undefined || this.#responsibility === null || this.#config === null) return;
-    if (state.isDirect && state.polled) return;
+    if (hasOwnVerdict(state)) return;
     const { cachegroup } = state.monitored.server;
     let tiers = known.get(cachegroup);
     if (tiers === undefined) {
@@ -192,7 +192,9 @@ export class CacheOwnership {
         continue;
       }
       const state = states.get(name);
-      const isKnownHere = state?.isDirect === true && (state.polled || this.#handover.isLeaving(name));
+      const isKnownHere =
+        state !== undefined &&
+        (hasOwnVerdict(state) || (isPolledLocally(state) && this.#handover.isLeaving(name)));
       if (isKnownHere && isToBePolled(status)) this.#handover.begin(name, nowMs);
       else {
         this.#handover.end(name);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName } from '../../../common/ids.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import type { CacheState, Phase } from '../../health/cache-state.ts';
 import { PollProgress } from './handover.ts';
 
 const document = (revision: number, ...cachegroups: string[]): AssignmentDocument => ({
@@ -20,18 +20,18 @@ const document = (revision: number, ...cachegroups: string[]): AssignmentDocumen
 });
 
 /** The part of a cache's state that is used. */
-const cache = (cachegroup: string, isDirect: boolean, polled: boolean): CacheState =>
-  ({ isDirect, polled, monitored: { server: { cachegroup } } }) as unknown as CacheState;
+const cache = (cachegroup: string, phase: Phase): CacheState =>
+  ({ phase, monitored: { server: { cachegroup } } }) as unknown as CacheState;
 
 describe('the progress of a monitor', () => {
   test('names the cachegroups with an unpolled cache, and reaches the revision when there is none', () => {
     const progress = new PollProgress();
-    const states = [cache('cg-a', true, true), cache('cg-b', true, true), cache('cg-b', true, false)];
+    const states = [cache('cg-a', 'local'), cache('cg-b', 'local'), cache('cg-b', 'taking-over')];
     assert.deepEqual(progress.update(document(3, 'cg-a', 'cg-b'), states), {
       polledRevision: 0,
       unpolled: ['cg-b'],
     });
-    const polled = [cache('cg-a', true, true), cache('cg-b', true, true)];
+    const polled = [cache('cg-a', 'local'), cache('cg-b', 'local')];
     assert.deepEqual(progress.update(document(3, 'cg-a', 'cg-b'), polled), {
       polledRevision: 3,
       unpolled: [],
@@ -39,7 +39,7 @@ describe('the progress of a monitor', () => {
   });
 
   test('does not count the share of another member, nor caches that are polled for a silent group', () => {
-    const states = [cache('cg-a', false, false), cache('cg-far', true, false)];
+    const states = [cache('cg-a', 'remote'), cache('cg-far', 'taking-over')];
     assert.deepEqual(new PollProgress().update(document(3, 'cg-a'), states), {
       polledRevision: 3,
       unpolled: [],
@@ -49,8 +49,8 @@ describe('the progress of a monitor', () => {
   test('stays at the revision that it has reached while it works on the next', () => {
     const progress = new PollProgress();
     progress.update(document(3, 'cg-a'), []);
-    assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', true, false)]).polledRevision, 3);
-    assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', true, true)]).polledRevision, 4);
+    assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', 'taking-over')]).polledRevision, 3);
+    assert.equal(progress.update(document(4, 'cg-a'), [cache('cg-a', 'local')]).polledRevision, 4);
   });
 
   test('has all cachegroups left while the assignment is not applied', () => {

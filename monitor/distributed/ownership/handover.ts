@@ -1,6 +1,6 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import type { CachegroupName, CacheName } from '../../../common/ids.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import { type CacheState, needsMorePolls } from '../../health/cache-state.ts';
 
 /** The caches that belong to another monitor now, but are polled here until their new owner reports them. */
 export class Handover {
@@ -66,10 +66,10 @@ export class PollProgress {
     const own = new Set(document.groups.find(({ name }) => name === document.group)?.cachegroups);
     if (states === null) return { polledRevision: this.#polledRevision, unpolled: [...own] };
     const unpolled = new Set<CachegroupName>();
-    for (const { isDirect, polled, monitored } of states) {
-      const { cachegroup } = monitored.server;
+    for (const state of states) {
+      const { cachegroup } = state.monitored.server;
       // Caches taken over from an unreachable group are not part of the assignment.
-      if (isDirect && !polled && own.has(cachegroup)) unpolled.add(cachegroup);
+      if (needsMorePolls(state) && own.has(cachegroup)) unpolled.add(cachegroup);
     }
     if (unpolled.size === 0) this.#polledRevision = Math.max(this.#polledRevision, document.revision);
     return { polledRevision: this.#polledRevision, unpolled: [...unpolled] };

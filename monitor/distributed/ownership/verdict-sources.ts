@@ -1,8 +1,8 @@
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import type { ReceivedVerdict } from '../../health/cache-states.ts';
-import type { PeerOpinion } from '../../parse/peer-answer.ts';
 import { combine } from '../../peers/combine.ts';
+import type { PeerOpinion } from '../../peers/peer-answer.ts';
 import type { PeerState, PeerStates } from '../../peers/peer-states.ts';
 import type { Responsibility } from './responsibility.ts';
 

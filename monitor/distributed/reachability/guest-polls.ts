@@ -4,12 +4,13 @@ import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { type CacheState, newCacheState, type ParsedPoll } from '../../health/cache-state.ts';
+import { LocalPolls } from '../../health/local-polls.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import { evaluatePoll, storePoll } from '../../health/poll-evaluation.ts';
-import { judge, passesAllChecks } from '../../health/verdict.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { reasonText } from '../../health/status-text.ts';
+import { checkPoll, isGood } from '../../health/verdict.ts';
 import { AnswerQueue } from '../../intake/answer-queue.ts';
-import { parseResult, pollOf } from '../../intake/cache-polling.ts';
+import { parseResult, pollOf } from '../../intake/parse-poll.ts';
 import { ShapeMemory } from '../../parse/fast-json/shape-memory.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
@@ -56,7 +57,8 @@ interface Guest {
   readonly config: GuestPollsConfig;
   readonly target: PollTarget;
   readonly probe: Probe;
-  readonly state: CacheState;
+  readonly monitored: MonitoredCache;
+  readonly polls: LocalPolls;
   /** The connection is kept, because other groups ask again after each of their failed polls. */
   readonly connection: RetryingConnection;
   /** The start of the last poll. */
@@ -130,7 +132,8 @@ export class GuestPolls {
       config,
       target,
       probe,
-      state: newCacheState(monitored),
+      monitored,
+      polls: new LocalPolls(),
       connection: this.#connect(target, probe.url, settings),
       polledMs: Number.NEGATIVE_INFINITY,
       isRunning: false,
@@ -187,9 +190,8 @@ export class GuestPolls {
   }
 
   /** Evaluates the poll like one of this monitor's own. The bandwidth is known from the second poll on. */
-  #judge({ state, config }: Guest, polled: ParsedPoll, result: PollResult): RemotePollResult | null {
-    const finding = evaluatePoll(state, polled);
-    storePoll(state, polled, finding);
+  #judge({ monitored, polls }: Guest, polled: ParsedPoll, result: PollResult): RemotePollResult | null {
+    const evaluation = polls.record(monitored, polled);
     const { outcome } = result;
     if (outcome.kind === 'failure') {
       const { failure } = outcome;
@@ -198,10 +200,8 @@ export class GuestPolls {
       if (isOwnFault || (!isReached && this.#options.isolation?.suspectsOutage === true)) return null;
       return { isReached, isHealthy: false, reason: failure.text };
     }
-    const { cachePollingProtocol } = config.settings;
-    const { status } = judge(state.monitored, polled.family, finding, null, cachePollingProtocol);
-    const reason = status.replace(/^REPORTED - /, '');
-    return { isReached: true, isHealthy: passesAllChecks(state.monitored, finding), reason };
+    const cause = checkPoll(monitored, evaluation);
+    return { isReached: true, isHealthy: isGood(cause), reason: reasonText(cause) };
   }
 
   #forget(key: string): void {

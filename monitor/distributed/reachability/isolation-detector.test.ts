@@ -60,7 +60,7 @@ describe('without other caches or monitors to compare with', () => {
       assert.equal(timedOut(detector, failing, 9000), true);
       assert.equal(detector.isolationReason(99_000), null);
       assert.equal(detector.probeCheckIntervalMs, null);
-      assert.equal(detector.shouldProbe(99_000, always), false);
+      assert.equal(detector.checkSilence(99_000, always), false);
     });
   }
 });
@@ -89,25 +89,25 @@ describe('a monitor of the only group', () => {
 describe('a reference cache is probed', () => {
   it('while a poll waits and no other cache answers', () => {
     const detector = detectorWith();
-    assert.equal(detector.shouldProbe(0, always), true, 'no cache has responded yet');
+    assert.equal(detector.checkSilence(0, always), true, 'no cache has responded yet');
     detector.recordProbeResponse(10);
-    assert.equal(detector.shouldProbe(20, always), false);
-    assert.equal(detector.shouldProbe(150, always), true);
-    assert.equal(detector.shouldProbe(150, never), false);
+    assert.equal(detector.checkSilence(20, always), false);
+    assert.equal(detector.checkSilence(150, always), true);
+    assert.equal(detector.checkSilence(150, never), false);
   });
 
   it('occasionally by a monitor that polls nothing, to check that it is not isolated', () => {
     const detector = detectorWith();
     detector.setCaches(new Set(), TIMEOUT_MS);
     detector.recordProbeResponse(0);
-    assert.equal(detector.shouldProbe(1400, never), false);
-    assert.equal(detector.shouldProbe(1600, never), true);
+    assert.equal(detector.checkSilence(1400, never), false);
+    assert.equal(detector.checkSilence(1600, never), true);
   });
 });
 
 /** Runs the periodic probe checks while a poll is waiting. */
 function wait(detector: IsolationDetector, fromMs: number, toMs: number): void {
-  for (let nowMs = fromMs; nowMs < toMs; nowMs += 150) detector.shouldProbe(nowMs, always);
+  for (let nowMs = fromMs; nowMs < toMs; nowMs += 150) detector.checkSilence(nowMs, always);
 }
 
 describe('a failed poll that began just before the first answer after a silence', () => {
@@ -272,7 +272,7 @@ describe('a monitor that was cut off', () => {
   it('is not cut off because other monitors are asked more often, if it polls nothing itself', () => {
     const detector = detectorWith({ peerIntervalMs: 60_000 });
     detector.recordProbeResponse(1000);
-    assert.equal(detector.shouldProbe(30_000, never), false);
+    assert.equal(detector.checkSilence(30_000, never), false);
     detector.configure(config, 30_000);
     assert.equal(detector.isolationReason(30_000), null);
   });
@@ -291,7 +291,7 @@ it('a response that took long to parse does not make the monitor think that it i
 it('a slowly parsed response from before a silence does not end the suspicion of an outage', () => {
   const detector = detectorWith();
   othersAnswer(detector, 0, 10_000);
-  assert.equal(detector.shouldProbe(10_500, always), true);
+  assert.equal(detector.checkSilence(10_500, always), true);
   answer(detector, failing, 10_050);
   assert.equal(detector.suspectsOutage, true);
   detector.recordProbeResponse(10_510);

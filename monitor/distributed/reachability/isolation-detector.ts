@@ -33,7 +33,8 @@ export interface GroupRequest {
 }
 
 interface CatchUp {
-  readonly sinceMs: number;
+  /** Every cache has had two polls by this time, so any that are left belong to other monitors. */
+  readonly untilMs: number;
   readonly unpolled: Set<CacheName>;
   readonly groups: Set<string>;
 }
@@ -150,10 +151,12 @@ export class IsolationDetector {
   }
 
   /**
-   * Returns true if a reference cache should be probed now. `isPolling` returns true while any poll is
-   * running.
+   * Notes whether a poll is waiting while no cache responds. Call it every `probeCheckIntervalMs`.
+   *
+   * @param isPolling returns true while any poll is running
+   * @returns true if a reference cache should be probed now
    */
-  shouldProbe(nowMs: number, isPolling: () => boolean): boolean {
+  checkSilence(nowMs: number, isPolling: () => boolean): boolean {
     if (!this.isEnabled) return false;
     const silenceMs = nowMs - this.#lastResponseMs;
     // A cache responded less than half a check interval ago.
@@ -191,12 +194,7 @@ export class IsolationDetector {
       const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
       return `this monitor is cut off from the caches: none has answered it ${since}`;
     }
-    if (this.#catchUp === null) return null;
-    // Every cache has had two turns by now, so any that are left belong to other monitors.
-    if (nowMs - this.#catchUp.sinceMs > GRACE_FACTOR * this.#maxSilenceMs) {
-      this.#catchUp = null;
-      return null;
-    }
+    if (this.#catchUp === null || nowMs > this.#catchUp.untilMs) return null;
     return 'this monitor was cut off and has not yet asked all caches and groups again';
   }
 
@@ -222,8 +220,9 @@ export class IsolationDetector {
     const silenceMs = nowMs - this.#lastResponseMs;
     // Large responses are reported only after parsing, so times can arrive out of order.
     if (silenceMs < 0) return;
-    // Silence counts only while a poll is waiting. The wait may have started up to 1.5 checks before it was
-    // seen.
+    // Silence counts only while a poll is waiting, and the wait is seen up to 1.5 check intervals late.
+    // With a check every 200 ms: the last response arrives at 0 ms while a poll waits. The check at 99 ms
+    // returns early, because that response is recent. The check at 299 ms sees the wait.
     const waitedMs =
       this.#waitingSinceMs === null
         ? 0
@@ -238,7 +237,11 @@ export class IsolationDetector {
       // Failures during the isolation prove nothing about the caches, so their grace period restarts.
       this.#firstIgnoredMs.clear();
       if (Number.isFinite(silenceMs))
-        this.#catchUp = { sinceMs: nowMs, unpolled: new Set(this.#caches), groups: new Set() };
+        this.#catchUp = {
+          untilMs: nowMs + GRACE_FACTOR * this.#maxSilenceMs,
+          unpolled: new Set(this.#caches),
+          groups: new Set(),
+        };
     }
     this.#lastResponseMs = nowMs;
   }

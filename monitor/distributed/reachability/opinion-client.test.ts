@@ -5,7 +5,7 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import { cachegroupName, cacheName, cdnName, groupName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import type { SecondOpinion } from '../../health/verdict.ts';
+import type { SecondOpinion } from '../../health/cause.ts';
 import { settings } from '../../testing/configs.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { OpinionClient } from './opinion-client.ts';

@@ -1,6 +1,6 @@
 import { type CachegroupName, type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
-import type { SecondOpinion } from '../../health/verdict.ts';
+import type { SecondOpinion } from '../../health/cause.ts';
 import type { RemotePollResult } from './opinion-format.ts';
 
 /** A cache that this monitor cannot reach over one IP family. */

@@ -4,10 +4,10 @@ import { describe, it, type TestContext } from 'node:test';
 import { groupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { monotonicNow } from '../../../common/time.ts';
+import { statusText } from '../../health/status-text.ts';
 import { at, edge1, goodPoll, pollingOf, refused } from '../../intake/testing/polling.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { IsolationDetector } from './isolation-detector.ts';
-
 import { FailedPollReview } from './poll-review.ts';
 import { SecondOpinions } from './second-opinions.ts';
 
@@ -72,10 +72,10 @@ describe('a cache that refuses connections from here', () => {
     states.record(goodPoll({}));
     await until('the other group is asked', () => answers.length > 0);
     polling.stop();
-    assert.equal(states.get(edge1)?.verdict?.status, 'REPORTED - available');
+    assert.equal(statusText(states.get(edge1)?.verdict), 'REPORTED - available');
     answers[0]?.(upFromAmer);
     const lost = /^REPORTED - down from emea, up from amer: .*connection refused$/;
-    await until('the poll counts', () => lost.test(states.get(edge1)?.verdict?.status ?? ''));
+    await until('the poll counts', () => lost.test(statusText(states.get(edge1)?.verdict)));
     assert.equal(states.get(edge1)?.verdict?.isAvailable, true);
     states.record(goodPoll({ endMs: 1, monotonicMs: monotonicNow() }));
     assert.deepEqual(
@@ -115,7 +115,7 @@ describe('a cache that refuses connections from here', () => {
       change();
       answers.at(-1)?.(null);
       await new Promise(setImmediate);
-      assert.equal(states.get(edge1)?.verdict?.status, 'REPORTED - available');
+      assert.equal(statusText(states.get(edge1)?.verdict), 'REPORTED - available');
     }
   });
 
@@ -129,7 +129,10 @@ describe('a cache that refuses connections from here', () => {
     states.record(goodPoll({ family: 'ipv6', endMs, monotonicMs: monotonicNow() }));
     answers[0]?.(null);
     await until('the poll counts', () => states.get(edge1)?.verdict?.ipv4Available === false);
-    const { lastPollMs, health } = states.get(edge1) ?? assert.fail();
+    const {
+      lastPollMs,
+      polls: { health },
+    } = states.get(edge1) ?? assert.fail();
     assert.deepEqual([lastPollMs, health.failures, health.isAnswering], [endMs, 0, true]);
   });
 });

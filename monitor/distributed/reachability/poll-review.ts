@@ -1,12 +1,11 @@
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
-import type { CacheState, ParsedPoll } from '../../health/cache-state.ts';
+import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
-import { isSameMachine } from '../../health/monitored-cache.ts';
-import { defersToHealthPolls } from '../../health/poll-evaluation.ts';
-import { isUpOverBoth } from '../../health/verdict.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { defersToHealthPolls } from '../../health/poller-precedence.ts';
 import { type CachePlan, missingFamily, type PollShares } from '../../intake/cache-plan.ts';
-import type { CachePolling, PollReview } from '../../intake/cache-polling.ts';
 import { familiesOfHost } from '../../intake/host-families.ts';
+import type { PollReview, ReviewResult } from '../../intake/poll-review.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { isNetworkFailure, isNoResponse } from '../../poll/fetch-failure.ts';
@@ -47,7 +46,7 @@ export class FailedPollReview implements PollReview {
     return this.#options.isolation.isEnabled;
   }
 
-  apply({ monitoring, settings }: CachePlan, { own, others }: PollShares, polling: CachePolling): void {
+  apply({ monitoring, settings }: CachePlan, { own, others }: PollShares, isPolling: () => boolean): void {
     this.#missingFamily = missingFamily(familiesOfHost());
     const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']);
     const timeoutMs = shortestTimeoutMs(own.concat(others));
@@ -57,11 +56,11 @@ export class FailedPollReview implements PollReview {
       pools: [requested, sampleOf(others.concat(online.targets))],
       accept: settings.httpPollingFormat,
       maxBodyBytes: settings.maxBodyBytes,
-      isPolling: () => polling.isPolling,
+      isPolling,
     });
   }
 
-  accepts(poll: ParsedPoll, result: PollResult, polling: CachePolling): boolean {
+  review(poll: ParsedPoll, result: PollResult): ReviewResult {
     const { states, isolation, opinions } = this.#options;
     const { cache, family } = poll;
     const { outcome, stalledMs } = result;
@@ -75,46 +74,24 @@ export class FailedPollReview implements PollReview {
       const durationMs = result.durationMs + stalledMs;
       const isSilent = failure !== null && isNoResponse(failure);
       const endMs = result.monotonicMs;
-      if (!isolation.recordPoll({ cache, endMs, durationMs, stalledMs, isSilent, isUndecided })) return false;
+      if (!isolation.recordPoll({ cache, endMs, durationMs, stalledMs, isSilent, isUndecided }))
+        return 'ignore';
     }
     if (isReached && failure?.class !== 'out_of_files' && poll.poller === 'health')
       opinions.cancel(cache, family);
-    if (isUndecided) this.#requestOpinion(state, poll, result, polling);
-    return !isUndecided;
+    if (!isUndecided) return 'count';
+    const { cachegroup } = state.monitored.server;
+    const wasAvailable = state.verdict?.[`${family}Available`] !== false;
+    return new Promise((resolve) => {
+      opinions.request({ cache, cachegroup, family, wasAvailable }, (second) => {
+        isolation.recordVerdict({ cache, stalledMs });
+        resolve(second);
+      });
+    });
   }
 
   stop(): void {
     this.#references.stop();
-  }
-
-  /** Records the failed poll after other groups have tried to reach the cache. */
-  #requestOpinion(state: CacheState, poll: ParsedPoll, result: PollResult, polling: CachePolling): void {
-    const { states, isolation, opinions, onFault } = this.#options;
-    const { cache, family, poller } = poll;
-    const { verdict, upFrom, monitored } = state;
-    // The poll over the other IP family must not wait for this opinion.
-    const pollsOtherFamily =
-      poller === 'health' &&
-      result.target.probes.length > 1 &&
-      upFrom[family] === null &&
-      isUpOverBoth(verdict);
-    if (pollsOtherFamily) polling.pollSoon(cache);
-    const { cachegroup } = monitored.server;
-    const wasAvailable = verdict?.[`${family}Available`] !== false;
-    const { last } = state[poller];
-    opinions.request({ cache, cachegroup, family, wasAvailable }, (second) => {
-      // The cache may have moved to another monitor, or been replaced by another machine.
-      if (states.get(cache) !== state || !state.isDirect || !isSameMachine(monitored, state.monitored))
-        return;
-      let reviewed = second === null ? poll : { ...poll, second };
-      if (state[poller].last !== last) reviewed = { ...reviewed, isOvertaken: true };
-      try {
-        polling.record(state, reviewed, result, pollsOtherFamily);
-        isolation.recordVerdict({ cache, stalledMs: result.stalledMs });
-      } catch (error) {
-        onFault(error);
-      }
-    });
   }
 }
 

@@ -58,7 +58,7 @@ export class ReferencePolls {
     if (everyMs === null) return;
     this.#timer = setInterval(() => {
       const { isPolling } = this.#caches;
-      if (!isolation.shouldProbe(monotonicNow(), isPolling)) return;
+      if (!isolation.checkSilence(monotonicNow(), isPolling)) return;
       for (const index of this.#caches.pools.keys()) {
         const target = this.#nextOf(index);
         // A monitor that polls nothing tries both families, because it may have no IPv4.

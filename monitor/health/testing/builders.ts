@@ -2,9 +2,9 @@
 import { cachegroupName, cacheName, deliveryServiceId, profileName } from '../../../common/ids.ts';
 import type { CacheServer, NetworkInterface, Profile } from '../../../common/traffic-ops/monitoring.ts';
 import type { Sample } from '../../parse/sample.ts';
-import type { ParsedPoll } from '../cache-state.ts';
 import type { HealthConfig } from '../cache-states.ts';
 import type { MonitoredCache } from '../monitored-cache.ts';
+import type { ParsedPoll } from '../parsed-poll.ts';
 import { TrafficWindow } from '../traffic-window.ts';
 import type { Vitals } from '../vitals.ts';
 

@@ -2,15 +2,15 @@ import net from 'node:net';
 import type { TestContext } from 'node:test';
 import { cacheName, deliveryServiceId, monitorName } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
-import type { ParsedPoll } from '../../health/cache-state.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import type { AvailabilityEvent } from '../../health/events.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { pollingParameters } from '../../poll/polling-parameters.ts';
 import { Statistics } from '../../stats/statistics.ts';
 import { cacheServer, networkInterface, sample, settings, snapshotOf } from '../../testing/configs.ts';
 import { healthConfigOf } from '../cache-plan.ts';
-import type { PollReview } from '../cache-polling.ts';
 import { CachePolling } from '../cache-polling.ts';
+import type { PollReview } from '../poll-review.ts';
 export const edge1 = cacheName('edge-1');
 
 const demo = deliveryServiceId('demo');

@@ -1,5 +1,6 @@
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
-import type { PeerAnswer, PeerOpinion } from '../../parse/peer-answer.ts';
+import { parseStatusText } from '../../health/status-text.ts';
+import type { PeerAnswer, PeerOpinion } from '../peer-answer.ts';
 import type { PolledPeer } from '../peer-states.ts';
 
 /** Builds an opinion from flags and an optional status text: `up 4`, `up 4 6`, `down`, `down 6: REPORTED - gone`. */
@@ -9,7 +10,7 @@ export function opinion(text: string, lastPollMs: number | null = 1000): PeerOpi
     isAvailable: flags.startsWith('up'),
     ipv4Available: flags.includes('4'),
     ipv6Available: flags.includes('6'),
-    status,
+    cause: parseStatusText(status),
     lastPollMs,
   };
 }

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, groupName } from '../../../common/ids.ts';
 import { SecondOpinions } from '../../distributed/reachability/second-opinions.ts';
-import type { SecondOpinion } from '../../health/verdict.ts';
+import type { SecondOpinion } from '../../health/cause.ts';
+import { statusText } from '../../health/status-text.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../../testing/configs.ts';
 import { findLostPaths, upFromOf } from './lost-paths.ts';
 
@@ -58,7 +59,7 @@ describe('the group that reaches a cache while its own monitors cannot', () => {
     recordPathLost(polling, edge, NOW_MS, 'amer');
     const verdict = polling.get(edge)?.verdict;
     assert.ok(verdict != null);
-    assert.ok(verdict.status.includes((await opinion())?.text ?? '?'), verdict.status);
+    assert.ok(statusText(verdict).includes((await opinion())?.text ?? '?'), statusText(verdict));
 
     const states = statesWith();
     states.setPolledElsewhere(new Set([edge]));

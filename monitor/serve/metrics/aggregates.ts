@@ -5,6 +5,7 @@ import {
   type PollingProtocol,
 } from '../../../common/traffic-ops/cache-probes.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import { hasOwnVerdict, isKnown, isPolledLocally } from '../../health/cache-state.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import type { CombinedCache } from '../../peers/combined-states.ts';
 import { currentVitals } from '../cache-statuses.ts';
@@ -59,9 +60,9 @@ export function cachegroupSums(
     if (isAvailable(state)) total.available++;
     else if (state.monitored.status === 'REPORTED') total.down++;
     if (state.monitored.status !== 'ONLINE') total.polled++;
-    if (state.isDirect && state.polled) total.measured++;
-    if (state.isDirect) total.direct++;
-    if (!state.isKnown) total.unknown++;
+    if (hasOwnVerdict(state)) total.measured++;
+    if (isPolledLocally(state)) total.direct++;
+    if (!isKnown(state)) total.unknown++;
     if (isOverridden(state)) total.overridden++;
     if (isDownOver(state, 'ipv4')) total.familyDown.ipv4++;
     if (isDownOver(state, 'ipv6')) total.familyDown.ipv6++;
@@ -105,8 +106,8 @@ export function cachegroupLoads(
   for (const cache of caches) {
     const vitals = currentVitals(cache);
     // The first poll has no rate yet.
-    if (vitals === null || cache.health.goodPolls < 2) continue;
-    if (!cache.isDirect || cache.monitored.status !== 'REPORTED') continue;
+    if (vitals === null || cache.polls.health.goodPolls < 2) continue;
+    if (!isPolledLocally(cache) || cache.monitored.status !== 'REPORTED') continue;
     const { cachegroup } = cache.monitored.server;
     for (const { kbpsOut, maxKbps } of vitals.interfaces) {
       // Virtual interfaces report no speed.

@@ -58,14 +58,14 @@ describe('demand and usable capacity of a cachegroup', () => {
 
   it('count every monitored interface that knows its speed', () => {
     const { states, readState } = twoCaches();
-    const { health } = states.sorted[1] ?? assert.fail();
+    const { health } = states.sorted[1]?.polls ?? assert.fail();
     const interfaces = [-1000, 0, 500, 500].map((maxKbps) => ({
       name: 'eth',
       kbpsOut: 1,
       maxKbps,
       hasSent: true,
     }));
-    health.vitals = { ...(health.vitals ?? assert.fail()), interfaces };
+    Object.assign(health.vitals ?? assert.fail(), { interfaces });
     assert.deepEqual(loadOf(readState()), ['cg-1 8002', 'cg-1 10001000']);
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId, groupName, monitorName } from '../../../common/ids.ts';
-import { NO_ANSWER } from '../../parse/peer-answer.ts';
+import { NO_ANSWER } from '../../peers/peer-answer.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../../testing/configs.ts';
 import { checkTable } from '../testing/checked-table.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';

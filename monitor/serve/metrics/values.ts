@@ -2,8 +2,9 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
-import type { CacheState, PollerName } from '../../health/cache-state.ts';
+import type { CacheState } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
+import type { PollerName } from '../../health/parsed-poll.ts';
 import type { GroupView } from '../../peers/groups-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import {
@@ -297,7 +298,7 @@ const readings: Readonly<Record<CacheMetricName, Reading>> = {
   tm_cache_available: (cache, isAvailable) => (isAvailable(cache) ? 1 : 0),
   tm_cache_load_average: (cache) => currentVitals(cache)?.loadAverage ?? null,
   tm_cache_bandwidth_kbps: (cache) => currentVitals(cache)?.kbpsOut ?? null,
-  tm_cache_poll_duration_seconds: ({ health }) =>
+  tm_cache_poll_duration_seconds: ({ polls: { health } }) =>
     health.last === null ? null : health.last.durationMs / 1000,
 };
 

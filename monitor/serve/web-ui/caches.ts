@@ -1,11 +1,13 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts';
-import type { CacheState, PollerState } from '../../health/cache-state.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
+import type { PollerState } from '../../health/local-polls.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
-import { currentVitals, interfaceStatus, statusText } from '../cache-statuses.ts';
+import { currentVitals, interfaceStatus, localStatusText } from '../cache-statuses.ts';
 import { upFromOf } from '../distributed/lost-paths.ts';
 import { arrayParts } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
@@ -58,7 +60,8 @@ export function cacheTable(source: CacheTableSource): string {
   const disputed: string[] = [];
   const cachegroups = new Map<string, number>();
   const rows = caches.map((state) => {
-    const { monitored, health, verdict } = state;
+    const { monitored, verdict } = state;
+    const { health } = state.polls;
     const vitals = currentVitals(state);
     const since = sinceOf(state);
     const { cachegroup } = monitored.server;
@@ -78,12 +81,12 @@ export function cacheTable(source: CacheTableSource): string {
       monitored.hasIpv4 ? (verdict?.ipv4Available ?? false) : null,
       monitored.hasIpv6 ? (verdict?.ipv6Available ?? false) : null,
       vitals?.loadAverage ?? null,
-      state.isDirect ? (vitals?.kbpsOut ?? null) : reportedKbps(state),
+      isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : reportedKbps(state),
       capacityKbps(state),
-      vitals === null ? null : state.connections,
+      vitals === null ? null : state.polls.connections,
       Math.round(health.goodDurationMs),
       state.lastPollMs,
-      statusText(state),
+      localStatusText(state),
       // The group that reaches the cache while its own group cannot, or null.
       upFromOf(state),
     ];
@@ -119,7 +122,8 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
   if (name === undefined) return textError(400, 'name the cache: /api/cache?name=NAME');
   const state = source.caches.find(({ monitored }) => monitored.name === name);
   if (state === undefined) return textError(404, `no cache is called "${name}"`);
-  const { monitored, health, stat, verdict } = state;
+  const { monitored, verdict } = state;
+  const { health, stat } = state.polls;
   const { server } = monitored;
   const vitals = currentVitals(state);
   return json(
@@ -142,20 +146,20 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
               isAvailable: verdict.isAvailable,
               ipv4Available: verdict.ipv4Available,
               ipv6Available: verdict.ipv6Available,
-              reason: statusText(state),
-              poller: state.judgedBy,
+              reason: localStatusText(state),
+              poller: judgedBy(state),
               timeMs: state.lastPollMs,
               // The monitor that reported the verdict, or null if it comes from a local poll or the config.
               from: state.source?.kind === 'received' ? state.source.from : null,
               receivedMs: state.source?.kind === 'received' ? state.source.receivedMs : null,
             },
-      isPolledHere: state.isDirect,
+      isPolledHere: isPolledLocally(state),
       hasIpv4: monitored.hasIpv4,
       hasIpv6: monitored.hasIpv6,
       loadAverage: vitals?.loadAverage ?? null,
-      kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
+      kbps: isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
       capacityKbps: source.capacityKbps(state),
-      connections: vitals === null ? null : state.connections,
+      connections: vitals === null ? null : state.polls.connections,
       health: pollerDetail(health),
       stat: pollerDetail(stat),
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
@@ -183,7 +187,7 @@ const pollerDetail = ({ last, spanMs, goodDurationMs, goodPolls }: PollerState) 
 
 function interfaceDetail(networkInterface: NetworkInterface, state: CacheState) {
   const { name, monitor, maxBandwidth, addresses } = networkInterface;
-  const { vitals } = state.health;
+  const { vitals } = state.polls.health;
   const speedKbps = vitals === null ? 0 : (interfaceVitals(vitals, name)?.maxKbps ?? 0);
   const { status, available, bandwidth_kbps } = interfaceStatus(networkInterface, state);
   return {

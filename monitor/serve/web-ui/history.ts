@@ -1,5 +1,6 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
 import type { Change, ChangeLog } from '../../history/change-log.ts';
 import { type ChangeFilter, findChanges, groupIntoIncidents, hasWords } from '../../history/incidents.ts';
 import { type CacheValues, CDN_STEP_MS, cacheStepMs, type Trends } from '../../history/trends.ts';
@@ -136,7 +137,7 @@ export class HistoryRecorder {
   #valuesOf({ state }: CombinedCache): CacheValues {
     const vitals = currentVitals(state);
     return {
-      kbps: state.isDirect ? (vitals?.kbpsOut ?? null) : reportedKbps(this.#served, state),
+      kbps: isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : reportedKbps(this.#served, state),
       loadAverage: vitals?.loadAverage ?? null,
     };
   }

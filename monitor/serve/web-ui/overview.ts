@@ -95,5 +95,5 @@ export function countCaches(source: CountedCaches): CacheCounts {
 }
 
 /** Returns the local time of the last poll or received verdict, or 0 if there was none. */
-const lastResultOf = ({ source, health }: CacheState): number =>
+const lastResultOf = ({ source, polls: { health } }: CacheState): number =>
   Math.max(source?.kind === 'received' ? source.receivedMs : 0, health.last?.endMs ?? 0);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import { parseStatusText } from '../../health/status-text.ts';
 import { RecentPolls } from '../../history/recent-polls.ts';
 import {
   cacheServer,
@@ -52,7 +53,7 @@ const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?
 const seen = {
   isAvailable,
   sinceOf: () => ({ timeMs: T, isLonger: true }),
-  capacityKbps: (state: CacheState): number => state.capacityKbps,
+  capacityKbps: (state: CacheState): number => state.polls.capacityKbps,
   /** 16 Mbps for caches that other monitors poll. */
   reportedKbps: (): number | null => 16_000,
 };
@@ -189,7 +190,7 @@ describe('the detail of a cache', () => {
       isAvailable: true,
       ipv4Available: true,
       ipv6Available: false,
-      status: 'REPORTED - available',
+      cause: parseStatusText('REPORTED - available'),
     };
     states.receive(cacheName('edge-1'), { verdict, lastPollMs: T, from: 'tm-2', receivedMs: T + 9000 });
     const detail = read(cacheDetail(parseQuery('name=edge-1'), { ...seen, caches: states.configured }));

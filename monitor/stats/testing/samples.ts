@@ -6,8 +6,10 @@ import {
   deliveryServiceId,
 } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
-import { type CacheState, newCacheState } from '../../health/cache-state.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import { NO_CAUSE } from '../../health/cause.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { TrackedCache } from '../../health/tracked-cache.ts';
 import type { InterfaceCounters, Sample } from '../../parse/sample.ts';
 import { counters } from '../delivery-service-lookup.ts';
 import type { ServiceConfig } from '../service-statistics.ts';
@@ -83,9 +85,8 @@ export function monitoredWith({
 }
 
 export function stateWith(monitored: MonitoredCache, isAvailable: boolean): CacheState {
-  const state = newCacheState(monitored);
-  state.verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, status: '' };
-  return state;
+  const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause: NO_CAUSE };
+  return { ...new TrackedCache(monitored), verdict };
 }
 
 export function serviceWith(xmlId: string, parts: Partial<ServiceConfig> = {}): ServiceConfig {

@@ -1,6 +1,7 @@
 import type { AssignmentDocument } from '../../../../common/assignment/document.ts';
 import { type CacheName, cachegroupName, cacheName, groupName, monitorName } from '../../../../common/ids.ts';
 import { stableHash } from '../../../../common/strings.ts';
+import { hasOwnVerdict, isPolledLocally } from '../../../health/cache-state.ts';
 import { CacheStates } from '../../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../../health/delivery-service-states.ts';
 import type { MonitoredCache } from '../../../health/monitored-cache.ts';
@@ -13,8 +14,8 @@ import {
   serverOf,
 } from '../../../health/testing/builders.ts';
 import { DOWN } from '../../../health/verdict.ts';
-import type { PeerOpinion } from '../../../parse/peer-answer.ts';
 import { CombinedStates } from '../../../peers/combined-states.ts';
+import type { PeerOpinion } from '../../../peers/peer-answer.ts';
 import { DISTRIBUTED_PEERS, PEERS, PeerStates } from '../../../peers/peer-states.ts';
 import { IsolationDetector } from '../../reachability/isolation-detector.ts';
 import { CacheOwnership } from '../cache-ownership.ts';
@@ -74,6 +75,7 @@ export class SimulatedMonitor {
     this.#states = new CacheStates(
       () => {},
       (state, timeMs) => this.#combined.localChanged(state, timeMs),
+      () => this.#gate.update(),
     );
     this.#combined = new CombinedStates({
       peers: this.#members,
@@ -122,6 +124,7 @@ export class SimulatedMonitor {
       others.map(({ name }) => name),
       4 * PEER_MS,
     );
+    this.#gate.update();
     this.#states.apply(
       configOf(this.#monitoredCaches, { polledElsewhere: this.ownership.polledElsewhere }),
       nowMs,
@@ -139,12 +142,12 @@ export class SimulatedMonitor {
   }
 
   polls(cache: CacheName): boolean {
-    return this.isAlive && (this.#states.get(cache)?.isDirect ?? false);
+    return this.isAlive && isPolledLocally(this.#states.get(cache) ?? { phase: 'unreported' });
   }
 
   /** Returns true if it polls the cache and has its own verdict. */
   knows(cache: CacheName): boolean {
-    return this.polls(cache) && (this.#states.get(cache)?.polled ?? false);
+    return this.polls(cache) && this.#states.get(cache)?.phase === 'local';
   }
 
   /** Ends polls, and begins those that are due in this step. An answer takes one step. */
@@ -201,7 +204,7 @@ export class SimulatedMonitor {
   /** Returns the answer to `?raw`, or null if the gate is closed. */
   raw(): Map<CacheName, PeerOpinion> | null {
     if (this.#gate.notReadyReason('direct') !== null) return null;
-    const own = this.#states.direct.filter(({ polled }) => polled);
+    const own = this.#states.direct.filter(hasOwnVerdict);
     return new Map(
       own.map(({ monitored: { name }, verdict, lastPollMs }) => [name, { ...(verdict ?? DOWN), lastPollMs }]),
     );
@@ -223,11 +226,11 @@ export class SimulatedMonitor {
 
   /** Asks one cache that is polled here, and one that others poll. */
   #pollReferences(): void {
-    if (!this.#isolation.shouldProbe(this.#nowMs, () => this.#underWay.size > 0)) return;
+    if (!this.#isolation.checkSilence(this.#nowMs, () => this.#underWay.size > 0)) return;
     this.#referencePolls++;
     for (const isOwn of [true, false]) {
       const pool = this.#states.sorted.filter(
-        ({ isDirect, verdict }) => isDirect === isOwn && verdict?.isAvailable === true,
+        (state) => isPolledLocally(state) === isOwn && state.verdict?.isAvailable === true,
       );
       const reference = pool[this.#referencePolls % pool.length]?.monitored.name;
       if (reference !== undefined && this.#reachesCache(reference))

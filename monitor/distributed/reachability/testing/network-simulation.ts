@@ -73,7 +73,8 @@ export class NetworkSimulation {
       this.#due.delete(this.nowMs);
       if (this.nowMs >= (this.#checks + 1) * everyMs) {
         this.#checks++;
-        if (this.detector.shouldProbe(this.nowMs, () => this.#polling.size > 0)) this.#probeReferenceCaches();
+        if (this.detector.checkSilence(this.nowMs, () => this.#polling.size > 0))
+          this.#probeReferenceCaches();
       }
       if (this.nowMs % 1000 === 0) eachSecond();
     }

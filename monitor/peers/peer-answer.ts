@@ -1,17 +1,16 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
-import { StringInterner } from '../../common/strings.ts';
 import { finish } from '../../common/work.ts';
-import { PayloadFields, readJsonObject, readLargeJsonObject } from './payload.ts';
-import { quotable, typeName, Unreadable, withPrefix } from './unreadable.ts';
+import type { Cause } from '../health/cause.ts';
+import { parseStatusText } from '../health/status-text.ts';
+import type { Verdict } from '../health/verdict.ts';
+import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
+import { PayloadFields } from '../parse/payload-fields.ts';
+import { quotable, typeName, Unreadable, withPrefix } from '../parse/unreadable.ts';
 
 /** A peer's verdict on one cache. */
-export interface PeerOpinion {
-  readonly isAvailable: boolean;
-  readonly ipv4Available: boolean;
-  readonly ipv6Available: boolean;
-  readonly status: string;
+export interface PeerOpinion extends Verdict {
   /** Milliseconds since the epoch, or null if the cache was never polled. */
   readonly lastPollMs: number | null;
 }
@@ -42,10 +41,10 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
     : finish(readLargeJsonObject(body, MAX_VALUES));
   const document = new PayloadFields(object);
   const caches = new Map<CacheName, PeerOpinion>();
-  const shared = new StringInterner();
+  const causes = new Map<string, Cause>();
   const cacheEntries = document.dictionary('caches');
   for (const name of keysOf(cacheEntries)) {
-    const opinion = readEntry('caches', name, cacheEntries[name], (entry) => opinionOf(entry, shared));
+    const opinion = readEntry('caches', name, cacheEntries[name], (entry) => readOpinion(entry, causes));
     caches.set(cacheName(name), opinion);
   }
   const services = new Map<DeliveryServiceId, boolean>();
@@ -66,13 +65,20 @@ function readEntry<T>(place: string, name: string, value: unknown, read: (entry:
   }
 }
 
-const opinionOf = (entry: PayloadFields, shared: StringInterner): PeerOpinion => ({
+const readOpinion = (entry: PayloadFields, causes: Map<string, Cause>): PeerOpinion => ({
   isAvailable: entry.boolean('isAvailable'),
   ipv4Available: entry.boolean('ipv4Available'),
   ipv6Available: entry.boolean('ipv6Available'),
-  status: shared.text(entry.string('status')),
+  cause: sharedCause(entry.string('status'), causes),
   lastPollMs: timeOf(entry.string('lastPoll')),
 });
+
+/** Most caches have one of a few texts, and share its cause. */
+function sharedCause(text: string, causes: Map<string, Cause>): Cause {
+  const cause = causes.get(text) ?? parseStatusText(text);
+  causes.set(text, cause);
+  return cause;
+}
 
 /** Go's zero time. */
 const UNSET = '0001-01-01T00:00:00Z';

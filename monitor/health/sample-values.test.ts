@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { astats } from '../parse/astats.ts';
 import { sampleOf as read } from '../parse/testing/payloads.ts';
-import { capacityKbpsOf, clientConnections, resultTimeMs } from './poll-evaluation.ts';
+import { capacityKbpsOf, clientConnections, resultTimeMs } from './sample-values.ts';
 import {
   configOf,
   goodPoll,
@@ -94,7 +94,7 @@ describe('the rate of a cache', () => {
         // 5 of 10 Gbit/s.
         const sample = sampleOf({ sent: { eth0: BigInt(10 ** 12 + monotonicMs * 625_000) } });
         states.record(goodPoll({ endMs: NOW + monotonicMs + offMs, monotonicMs }, sample));
-        assert.equal(states.of().health.vitals?.kbpsOut, turn === 0 ? 0 : 5_000_000);
+        assert.equal(states.of().polls.health.vitals?.kbpsOut, turn === 0 ? 0 : 5_000_000);
         assert.equal(states.of().lastPollMs, NOW + monotonicMs + offMs);
       }
       assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv4) REPORTED - available (health) ']);
@@ -115,7 +115,7 @@ describe('the rate of a cache', () => {
       // The plugin reads the clock only every 5 s.
       const ats = { 'plugin.system_stats.timestamp_ms': endMs - (ms % (5 * SECOND)) };
       states.record(goodPoll({ endMs }, read(astats, { ats, system })));
-      assert.equal(states.of().health.vitals?.kbpsOut, ms === 0 ? 0 : 1000, `after ${ms} ms`);
+      assert.equal(states.of().polls.health.vitals?.kbpsOut, ms === 0 ? 0 : 1000, `after ${ms} ms`);
     }
   });
 
@@ -136,11 +136,11 @@ describe('the rate of a cache', () => {
     poll(2, 126_000n);
     states.drainEvents();
     states.apply(at('192.0.2.1'), NOW);
-    assert.equal(states.of().health.vitals?.kbpsOut, 1000, 'the same machine');
+    assert.equal(states.of().polls.health.vitals?.kbpsOut, 1000, 'the same machine');
     states.apply(at('192.0.2.99'), NOW);
     poll(3, 50_000_000_000_000n);
     poll(4, 50_000_000_125_000n);
-    assert.equal(states.of().health.vitals?.kbpsOut, 1000);
+    assert.equal(states.of().polls.health.vitals?.kbpsOut, 1000);
     assert.deepEqual(states.drainEvents(), []);
   });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { HEALTHY, NO_CAUSE } from '../health/cause.ts';
 import { readPeerAnswer } from './peer-answer.ts';
 
 const read = (text: string) => readPeerAnswer(Buffer.from(text));
@@ -17,7 +18,7 @@ describe('the CrStates of a peer', () => {
       isAvailable: true,
       ipv4Available: true,
       ipv6Available: false,
-      status: 'REPORTED - available',
+      cause: HEALTHY,
       lastPollMs: Date.UTC(2024, 2, 1, 10, 0, 0, 123),
     });
     assert.deepEqual(
@@ -34,7 +35,7 @@ describe('the CrStates of a peer', () => {
       isAvailable: false,
       ipv4Available: false,
       ipv6Available: false,
-      status: '',
+      cause: NO_CAUSE,
       lastPollMs: null,
     };
     assert.deepEqual(ofCache('{}'), nothing);

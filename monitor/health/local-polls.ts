@@ -1,0 +1,177 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Family } from '../../common/traffic-ops/cache-probes.ts';
+import type { Sample } from '../parse/sample.ts';
+import type { SecondOpinion } from './cause.ts';
+import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
+import type { ParsedPoll, PollerName } from './parsed-poll.ts';
+import { capacityKbpsOf, clientConnections, resultTimeMs } from './sample-values.ts';
+import { firstRawViolation, type Violation } from './thresholds.ts';
+import type { Averaging } from './traffic-window.ts';
+import { type PollEvaluation, passesAllChecks } from './verdict.ts';
+import { type Vitals, vitalsOf } from './vitals.ts';
+
+/** What this monitor's own polls have measured of one cache. */
+export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
+  /** The payload threshold that the last stat poll violated (D35), or null if there is none. */
+  readonly rawViolation: Violation | null;
+  /** The capacity on Go's routes: the speed of the fastest interface in the last successful poll. */
+  readonly capacityKbps: number;
+  /** Client connections as last reported by the cache, or 0 if it does not report them. */
+  readonly connections: number;
+}
+
+/** The results of one poller for one cache. */
+export interface PollerState {
+  /** The vitals of the last successful poll, which the next rates build on. */
+  readonly vitals: Vitals | null;
+  readonly last: PollSummary | null;
+  /** The time between the starts of the last two polls, or 0 until there are two. */
+  readonly spanMs: number;
+  /** The duration of the last successful poll, or 0 if there was none. */
+  readonly goodDurationMs: number;
+  readonly goodPolls: number;
+  /** Failed polls since the last successful one. */
+  readonly failures: number;
+  /** The family of the last successful poll, or null if there was none. */
+  readonly answeredOver: Family | null;
+  /**
+   * True if `vitals` is still current. One failed poll over the other family does not change that, because a
+   * monitor without IPv6 learns nothing about a cache from polling it over IPv6.
+   */
+  readonly isAnswering: boolean;
+}
+
+export interface PollSummary {
+  readonly endMs: number;
+  readonly durationMs: number;
+  /** The error, or null if the poll succeeded. */
+  readonly error: string | null;
+  /** See `ParsedPoll`. */
+  readonly isUnsent?: true;
+}
+
+/** The rate error allowed for verdicts: a fifth of the headroom that the usual threshold leaves a full cache. */
+const MAX_HEALTH_RATE_ERROR = 1 / 24;
+
+/** Published statistics follow the traffic closely, as in the Go monitor, at the cost of precision. */
+const STAT_AVERAGING: Averaging = { polls: 1, error: 1 / 3 };
+
+/** Another group needs this many health polls to measure a cache's load as well as this monitor did. */
+const POLLS_TO_MEASURE_LOAD = 12;
+
+/** A payload threshold violation expires after this many failed stat polls in a row (D35). */
+const VIOLATION_EXPIRY_POLLS = 3;
+
+/** The last result stays valid for this many intervals while this monitor cannot send polls (D153). */
+const MAX_UNSENT_INTERVALS = 10;
+
+const NEVER_POLLED: PollerState = Object.freeze({
+  vitals: null,
+  last: null,
+  spanMs: 0,
+  goodDurationMs: 0,
+  goodPolls: 0,
+  failures: 0,
+  answeredOver: null,
+  isAnswering: false,
+});
+
+/** Measures one cache from its polls. It makes no verdict. Readers get it as `PollResults`. */
+export class LocalPolls implements PollResults {
+  health = NEVER_POLLED;
+  stat = NEVER_POLLED;
+  rawViolation: Violation | null = null;
+  capacityKbps = 0;
+  connections = 0;
+
+  /** Stores a poll, and returns its findings. */
+  record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
+    const { outcome } = poll;
+    if (outcome.kind === 'sample') return this.#recordSample(cache, poll, outcome.sample);
+    const second = poll.second && this.#withLastLoad(cache, poll.second);
+    if (poll.isOvertaken !== true) this.#recordFailure(poll, outcome.reason);
+    return second === undefined ? outcome : { ...outcome, second };
+  }
+
+  /** Drops the results that do not hold under a new config of the cache. */
+  reconfigure(before: MonitoredCache, now: MonitoredCache): void {
+    if (!isSameMachine(before, now)) {
+      // The next successful poll counts as the first one.
+      this.health = { ...this.health, vitals: null, goodPolls: 0 };
+      this.stat = { ...this.stat, vitals: null, goodPolls: 0 };
+    }
+    // Failing stat polls would never clear a violation of the old thresholds.
+    if (this.rawViolation !== null && !isDeepStrictEqual(before.rawThresholds, now.rawThresholds))
+      this.rawViolation = null;
+  }
+
+  #recordSample(cache: MonitoredCache, poll: ParsedPoll, sample: Sample): PollEvaluation {
+    const { poller, family, endMs, monotonicMs, durationMs, dateMs } = poll;
+    const before = this[poller];
+    const timeMs = resultTimeMs(sample, endMs);
+    const timing = { timeMs, monotonicMs, durationMs, missedPolls: before.failures, dateMs };
+    const averaging =
+      poller === 'stat' ? STAT_AVERAGING : { polls: cache.historyPolls, error: MAX_HEALTH_RATE_ERROR };
+    const vitals = vitalsOf(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);
+    this[poller] = {
+      vitals,
+      last: { endMs, durationMs, error: null },
+      spanMs: spanMs(before, poll),
+      goodDurationMs: durationMs,
+      goodPolls: before.goodPolls + 1,
+      failures: 0,
+      answeredOver: family,
+      isAnswering: true,
+    };
+    // Health polls lack these statistics, so the result stays until the next stat poll (D35).
+    if (poller === 'stat') this.rawViolation = firstRawViolation(cache.rawThresholds, sample.stats);
+    this.capacityKbps = capacityKbpsOf(sample) ?? this.capacityKbps;
+    this.connections = clientConnections(sample) ?? this.connections;
+    const { notAvailable } = sample;
+    const queryTimeMs = Math.trunc(durationMs);
+    return { kind: 'vitals', vitals, notAvailable, rawViolation: this.rawViolation, queryTimeMs };
+  }
+
+  #recordFailure(poll: ParsedPoll, error: string): void {
+    const { poller, family, endMs, durationMs, isUnsent } = poll;
+    const before = this[poller];
+    const failures = before.failures + 1;
+    this[poller] = {
+      ...before,
+      last: { endMs, durationMs, error, ...(isUnsent && { isUnsent }) },
+      spanMs: spanMs(before, poll),
+      failures,
+      isAnswering: failures === 1 && before.isAnswering && before.answeredOver !== family,
+    };
+    if (poller === 'stat' && failures >= VIOLATION_EXPIRY_POLLS) this.rawViolation = null;
+  }
+
+  /**
+   * Overrides a second opinion if the cache's last response showed an overload that the other group cannot see
+   * yet: in its bandwidth, or in a statistic that only stat polls fetch.
+   */
+  #withLastLoad(cache: MonitoredCache, second: SecondOpinion): SecondOpinion {
+    const { vitals, failures } = this.health;
+    if (vitals === null || failures >= POLLS_TO_MEASURE_LOAD) return second;
+    const load = { vitals: { ...vitals, loadAverage: 0 }, rawViolation: this.rawViolation };
+    if (passesAllChecks(cache, { kind: 'vitals', notAvailable: false, queryTimeMs: 0, ...load }))
+      return second;
+    return { upFrom: null, text: `overloaded when it last answered; ${second.text}` };
+  }
+}
+
+/** The interval is measured between starts, because responses may be slow. */
+const spanMs = ({ last }: PollerState, { endMs, durationMs }: ParsedPoll): number =>
+  last === null ? 0 : endMs - durationMs - (last.endMs - last.durationMs);
+
+/** Rebuilds the findings of the last health poll. */
+export function lastEvaluation({ health: { vitals, last } }: PollResults): PollEvaluation {
+  if (vitals === null || last === null || last.error !== null)
+    return { kind: 'error', reason: last?.error ?? 'not polled yet' };
+  const queryTimeMs = Math.trunc(last.durationMs);
+  return { kind: 'vitals', vitals, notAvailable: false, rawViolation: null, queryTimeMs };
+}
+
+/** Returns true if the last poll that was sent is recent enough to ignore one that could not be sent. */
+export const isLastSentPollRecent = ({ last }: PollerState, nowMs: number, intervalMs: number): boolean =>
+  last !== null && last.isUnsent !== true && nowMs - last.endMs < MAX_UNSENT_INTERVALS * intervalMs;

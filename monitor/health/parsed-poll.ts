@@ -1,0 +1,28 @@
+import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/traffic-ops/cache-probes.ts';
+import type { ParseOutcome } from '../parse/sample.ts';
+import type { SecondOpinion } from './cause.ts';
+
+/** Health polls are small and frequent; stat polls fetch all statistics. Each poller has its own rates. */
+export type PollerName = 'health' | 'stat';
+
+/** A finished poll with its parsed response. */
+export interface ParsedPoll {
+  readonly cache: CacheName;
+  readonly poller: PollerName;
+  readonly family: Family;
+  /** The time at which the response was complete or the poll failed, in ms since the epoch. */
+  readonly endMs: number;
+  /** The same moment on the monotonic clock, for rates. */
+  readonly monotonicMs: number;
+  /** The poll failed on this monitor's side, for example because of too many open files (D153). */
+  readonly isUnsent?: true;
+  readonly durationMs: number;
+  /** The `Date` header in ms since the epoch, if the response has one. */
+  readonly dateMs?: number | undefined;
+  readonly outcome: ParseOutcome;
+  /** Present if the cache was unreachable and other groups were asked about it. */
+  readonly second?: SecondOpinion;
+  /** A newer poll finished during the wait for the second opinion, and remains the cache's last poll. */
+  readonly isOvertaken?: true;
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { groupName } from '../../common/ids.ts';
+import { type Cause, HEALTHY, isBandwidthOverload, NO_CAUSE, type PollCause, reachedFrom } from './cause.ts';
+import { parseStatusText, statusText } from './status-text.ts';
+
+const tooHigh = (stat: string): PollCause => ({
+  kind: 'threshold',
+  violation: { stat, comparator: '<', value: 10, actual: 12.5 },
+  interfaces: [],
+});
+
+const failed = (reason: string, upFrom: string | null = null): PollCause => ({
+  kind: 'poll-failed',
+  reason,
+  second: upFrom === null ? null : { upFrom: groupName(upFrom), text: `down from emea, up from ${upFrom}` },
+  interfaces: upFrom === null ? [{ name: 'eth0', kind: 'missing' }] : [],
+});
+
+const overLimit = [{ name: 'eth0', kind: 'max-bandwidth' }] as const;
+
+describe('a cause means the same here and at a peer that reads its text', () => {
+  const cases: readonly [cause: Cause, text: string, isOverload: boolean, upFrom?: string][] = [
+    [NO_CAUSE, '', false],
+    [HEALTHY, 'REPORTED - available', false],
+    [tooHigh('kbps'), 'REPORTED - kbps too high (12.50 > 10.00)', true],
+    [
+      tooHigh('availableBandwidthInMbps'),
+      'REPORTED - availableBandwidthInMbps too high (12.50 > 10.00)',
+      true,
+    ],
+    [tooHigh('loadavg'), 'REPORTED - loadavg too high (12.50 > 10.00)', false],
+    [tooHigh('plugin.origin.kbps'), 'REPORTED - plugin.origin.kbps too high (12.50 > 10.00)', false],
+    [{ ...HEALTHY, interfaces: overLimit }, 'REPORTED - available; eth0: maximum bandwidth exceeded', true],
+    [
+      failed('id edge-100gbps-1 url http://bandwidth.test/ fetch error: refused'),
+      'REPORTED - id edge-100gbps-1 url http://bandwidth.test/ fetch error: refused; eth0: not found in polled data',
+      false,
+    ],
+    [
+      failed('dial tcp: refused', 'amer'),
+      'REPORTED - down from emea, up from amer: dial tcp: refused',
+      false,
+      'amer',
+    ],
+    [
+      { kind: 'overruled', by: 'tm-kbps', cause: tooHigh('loadavg') },
+      'REPORTED - loadavg too high (12.50 > 10.00); reported by tm-kbps',
+      false,
+    ],
+    [
+      { kind: 'overruled', by: null, cause: tooHigh('gbps') },
+      'REPORTED - gbps too high (12.50 > 10.00)',
+      true,
+    ],
+  ];
+  for (const [cause, text, isOverload, upFrom = null] of cases) {
+    it(`"${text}"`, () => {
+      for (const each of [cause, parseStatusText(text)]) {
+        const facts = [statusText({ cause: each }), isBandwidthOverload(each), reachedFrom(each)];
+        assert.deepEqual(facts, [text, isOverload, upFrom]);
+      }
+    });
+  }
+});
+
+it('an overload that only a second opinion found is read from its text', () => {
+  const text = 'REPORTED - down from emea, unhealthy from amer (kbps too high (12.50 > 10.00)): refused';
+  assert.equal(isBandwidthOverload(parseStatusText(text)), true);
+});

@@ -1,0 +1,95 @@
+/** Writes and reads the status texts of the wire format. They are the Go monitor's. */
+import type { Comparator } from '../../common/traffic-ops/monitoring.ts';
+import {
+  type Cause,
+  HEALTHY,
+  type InterfaceProblem,
+  NO_CAUSE,
+  type PollCause,
+  type ServerFinding,
+} from './cause.ts';
+import { twoDecimals } from './go-numbers.ts';
+import { isBandwidthStat, type Violation } from './thresholds.ts';
+
+const AVAILABLE = 'REPORTED - available';
+
+/** Returns the published status, e.g. `REPORTED - loadavg too high (30.50 > 25.00)`. It is empty without a verdict. */
+export const statusText = (verdict: { readonly cause: Cause } | null | undefined): string =>
+  causeText(verdict?.cause ?? NO_CAUSE);
+
+function causeText(cause: Cause): string {
+  if (cause === HEALTHY) return AVAILABLE;
+  if (cause.kind === 'none') return '';
+  if (cause.kind === 'reported') return cause.text;
+  if (cause.kind !== 'overruled') return `${statusWord(cause)} - ${reasonText(cause)}`;
+  // A Go monitor may give no reason, or report a healthy cache as down after its first poll.
+  const hasReason = cause.cause !== NO_CAUSE && cause.cause !== HEALTHY;
+  const text = hasReason ? causeText(cause.cause) : 'REPORTED - unavailable';
+  return cause.by === null ? text : `${text}; reported by ${cause.by}`;
+}
+
+function statusWord(finding: ServerFinding): string {
+  if (finding.kind === 'online') return 'ONLINE';
+  if (finding.kind === 'profile-missing') return 'ERROR';
+  if (finding.kind !== 'out-of-service') return 'REPORTED';
+  return finding.status === 'invalid' ? 'INVALIDCACHESTATUS' : finding.status;
+}
+
+const INTERFACE_TEXTS: Readonly<Record<InterfaceProblem['kind'], string>> = {
+  missing: 'not found in polled data',
+  'max-bandwidth': 'maximum bandwidth exceeded',
+};
+
+/** Returns the status without its first word, e.g. `loadavg too high (30.50 > 25.00)`. */
+export const reasonText = (cause: PollCause): string =>
+  [findingText(cause), ...cause.interfaces.map(({ name, kind }) => `${name}: ${INTERFACE_TEXTS[kind]}`)].join(
+    '; ',
+  );
+
+function findingText(finding: ServerFinding): string {
+  switch (finding.kind) {
+    case 'passed':
+    case 'online':
+      return 'available';
+    case 'profile-missing':
+      return 'server profile missing in Traffic Ops monitor config';
+    case 'out-of-service':
+      return `${finding.isAnswering ? 'available' : 'unavailable'}${finding.status === 'invalid' ? '; invalid status' : ''}`;
+    case 'poll-failed':
+      return finding.second === null ? finding.reason : `${finding.second.text}: ${finding.reason}`;
+    case 'not-available':
+      return 'system.notAvailable == true';
+    case 'threshold':
+      return violationText(finding.violation);
+  }
+}
+
+/** The odd signs for `>=` and `<=` are the Go monitor's too. */
+const COMPARATORS: Readonly<Record<Comparator, { readonly text: string; readonly sign: string }>> = {
+  '=': { text: 'not equal', sign: '!=' },
+  '>': { text: 'too low', sign: '<' },
+  '<': { text: 'too high', sign: '>' },
+  '>=': { text: 'too low', sign: '<=' },
+  '<=': { text: 'too high', sign: '>=' },
+};
+
+/** Returns a text such as `loadavg too high (30.50 > 25.00)`. */
+export function violationText({ stat, comparator, value: limit, actual }: Violation): string {
+  const { text, sign } = COMPARATORS[comparator];
+  return `${stat} ${text} (${twoDecimals(actual)} ${sign} ${twoDecimals(limit)})`;
+}
+
+const UP_FROM = /^REPORTED - down from [^:]+?, up from ([^:]{1,253}): /;
+
+/** A second opinion puts the reason of each group in parentheses. */
+const VIOLATED_STAT = /[ (](\w+) (?:too high|too low|not equal) \(/g;
+
+/** Reads the status text of another monitor. Call it only where a peer's response enters. */
+export function parseStatusText(text: string): Cause {
+  if (text === '') return NO_CAUSE;
+  if (text === AVAILABLE) return HEALTHY;
+  const isBandwidthOverload =
+    text.includes(`: ${INTERFACE_TEXTS['max-bandwidth']}`) ||
+    [...text.matchAll(VIOLATED_STAT)].some(([, stat = '']) => isBandwidthStat(stat));
+  return { kind: 'reported', text, isBandwidthOverload, upFrom: UP_FROM.exec(text)?.[1] ?? null };
+}

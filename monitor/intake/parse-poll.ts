@@ -1,0 +1,47 @@
+/** Turns a finished poll into a parsed one. */
+import { finish, oneStep, type Work } from '../../common/work.ts';
+import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
+import type { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
+import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
+import type { ParseOutcome } from '../parse/sample.ts';
+import type { PollResult } from '../poll/cache-poller.ts';
+
+/** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
+export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>
+  pollOf(result, poller, finish(parseResult(result, shapes)));
+
+/** Parses the body in the format of the cache's profile. The error texts are those of the Go monitor. */
+export function parseResult({ target, probe, outcome }: PollResult, shapes: ShapeMemory): Work<ParseOutcome> {
+  const { cache } = target;
+  if (outcome.kind === 'failure') {
+    const url = probe.kind === 'http' ? probe.url : '';
+    return failed(`id ${cache} url ${url} fetch error: ${outcome.failure.text}`);
+  }
+  const format = formatNamed(target.format);
+  if (format === undefined) return failed(unknownFormatReason(target.format));
+  return format.parseInSteps({ cache, body: outcome.body, contentType: outcome.contentType, shapes });
+}
+
+const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'error', reason }));
+
+/** Combines the times of a poll with its parsed body. */
+export function pollOf(
+  { target, probe, endMs, monotonicMs, durationMs, stalledMs, outcome }: PollResult,
+  poller: PollerName,
+  parsed: ParseOutcome,
+): ParsedPoll {
+  // If the event loop stalled, the answer arrived before it was read, and rates need the earlier time. It
+  // cannot have arrived before the request was sent.
+  const sentMs = outcome.kind === 'answer' ? outcome.sentMs : undefined;
+  const ageMs = sentMs === undefined ? stalledMs : Math.min(stalledMs, monotonicMs - sentMs);
+  return {
+    cache: target.cache,
+    poller,
+    family: probe.family,
+    endMs: Math.round(endMs - ageMs),
+    monotonicMs: monotonicMs - ageMs,
+    durationMs,
+    dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
+    outcome: parsed,
+  };
+}
