@@ -1,7 +1,7 @@
 import type { MonitorName } from '../common/ids.ts';
-import type { Family } from '../common/traffic-ops/cache-probes.ts';
 import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
+import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
 import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';
 import { type CachePlan, healthConfigOf, missingFamilyWarnings } from './intake/cache-plan.ts';

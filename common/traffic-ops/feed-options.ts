@@ -1,9 +1,9 @@
 import type { Log } from '../log.ts';
 import type { Clock } from '../time.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
-import type { PollingProtocol } from './cache-probes.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';
+import type { PollingProtocol } from './polling-protocols.ts';
 import type { Connection } from './session.ts';
 
 export interface TrafficOpsFeedOptions {

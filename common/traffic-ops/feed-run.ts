@@ -3,7 +3,6 @@ import { messageOf } from '../log.ts';
 import { type Clock, systemClock } from '../time.ts';
 import { loginDelayMs, mayUseDisk, pollIntervalMs } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
-import type { PollingProtocol } from './cache-probes.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
 import { crConfigProblem } from './cr-config.ts';
@@ -15,6 +14,7 @@ import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import { loadCrConfig, loadMonitoring, withStatuses } from './load-documents.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
+import type { PollingProtocol } from './polling-protocols.ts';
 import {
   changedStatuses,
   type GuardConditions,

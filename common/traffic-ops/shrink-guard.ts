@@ -1,6 +1,7 @@
 import type { CacheName } from '../ids.ts';
-import { type PollingProtocol, pollingProblem } from './cache-probes.ts';
+import { pollingProblem } from './cache-probes.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
+import type { PollingProtocol } from './polling-protocols.ts';
 
 /**
  * Losing fewer caches than this never holds a snapshot back: in a small CDN that is a large share, but

@@ -4,8 +4,8 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { messageOf } from '../log.ts';
 import { type BackupFiles, decodeBackup } from './backup-files.ts';
-import type { PollingProtocol } from './cache-probes.ts';
 import { GzippedDocument } from './gzipped-document.ts';
+import type { PollingProtocol } from './polling-protocols.ts';
 import { lostPolls, RECENT_BACKUP_MS } from './shrink-guard.ts';
 
 /** The snapshot that the operator keeps for monitors. Each document is a gzip file, whole or in pieces. */

@@ -1,5 +1,5 @@
 import { isInteger } from '../../common/json/fields.ts';
-import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
+import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import type { HealthProtocol, LogLocation } from './settings.ts';
 
 /** The documentation of a key. The tables in docs/configuration.md are generated from it. */

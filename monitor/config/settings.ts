@@ -1,5 +1,5 @@
 import os from 'node:os';
-import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
+import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 
 /** With `optimistic`, a cache is up if any monitor sees it up; with `pessimistic`, only if all do. */
 export type HealthProtocol = 'optimistic' | 'pessimistic';

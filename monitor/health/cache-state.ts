@@ -1,6 +1,6 @@
 /** The state of a cache, as readers see it. Only `TrackedCache` writes it. */
 import type { GroupName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { reachedFrom } from './cause.ts';
 import type { PollResults } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
+import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import { isKnown } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import { configOf, failedPoll, goodPoll, monitoredCache, sampleOf, serviceIds } from './testing/builders.ts';

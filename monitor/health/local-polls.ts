@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Family } from '../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Sample } from '../parse/sample.ts';
 import type { SecondOpinion } from './cause.ts';
 import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';

@@ -1,5 +1,4 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
-import { serviceAddressesOf } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheServer,
   type CacheType,
@@ -10,6 +9,7 @@ import {
   statusOf,
   type Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
+import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
 import type { HealthRules } from './verdict.ts';
 

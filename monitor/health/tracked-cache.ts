@@ -2,7 +2,7 @@ import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../common/traffic-ops/cache-probes.ts';
+} from '../../common/traffic-ops/polling-protocols.ts';
 import {
   type CacheState,
   hasOwnVerdict,

@@ -1,10 +1,11 @@
 /** Decides whether a cache is up or down after a poll, and why. Start at `judge`. */
+
+import type { NetworkInterface, ServerStatus, Threshold } from '../../common/traffic-ops/monitoring.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../common/traffic-ops/cache-probes.ts';
-import type { NetworkInterface, ServerStatus, Threshold } from '../../common/traffic-ops/monitoring.ts';
+} from '../../common/traffic-ops/polling-protocols.ts';
 import {
   type Cause,
   HEALTHY,

@@ -5,8 +5,8 @@ import { oneStep, type Work } from '../../common/work.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { LOADAVG, NET_DEV } from '../parse/testing/payloads.ts';
+import { BodyBudget } from '../poll/body-budget.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
-import { BodyBudget } from '../poll/received-body.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import { parseResult } from './parse-poll.ts';
 

@@ -2,9 +2,9 @@ import { type CpuMeter, Slicer } from '../../common/slicer.ts';
 import type { Work } from '../../common/work.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
+import { type BodyBudget, cacheBodies } from '../poll/body-budget.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { fetchFailure, ResponseError } from '../poll/fetch-failure.ts';
-import { type BodyBudget, cacheBodies } from '../poll/received-body.ts';
 
 /** Larger answers wait in a separate queue, so that they do not delay the usual ones. */
 const HUGE_BYTES = 2 ** 20;

@@ -1,12 +1,12 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-  serviceAddressesOf,
-} from '../../common/traffic-ops/cache-probes.ts';
-import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+} from '../../common/traffic-ops/polling-protocols.ts';
+import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';

@@ -13,13 +13,8 @@ import { RecentPolls } from '../history/recent-polls.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
-import {
-  CachePoller,
-  PollCounters,
-  type PollFailure,
-  type PollResult,
-  SMALL_BYTES,
-} from '../poll/cache-poller.ts';
+import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
+import { PollCounters, type PollFailure } from '../poll/poll-counters.ts';
 import { statTarget } from '../poll/poll-targets.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';

@@ -21,7 +21,7 @@ export const noop = payloadFormat('noop', () => IDLE_SAMPLE);
 export const FORMATS: readonly PayloadFormat[] = [astats, astatsDsnames, statsOverHttp, vstats, noop];
 
 // The monitor must not hold back a snapshot for a format that it can read, even if only `FORMATS` lists it.
-for (const { name } of FORMATS) (POLLING_FORMATS as Set<string>).add(name);
+for (const { name } of FORMATS) POLLING_FORMATS.add(name);
 
 const BY_NAME: ReadonlyMap<string, PayloadFormat> = new Map([
   ['', astats],

@@ -12,9 +12,9 @@ import { hostNames, hostOf } from '../../common/http/host-names.ts';
 import { trustContext } from '../../common/http/trust.ts';
 import { inNextTurn } from '../../common/slicer.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
+import { type BodyBudget, cacheBodies } from './body-budget.ts';
 import { Exchange, type ExchangeConnection, type FetchOutcome } from './exchange.ts';
 import { ResponseError } from './fetch-failure.ts';
-import { type BodyBudget, cacheBodies } from './received-body.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
 import { ResponseParser } from './response-parser.ts';
 

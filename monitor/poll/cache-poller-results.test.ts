@@ -4,7 +4,9 @@ import { setImmediate as turn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { cachegroupName, cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
-import { CachePoller, Histogram, PollCounters } from './cache-poller.ts';
+import { CachePoller } from './cache-poller.ts';
+import { Histogram } from './histogram.ts';
+import { PollCounters } from './poll-counters.ts';
 import type { PollTarget } from './poll-targets.ts';
 
 const pollOptions = { intervalMs: 100, keepAlive: true, accept: 'text/json', maxBodyBytes: 1000 };

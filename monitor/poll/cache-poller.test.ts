@@ -7,7 +7,8 @@ import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { httpServer, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { CachePoller, PollCounters, type PollOptions, type PollResult } from './cache-poller.ts';
+import { CachePoller, type PollOptions, type PollResult } from './cache-poller.ts';
+import { PollCounters } from './poll-counters.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
 const pollOptions = (changes: Partial<PollOptions> = {}): PollOptions => ({

@@ -1,10 +1,11 @@
-import type { CachegroupName, CacheName } from '../../common/ids.ts';
-import { keepOnly } from '../../common/maps.ts';
+import type { CacheName } from '../../common/ids.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
+import { Backlog } from './backlog.ts';
+import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
-import { Backlog, BatchedTimers, EventLoopStalls } from './event-loop.ts';
+import { EventLoopStalls } from './event-loop-stalls.ts';
 import { attemptStartMs, type FetchOutcome } from './exchange.ts';
-import { FAILURE_CLASSES, type FailureClass } from './fetch-failure.ts';
+import type { MissReason, TurnObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
 import { aliasesOf } from './redirect.ts';
@@ -244,115 +245,3 @@ function closeConnections(polled: PolledTarget): void {
 /** The probes of a cache alternate, so each connection is used only once in `probes.length` intervals. */
 const keepsConnections = ({ probes }: PollTarget, { keepAlive, intervalMs }: PollOptions): boolean =>
   keepAlive && intervalMs * probes.length <= MAX_KEEP_ALIVE_INTERVAL_MS;
-
-/** The reason for a failed poll. `parse` means that the response could not be parsed. */
-export type PollFailure = FailureClass | 'parse';
-
-export const POLL_FAILURES: readonly PollFailure[] = [...FAILURE_CLASSES, 'parse'];
-
-/** Seconds. Normal polls take milliseconds; failing ones end at their timeout, 2 s by default. */
-const DURATION_BOUNDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-
-/** Seconds. Polls start in slots of 10 ms. */
-const LATENESS_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-
-/** The polls of one cachegroup's caches. */
-export interface CachegroupCounters {
-  /** Durations of all finished polls in seconds, including failed ones. */
-  readonly durations: Histogram;
-  readonly failures: Map<PollFailure, number>;
-}
-
-/**
- * The reason for a missed turn. `stalled`: the event loop stalled for more than an interval. `slow`: the
- * previous poll was still running, and later succeeded. `failing`: it was still running, and later failed.
- */
-export type MissReason = 'stalled' | 'slow' | 'failing';
-
-/** Receives the started and missed turns of a poller. */
-export interface TurnObserver {
-  /** A poll started, `lateMs` behind schedule. */
-  started(lateMs: number): void;
-  /** Turns that were missed because of a running poll are reported when that poll ends. */
-  missed(count: number, reason: MissReason): void;
-}
-
-/** Counts the polls of one poller since the process started. Costs the same for any number of caches. */
-export class PollCounters implements TurnObserver {
-  due = 0;
-  readonly missedTurns: Record<MissReason, number> = { stalled: 0, slow: 0, failing: 0 };
-  /** Seconds. */
-  readonly lateness = new Histogram(LATENESS_BOUNDS);
-  readonly #byCachegroup = new Map<CachegroupName, CachegroupCounters>();
-
-  started(lateMs: number): void {
-    this.due++;
-    this.lateness.observe(Math.max(0, lateMs) / 1000);
-  }
-
-  missed(count: number, reason: MissReason): void {
-    this.due += count;
-    this.missedTurns[reason] += count;
-  }
-
-  /** Counts a finished poll. `failure` is null if its response was parsed. */
-  ended(cachegroup: CachegroupName, durationMs: number, failure: PollFailure | null): void {
-    const counters = this.#countersOf(cachegroup);
-    counters.durations.observe(durationMs / 1000);
-    if (failure !== null) counters.failures.set(failure, (counters.failures.get(failure) ?? 0) + 1);
-  }
-
-  /** Keeps only these cachegroups, so that names from old snapshots do not pile up. */
-  retain(cachegroups: ReadonlySet<CachegroupName>): void {
-    keepOnly(this.#byCachegroup, cachegroups);
-    // Each starts at 0, so that its first failure shows as an increase.
-    for (const name of cachegroups) this.#countersOf(name);
-  }
-
-  get cachegroups(): ReadonlyMap<CachegroupName, CachegroupCounters> {
-    return this.#byCachegroup;
-  }
-
-  #countersOf(cachegroup: CachegroupName): CachegroupCounters {
-    let counters = this.#byCachegroup.get(cachegroup);
-    if (counters === undefined) {
-      counters = { durations: new Histogram(DURATION_BOUNDS), failures: new Map() };
-      this.#byCachegroup.set(cachegroup, counters);
-    }
-    return counters;
-  }
-}
-
-/** A histogram of plain numbers: an observation costs only a short loop over the bounds. */
-export class Histogram {
-  /** Upper bounds, ascending. */
-  readonly bounds: readonly number[];
-  sum = 0;
-  /** One count per bound, and a last one for the values above all bounds. */
-  readonly #counts: Float64Array;
-
-  constructor(bounds: readonly number[]) {
-    this.bounds = bounds;
-    this.#counts = new Float64Array(bounds.length + 1);
-  }
-
-  observe(value: number): void {
-    let bucket = 0;
-    while (bucket < this.bounds.length && value > (this.bounds[bucket] ?? 0)) bucket++;
-    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
-    this.sum += value;
-  }
-
-  /** Returns Prometheus buckets: the number of values up to each bound, then the total. */
-  cumulative(): number[] {
-    let total = 0;
-    return Array.from(this.#counts, (count) => {
-      total += count;
-      return total;
-    });
-  }
-
-  get count(): number {
-    return this.#counts.reduce((total, count) => total + count, 0);
-  }
-}

@@ -17,9 +17,9 @@ import {
   saysAndEnds,
 } from '../testing/fetching.ts';
 import { freePort, httpServer, onRequest, tcpServer } from '../testing/servers.ts';
+import { BodyBudget } from './body-budget.ts';
 import type { FetchOutcome } from './exchange.ts';
 import type { FailureClass } from './fetch-failure.ts';
-import { BodyBudget } from './received-body.ts';
 
 describe('a poll succeeds', () => {
   const body = JSON.stringify({ ats: {}, text: 'é'.repeat(100) });

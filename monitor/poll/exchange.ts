@@ -1,5 +1,6 @@
 import { monotonicNow, type Timers } from '../../common/time.ts';
-import { MIN_STALL_MS } from './event-loop.ts';
+import type { BodyBudget, BodyHolder } from './body-budget.ts';
+import { MIN_STALL_MS } from './event-loop-stalls.ts';
 import {
   BodyLimitError,
   badStatus,
@@ -8,7 +9,7 @@ import {
   fetchFailure,
   ResponseError,
 } from './fetch-failure.ts';
-import { type BodyBudget, type BodyHolder, ReceivedBody } from './received-body.ts';
+import { ReceivedBody } from './received-body.ts';
 import type { ResponseHandler, ResponseHead } from './response-parser.ts';
 
 export type FetchOutcome =

@@ -1,10 +1,10 @@
 import type { MonitorName } from '../../common/ids.ts';
+import { monitorBodies } from './body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
 import type { FetchOutcome } from './exchange.ts';
 import { EarlyTurns, earlySpacingMs, type Listen } from './news-listener.ts';
 import type { PeerTarget } from './peer-targets.ts';
 import { PollLoop } from './poll-loop.ts';
-import { monitorBodies } from './received-body.ts';
 import { secureUrl } from './redirect.ts';
 
 /** Applies to all polled monitors. A change restarts all polling. */

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { systemTimers } from '../../common/time.ts';
-import { PollLoop, Schedule } from './poll-loop.ts';
+import { PollLoop } from './poll-loop.ts';
+import { Schedule } from './schedule.ts';
 
 interface Turn {
   readonly id: string;

@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import { type PollingProtocol, type Probe, probesOf } from '../../common/traffic-ops/cache-probes.ts';
+import { type Probe, probesOf } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheServer,
   type MonitoringConfig,
@@ -7,6 +7,7 @@ import {
   type ServerStatus,
   statusOf,
 } from '../../common/traffic-ops/monitoring.ts';
+import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 
 export type { Probe } from '../../common/traffic-ops/cache-probes.ts';
 

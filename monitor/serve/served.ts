@@ -1,7 +1,7 @@
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
-import type { Family } from '../../common/traffic-ops/cache-probes.ts';
 import type { SnapshotHistoryEntry, TrafficOpsStatus } from '../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Settings } from '../config/settings.ts';
 import type { RemotePollResult } from '../distributed/reachability/opinion-format.ts';
 import type { OtherMonitors } from '../distributed/statistics-format.ts';

@@ -7,7 +7,6 @@ import {
   groupName,
   profileName,
 } from '../../common/ids.ts';
-import type { PollingProtocol } from '../../common/traffic-ops/cache-probes.ts';
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type {
   CacheServer,
@@ -16,6 +15,7 @@ import type {
   Profile,
   Snapshot,
 } from '../../common/traffic-ops/monitoring.ts';
+import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import { parseMonitorSettings } from '../config/monitor-settings.ts';
 import { parseOpsSettings } from '../config/ops-settings.ts';
 import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.ts';

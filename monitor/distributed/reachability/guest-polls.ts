@@ -1,7 +1,7 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { monotonicNow, systemTimers } from '../../../common/time.ts';
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { oneStep } from '../../../common/work.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
 import { LocalPolls } from '../../health/local-polls.ts';

@@ -1,5 +1,5 @@
 import type { CacheName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { readJsonObject } from '../../parse/json-value.ts';
 import { PayloadFields } from '../../parse/payload-fields.ts';
 

@@ -1,5 +1,5 @@
 import { type CachegroupName, type CacheName, type GroupName, groupName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { SecondOpinion } from '../../health/cause.ts';
 import type { RemotePollResult } from './opinion-format.ts';
 

@@ -1,4 +1,4 @@
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';

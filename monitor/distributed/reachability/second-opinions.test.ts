@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import { cachegroupName, cacheName, type GroupName, groupName } from '../../../common/ids.ts';
 import { ManualTimers } from '../../../common/testing/manual-time.ts';
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { SecondOpinion } from '../../health/cause.ts';
 import type { RemotePollResult } from './opinion-format.ts';
 import { SecondOpinions } from './second-opinions.ts';

@@ -1,6 +1,6 @@
 import type { CacheName, GroupName } from '../../../common/ids.ts';
 import { systemTimers, type Timers } from '../../../common/time.ts';
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { SecondOpinion } from '../../health/cause.ts';
 import type { RemotePollResult } from './opinion-format.ts';
 import { keyOf, OpinionMemory, type OpinionTimes, type UnreachableCache } from './opinion-memory.ts';

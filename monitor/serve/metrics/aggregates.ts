@@ -3,7 +3,7 @@ import {
   type Family,
   POLLING_PROTOCOLS,
   type PollingProtocol,
-} from '../../../common/traffic-ops/cache-probes.ts';
+} from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { hasOwnVerdict, isKnown, isPolledLocally } from '../../health/cache-state.ts';
 import { isUpOver } from '../../health/family-events.ts';

@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { PollerName } from '../../health/parsed-poll.ts';
-import type { PollCounters } from '../../poll/cache-poller.ts';
+import type { PollCounters } from '../../poll/poll-counters.ts';
 import type { Reply } from '../http/reply.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Served } from '../served.ts';

@@ -1,18 +1,14 @@
 import type { GroupName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/cache-probes.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../../health/delivery-service-states.ts';
 import type { PollerName } from '../../health/parsed-poll.ts';
 import type { GroupView } from '../../peers/groups-view.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
-import {
-  type CachegroupCounters,
-  type Histogram,
-  POLL_FAILURES,
-  type PollCounters,
-} from '../../poll/cache-poller.ts';
+import type { Histogram } from '../../poll/histogram.ts';
+import { type CachegroupCounters, POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import { findLostPaths } from '../distributed/lost-paths.ts';
 import type { RequestCounters } from '../http/request-counters.ts';

@@ -1,6 +1,6 @@
 import type { CacheName } from '../../../common/ids.ts';
-import { serviceAddressesOf } from '../../../common/traffic-ops/cache-probes.ts';
 import { type CacheType, statusOf } from '../../../common/traffic-ops/monitoring.ts';
+import { serviceAddressesOf } from '../../../common/traffic-ops/service-addresses.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';

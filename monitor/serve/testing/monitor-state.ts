@@ -1,5 +1,5 @@
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
-import { PollCounters } from '../../poll/cache-poller.ts';
+import { PollCounters } from '../../poll/poll-counters.ts';
 import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
 import { isFamilyDown } from '../metrics/aggregates.ts';
 import type { MonitorState } from '../metrics/values.ts';

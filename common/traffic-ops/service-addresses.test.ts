@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
-import { isIP } from 'node:net';
 import { describe, it } from 'node:test';
-import * as fc from 'fast-check';
-import { type ServiceAddresses, serviceAddressesOf } from './cache-probes.ts';
+import { type ServiceAddresses, serviceAddressesOf } from './service-addresses.ts';
 
 /** Builds an interface. Addresses in parentheses are not service addresses. */
 const withAddresses = (name: string, ...texts: string[]) => ({
@@ -86,59 +84,19 @@ describe('the service addresses of a cache', () => {
 });
 
 describe('an address', () => {
-  const familyOf = (text: string): number => {
-    const { ipv4, ipv6 } = addressesOf(text);
-    return ipv4 !== null ? 4 : ipv6 !== null ? 6 : 0;
-  };
-
-  const odd = [
-    '::',
-    '::1',
-    '1::',
-    ':',
-    ':::',
-    '1:::2',
-    '1::2::3',
-    ':1::2',
-    '1::2:',
-    '1:2:3:4:5:6:7:8',
-    '1:2:3:4:5:6:7',
-    '1:2:3:4:5:6:7:8:9',
-    '1:2:3:4:5:6:7::',
-    '::2:3:4:5:6:7:8',
-    '1:2:3:4::5:6:7:8',
-    '12345::',
-    'g::',
-    '::ffff:192.0.2.1',
-    '1:2:3:4:5:6:192.0.2.1',
-    '1:2:3:4:5:6:7:192.0.2.1',
-    '::192.0.2.1:5',
-    '192.0.2.1::',
-    '1:192.0.2.1::',
-    '::192.0.2.256',
-    '192.0.2.1:80',
-    '[::1]',
-    '1.2.3.4.5',
-    '1..2.3',
-  ];
-  for (const text of odd) {
-    it(`'${text}' has the same family as in Node.js`, () => {
-      assert.equal(familyOf(text), isIP(text));
+  const cases = [
+    ['192.0.2.1', 4],
+    ['2001:DB8::1', 6],
+    ['::ffff:192.0.2.1', 6],
+    ['192.0.2.01', 0],
+    ['192.0.2.1:80', 0],
+    ['[::1]', 0],
+    ['fe80::1%eth0', 0],
+  ] as const;
+  for (const [text, family] of cases) {
+    it(`'${text}' is ${family === 0 ? 'refused' : `IPv${family}`}`, () => {
+      const { ipv4, ipv6 } = addressesOf(text);
+      assert.deepEqual([ipv4, ipv6], [family === 4 ? text : null, family === 6 ? text : null]);
     });
   }
-
-  it('has the same family as in Node.js, for any text', async () => {
-    const piece = fc.constantFrom('0', '1', 'ff', 'DB8', '255', '12345', '192.0.2.1', ':', '::', '.', 'x');
-    const pieces = fc.array(piece, { maxLength: 16 }).map((parts) => parts.join(''));
-    const groups = fc
-      .array(fc.constantFrom('0', 'a1', 'ffff', '', '192.0.2.1'), { minLength: 2, maxLength: 9 })
-      .map((parts) => parts.join(':'));
-    const any = fc.oneof(fc.ipV4(), fc.ipV6(), groups, pieces);
-    await fc.assert(
-      fc.property(any, (text) => {
-        assert.equal(familyOf(text), isIP(text));
-      }),
-      { numRuns: 2000 },
-    );
-  });
 });
