@@ -81,6 +81,17 @@ it('a snapshot that gives the monitor no assignment changes nothing', (t) => {
   assert.equal(monitoring.polling.size, 1);
 });
 
+it('states and polls follow a change of ownership immediately', (t) => {
+  const monitoring = monitoringFor(t);
+  monitoring.receive(cdnWith(['edge-1', 'edge-2'], [self, other]));
+  const { distributed, states, polling } = monitoring;
+  assert.ok(distributed !== null);
+  t.mock.method(distributed.ownership, 'recordReport', () => true);
+  t.mock.getter(distributed.ownership, 'polledElsewhere', () => new Set([cacheName('edge-1')]));
+  distributed.memberReported(other, [], 0);
+  assert.deepEqual([states.direct.map(({ monitored }) => monitored.name), polling.size], [['edge-2'], 1]);
+});
+
 it('a stopped monitor applies no snapshot', async (t) => {
   const monitoring = monitoringFor(t);
   await monitoring.stop();

@@ -4,11 +4,14 @@ import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../common/work.ts';
 import { readReportLine } from '../distributed/statistics-format.ts';
 import { statusText } from '../health/status-text.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
 import { measuring } from '../stats/testing/measured.ts';
 import { sample } from '../testing/configs.ts';
+import { httpServer } from '../testing/servers.ts';
+import { AnswerQueue } from './answer-queue.ts';
 import { at, edge1, goodPoll, noSocket, pollingOf, refused } from './testing/polling.ts';
 
 it('no traffic is computed between the counters of two machines that have the same name in turn', (t) => {
@@ -97,6 +100,30 @@ it('a refused connection counts immediately in legacy mode', async (t) => {
   await until('the cache was polled', () => legacy.states.polls > 0);
   assert.match(statusText(legacy.states.get(edge1)?.verdict), /connection refused/);
 });
+
+for (const [what, address, polls] of [
+  ['counts if its machine stays', '127.0.0.1', 1],
+  ['is dropped if a snapshot replaces its machine', '192.0.2.99', 0],
+] as const) {
+  it(`a response that waits to be parsed ${what}`, async (t) => {
+    const { port } = await httpServer(t, (request, response) => {
+      if (request.url?.includes('application=system') !== true) response.end('{}');
+    });
+    const { promise: queued, resolve } = Promise.withResolvers<Parameters<AnswerQueue['add']>>();
+    t.mock.method(AnswerQueue.prototype, 'add', (...args: Parameters<AnswerQueue['add']>) => {
+      resolve(args);
+      return new Promise<number>(() => {});
+    });
+    const { states, apply } = pollingOf(t);
+    apply({ port, ...at('127.0.0.1') });
+    const [result, handle] = await queued;
+    t.mock.method(net, 'connect', refused);
+    apply({ port, ...at(address) });
+    const before = states.polls;
+    finish(handle({ kind: 'sample', sample: sample() }, result));
+    assert.equal(states.polls - before, polls);
+  });
+}
 
 describe('a report of other monitors on a cache', () => {
   const cases: readonly [what: string, changes: Partial<CacheServer>, capacityKbps: number][] = [

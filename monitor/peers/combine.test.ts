@@ -45,6 +45,8 @@ const pessimistic: readonly Row[] = [
   ['down', ['up 4', 'up 4'], 'down', 'down here is enough'],
   ['unknown', ['up 4'], 'unknown', 'not polled here yet'],
   ['up 4 6', ['up 4'], 'up 4', 'a family that a peer is cut off from'],
+  ['up 4 6', ['up 4 6', 'up 4'], 'up 4', 'one of two peers is cut off from IPv6'],
+  ['up 4 6', ['up 6', 'up 4 6'], 'up 6', 'one of two peers is cut off from IPv4'],
 ];
 
 function check(protocol: HealthProtocol, rows: readonly Row[]): void {

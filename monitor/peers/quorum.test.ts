@@ -42,6 +42,15 @@ describe('the quorum', () => {
     }
   });
 
+  it('holds while new peers could still complete it, and no longer', () => {
+    const quorum = quorumOf(2);
+    quorum.observe(2, 2, 0);
+    quorum.observe(1, 3, 1000, 1);
+    assert.equal(isLost(quorum, 1000), false);
+    quorum.observe(0, 3, 2000, 1);
+    assert.equal(isLost(quorum, 2000), true);
+  });
+
   it('is reached as soon as enough peers have answered once', () => {
     const quorum = quorumOf(2);
     for (const available of [0, 1]) {

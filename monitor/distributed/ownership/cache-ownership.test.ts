@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { cachegroupName, cacheName, groupName, monitorName } from '../../../common/ids.ts';
+import { configOf, goodPoll, monitoredCache, serverOf } from '../../health/testing/builders.ts';
+import { WatchedStates } from '../../health/testing/watched-states.ts';
+import { DISTRIBUTED_PEERS, PEERS, PeerStates } from '../../peers/peer-states.ts';
+import { CacheOwnership } from './cache-ownership.ts';
+import { documentOf } from './testing/simulation.ts';
+
+const PEER_MS = 1000;
+const edge1 = cacheName('edge-1');
+
+it("a handover ends only with a report that cannot be an echo of this monitor's own verdict", () => {
+  const monitoredCaches = [monitoredCache({ server: serverOf({ cachegroup: cachegroupName('lima') }) })];
+  const states = new WatchedStates();
+  const ownership = new CacheOwnership({
+    self: monitorName('amer-0'),
+    states,
+    sources: {
+      members: new PeerStates(PEERS, () => {}),
+      groups: new PeerStates(DISTRIBUTED_PEERS, () => {}),
+    },
+  });
+  const times = { groupFailoverMs: 0, peerIntervalMs: PEER_MS, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };
+  const giveTo = (group: number): void =>
+    ownership.configure(
+      { assignment: documentOf([group], 'All'), monitoredCaches, protocol: 'optimistic', ...times },
+      0,
+    );
+  giveTo(0);
+  states.apply(configOf(monitoredCaches), 0);
+  for (const endMs of [1000, 2000]) states.record(goodPoll({ endMs }));
+  giveTo(1);
+
+  const newOwner = { kind: 'group', name: groupName('apac') } as const;
+  assert.equal(ownership.recordReport(newOwner, [edge1], 2 * PEER_MS), false);
+  assert.deepEqual([ownership.leaving, [...ownership.polledElsewhere]], [1, []]);
+  assert.equal(ownership.recordReport(newOwner, [edge1], 2 * PEER_MS + 1), true);
+  assert.deepEqual([ownership.leaving, [...ownership.polledElsewhere]], [0, [edge1]]);
+});
