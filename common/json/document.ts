@@ -45,7 +45,7 @@ export function topLevelValue(document: Buffer, wanted: string): Buffer | undefi
   let found: Buffer | undefined;
   for (let key = tokens.firstKey(); key !== null; key = tokens.nextKey()) {
     const start = tokens.at;
-    finish(tokens.skipValue());
+    tokens.skipValue();
     if (key.toLowerCase() === wanted.toLowerCase()) found = document.subarray(start, tokens.at);
   }
   if (tokens.peek() !== undefined) throw tokens.error('the end');

@@ -1,4 +1,4 @@
-import type { Work } from '../work.ts';
+import { finish, type Work } from '../work.ts';
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -90,10 +90,13 @@ export class Tokenizer {
     return this.#key();
   }
 
-  *skipValue(): Work {
+  skipValue(): void {
     const first = this.peek();
-    if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) return this.skipScalar();
-    if (yield* this.skipNested()) return;
+    if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) {
+      this.skipScalar();
+      return;
+    }
+    if (finish(this.skipNested())) return;
     throw this.error(this.#stringStart < 0 ? 'the end of an object or array' : 'the end of a string');
   }
 

@@ -23,7 +23,7 @@ it('no traffic is computed between the counters of two machines that have the sa
     const outcome = { kind: 'sample', sample: sample({ stats }, BigInt(bytes)) } as const;
     const endMs = second * 1000;
     const times = { endMs, polledMs: endMs, durationMs: 5 };
-    statistics.record(measure({ cache: edge1, format: 'astats', outcome, ...times }));
+    finish(statistics.record(measure({ cache: edge1, format: 'astats', outcome, ...times })));
   };
   const rates = () => [
     statistics.traffic.outBytesPerSecond(edge1),

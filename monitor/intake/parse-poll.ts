@@ -19,7 +19,8 @@ export function parseResult({ target, probe, outcome }: PollResult, shapes: Shap
   }
   const format = formatNamed(target.format);
   if (format === undefined) return failed(unknownFormatReason(target.format));
-  return format.parseInSteps({ cache, body: outcome.body, contentType: outcome.contentType, shapes });
+  const payload = { cache, body: outcome.body, contentType: outcome.contentType, shapes };
+  return format.read?.(payload) ?? oneStep(() => format.parse(payload));
 }
 
 const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'error', reason }));

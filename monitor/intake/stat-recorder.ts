@@ -54,7 +54,7 @@ export class StatRecorder {
     if (outcome.kind === 'sample') this.#missing.check(state.monitored, outcome.sample);
     const vitals = state.polls.stat.isAnswering ? state.polls.stat.vitals : null;
     const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
-    const isEnough = yield* statistics.recordInSteps(poll);
+    const isEnough = yield* statistics.record(poll);
     if (outcome.kind === 'error') return;
     if (isEnough) states.markPolled(cache);
     const omission = statistics.history.of(cache)?.truncationWarning ?? null;

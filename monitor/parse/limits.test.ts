@@ -22,7 +22,7 @@ describe('a large payload', () => {
   it('is read in many steps, and has all its statistics', () => {
     const ats = { ...counters(60_000), text: 'a "quoted", {odd} text', flag: true };
     const body = Buffer.from(JSON.stringify({ ats, system }));
-    const parse = () => astats.parseInSteps({ cache: cacheName('edge-1'), body, contentType: '' });
+    const parse = () => astats.read?.({ cache: cacheName('edge-1'), body, contentType: '' }) ?? assert.fail();
     assert.ok([...parse()].length > 10);
     const outcome = finish(parse());
     assert.ok(outcome.kind === 'sample');

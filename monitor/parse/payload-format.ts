@@ -8,15 +8,15 @@ import { reasonOf } from './unreadable.ts';
  */
 export function payloadFormat(
   name: string,
-  read: (payload: Payload) => Sample | Work<Sample>,
-): PayloadFormat {
-  function* parseInSteps(payload: Payload): Work<ParseOutcome> {
+  readSample: (payload: Payload) => Sample | Work<Sample>,
+): Required<PayloadFormat> {
+  function* read(payload: Payload): Work<ParseOutcome> {
     try {
-      const reading = read(payload);
+      const reading = readSample(payload);
       return { kind: 'sample', sample: 'next' in reading ? yield* reading : reading };
     } catch (error) {
       return { kind: 'error', reason: reasonOf(error) };
     }
   }
-  return { name, parse: (payload) => finish(parseInSteps(payload)), parseInSteps };
+  return { name, parse: (payload) => finish(read(payload)), read };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { finish } from '../../common/work.ts';
-import { type PayloadStats, tabulatedInSteps } from './payload-stats.ts';
+import { type PayloadStats, tabulate } from './payload-stats.ts';
 
 describe('a table of statistics', () => {
   const stats = new Map<string, unknown>([
@@ -20,7 +20,7 @@ describe('a table of statistics', () => {
     ['a view without `keys`', withoutKeys],
   ] as const) {
     it(`has the first scalar values of ${what}`, () => {
-      const table = finish(tabulatedInSteps(view, 2));
+      const table = finish(tabulate(view, 2));
       assert.deepEqual(
         table.keys().map((name) => [name, table.get(name)]),
         [

@@ -147,7 +147,7 @@ export class StatTable implements PayloadStats {
 }
 
 /** Copies at most `max` statistics into a table. */
-export function* tabulatedInSteps(stats: PayloadStats, max: number): Work<StatTable> {
+export function* tabulate(stats: PayloadStats, max: number): Work<StatTable> {
   const names: string[] = [];
   const values: StatValue[] = [];
   let seen = 0;

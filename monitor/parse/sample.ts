@@ -57,6 +57,6 @@ export interface PayloadFormat {
   /** The value of `health.polling.format`. */
   readonly name: string;
   parse(payload: Payload): ParseOutcome;
-  /** Parses in steps, so that a large body does not block the event loop. */
-  parseInSteps(payload: Payload): Work<ParseOutcome>;
+  /** Like `parse`, but it can pause, so that a large body does not block the event loop. */
+  read?(payload: Payload): Work<ParseOutcome>;
 }

@@ -9,6 +9,7 @@ import {
   profileName,
 } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../common/work.ts';
 import { readReportLine } from '../distributed/statistics-format.ts';
 import { EventRing } from '../health/events.ts';
 import type { PollerName } from '../health/parsed-poll.ts';
@@ -120,7 +121,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     states.record({ ...polled, poller, family: 'ipv4', monotonicMs: endMs });
     if (poller === 'health' || !statPolling) return;
     const vitals = outcome.kind === 'error' ? null : (states.get(cache)?.polls.stat.vitals ?? null);
-    statistics.record({ ...polled, format: 'astats', vitals, polledMs: endMs });
+    finish(statistics.record({ ...polled, format: 'astats', vitals, polledMs: endMs }));
   };
   if (isPolled) {
     for (let step = 1; step <= 8; step++) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CacheName, cacheName, deliveryServiceId, monitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../common/work.ts';
 import { Statistics } from './statistics.ts';
 import { measuring } from './testing/measured.ts';
 import { monitoredWith, polledOf, sampleOf } from './testing/samples.ts';
@@ -47,7 +48,9 @@ function ratesAfter(...changes: Reading[]): number[] {
       eth0: { speedMbps: 1000, bytesIn: 0n, bytesOut: BigInt(2 * upS * BYTES) },
     });
     const times = { endMs: poll * 6000, polledMs: poll * 6000, durationMs: 0 };
-    statistics.record(measure({ cache, format: 'astats', outcome: { kind: 'sample', sample }, ...times }));
+    finish(
+      statistics.record(measure({ cache, format: 'astats', outcome: { kind: 'sample', sample }, ...times })),
+    );
     const [bytes = 0, responses = 0] = statistics.services.contributionOf(cache)?.rates ?? [];
     assert.equal((bytes / BYTES).toFixed(2), (responses / RESPONSES).toFixed(2));
     return Number((bytes / BYTES).toFixed(2));

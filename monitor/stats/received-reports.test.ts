@@ -10,6 +10,7 @@ import {
   monitorName,
 } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../common/work.ts';
 import { readReportDocument, readReportLine, reportDocument } from '../distributed/statistics-format.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { counters } from './delivery-service-lookup.ts';
@@ -92,7 +93,7 @@ class Monitor {
       const poll = { cache, format: 'astats', outcome, endMs, polledMs: endMs, durationMs: 5 };
       const measure = this.#measures.get(cache) ?? measuring();
       this.#measures.set(cache, measure);
-      this.statistics.record(measure(poll));
+      finish(this.statistics.record(measure(poll)));
     }
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CacheName, cacheName, deliveryServiceId, monitorName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../common/work.ts';
 import { formatNamed } from '../parse/formats.ts';
 import { Statistics, type StatPoll } from './statistics.ts';
 import { measuring } from './testing/measured.ts';
@@ -15,7 +16,7 @@ class PolledStatistics extends Statistics {
   readonly #measure = measuring();
 
   poll(poll: Omit<StatPoll, 'vitals'>): boolean {
-    return this.record(this.#measure(poll));
+    return finish(this.record(this.#measure(poll)));
   }
 }
 
@@ -101,16 +102,16 @@ describe('stat polls', () => {
     const measure = measuring();
     const { vitals } = [good(1), good(2)].map((poll) => {
       const measured = measure(poll);
-      statistics.record(measured);
+      finish(statistics.record(measured));
       return measured;
     })[1] ?? { vitals: null };
-    assert.equal(statistics.record({ ...bad(3), vitals }), true);
+    assert.equal(finish(statistics.record({ ...bad(3), vitals })), true);
     assert.equal(statistics.traffic.totalKbps, 8);
     assert.equal(statistics.services.get(web)?.total.sums.kbps, 8);
     assert.equal(statistics.services.get(web)?.reportingCaches, 1);
     const [info] = statistics.history.infos(edge1);
     assert.deepEqual([info?.error, info?.vitals.kbpsOut], ['no answer', 8]);
-    statistics.record({ ...bad(4), vitals: null });
+    finish(statistics.record({ ...bad(4), vitals: null }));
     assert.equal(statistics.traffic.totalKbps, 0);
     assert.equal(statistics.services.get(web)?.reportingCaches, 0);
   });

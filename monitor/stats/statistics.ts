@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { CrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../common/work.ts';
+import type { Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { countersMsOf, resultTimeMs } from '../health/sample-values.ts';
@@ -106,11 +106,7 @@ export class Statistics {
   }
 
   /** Records a stat poll. Returns true if the cache has had enough polls for the readiness gate. */
-  record(poll: StatPoll): boolean {
-    return finish(this.recordInSteps(poll));
-  }
-
-  *recordInSteps({ cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll): Work<boolean> {
+  *record({ cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll): Work<boolean> {
     if (outcome.kind === 'error') {
       this.history.addInfo(cache, statInfoOf(endMs, durationMs, vitals, outcome.reason));
       if (vitals !== null) return true;
@@ -121,7 +117,7 @@ export class Statistics {
     }
     const { sample } = outcome;
     const timeMs = resultTimeMs(sample, endMs);
-    const history = yield* this.history.recordInSteps(cache, sample, timeMs);
+    const history = yield* this.history.record(cache, sample, timeMs);
     const lookup = this.#lookup;
     if (history !== null) yield* this.#reader.prepare(format, history, lookup);
     // The cache was removed from the config while the poll was running.

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { finish } from '../../common/work.ts';
 import { counters, DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import { CacheHistory } from './history/cache-history.ts';
 import { StatLayouts } from './history/stat-layout.ts';
@@ -18,7 +19,7 @@ const interfaces = {
 function read(format: string, stats: Readonly<Record<string, unknown>>): TrafficCounters {
   const history = new CacheHistory(1, new StatLayouts());
   const sample = sampleOf(stats, interfaces);
-  history.add(sample, 1);
+  finish(history.add(sample, 1));
   return new TrafficReader().read(format, sample, history, lookup);
 }
 
@@ -104,7 +105,7 @@ describe('the traffic counters of a stat poll', () => {
     const history = new CacheHistory(1, new StatLayouts());
     const reader = new TrafficReader();
     const readWith = (stats: Readonly<Record<string, unknown>>, by: DeliveryServiceLookup) => {
-      history.add(sampleOf(stats), 1);
+      finish(history.add(sampleOf(stats), 1));
       return countsOf(reader.read('astats', sampleOf(stats), history, by));
     };
     const stats = { [`${P}.e.one.x.y.out_bytes`]: 1 };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, monitorName } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../../common/work.ts';
 import { statInfoOf } from '../../stats/computed-stats.ts';
 import { StatHistory } from '../../stats/history/stat-history.ts';
 import { monitoredWith, sampleOf, stateWith } from '../../stats/testing/samples.ts';
@@ -55,10 +56,10 @@ function pastOf(): StatHistory {
       eth0: { speedMbps: 10, bytesIn: BigInt(poll), bytesOut: FULL },
       lo: { speedMbps: -1, bytesIn: 0n, bytesOut: 0n },
     };
-    history.record(edge1, sampleOf(stats, interfaces), poll * 1000);
+    finish(history.record(edge1, sampleOf(stats, interfaces), poll * 1000));
     history.addInfo(edge1, statInfoOf(poll * 1000, 12.7, vitals, null));
   }
-  history.record(edge2, sampleOf({}, { eth0: { speedMbps: 1, bytesIn: 1n, bytesOut: 1n } }), 1000);
+  finish(history.record(edge2, sampleOf({}, { eth0: { speedMbps: 1, bytesIn: 1n, bytesOut: 1n } }), 1000));
   history.addInfo(mid1, statInfoOf(2000, 1, null, 'no answer'));
   return history;
 }
@@ -285,7 +286,7 @@ describe('/publish/StatSummary', () => {
     const name = cacheName('edge-1');
     history.apply(new Map([[name, 3]]));
     for (const value of [Number.NaN, 1])
-      history.record(name, sampleOf({ value, infinite: Number.POSITIVE_INFINITY }), 1);
+      finish(history.record(name, sampleOf({ value, infinite: Number.POSITIVE_INFINITY }), 1));
     const reply = ask(statSummary, '', { history });
     assert.deepEqual(bodyOf<{ stats: unknown }>(reply).caches['edge-1']?.stats, {});
   });

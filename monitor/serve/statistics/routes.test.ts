@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, cdnName, groupName, monitorName } from '../../../common/ids.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../../common/work.ts';
 import { readReportDocument, readReportLine } from '../../distributed/statistics-format.ts';
 import { Statistics, type StatPoll } from '../../stats/statistics.ts';
 import { monitoredWith, stateWith } from '../../stats/testing/samples.ts';
@@ -34,7 +35,7 @@ function routes(url: string | null = 'http://tm-2') {
   const sharing = { polled: new Set([edge1]), polledElsewhere: new Set([edge2, edge3]) };
   statistics.configure({ config, monitoredCaches, document: null, ...sharing }, 0);
   statistics.services.apply([], monitoredCaches, 0);
-  statistics.record(poll);
+  finish(statistics.record(poll));
   statistics.receive(readReportLine('["edge-2","tm-2",1,true,0,0,{}]', 1, 1), 0);
   const served = statisticsRoutes({
     statistics,

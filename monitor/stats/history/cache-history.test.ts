@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName } from '../../../common/ids.ts';
+import { finish } from '../../../common/work.ts';
 import { canonicalInteger } from '../../parse/payload-stats.ts';
 import { sampleOf } from '../testing/samples.ts';
 import { CacheHistory, MAX_STATS } from './cache-history.ts';
@@ -67,7 +68,7 @@ describe('the history of a cache', () => {
             for (const list of naive.lists.values()) list.length = Math.min(list.length, next);
           } else {
             timeMs += 7;
-            history.add(sampleOf(next), timeMs);
+            finish(history.add(sampleOf(next), timeMs));
             naive.add(next, timeMs);
           }
           assert.deepEqual([...history.layout.names].sort(), [...naive.lists.keys()].sort());
@@ -81,7 +82,7 @@ describe('the history of a cache', () => {
   it('keeps the times of very old values', () => {
     const history = new CacheHistory(3, new StatLayouts());
     for (let poll = 1; poll <= 1000; poll++) {
-      history.add(sampleOf({ often: poll, once: poll < 10 ? 1 : 2, never: 5 }), poll * 1000);
+      finish(history.add(sampleOf({ often: poll, once: poll < 10 ? 1 : 2, never: 5 }), poll * 1000));
     }
     assert.deepEqual(entriesOf(history, 'once'), [
       { value: 2, timeMs: 1_000_000, span: 991 },
@@ -96,7 +97,7 @@ describe('the history of a cache', () => {
 
   it('ignores arrays and objects, and keeps null', () => {
     const history = new CacheHistory(2, new StatLayouts());
-    history.add(sampleOf({ list: [1], object: { a: 1 }, nothing: null, number: 1 }), 1);
+    finish(history.add(sampleOf({ list: [1], object: { a: 1 }, nothing: null, number: 1 }), 1));
     assert.deepEqual(history.layout.names, ['nothing', 'number']);
     assert.deepEqual(entriesOf(history, 'nothing'), [{ value: null, timeMs: 1, span: 1 }]);
   });
@@ -105,7 +106,7 @@ describe('the history of a cache', () => {
     const history = new CacheHistory(5, new StatLayouts());
     for (let poll = 0; poll < 200; poll++) {
       const names = Array.from({ length: 50 }, (_, index) => [`made.up.${poll}.${index}`, index]);
-      history.add(sampleOf(Object.fromEntries(names)), poll);
+      finish(history.add(sampleOf(Object.fromEntries(names)), poll));
     }
     assert.equal(history.layout.names.length, 50);
     assert.equal(history.slotOf('made.up.0.0'), -1);
@@ -114,17 +115,17 @@ describe('the history of a cache', () => {
   it('keeps no more names than a real payload can have', () => {
     const history = new CacheHistory(1, new StatLayouts());
     const stats = new Map(Array.from({ length: MAX_STATS + 5 }, (_, index) => [`n${index}`, index]));
-    history.add({ ...sampleOf({}), stats }, 1);
+    finish(history.add({ ...sampleOf({}), stats }, 1));
     assert.equal(history.layout.names.length, MAX_STATS);
   });
 
   it('shares names between caches with the same statistics', () => {
     const layouts = new StatLayouts();
     const [one, other] = [new CacheHistory(1, layouts), new CacheHistory(1, layouts)];
-    one.add(sampleOf({ a: 1, b: 2 }), 1);
-    other.add(sampleOf({ a: 3, b: 4 }), 1);
+    finish(one.add(sampleOf({ a: 1, b: 2 }), 1));
+    finish(other.add(sampleOf({ a: 3, b: 4 }), 1));
     assert.equal(one.layout, other.layout);
-    other.add(sampleOf({ a: 3, c: 4, b: 1 }), 2);
+    finish(other.add(sampleOf({ a: 3, c: 4, b: 1 }), 2));
     assert.notEqual(one.layout, other.layout);
     assert.deepEqual(entriesOf(one, 'b'), [{ value: 2, timeMs: 1, span: 1 }]);
   });
@@ -136,7 +137,7 @@ describe('the history of interfaces', () => {
   it('keeps 64-bit counters exact, newest first, and counts repetitions', () => {
     const history = new CacheHistory(2, new StatLayouts());
     [1n, 2n, 2n, 2n ** 63n + 1n].forEach((bytes, index) => {
-      history.add(sampleOf({}, counted(bytes)), index);
+      finish(history.add(sampleOf({}, counted(bytes)), index));
     });
     assert.deepEqual(history.interfaces.entries('eth0', 'inBytes'), [
       { value: 2n ** 63n + 1n, timeMs: 3, span: 1 },
@@ -153,9 +154,9 @@ describe('the history of interfaces', () => {
       `if${index}`,
       { speedMbps: 1, bytesIn: 1n, bytesOut: 1n },
     ]);
-    history.add(sampleOf({}, Object.fromEntries(many)), 1);
+    finish(history.add(sampleOf({}, Object.fromEntries(many)), 1));
     assert.equal(history.interfaces.names.length, 256);
-    history.add(sampleOf({}, counted(1n)), 2);
+    finish(history.add(sampleOf({}, counted(1n)), 2));
     assert.deepEqual(history.interfaces.names, ['eth0']);
   });
 });
@@ -168,7 +169,7 @@ describe('the memory of a history', () => {
 
   it('holds 1,024 characters of a text', () => {
     const history = new CacheHistory(30, new StatLayouts());
-    history.add(sampleOf({ text: 'x'.repeat(100_000) }), 1000);
+    finish(history.add(sampleOf({ text: 'x'.repeat(100_000) }), 1000));
     assert.equal(entriesOf(history, 'text')[0]?.value, `${'x'.repeat(1024)}…`);
     assert.match(history.truncationWarning ?? '', /strings of more than 1024 characters/);
   });
@@ -177,9 +178,11 @@ describe('the memory of a history', () => {
     const history = new CacheHistory(30, new StatLayouts());
     const text = (poll: number) => String(poll).padEnd(500);
     for (let poll = 0; poll < 10; poll++)
-      history.add(
-        many(2000, () => text(poll)),
-        poll,
+      finish(
+        history.add(
+          many(2000, () => text(poll)),
+          poll,
+        ),
       );
     assert.ok(history.textBytes <= 4 * 2 ** 20);
     assert.equal(entriesOf(history, 'stat.1999')[0]?.value, text(9));
@@ -189,9 +192,11 @@ describe('the memory of a history', () => {
   it('holds 24 MiB of earlier numbers; the remaining statistics keep only their newest value', () => {
     const history = new CacheHistory(1000, new StatLayouts());
     for (const poll of [1, 2])
-      history.add(
-        many(5000, () => poll),
-        poll,
+      finish(
+        history.add(
+          many(5000, () => poll),
+          poll,
+        ),
       );
     const values = (name: string) => entriesOf(history, name).map(({ value }) => value);
     assert.deepEqual([values('stat.0'), values('stat.4999')], [[2, 1], [2]]);
@@ -204,7 +209,8 @@ describe('the memory of a history', () => {
     histories.apply(new Map(caches.map((name) => [name, 30])));
     const omissions = caches.map(
       (name) =>
-        histories.record(name, many(name === 'usual' ? 2000 : 90_000, Number, name), 1000)?.truncationWarning,
+        finish(histories.record(name, many(name === 'usual' ? 2000 : 90_000, Number, name), 1000))
+          ?.truncationWarning,
     );
     assert.equal(omissions.pop(), null);
     for (const omission of omissions) assert.match(omission ?? '', /too many statistics; only the first/);
@@ -212,14 +218,16 @@ describe('the memory of a history', () => {
 
   it('shows each statistic before or after a sample while that is added', () => {
     const history = new CacheHistory(3, new StatLayouts());
-    history.add(
-      many(3000, () => 1),
-      1000,
+    finish(
+      history.add(
+        many(3000, () => 1),
+        1000,
+      ),
     );
     const before = [{ value: 1, timeMs: 1000, span: 1 }];
     const after = [{ value: 2, timeMs: 2000, span: 1 }, ...before];
     let halfDone = 0;
-    for (const _ of history.addInSteps(
+    for (const _ of history.add(
       many(3000, () => 2),
       2000,
     )) {

@@ -1,6 +1,6 @@
 import { keepOnly } from '../../../common/maps.ts';
-import { finish, STEP_ITEMS, type Work } from '../../../common/work.ts';
-import { DIGITS, OTHER, type StatNames, StatTable, tabulatedInSteps } from '../../parse/payload-stats.ts';
+import { STEP_ITEMS, type Work } from '../../../common/work.ts';
+import { DIGITS, OTHER, type StatNames, StatTable, tabulate } from '../../parse/payload-stats.ts';
 import type { Sample } from '../../parse/sample.ts';
 import {
   type HistoryValue,
@@ -75,18 +75,14 @@ export class CacheHistory {
     this.interfaces = new InterfaceHistory(limit);
   }
 
-  add(sample: Sample, timeMs: number): void {
-    finish(this.addInSteps(sample, timeMs));
-  }
-
   /**
    * Adds a sample. The history can be read between steps, but two samples cannot be added at the same time.
    *
    * @param budgetBytes the memory available for names and string values
    */
-  *addInSteps(sample: Sample, timeMs: number, budgetBytes = Number.POSITIVE_INFINITY): Work {
+  *add(sample: Sample, timeMs: number, budgetBytes = Number.POSITIVE_INFINITY): Work {
     const { stats } = sample;
-    const table = stats instanceof StatTable ? stats : yield* tabulatedInSteps(stats, MAX_STATS + 1);
+    const table = stats instanceof StatTable ? stats : yield* tabulate(stats, MAX_STATS + 1);
     if (table.names !== this.#names?.deref()) yield* this.#adoptNames(table.names, budgetBytes);
     if (this.#visibleLimit !== this.#limit || this.#numberRings.capacity !== this.#limit - 1)
       yield* this.#resize();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
+import { finish } from '../../../common/work.ts';
 import { statInfoOf } from '../computed-stats.ts';
 import { sampleOf } from '../testing/samples.ts';
 import { historyLimits, StatHistory } from './stat-history.ts';
@@ -50,8 +51,8 @@ describe('the histories of all caches', () => {
   it('drop caches that are removed from the config, and ignore their polls', () => {
     const history = new StatHistory();
     history.apply(new Map([[edge1, 2]]));
-    assert.notEqual(history.record(edge1, sampleOf({ a: 1 }), 1), null);
-    assert.equal(history.record(edge2, sampleOf({ a: 1 }), 1), null);
+    assert.notEqual(finish(history.record(edge1, sampleOf({ a: 1 }), 1)), null);
+    assert.equal(finish(history.record(edge2, sampleOf({ a: 1 }), 1)), null);
     history.apply(new Map([[edge2, 2]]));
     assert.equal(history.of(edge1), null);
   });

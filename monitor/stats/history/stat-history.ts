@@ -1,7 +1,7 @@
 import type { CacheName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
-import { finish, type Work } from '../../../common/work.ts';
+import type { Work } from '../../../common/work.ts';
 import type { Sample } from '../../parse/sample.ts';
 import type { StatInfo } from '../computed-stats.ts';
 import { CacheHistory } from './cache-history.ts';
@@ -67,21 +67,17 @@ export class StatHistory {
   /**
    * Adds the sample of a successful stat poll. Times are stored in whole ms, as they are published.
    *
-   * @returns the cache's updated history, or null if the cache is not configured
+   * @returns the cache's updated history, or null if the cache is not configured or an earlier sample of it is
+   * still being added
    */
-  record(cache: CacheName, sample: Sample, timeMs: number): CacheHistory | null {
-    return finish(this.recordInSteps(cache, sample, timeMs));
-  }
-
-  /** Runs `record` in steps. Also returns null if an earlier sample of the cache is still being added. */
-  *recordInSteps(cache: CacheName, sample: Sample, timeMs: number): Work<CacheHistory | null> {
+  *record(cache: CacheName, sample: Sample, timeMs: number): Work<CacheHistory | null> {
     const entry = this.#caches.get(cache);
     if (entry === undefined || entry.isAdding) return null;
     entry.stats ??= new CacheHistory(entry.limit, this.#layouts);
     const { stats } = entry;
     entry.isAdding = true;
     try {
-      yield* stats.addInSteps(sample, Math.round(timeMs), this.#memory.budgetFor(stats));
+      yield* stats.add(sample, Math.round(timeMs), this.#memory.budgetFor(stats));
     } finally {
       entry.isAdding = false;
     }

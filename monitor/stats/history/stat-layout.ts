@@ -1,4 +1,4 @@
-import { STEP_ITEMS, sorted, type Work } from '../../../common/work.ts';
+import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import { detached } from './entries.ts';
 
 /** Returns the approximate memory that a name takes in a layout. */
@@ -35,7 +35,7 @@ export class StatLayout {
       // `matches` may test the name against 200 wildcards.
       if (slot % 256 === 255) yield;
     }
-    return yield* sorted(slots, (a, b) => ((names[a] ?? '') < (names[b] ?? '') ? -1 : 1));
+    return slots.sort((a, b) => ((names[a] ?? '') < (names[b] ?? '') ? -1 : 1));
   }
 }
 
