@@ -1,7 +1,4 @@
-/**
- * Removes the entries whose keys are not in `keys`. Avoids iterators: for 20,000 caches they allocate
- * megabytes, which stalls the event loop while the garbage collector is marking.
- */
+/** Removes the entries whose keys are not in `keys`. */
 export function keepOnly<Key, Value>(
   map: Map<Key, Value>,
   keys: { has(key: Key): boolean },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { countConnection, inNextTurn, Slicer } from './slicer.ts';
+import { countConnection, inNextIteration, Slicer } from './slicer.ts';
 import { oneStep, type Work } from './work.ts';
 
 /** A slicer whose work takes 1 ms a step. */
@@ -74,7 +74,7 @@ describe('a slicer', () => {
 async function iterationsUntilAction(connections: number, iterationMs: number) {
   let iterations = 0;
   let hasRun = false;
-  inNextTurn(
+  inNextIteration(
     () => {
       hasRun = true;
     },
@@ -103,7 +103,7 @@ describe('work for the next iteration', () => {
         nowMs += 4;
         iterations.at(-1)?.push(number);
       };
-      inNextTurn(slice, () => nowMs);
+      inNextIteration(slice, () => nowMs);
     }
     while (nowMs < 20) {
       iterations.push([]);

@@ -69,7 +69,7 @@ export class Slicer {
     this.#spentMs += this.#now() - startMs;
     if (this.#isSliceScheduled) return;
     this.#isSliceScheduled = true;
-    inNextTurn(() => {
+    inNextIteration(() => {
       this.#isSliceScheduled = false;
       this.#spentMs = Math.min(this.#maxOverrunMs, Math.max(0, this.#spentMs - SLICE_MS));
       if (this.#jobs.length > 0 || this.#spentMs > 0) this.#work();
@@ -119,7 +119,7 @@ export function countConnection(): void {
  * Node.js accepts one connection per iteration, so a router queued behind 300 others would wait for 300 busy
  * iterations. The work therefore skips iterations while connections are arriving.
  */
-export function inNextTurn(action: () => void, now: () => number = () => performance.now()): void {
+export function inNextIteration(action: () => void, now: () => number = () => performance.now()): void {
   waiting.push(action);
   scheduleWaiting(now);
 }

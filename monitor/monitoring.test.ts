@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import net from 'node:net';
 import { it, type TestContext } from 'node:test';
 import { cachegroupName, cacheName, monitorName, profileName } from '../common/ids.ts';
-import { refused } from './intake/testing/polling.ts';
 import { createLogs } from './log/logs.ts';
 import { Monitoring, type ReceivedSnapshot } from './monitoring.ts';
+import { refused } from './pipeline/testing/polling.ts';
 import { Statistics } from './stats/statistics.ts';
 import { cacheServer, recordGood, settings, snapshotOf } from './testing/configs.ts';
 
@@ -33,7 +33,7 @@ function monitoringFor(t: TestContext, errors: string[] = []): Monitoring {
     notReadyReason: () => null,
     trafficOpsProblem: () => null,
     onEvent: ignore,
-    onNews: ignore,
+    notifyPeers: ignore,
     onError: (_component, message) => errors.push(message),
     onFault: (error) => assert.fail(String(error)),
   });
@@ -47,13 +47,16 @@ function cdnWith(caches: readonly string[], monitors = [self]): ReceivedSnapshot
   const place = { profile: profileName('TM'), cachegroup: cachegroupName('emea'), status: 'ONLINE' };
   const servers = monitors.map((name) => ({ name, fqdn: '127.0.0.1', port: 1, ip: '', ip6: '', ...place }));
   const monitoring = { ...snapshot.monitoring, monitors: new Map(servers.map((one) => [one.name, one])) };
-  return { snapshot: { ...snapshot, monitoring }, document: null };
+  return { snapshot: { ...snapshot, monitoring }, crConfigServices: null };
 }
 
 it('a monitor that has not reached any cache gives no second opinion', (t) => {
   const monitoring = monitoringFor(t);
   monitoring.receive(cdnWith(['edge-1']));
-  assert.match(String(monitoring.guests.poll(cacheName('edge-1'), 'ipv4', 1000)), /cut off from the caches/);
+  assert.match(
+    String(monitoring.remoteProbes.poll(cacheName('edge-1'), 'ipv4', 1000)),
+    /cut off from the caches/,
+  );
 });
 
 it('a snapshot is in force when `receive` returns, and changes no verdict', (t) => {
@@ -89,7 +92,10 @@ it('states and polls follow a change of ownership immediately', (t) => {
   t.mock.method(distributed.ownership, 'recordReport', () => true);
   t.mock.getter(distributed.ownership, 'polledElsewhere', () => new Set([cacheName('edge-1')]));
   distributed.memberReported(other, [], 0);
-  assert.deepEqual([states.direct.map(({ monitored }) => monitored.name), polling.size], [['edge-2'], 1]);
+  assert.deepEqual(
+    [states.polledLocally.map(({ monitored }) => monitored.name), polling.size],
+    [['edge-2'], 1],
+  );
 });
 
 it('a stopped monitor applies no snapshot', async (t) => {

@@ -2,24 +2,24 @@ import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts'
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
 import { MissingAssignmentError } from './distributed/group-plan.ts';
-import { GuestPolls } from './distributed/reachability/guest-polls.ts';
+import { RemoteProbes } from './distributed/reachability/remote-probes.ts';
 import { scheduleGc } from './garbage-collection.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
-import type { CachePlan } from './intake/cache-plan.ts';
-import { CachePolling } from './intake/cache-polling.ts';
-import { familiesOfHost } from './intake/host-families.ts';
-import { Peering } from './intake/peering.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
+import type { CachePlan } from './pipeline/cache-plan.ts';
+import { familiesOfHost } from './pipeline/host-families.ts';
+import { Peering } from './pipeline/peering.ts';
+import { PollProcessor } from './pipeline/poll-processor.ts';
 import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
 import type { ConnectionOptions } from './poll/cache-connection.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
-import { type Identity, userAgentOf } from './serve/identity.ts';
+import { formatUserAgent, type Identity } from './serve/identity.ts';
 import type { ServedGroupsView } from './serve/served.ts';
 import type { Statistics } from './stats/statistics.ts';
 
@@ -35,27 +35,27 @@ export interface MonitoringOptions {
   readonly trafficOpsProblem: () => string | null;
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called when other monitors should poll this one early. */
-  readonly onNews: () => void;
+  readonly notifyPeers: () => void;
   readonly onError: (component: string, message: string) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
 
 /** A snapshot, with the parts of its documents that a plan needs. */
-export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'document'>;
+export type ReceivedSnapshot = Pick<PlanInput, 'snapshot' | 'crConfigServices'>;
 
 const NONE: ReadonlySet<CacheName> = new Set();
 
 /** Connects poll → parse → health → peers, and applies each snapshot to them in one step. */
 export class Monitoring {
-  readonly polling: CachePolling;
+  readonly polling: PollProcessor;
   readonly states: CacheStates;
   readonly peering: Peering;
   readonly combined: CombinedStates;
   readonly history = new CdnHistory();
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
-  readonly guests: GuestPolls;
+  readonly remoteProbes: RemoteProbes;
   readonly #gate: ReadinessGate;
   readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
@@ -69,10 +69,10 @@ export class Monitoring {
     const { statistics, settings, secureContext, logs, onEvent, onFault } = options;
     const { statPolling, distributedPolling } = settings().monitor;
     const { self } = this;
-    const userAgent = userAgentOf(options.identity);
+    const userAgent = formatUserAgent(options.identity);
     // A monitor that polled this one while the gate is closed would only get a 503.
-    const onNews = (): void => {
-      if (this.gateClosedReason('direct') === null) options.onNews();
+    const notifyPeers = (): void => {
+      if (this.gateClosedReason('local') === null) options.notifyPeers();
     };
     this.states = new CacheStates(
       onEvent,
@@ -88,7 +88,7 @@ export class Monitoring {
         this.distributed?.ownership.adoptVerdicts(change.caches, timeMs);
         this.combined.peersChanged(change, timeMs);
         // Other groups may poll any member for the verdicts of the whole group.
-        if (this.distributed !== null && change.caches.length > 0) onNews();
+        if (this.distributed !== null && change.caches.length > 0) notifyPeers();
       },
       onResult: (polled) => this.distributed?.memberPolled(polled),
       onCaches: (peer, caches, timeMs) => this.distributed?.memberReported(peer, caches, timeMs),
@@ -114,19 +114,19 @@ export class Monitoring {
           onOwnershipChange: () => this.#updateOwnership(),
         })
       : null;
-    this.polling = new CachePolling({
+    this.polling = new PollProcessor({
       userAgent,
       secureContext,
       seed: self,
       states: this.states,
       statistics,
       review: this.distributed?.review ?? null,
-      onNews,
+      notifyPeers,
       onError: (message) => options.onError('poll', message),
       onWarning: (message) => logs.for('config').warning(message),
       onFault,
     });
-    this.guests = new GuestPolls({
+    this.remoteProbes = new RemoteProbes({
       userAgent,
       secureContext,
       isolation: this.distributed?.isolation ?? null,
@@ -136,7 +136,7 @@ export class Monitoring {
       this.states,
       () => this.peering.waitingReason() ?? this.distributed?.exchange?.waitingReason() ?? null,
       () => this.distributed?.cutOffReason ?? null,
-      onNews,
+      notifyPeers,
     );
   }
 
@@ -194,7 +194,7 @@ export class Monitoring {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.polling.stop();
-    this.guests.stop();
+    this.remoteProbes.stop();
     this.peering.stop();
     await this.distributed?.stop();
   }
@@ -233,7 +233,7 @@ export class Monitoring {
     this.peering.apply(peers);
     if (groups !== null) this.distributed?.apply(groups);
     const warnings = this.#applyPolls(caches, targets);
-    this.guests.apply(caches);
+    this.remoteProbes.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
     this.combined.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
     this.#gate.update();

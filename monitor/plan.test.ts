@@ -13,7 +13,7 @@ const snapshot = snapshotOf({
 const planWith = (assignment: AssignmentState | null) =>
   planMonitoring({
     snapshot,
-    document: null,
+    crConfigServices: null,
     settings: settings().monitor,
     self: monitorName('tm-1'),
     hostFamilies: new Set(['ipv4', 'ipv6']),

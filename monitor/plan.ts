@@ -4,8 +4,8 @@ import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
 import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';
-import { type CachePlan, healthConfigOf, missingFamilyWarnings } from './intake/cache-plan.ts';
-import type { PeeringConfig } from './intake/peering.ts';
+import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
+import type { PeeringConfig } from './pipeline/peering.ts';
 import { planPeers } from './poll/peer-targets.ts';
 import type { PollTarget } from './poll/poll-targets.ts';
 import { pollingParameters } from './poll/polling-parameters.ts';
@@ -13,7 +13,7 @@ import { pollingParameters } from './poll/polling-parameters.ts';
 export interface PlanInput {
   readonly snapshot: Snapshot;
   /** Null unless `needsCrConfigServices` is true. */
-  readonly document: CrConfigServices | null;
+  readonly crConfigServices: CrConfigServices | null;
   readonly settings: MonitorSettings;
   readonly self: MonitorName;
   /** The IP families in which this host has an address. */
@@ -36,16 +36,16 @@ export interface Plan {
 }
 
 /**
- * Turns a snapshot into a plan, which `Monitoring.apply` carries out. It is pure, so a failure changes nothing.
+ * Turns a snapshot into a plan, which `Monitoring` carries out. It is pure, so a failure changes nothing.
  *
  * @throws MissingAssignmentError in distributed mode, if there is no usable assignment
  */
 export function planMonitoring(input: PlanInput): Plan {
-  const { snapshot, document, settings, self, hostFamilies, assignment } = input;
+  const { snapshot, crConfigServices, settings, self, hostFamilies, assignment } = input;
   const { monitoring } = snapshot;
-  const { health, targets, warnings } = healthConfigOf(snapshot, settings, document);
+  const { health, targets, warnings } = planHealth(snapshot, settings, crConfigServices);
   const parameters = pollingParameters(monitoring);
-  const caches = { health, monitoring, document, parameters, settings };
+  const caches = { health, monitoring, crConfigServices, parameters, settings };
   const peerOptions = {
     accept: settings.httpPollingFormat,
     maxBodyBytes: settings.maxBodyBytes,

@@ -3,6 +3,7 @@ import { type Settings, shortHostname } from './config/settings.ts';
 import type { GateScope } from './health/readiness-gate.ts';
 import { accessLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
+import type { ChangeNotifications } from './serve/change-notifications.ts';
 import type { EventStream } from './serve/events.ts';
 import { createApp } from './serve/http/app.ts';
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
@@ -13,7 +14,6 @@ import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
 import { createRoutes } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
-import type { VerdictNews } from './serve/verdict-news.ts';
 import { HistoryRecorder } from './serve/web-ui/history.ts';
 
 /** The time that responses in flight get to finish at shutdown. */
@@ -22,7 +22,7 @@ const CLOSE_GRACE_MS = 1000;
 export interface ServingOptions {
   readonly served: Served;
   readonly events: EventStream;
-  readonly news: VerdictNews;
+  readonly notifications: ChangeNotifications;
   readonly counters: Parameters<typeof monitorState>[1];
   readonly logs: MonitorLogs;
   readonly gateClosedReason: (scope: GateScope) => string | null;
@@ -79,7 +79,7 @@ export class Serving {
 
   async stop(): Promise<void> {
     this.#options.events.close();
-    this.#options.news.close();
+    this.#options.notifications.close();
     this.#certificates.stop();
     this.#recorder.stop();
     await this.#listeners.close(CLOSE_GRACE_MS);
@@ -88,14 +88,14 @@ export class Serving {
   }
 
   #createApp(metrics: MetricsRegistry, requestCounters: RequestCounters) {
-    const { served, events, news, logs, gateClosedReason, notReadyReason, onError } = this.#options;
+    const { served, events, notifications, logs, gateClosedReason, notReadyReason, onError } = this.#options;
     return createApp({
       routes: createRoutes(served),
       metrics: () => metrics.reply(),
       requestCounters,
       streams: new Map([
         ['/api/events', (request, response) => events.answer(request, response)],
-        ['/api/verdict-news', (request, response) => news.answer(request, response)],
+        ['/api/verdict-news', (request, response) => notifications.answer(request, response)],
       ]),
       pages: () => this.#pages,
       gateClosedReason,

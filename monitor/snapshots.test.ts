@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseMonitorSettings } from './config/monitor-settings.ts';
 import { parseOpsSettings } from './config/ops-settings.ts';
-import { feedOptionsOf } from './snapshots.ts';
+import { buildFeedOptions } from './snapshots.ts';
 
 /** The monitor name with which Traffic Ops is asked for the CDN; empty: it is not asked. */
 function askedFor(keys: Readonly<Record<string, string>>, ops: Readonly<Record<string, string>>): string {
@@ -12,7 +12,7 @@ function askedFor(keys: Readonly<Record<string, string>>, ops: Readonly<Record<s
   );
   const settings = { monitor, ops: parseOpsSettings(JSON.stringify(ops), 'traffic_ops.cfg') };
   const rest = { userAgent: 'tm', log: { error() {}, warning() {}, info() {}, debug() {} } };
-  return feedOptionsOf(settings, { ...rest, onSnapshot: () => {} }).monitorName;
+  return buildFeedOptions(settings, { ...rest, onSnapshot: () => {} }).monitorName;
 }
 
 test('a pod of the operator does not look for its server record, because it may have none', () => {

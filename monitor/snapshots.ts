@@ -31,20 +31,24 @@ export class Snapshots {
   }
 
   async #receive(snapshot: Snapshot): Promise<void> {
-    const document = needsCrConfigServices(snapshot.monitoring)
+    const crConfigServices = needsCrConfigServices(snapshot.monitoring)
       ? await loadCrConfigServices(snapshot.crConfig)
       : null;
-    this.#options.onSnapshot({ snapshot, document });
+    this.#options.onSnapshot({ snapshot, crConfigServices });
   }
 
   #feedOptions(): TrafficOpsFeedOptions {
     const { settings, userAgent, log } = this.#options;
-    return feedOptionsOf(settings(), { userAgent, log, onSnapshot: (snapshot) => this.#receive(snapshot) });
+    return buildFeedOptions(settings(), {
+      userAgent,
+      log,
+      onSnapshot: (snapshot) => this.#receive(snapshot),
+    });
   }
 }
 
 /** Returns the options of the Traffic Ops feed for these settings. */
-export function feedOptionsOf(
+export function buildFeedOptions(
   { monitor, ops }: Settings,
   rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'onSnapshot'>,
 ): TrafficOpsFeedOptions {

@@ -8,12 +8,12 @@ import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import { eventLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
+import { ChangeNotifications } from './serve/change-notifications.ts';
 import { EventStream } from './serve/events.ts';
 import { readStaticPages, type StaticPages } from './serve/http/static-pages.ts';
-import { type Identity, userAgentOf } from './serve/identity.ts';
+import { formatUserAgent, type Identity } from './serve/identity.ts';
 import { watchGarbageCollection } from './serve/process-stats.ts';
 import type { Served } from './serve/served.ts';
-import { VerdictNews } from './serve/verdict-news.ts';
 import { Serving } from './serving.ts';
 import { Snapshots } from './snapshots.ts';
 import { Statistics } from './stats/statistics.ts';
@@ -41,7 +41,7 @@ export class TrafficMonitor {
     this.#events = new EventRing(settings.monitor.maxEvents);
     this.#eventStream = new EventStream(this.#events, identity.startedMs.toString(36));
     this.#authorities = new CacheAuthorities(logs.for('poll'));
-    const news = new VerdictNews();
+    const notifications = new ChangeNotifications();
     const onEvent = (event: AvailabilityEvent): void => this.#publish(event);
     const onError = (component: string, message: string): void => this.#error(component, message);
     const onFault = (error: unknown): void => this.reportUnexpected(error);
@@ -60,13 +60,13 @@ export class TrafficMonitor {
       // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
       trafficOpsProblem: () => (this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem),
       onEvent,
-      onNews: () => news.publish(),
+      notifyPeers: () => notifications.publish(),
       onError,
       onFault,
     });
     this.#snapshots = new Snapshots({
       settings: () => this.#settings,
-      userAgent: userAgentOf(identity),
+      userAgent: formatUserAgent(identity),
       log: logs.for('traffic-ops'),
       onSnapshot: (received) => this.#monitoring.receive(received),
     });
@@ -81,7 +81,7 @@ export class TrafficMonitor {
     this.#serving = new Serving({
       served: this.#served(identity, statistics),
       events: this.#eventStream,
-      news,
+      notifications,
       counters: this.#monitoring.polling.counters,
       logs,
       gateClosedReason: (scope) => this.#monitoring.gateClosedReason(scope),
@@ -191,7 +191,7 @@ export class TrafficMonitor {
       garbageCollection: watchGarbageCollection(),
       throttled: (poller) => monitoring.polling.costly.throttled(poller),
       recent: monitoring.polling.recent,
-      secondOpinions: monitoring.guests,
+      secondOpinions: monitoring.remoteProbes,
       monitorName: () => monitoring.self,
       gateClosedReason: () => monitoring.gateClosedReason(),
     };

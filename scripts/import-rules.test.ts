@@ -32,7 +32,7 @@ describe('the rules', () => {
     ['monitor/parse/a.ts', `import { readFile } from 'node:fs/promises';`],
     ['monitor/poll/a.ts', `import 'undici';`],
     ['monitor/peers/a.ts', `import 'express';`],
-    ['monitor/intake/a.ts', `import type { X } from '../distributed/y.ts';`],
+    ['monitor/pipeline/a.ts', `import type { X } from '../distributed/y.ts';`],
     ['monitor/health/a.ts', `export type { X } from '../poll/y.ts';`],
     ['monitor/stats/a.ts', `const now = new Date();`],
     ['monitor/stats/a.ts', `/* µs */ const { random = Math.random } = options;`],

@@ -7,7 +7,7 @@ import { type ESTree, parseSync } from 'rolldown/utils';
 export type Modules = ReadonlyMap<string, string>;
 
 /** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
-const lastStages = ['intake', 'distributed', 'serve', 'ui'];
+const lastStages = ['pipeline', 'distributed', 'serve', 'ui'];
 
 /** The monitor's folders, each with the later stages that it must not import. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
@@ -18,7 +18,7 @@ const mayNotImport: Readonly<Record<string, readonly string[]>> = {
   'monitor/stats': ['poll', 'peers', ...lastStages],
   'monitor/peers': ['poll', ...lastStages],
   'monitor/history': ['poll', ...lastStages],
-  'monitor/intake': ['distributed', 'serve', 'ui'],
+  'monitor/pipeline': ['distributed', 'serve', 'ui'],
   'monitor/distributed': ['serve', 'ui'],
 };
 

@@ -40,7 +40,7 @@ describe('JSON that is parsed in parts', () => {
       assert.deepEqual(JSON.parse(JSON.stringify(value)), JSON.parse(json));
       assert.deepEqual(keysOf(value as object).toSorted(), Object.keys(value as object).sort());
     });
-    await fc.assert(property, { seed: 1, ...randomRuns(500, 50_000) });
+    await fc.assert(property, randomRuns(500, 50_000));
   });
 
   it('is refused exactly if JSON.parse refuses it', async () => {
@@ -65,7 +65,7 @@ describe('JSON that is parsed in parts', () => {
         );
       },
     );
-    await fc.assert(property, { seed: 2, ...randomRuns(3000, 300_000) });
+    await fc.assert(property, randomRuns(3000, 300_000));
   });
 
   it('has long strings cut, but never within an escape', () => {

@@ -1,7 +1,7 @@
 import { healthUrl } from './health-url.ts';
 import type { CacheServer, Profile } from './monitoring.ts';
 import { type Family, POLLING_PROTOCOLS, type PollingProtocol } from './polling-protocols.ts';
-import { type ServiceAddresses, serviceAddressesOf } from './service-addresses.ts';
+import { findServiceAddresses, type ServiceAddresses } from './service-addresses.ts';
 
 /** One way to poll a cache. If a cache has several probes, they alternate. */
 export type Probe =
@@ -25,14 +25,14 @@ export const POLLING_FORMATS: Set<string> = new Set([
  * Returns the probes of a cache, or a human-readable reason why it cannot be polled.
  * @param profile undefined if the monitoring config has no such profile
  */
-export function probesOf(
+export function planProbes(
   server: CacheServer,
   profile: Profile | undefined,
   protocol: PollingProtocol,
 ): readonly Probe[] | string {
   if (profile === undefined)
     return `its profile "${server.profile}" is missing in the Traffic Ops monitoring config`;
-  const addresses = serviceAddressesOf(server);
+  const addresses = findServiceAddresses(server);
   const families = familiesToPoll(addresses, protocol);
   if (families.length === 0) return addresses.problem ?? noFamily(protocol);
   const noop = profile.pollingType.toLowerCase() === 'noop';
@@ -53,7 +53,7 @@ export function pollingProblem(
   profile: Profile | undefined,
   protocol: PollingProtocol,
 ): string | null {
-  const probes = probesOf(server, profile, protocol);
+  const probes = planProbes(server, profile, protocol);
   if (typeof probes === 'string') return probes;
   if (profile === undefined || POLLING_FORMATS.has(profile.pollingFormat)) return null;
   return `its profile "${profile.name}" has the unknown health.polling.format "${profile.pollingFormat}"`;

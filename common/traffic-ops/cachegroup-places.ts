@@ -1,12 +1,12 @@
 import type { CachegroupPlace } from '../assignment/closest.ts';
 import type { CachegroupName } from '../ids.ts';
-import { type MonitoringConfig, statusOf } from './monitoring.ts';
+import { type MonitoringConfig, parseServerStatus } from './monitoring.ts';
 
 /** Returns the cachegroups that have caches to monitor, with their coordinates. */
 export function cachegroupPlaces({ caches, cachegroups }: MonitoringConfig): CachegroupPlace[] {
   const names = new Set<CachegroupName>();
   for (const { status, cachegroup } of caches.values()) {
-    const known = statusOf(status);
+    const known = parseServerStatus(status);
     if (known !== 'OFFLINE' && known !== 'invalid') names.add(cachegroup);
   }
   return [...names].map((name) => ({ name, coordinates: cachegroups.get(name) ?? null }));

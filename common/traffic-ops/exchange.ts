@@ -8,7 +8,7 @@ import { hostNames } from '../http/host-names.ts';
 import { trustContext } from '../http/trust.ts';
 import { withoutCredentials } from '../secrets.ts';
 import { TrafficOpsError } from './errors.ts';
-import { bytesOf, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
+import { decodeBody, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 
 export { withoutCredentials } from '../secrets.ts';
 
@@ -147,7 +147,7 @@ export class HttpExchange {
       const sent = await receive(response.data, this.#maxBytes);
       const isKnown = head.status < 300 && sent.checksum === request.knownChecksum;
       const isGzipped = /^(?:x-)?gzip$/i.test(head.header('content-encoding') ?? '');
-      const body = isKnown ? Buffer.alloc(0) : await bytesOf(sent, isGzipped, this.#maxBytes);
+      const body = isKnown ? Buffer.alloc(0) : await decodeBody(sent, isGzipped, this.#maxBytes);
       return { ...head, body, checksum: sent.checksum };
     } finally {
       clearTimeout(timer);

@@ -33,14 +33,14 @@ export type CacheType = 'EDGE' | 'MID' | 'invalid';
 export interface CacheServer {
   readonly name: CacheName;
   readonly fqdn: string;
-  /** The raw value from Traffic Ops. `statusOf` interprets it. */
+  /** The raw value from Traffic Ops. `parseServerStatus` interprets it. */
   readonly status: string;
   readonly cachegroup: CachegroupName;
   readonly profile: ProfileName;
   /** Port 0 leaves the port out of the polling URL. */
   readonly port: number;
   readonly httpsPort: number;
-  /** The raw value from Traffic Ops, such as `EDGE_01`. `cacheTypeOf` interprets it. */
+  /** The raw value from Traffic Ops, such as `EDGE_01`. `parseCacheType` interprets it. */
   readonly type: string;
   readonly hashId: string;
   readonly deliveryServices: readonly DeliveryServiceId[];
@@ -147,7 +147,7 @@ export interface Snapshot {
 }
 
 /** Normalizes a status as the Go monitor does: case-insensitive, and `admindown` means ADMIN_DOWN. */
-export function statusOf(status: string): ServerStatus {
+export function parseServerStatus(status: string): ServerStatus {
   const upper = status.toUpperCase();
   switch (upper) {
     case 'ONLINE':
@@ -163,7 +163,7 @@ export function statusOf(status: string): ServerStatus {
 }
 
 /** Classifies a server type by its case-insensitive prefix, `edge` or `mid`. */
-export function cacheTypeOf(type: string): CacheType {
+export function parseCacheType(type: string): CacheType {
   const upper = type.toUpperCase();
   if (upper.startsWith('EDGE')) return 'EDGE';
   return upper.startsWith('MID') ? 'MID' : 'invalid';

@@ -37,7 +37,7 @@ export async function receive(stream: Readable, maxBytes: number): Promise<RawBo
  * Joins and decompresses a body.
  * @throws ResponseTooLarge, or Error for invalid gzip
  */
-export async function bytesOf({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
+export async function decodeBody({ chunks }: RawBody, isGzipped: boolean, maxBytes: number): Promise<Buffer> {
   const bytes = Buffer.concat(chunks);
   return isGzipped && bytes.length > 0 ? decompress(bytes, maxBytes) : bytes;
 }

@@ -11,7 +11,7 @@ export interface Alert {
 const MAX_ALERT_BYTES = 2 ** 20;
 
 /** Returns the alerts in a Traffic Ops response, or none if it has a different shape. */
-export function alertsOf(body: Buffer): Alert[] {
+export function parseAlerts(body: Buffer): Alert[] {
   if (body.length > MAX_ALERT_BYTES) return [];
   try {
     const bytes = topLevelValue(body, 'alerts');
@@ -37,7 +37,7 @@ export function quoteResponse(
   mayQuoteBody = true,
   clean: (text: string) => string = (text) => text,
 ): string {
-  const texts = alertsOf(body).map((alert) => alert.text);
+  const texts = parseAlerts(body).map((alert) => alert.text);
   if (texts.length > 0) return `: ${shorten(clean(texts.join('; ').slice(0, MAX_QUOTED_BYTES)))}`;
   if (body.length === 0 || !mayQuoteBody) return '';
   return `: ${JSON.stringify(shorten(clean(body.toString('utf8', 0, MAX_QUOTED_BYTES))))}`;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type ServiceAddresses, serviceAddressesOf } from './service-addresses.ts';
+import { findServiceAddresses, type ServiceAddresses } from './service-addresses.ts';
 
 /** Builds an interface. Addresses in parentheses are not service addresses. */
 const withAddresses = (name: string, ...texts: string[]) => ({
@@ -16,7 +16,7 @@ const withAddresses = (name: string, ...texts: string[]) => ({
 });
 
 const addressesOf = (...texts: string[]): ServiceAddresses =>
-  serviceAddressesOf({ interfaces: [withAddresses('eth0', ...texts)] });
+  findServiceAddresses({ interfaces: [withAddresses('eth0', ...texts)] });
 
 describe('the service addresses of a cache', () => {
   const table: readonly [addresses: string[], ipv4: string | null, ipv6: string | null][] = [
@@ -43,7 +43,7 @@ describe('the service addresses of a cache', () => {
       withAddresses('bond0', '192.0.2.2'),
       withAddresses('bond1', '2001:db8::1'),
     ];
-    assert.deepEqual(serviceAddressesOf({ interfaces }), {
+    assert.deepEqual(findServiceAddresses({ interfaces }), {
       interfaceName: 'bond0',
       ipv4: '192.0.2.2',
       ipv6: null,
@@ -53,7 +53,7 @@ describe('the service addresses of a cache', () => {
 
   it('are empty without a service address', () => {
     for (const interfaces of [[], [withAddresses('eth0', '(192.0.2.1)')]]) {
-      assert.deepEqual(serviceAddressesOf({ interfaces }), {
+      assert.deepEqual(findServiceAddresses({ interfaces }), {
         interfaceName: '',
         ipv4: null,
         ipv6: null,

@@ -18,7 +18,7 @@ export interface ServiceAddresses {
  * an IPv4 and an IPv6 address are found; a later one of the same family replaces the earlier one. An invalid
  * address makes the whole interface unusable.
  */
-export function serviceAddressesOf(server: Pick<CacheServer, 'interfaces'>): ServiceAddresses {
+export function findServiceAddresses(server: Pick<CacheServer, 'interfaces'>): ServiceAddresses {
   const service = server.interfaces.find((each) => each.addresses.some((address) => address.serviceAddress));
   if (service === undefined) {
     return { interfaceName: '', ipv4: null, ipv6: null, problem: 'no interface has a service address' };

@@ -6,7 +6,7 @@ import { retryAfterMs } from './backoff.ts';
 import { TrafficOpsError } from './errors.ts';
 import { HttpExchange, type HttpResponse, type Request } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
-import { alertsOf, quoteResponse, SessionSecrets } from './server-messages.ts';
+import { parseAlerts, quoteResponse, SessionSecrets } from './server-messages.ts';
 
 export interface Connection {
   /** Base URL; it may end in one `/`. */
@@ -96,7 +96,7 @@ export class TrafficOpsSession {
     const { username, password } = this.#options.connection;
     const request = { body: JSON.stringify({ u: username, p: password }), headers: {} };
     const { answer, url } = await this.#sendVersioned('POST', 'user/login', request, signal);
-    const success = alertsOf(answer.body).some(
+    const success = parseAlerts(answer.body).some(
       ({ level, text }) => level === 'success' && text === LOGGED_IN,
     );
     if (answer.status < 300 && success) {

@@ -1,6 +1,6 @@
 import type { CacheName } from '../ids.ts';
 import { pollingProblem } from './cache-probes.ts';
-import { type CacheServer, type CrConfig, type MonitoringConfig, statusOf } from './monitoring.ts';
+import { type CacheServer, type CrConfig, type MonitoringConfig, parseServerStatus } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 
 /**
@@ -142,7 +142,7 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
   const missing: CacheName[] = [];
   const unpollable: [CacheName, string][] = [];
   for (const [name, server] of inForce.monitoring.caches) {
-    const status = statusOf(newStatusOf(server, fresh));
+    const status = parseServerStatus(newStatusOf(server, fresh));
     if (!inForce.crConfig.caches.has(name) || status === 'OFFLINE' || status === 'invalid') continue;
     const isPolled = status !== 'ONLINE';
     if (isPolled && problemIn(inForce, server) !== null) continue;
@@ -150,7 +150,7 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
     // Monitors ignore a cache without a status.
     const isMissing = next === undefined || next.status === '';
     const problem = isPolled && !isMissing ? problemIn(fresh, next) : null;
-    const wasOff = statusOf(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
+    const wasOff = parseServerStatus(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
     if (status === 'ADMIN_DOWN' && (problem === null || wasOff)) continue;
     total++;
     if (isPolled) polled++;
@@ -205,7 +205,7 @@ export function changedStatuses(
     const status = newStatusOf(server, fresh);
     if (status === server.status) continue;
     const isPollable = pollingProblem(server, inForce.profiles.get(server.profile), protocol) === null;
-    if (isPollable || statusOf(status) !== 'REPORTED') changed.set(server.name, status);
+    if (isPollable || parseServerStatus(status) !== 'REPORTED') changed.set(server.name, status);
   }
   return changed;
 }

@@ -23,7 +23,7 @@ const CLIENTS = 300;
 const LONG_TIMEOUT_MS = 240_000;
 
 /** All kinds together exceed the memory for bodies, so the largest answers may never be read. */
-const CROWDED_OUT = /too many large answers are in memory/;
+const EVICTED = /too many large answers are in memory/;
 
 // The monitor inherits it.
 process.env['NODE_OPTIONS'] = '--max-old-space-size=512';
@@ -92,8 +92,7 @@ async function run(t: TestContext, kinds: readonly CostlyKind[], clients: number
         states[name]?.status,
         ...lines.filter((line) => line.includes(`cache ${name}: `)),
       ].join();
-      if (kind.notice.test(reported) || (kinds.length > 1 && CROWDED_OUT.test(reported)))
-        unreported.delete(kind);
+      if (kind.notice.test(reported) || (kinds.length > 1 && EVICTED.test(reported))) unreported.delete(kind);
     }
     const isPolled = polls().every((count, index) => count >= (before[index] ?? 0) + WATCHED_POLLS);
     return isPolled && unreported.size === 0 && heads.length === clients;

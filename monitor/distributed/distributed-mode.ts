@@ -5,10 +5,10 @@ import type { Settings } from '../config/settings.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { someNames } from '../intake/cache-plan.ts';
 import type { MonitorLogs } from '../log/logs.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
+import { someNames } from '../pipeline/cache-plan.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
@@ -21,9 +21,9 @@ import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { PollProgress } from './ownership/handover.ts';
 import type { MemberPollOutcome } from './ownership/member-liveness.ts';
 import { membersOf } from './ownership/responsibility.ts';
+import { FailureConfirmation } from './reachability/failure-confirmation.ts';
 import { IsolationDetector } from './reachability/isolation-detector.ts';
 import { OpinionClient } from './reachability/opinion-client.ts';
-import { FailedPollReview } from './reachability/poll-review.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 
 export interface DistributedOptions {
@@ -60,7 +60,7 @@ export class DistributedMode {
   readonly sources: AssignmentSources;
   readonly ownership: CacheOwnership;
   readonly isolation = new IsolationDetector();
-  readonly review: FailedPollReview;
+  readonly review: FailureConfirmation;
   /** The exchange of statistics, or null without stat polling and on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
   readonly #options: DistributedOptions;
@@ -91,7 +91,7 @@ export class DistributedMode {
       onFault,
     });
     this.#opinions = new OpinionClient({ userAgent, isAnswering: (name) => this.#groups.isAnswering(name) });
-    this.review = new FailedPollReview({ ...options, isolation, opinions: this.#opinions.opinions });
+    this.review = new FailureConfirmation({ ...options, isolation, opinions: this.#opinions.opinions });
     this.ownership = new CacheOwnership({ self, states, sources: { members, groups: this.#groups.states } });
     this.sources = new AssignmentSources({
       self,

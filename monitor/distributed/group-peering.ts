@@ -4,9 +4,9 @@ import { type Log, LogThrottle } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { polledPeer } from '../intake/peer-answers.ts';
 import { DISTRIBUTED_PEERS, type PeerContact, PeerStates, sinceAfter } from '../peers/peer-states.ts';
-import { newsListeners } from '../poll/news-listener.ts';
+import { parsePeerPoll } from '../pipeline/parse-peer-poll.ts';
+import { changeListeners } from '../poll/change-listener.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
 import { GroupPoller, type GroupResult } from './group-poller.ts';
@@ -18,7 +18,7 @@ export interface GroupPeeringOptions {
   readonly isolation: IsolationDetector;
   /**
    * A developer's monitor requests the whole CDN, because the others may run in legacy mode. It does not
-   * listen for news, to keep their load low.
+   * listen for change notifications, to keep their load low.
    */
   readonly isDeveloperMonitor?: boolean;
   /** The log for warnings while no running monitor answers a developer's monitor. */
@@ -47,7 +47,7 @@ export class GroupPeering {
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
       seed: `${options.self} groups`,
-      ...(options.isDeveloperMonitor === true ? {} : { listen: newsListeners(options.userAgent) }),
+      ...(options.isDeveloperMonitor === true ? {} : { listen: changeListeners(options.userAgent) }),
       onResult: (result) => {
         try {
           this.#record(result);
@@ -107,7 +107,7 @@ export class GroupPeering {
   }
 
   #record({ group, member, url, endMs, durationMs, outcome, isGroupUnreachable }: GroupResult): void {
-    const polled = polledPeer(group, url, { endMs, monotonicMs: monotonicNow(), outcome });
+    const polled = parsePeerPoll(group, url, { endMs, monotonicMs: monotonicNow(), outcome });
     const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
     const { isolation, onAnswer } = this.#options;
     isolation.recordGroupRequest({ group, durationMs, isAnswered: caches !== null });

@@ -3,7 +3,7 @@ import type { CacheName, MonitorName } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import type { CachePlan } from '../intake/cache-plan.ts';
+import type { CachePlan } from '../pipeline/cache-plan.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import { developerAssignment } from './assignment/developer.ts';

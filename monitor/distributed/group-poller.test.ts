@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
-import type { Listen } from '../poll/news-listener.ts';
+import type { Listen } from '../poll/change-listener.ts';
 import { onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { GroupPoller, type GroupResult, type GroupTarget, MemberTurns } from './group-poller.ts';
+import { GroupPoller, type GroupResult, type GroupTarget, MemberRotation } from './group-poller.ts';
 
 const pollOptions = {
   intervalMs: 40,
@@ -72,15 +72,15 @@ describe('the members of another group', () => {
     assert.deepEqual([...new Set(answers.map(({ group }) => group))], ['apac']);
   });
 
-  it('are polled immediately if they have news', async (t) => {
+  it('are polled immediately if they announce a change', async (t) => {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')];
     const group = groupOf('apac', members);
     const listeners = new Map<string, () => void>();
     const { poller, answers } = pollerOf(
       t,
       () => {},
-      (url, onNews) => {
-        listeners.set(url, onNews);
+      (url, onChange) => {
+        listeners.set(url, onChange);
         return { close() {} };
       },
     );
@@ -144,57 +144,57 @@ describe('the members of another group', () => {
   });
 });
 
-/** Runs `count` turns in which only the members in `dead` fail. Returns the polled members of each turn. */
-function run(turns: MemberTurns, count: number, dead: readonly string[] = []): string[] {
+/** Runs `count` ticks in which only the members in `dead` fail. Returns the polled members of each tick. */
+function run(ticks: MemberRotation, count: number, dead: readonly string[] = []): string[] {
   return Array.from({ length: count }, () => {
     const asked: string[] = [];
-    const queue = [...turns.next()];
+    const queue = [...ticks.next()];
     for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
       asked.push(name);
       if (dead.includes(name)) {
-        const instead = turns.failed(name);
+        const instead = ticks.failed(name);
         if (instead !== null) queue.push(instead);
-      } else turns.succeeded(name);
+      } else ticks.succeeded(name);
     }
     return asked.join(' ');
   });
 }
 
 describe('choosing members', () => {
-  it('picks one per turn, round-robin', () => {
-    assert.deepEqual(run(new MemberTurns(['a', 'b', 'c'], 1), 4), ['b', 'c', 'a', 'b']);
+  it('picks one per tick, round-robin', () => {
+    assert.deepEqual(run(new MemberRotation(['a', 'b', 'c'], 1), 4), ['b', 'c', 'a', 'b']);
   });
 
-  it('replaces a failing member in the same turn, and then takes it out of the rotation', () => {
-    const turns = new MemberTurns(['a', 'b', 'c'], 0);
-    assert.equal(run(turns, 1, ['a'])[0], 'a b');
-    // Every turn has an answer. The dead member is polled in addition, with backoff.
-    const later = run(turns, 40, ['a']);
+  it('replaces a failing member in the same tick, and then takes it out of the rotation', () => {
+    const ticks = new MemberRotation(['a', 'b', 'c'], 0);
+    assert.equal(run(ticks, 1, ['a'])[0], 'a b');
+    // Every tick has an answer. The dead member is polled in addition, with backoff.
+    const later = run(ticks, 40, ['a']);
     assert.ok(later.every((asked) => /[bc]/.test(asked)));
     assert.ok(later.filter((asked) => asked.includes('a')).length < 8);
   });
 
   it('puts a recovered member back into the rotation', () => {
-    const turns = new MemberTurns(['a', 'b'], 0);
-    run(turns, 3, ['a']);
-    run(turns, 20);
-    assert.deepEqual(run(turns, 4).sort(), ['a', 'a', 'b', 'b']);
+    const ticks = new MemberRotation(['a', 'b'], 0);
+    run(ticks, 3, ['a']);
+    run(ticks, 20);
+    assert.deepEqual(run(ticks, 4).sort(), ['a', 'a', 'b', 'b']);
   });
 
-  it('tries all members while all fail, at least one per turn', () => {
-    const turns = new MemberTurns(['a', 'b'], 0);
-    const asked = run(turns, 20, ['a', 'b']);
+  it('tries all members while all fail, at least one per tick', () => {
+    const ticks = new MemberRotation(['a', 'b'], 0);
+    const asked = run(ticks, 20, ['a', 'b']);
     assert.ok(asked.every((names) => names !== ''));
     assert.ok(asked.some((names) => names.includes('a')) && asked.some((names) => names.includes('b')));
-    assert.deepEqual(run(turns, 1).length, 1);
+    assert.deepEqual(run(ticks, 1).length, 1);
   });
 
   it('skips members with a running request, without delaying the others', () => {
-    const turns = new MemberTurns(['a', 'b'], 0);
-    assert.deepEqual(turns.next(), ['a']);
-    assert.deepEqual(turns.next(), ['b']);
-    assert.deepEqual(turns.next(), []);
-    turns.succeeded('b');
-    assert.deepEqual(turns.next(), ['b']);
+    const ticks = new MemberRotation(['a', 'b'], 0);
+    assert.deepEqual(ticks.next(), ['a']);
+    assert.deepEqual(ticks.next(), ['b']);
+    assert.deepEqual(ticks.next(), []);
+    ticks.succeeded('b');
+    assert.deepEqual(ticks.next(), ['b']);
   });
 });

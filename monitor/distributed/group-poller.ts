@@ -1,7 +1,7 @@
 import type { GroupName, MonitorName } from '../../common/ids.ts';
 import { stableHash } from '../../common/strings.ts';
+import { EarlyPolls, earlySpacingMs, type Listen } from '../poll/change-listener.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
-import { EarlyTurns, earlySpacingMs, type Listen } from '../poll/news-listener.ts';
 import { PeerConnection, type PeerPollOptions } from '../poll/peer-poller.ts';
 import { PollLoop } from '../poll/poll-loop.ts';
 
@@ -29,17 +29,17 @@ export interface GroupPollerOptions {
   /** Shifts the schedule, so that two monitors poll a group at different times. */
   readonly seed: string;
   readonly onResult: (result: GroupResult) => void;
-  /** If given, a member that announces news is polled before its turn. */
+  /** If given, a member that announces a change is polled early. */
   readonly listen?: Listen;
 }
 
 interface PolledGroup {
   target: GroupTarget;
   readonly options: PeerPollOptions;
-  readonly turns: MemberTurns;
+  readonly rotation: MemberRotation;
   /** Keyed by member name. */
   readonly connections: Map<string, PeerConnection>;
-  readonly early: EarlyTurns;
+  readonly early: EarlyPolls;
   readonly listeners: readonly (ReturnType<Listen> | undefined)[];
   isClosed: boolean;
 }
@@ -60,8 +60,8 @@ export class GroupPoller {
       for (const listener of polled.listeners) listener?.close();
       for (const connection of polled.connections.values()) connection.close();
     },
-    onTurn: (polled) => {
-      for (const member of polled.turns.next()) this.#poll(polled, member);
+    onTick: (polled) => {
+      for (const member of polled.rotation.next()) this.#poll(polled, member);
     },
     scheduleOptions: () => ({ seed: this.#options.seed }),
   });
@@ -78,7 +78,7 @@ export class GroupPoller {
 
   /** Returns true if this member responded to the last request, or has not been polled yet. */
   isAnswering(member: MonitorName): boolean {
-    return [...this.#loop.states.values()].some(({ turns }) => turns.isAnswering(member));
+    return [...this.#loop.states.values()].some(({ rotation }) => rotation.isAnswering(member));
   }
 
   /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
@@ -92,12 +92,12 @@ export class GroupPoller {
 
   #open(target: GroupTarget, options: PeerPollOptions): PolledGroup {
     const names = target.members.map(({ name }) => name);
-    const turns = new MemberTurns(names, stableHash(`${this.#options.seed} ${target.name}`));
-    // Each member reports the verdicts of its whole group, so the last one to announce news is the most current.
+    const rotation = new MemberRotation(names, stableHash(`${this.#options.seed} ${target.name}`));
+    // Each member reports the verdicts of its whole group, so the last one to announce a change is the most current.
     let lastAnnouncer = names[0] ?? '';
     const spacingMs = () => earlySpacingMs(options.intervalMs, this.#loop.states.size);
-    const early = new EarlyTurns(spacingMs, () => {
-      const isStarted = turns.startEarly(lastAnnouncer);
+    const early = new EarlyPolls(spacingMs, () => {
+      const isStarted = rotation.startEarly(lastAnnouncer);
       if (isStarted) this.#poll(polled, lastAnnouncer);
       return isStarted;
     });
@@ -108,12 +108,12 @@ export class GroupPoller {
       }),
     );
     const connections = new Map<string, PeerConnection>();
-    const polled: PolledGroup = { target, options, turns, connections, early, listeners, isClosed: false };
+    const polled: PolledGroup = { target, options, rotation, connections, early, listeners, isClosed: false };
     return polled;
   }
 
   #poll(polled: PolledGroup, memberName: string): void {
-    const { target, options, turns, connections } = polled;
+    const { target, options, rotation, connections } = polled;
     const member = target.members.find(({ name }) => name === memberName);
     if (member === undefined || polled.isClosed) return;
     const connection =
@@ -122,8 +122,8 @@ export class GroupPoller {
     connections.set(memberName, connection);
     const startMs = performance.now();
     connection.fetch((outcome) => {
-      const substitute = outcome.kind === 'answer' ? null : turns.failed(memberName);
-      if (outcome.kind === 'answer') turns.succeeded(memberName);
+      const substitute = outcome.kind === 'answer' ? null : rotation.failed(memberName);
+      if (outcome.kind === 'answer') rotation.succeeded(memberName);
       this.#options.onResult({
         group: target.name,
         member: member.name,
@@ -131,31 +131,31 @@ export class GroupPoller {
         endMs: Date.now(),
         durationMs: performance.now() - startMs,
         outcome,
-        isGroupUnreachable: !turns.hasHealthyMember,
+        isGroupUnreachable: !rotation.hasHealthyMember,
       });
       if (substitute !== null) this.#poll(polled, substitute);
     });
   }
 }
 
-/** Number of turns until a failing member is retried. It doubles with each failure, up to the maximum. */
-const FIRST_PAUSE_TURNS = 1;
-const MAX_PAUSE_TURNS = 16;
+/** Number of ticks until a failing member is retried. It doubles with each failure, up to the maximum. */
+const FIRST_PAUSE_TICKS = 1;
+const MAX_PAUSE_TICKS = 16;
 
 interface MemberState {
   /** Number of consecutive failed polls. */
   failures: number;
-  /** Number of turns until a failing member is retried. */
+  /** Number of ticks until a failing member is retried. */
   pause: number;
   isRunning: boolean;
 }
 
 /**
- * Chooses which members of a group to poll in each turn. Healthy members are polled round-robin. A failing
+ * Chooses which members of a group to poll in each tick. Healthy members are polled round-robin. A failing
  * member is polled in addition, with backoff, until it recovers. While all members fail, all are tried
  * round-robin.
  */
-export class MemberTurns {
+export class MemberRotation {
   readonly #states: ReadonlyMap<string, MemberState>;
   readonly #names: readonly string[];
   #nextIndex: number;
@@ -167,7 +167,7 @@ export class MemberTurns {
     this.#states = new Map(names.map((name) => [name, { failures: 0, pause: 0, isRunning: false }]));
   }
 
-  /** Returns the members to poll in this turn. They count as running until `succeeded` or `failed`. */
+  /** Returns the members to poll in this tick. They count as running until `succeeded` or `failed`. */
   next(): readonly string[] {
     const chosen: string[] = [];
     const regular = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
@@ -184,7 +184,7 @@ export class MemberTurns {
     return chosen;
   }
 
-  /** Marks a member as running for an early turn. Returns false if it is running already. */
+  /** Marks a member as running for an early tick. Returns false if it is running already. */
   startEarly(name: string): boolean {
     const state = this.#stateOf(name);
     if (state.isRunning) return false;
@@ -204,7 +204,7 @@ export class MemberTurns {
     const wasRegular = state.failures === 0;
     state.isRunning = false;
     state.failures++;
-    state.pause = Math.min(FIRST_PAUSE_TURNS * 2 ** (state.failures - 1), MAX_PAUSE_TURNS);
+    state.pause = Math.min(FIRST_PAUSE_TICKS * 2 ** (state.failures - 1), MAX_PAUSE_TICKS);
     if (!wasRegular) return null;
     const other = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
     if (other !== null) this.#stateOf(other).isRunning = true;

@@ -61,7 +61,7 @@ async function exchangeWith(
   const statistics = new Statistics(monitorName('tm-0'), () => {});
   const input = {
     monitoredCaches,
-    document: null,
+    crConfigServices: null,
     polled: new Set<CacheName>(),
     polledElsewhere: new Set(CACHES),
   };

@@ -49,11 +49,11 @@ describe('a cache that another monitor polls', () => {
     assert.equal(watched.isComplete, false);
     receive(watched);
     const { verdict, lastPollMs, source } = watched.of();
-    const isDirect = isPolledLocally(watched.of());
-    assert.deepEqual({ verdict, lastPollMs, isDirect }, { verdict: up, lastPollMs: 8000, isDirect: false });
+    const isLocal = isPolledLocally(watched.of());
+    assert.deepEqual({ verdict, lastPollMs, isLocal }, { verdict: up, lastPollMs: 8000, isLocal: false });
     assert.deepEqual(source, { kind: 'received', from: 'tm-far', receivedMs: 9000 });
     assert.equal(watched.isComplete, true);
-    assert.deepEqual(watched.direct, []);
+    assert.deepEqual(watched.polledLocally, []);
   });
 
   it('keeps the same verdict object while only times change', () => {
@@ -227,7 +227,7 @@ describe('a cache in a handover', () => {
     const watched = states(configOf([monitoredCache()], { unpollable: { 'edge-1': 'no address' } }));
     watched.setPolledElsewhere(new Set([edge1]));
     watched.setPolledElsewhere(new Set());
-    assert.equal(watched.isDirectComplete, true);
+    assert.equal(watched.isLocalComplete, true);
     assert.equal(watched.flags(), 'down');
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
-import { healthConfigOf } from '../intake/cache-plan.ts';
+import { planHealth } from '../pipeline/cache-plan.ts';
 import { cacheServer, networkInterface, sample, snapshotOf, statesOf } from '../testing/configs.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { statusText } from './status-text.ts';
@@ -49,7 +49,7 @@ describe('a cache whose path over IPv4 is lost', () => {
     it(`recovers when ${why}`, () => {
       const { states, upFrom } = lostOverIpv4();
       const settings = { cachePollingProtocol: protocol, statPolling: false };
-      states.apply(healthConfigOf(snapshotOf({ caches: [cache] }), settings).health, 0);
+      states.apply(planHealth(snapshotOf({ caches: [cache] }), settings).health, 0);
       assert.deepEqual(upFrom(), { ipv4: null, ipv6: null });
     });
   }

@@ -39,7 +39,7 @@ export interface ReceivedVerdict {
 export class CacheStates {
   #states = new Map<CacheName, TrackedCache>();
   #sorted: readonly TrackedCache[] = [];
-  #direct: readonly CacheState[] = [];
+  #polledLocally: readonly CacheState[] = [];
   #configured: readonly CacheState[] = [];
   #rules: PollingRules = { protocol: 'both', gatedBy: 'health', hasSharedPolling: false };
   #unpollable: ReadonlyMap<CacheName, string> = new Map();
@@ -154,8 +154,8 @@ export class CacheStates {
   }
 
   /** The caches that this monitor polls, sorted by name. */
-  get direct(): readonly CacheState[] {
-    return this.#direct;
+  get polledLocally(): readonly CacheState[] {
+    return this.#polledLocally;
   }
 
   /** The caches that are published, sorted by name. */
@@ -193,7 +193,7 @@ export class CacheStates {
   }
 
   /** True once there is a config and every cache that this monitor polls has a local verdict. */
-  get isDirectComplete(): boolean {
+  get isLocalComplete(): boolean {
     return this.#isConfigured && this.#unpolledCount === 0;
   }
 
@@ -202,9 +202,9 @@ export class CacheStates {
     return namesOf(this.#sorted, (cache) => !isKnown(cache), limit);
   }
 
-  /** Returns up to `limit` caches that keep `isDirectComplete` false. */
+  /** Returns up to `limit` caches that keep `isLocalComplete` false. */
   unpolled(limit: number): readonly CacheName[] {
-    return namesOf(this.#direct, needsMorePolls, limit);
+    return namesOf(this.#polledLocally, needsMorePolls, limit);
   }
 
   #ownership(name: CacheName, polledElsewhere: ReadonlySet<CacheName>): Ownership {
@@ -213,9 +213,9 @@ export class CacheStates {
 
   #pollersChanged(polledElsewhere: ReadonlySet<CacheName>): void {
     if (polledElsewhere.size > 0) this.#rules = { ...this.#rules, hasSharedPolling: true };
-    this.#direct = this.#sorted.filter(isPolledLocally);
+    this.#polledLocally = this.#sorted.filter(isPolledLocally);
     this.#unknownCount = this.#sorted.filter((cache) => !isKnown(cache)).length;
-    this.#unpolledCount = this.#direct.filter(needsMorePolls).length;
+    this.#unpolledCount = this.#polledLocally.filter(needsMorePolls).length;
     this.#revision++;
     this.#verdictRevision++;
     this.#pollersRevision++;

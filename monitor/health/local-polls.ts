@@ -4,11 +4,11 @@ import type { Sample } from '../parse/sample.ts';
 import type { SecondOpinion } from './cause.ts';
 import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
-import { capacityKbpsOf, clientConnections, resultTimeMs } from './sample-values.ts';
+import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
 import { firstRawViolation, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
 import { type PollEvaluation, passesAllChecks } from './verdict.ts';
-import { type Vitals, vitalsOf } from './vitals.ts';
+import { computeVitals, type Vitals } from './vitals.ts';
 
 /** What this monitor's own polls have measured of one cache. */
 export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
@@ -112,7 +112,7 @@ export class LocalPolls implements PollResults {
     const timing = { timeMs, monotonicMs, durationMs, missedPolls: before.failures, dateMs };
     const averaging =
       poller === 'stat' ? STAT_AVERAGING : { polls: cache.historyPolls, error: MAX_HEALTH_RATE_ERROR };
-    const vitals = vitalsOf(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);
+    const vitals = computeVitals(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);
     this[poller] = {
       vitals,
       last: { endMs, durationMs, error: null },
@@ -125,7 +125,7 @@ export class LocalPolls implements PollResults {
     };
     // Health polls lack these statistics, so the result stays until the next stat poll (D35).
     if (poller === 'stat') this.rawViolation = firstRawViolation(cache.rawThresholds, sample.stats);
-    this.capacityKbps = capacityKbpsOf(sample) ?? this.capacityKbps;
+    this.capacityKbps = fastestInterfaceKbps(sample) ?? this.capacityKbps;
     this.connections = clientConnections(sample) ?? this.connections;
     const { notAvailable } = sample;
     const queryTimeMs = Math.trunc(durationMs);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import { MissingStatistics } from './missing-statistics.ts';
-import { monitoredCacheOf } from './monitored-cache.ts';
+import { planMonitoredCache } from './monitored-cache.ts';
 import { profileOf, sampleOf, serverOf } from './testing/builders.ts';
 import { monitoringOf } from './testing/monitoring.ts';
 
@@ -10,7 +10,7 @@ const over = (stat: string, value = 1) => ({ stat, comparator: '<', value }) as 
 
 /** A cache whose profile has these thresholds, from a new snapshot each time. */
 const monitoredWith = (stats: readonly string[], { name = 'edge-1', value = 1, profile = 'EDGE' } = {}) =>
-  monitoredCacheOf(
+  planMonitoredCache(
     serverOf({ name, profile: profileName(profile) }),
     monitoringOf({
       profiles: [

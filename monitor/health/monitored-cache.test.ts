@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { profileName } from '../../common/ids.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
-import { monitoredCacheOf } from './monitored-cache.ts';
+import { planMonitoredCache } from './monitored-cache.ts';
 import { bothFamilies, networkInterface, profileOf, serverOf, serviceIds } from './testing/builders.ts';
 import { monitoringOf } from './testing/monitoring.ts';
 
@@ -13,7 +13,7 @@ const slow = { stat: 'queryTime', comparator: '<', value: 500 } as const;
 const config = monitoringOf({ profiles: [profileOf({ thresholds: [slow, ofPayload, textual, load] })] });
 
 const monitoredFrom = (changes: Partial<Omit<CacheServer, 'name'>>) =>
-  monitoredCacheOf(serverOf(changes), config, []);
+  planMonitoredCache(serverOf(changes), config, []);
 
 describe('the settings of a cache', () => {
   it('list the thresholds on computed stats separately, in config order', () => {
@@ -32,11 +32,11 @@ describe('the settings of a cache', () => {
     const thresholds = [...stats.map((stat) => ({ stat, comparator: '>', value: 1 }) as const), slow, load];
     const monitoring = monitoringOf({ profiles: [profileOf({ thresholds })] });
     for (const interfaces of [[], [networkInterface({ monitor: false })]])
-      assert.deepEqual(monitoredCacheOf(serverOf({ interfaces }), monitoring, []).computedThresholds, [
+      assert.deepEqual(planMonitoredCache(serverOf({ interfaces }), monitoring, []).computedThresholds, [
         slow,
         load,
       ]);
-    assert.deepEqual(monitoredCacheOf(serverOf(), monitoring, []).computedThresholds, thresholds);
+    assert.deepEqual(planMonitoredCache(serverOf(), monitoring, []).computedThresholds, thresholds);
   });
 
   it('have no URL and no thresholds if the profile is missing', () => {
@@ -71,6 +71,6 @@ describe('the settings of a cache', () => {
     assert.deepEqual({ status, type }, { status: 'ADMIN_DOWN', type: 'MID' });
     const odd = monitoredFrom({ status: 'PRE_PROD', type: 'ORG' });
     assert.deepEqual([odd.status, odd.type], ['invalid', 'invalid']);
-    assert.deepEqual(monitoredCacheOf(serverOf(), config, serviceIds('x')).deliveryServices, ['x']);
+    assert.deepEqual(planMonitoredCache(serverOf(), config, serviceIds('x')).deliveryServices, ['x']);
   });
 });

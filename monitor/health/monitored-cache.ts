@@ -2,14 +2,14 @@ import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import {
   type CacheServer,
   type CacheType,
-  cacheTypeOf,
   type MonitoringConfig,
   type NetworkInterface,
   type Profile,
-  statusOf,
+  parseCacheType,
+  parseServerStatus,
   type Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
-import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
+import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
 import type { HealthRules } from './verdict.ts';
 
@@ -26,20 +26,20 @@ export interface MonitoredCache extends HealthRules {
 }
 
 /** Looks up the settings of `server`. A `historyPolls` of 0 means the profile's `history.count`. */
-export function monitoredCacheOf(
+export function planMonitoredCache(
   server: CacheServer,
   config: MonitoringConfig,
   deliveryServices: readonly DeliveryServiceId[],
   historyPolls = 0,
 ): MonitoredCache {
   const profile = config.profiles.get(server.profile);
-  const addresses = serviceAddressesOf(server);
+  const addresses = findServiceAddresses(server);
   const { computed, withoutBandwidth, raw } = profile === undefined ? NO_THRESHOLDS : thresholdsOf(profile);
   const monitoredInterfaces = monitoredInterfacesOf(server);
   return {
     name: server.name,
-    status: statusOf(server.status),
-    type: cacheTypeOf(server.type),
+    status: parseServerStatus(server.status),
+    type: parseCacheType(server.type),
     server,
     pollingUrl: profile?.pollingUrl ?? null,
     computedThresholds: monitoredInterfaces.length === 0 ? withoutBandwidth : computed,

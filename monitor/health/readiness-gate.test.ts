@@ -101,9 +101,9 @@ describe('the readiness gate', () => {
     const { states, gate } = gated();
     const caches = [monitoredCache({ name: 'far' }), monitoredCache({ name: 'near' })];
     states.apply(configOf(caches, { polledElsewhere: new Set([cacheName('far')]) }), 0);
-    assert.match(gate.notReadyReason('direct') ?? '', /unpolled: near$/);
+    assert.match(gate.notReadyReason('local') ?? '', /unpolled: near$/);
     for (let polls = 0; polls < 2; polls++) states.record(failedPoll({ cache: 'near' }));
-    assert.equal(gate.notReadyReason('direct'), null);
+    assert.equal(gate.notReadyReason('local'), null);
     assert.match(gate.notReadyReason() ?? '', /unpolled: far$/);
   });
 });

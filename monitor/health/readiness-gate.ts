@@ -4,14 +4,14 @@ import type { CacheStates } from './cache-states.ts';
 const MAX_NAMES = 10;
 
 /** A request covers all caches, or only those that this monitor polls (`?raw` and `?local`). */
-export type GateScope = 'all' | 'direct';
+export type GateScope = 'all' | 'local';
 
-const SCOPES: readonly GateScope[] = ['direct', 'all'];
+const SCOPES: readonly GateScope[] = ['local', 'all'];
 
 /**
  * Blocks the data routes until every cache they report has a verdict. All routes share one gate
  * (D61). Once open it stays open, except while the monitor is isolated (D127); caches added later are
- * unavailable until their first poll. The `direct` scope waits only for local polls, or two groups would wait
+ * unavailable until their first poll. The `local` scope waits only for local polls, or two groups would wait
  * for each other forever.
  */
 export class ReadinessGate {
@@ -19,7 +19,7 @@ export class ReadinessGate {
   readonly #pendingReason: () => string | null;
   readonly #isolationReason: () => string | null;
   readonly #onOpen: () => void;
-  readonly #open: Record<GateScope, boolean> = { all: false, direct: false };
+  readonly #open: Record<GateScope, boolean> = { all: false, local: false };
 
   /**
    * @param pendingReason returns what else the `all` scope waits for once all caches are known, or null
@@ -63,7 +63,7 @@ export class ReadinessGate {
   }
 
   #isComplete(scope: GateScope): boolean {
-    return scope === 'all' ? this.#states.isComplete : this.#states.isDirectComplete;
+    return scope === 'all' ? this.#states.isComplete : this.#states.isLocalComplete;
   }
 
   #pending(scope: GateScope): string | null {

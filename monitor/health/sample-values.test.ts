@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { astats } from '../parse/astats.ts';
 import { sampleOf as read } from '../parse/testing/payloads.ts';
-import { capacityKbpsOf, clientConnections, resultTimeMs } from './sample-values.ts';
+import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
 import {
   configOf,
   goodPoll,
@@ -65,14 +65,17 @@ describe('the time of a result', () => {
 
 describe('the capacity of a cache', () => {
   it('is that of its fastest interface, never below 0', () => {
-    assert.equal(capacityKbpsOf(sampleOf({ sent: { eth0: 0n, eth1: 0n }, speedMbps: 40_000 })), 40_000_000);
-    assert.equal(capacityKbpsOf(sampleOf({ sent: { eth0: 0n }, speedMbps: -1 })), 0);
-    assert.equal(capacityKbpsOf(sampleOf()), 0);
+    assert.equal(
+      fastestInterfaceKbps(sampleOf({ sent: { eth0: 0n, eth1: 0n }, speedMbps: 40_000 })),
+      40_000_000,
+    );
+    assert.equal(fastestInterfaceKbps(sampleOf({ sent: { eth0: 0n }, speedMbps: -1 })), 0);
+    assert.equal(fastestInterfaceKbps(sampleOf()), 0);
   });
 
   it('is unknown while a starting Traffic Server reports only zeros', () => {
-    assert.equal(capacityKbpsOf(sampleOf({ sent: { eth0: 0n, eth1: 0n }, speedMbps: 0 })), null);
-    assert.equal(capacityKbpsOf(sampleOf({ sent: { eth0: 0n, eth1: 7n }, speedMbps: 0 })), 0);
+    assert.equal(fastestInterfaceKbps(sampleOf({ sent: { eth0: 0n, eth1: 0n }, speedMbps: 0 })), null);
+    assert.equal(fastestInterfaceKbps(sampleOf({ sent: { eth0: 0n, eth1: 7n }, speedMbps: 0 })), 0);
   });
 });
 

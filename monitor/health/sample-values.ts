@@ -16,7 +16,7 @@ export function resultTimeMs(sample: Sample, endMs: number): number {
 }
 
 /** Returns when the sample's counters were read, for rates (D150). `monotonicMs` is the end of the poll. */
-export const countersMsOf = (sample: Sample, monotonicMs: number): number =>
+export const countersReadMs = (sample: Sample, monotonicMs: number): number =>
   sample.isLive === true ? monotonicMs : resultTimeMs(sample, monotonicMs);
 
 /**
@@ -36,7 +36,7 @@ export function clientConnections(sample: Sample): number | null {
  * Returns the capacity on Go's routes: the speed of the fastest interface, monitored or not. It is 0 if no speed
  * is known, and null if the cache has read none yet.
  */
-export function capacityKbpsOf({ interfaces }: Sample): number | null {
+export function fastestInterfaceKbps({ interfaces }: Sample): number | null {
   let fastest = 0;
   let isRead = interfaces.size === 0;
   for (const counters of interfaces.values()) {

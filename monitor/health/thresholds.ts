@@ -26,7 +26,7 @@ export function firstViolation(
 /** Like `firstViolation`, for payload statistics. A missing or non-numeric statistic violates nothing. */
 export function firstRawViolation(thresholds: readonly Threshold[], stats: PayloadStats): Violation | null {
   for (const threshold of thresholds) {
-    const value = numberOf(stats.get(threshold.stat));
+    const value = parseStatNumber(stats.get(threshold.stat));
     const found = value === null ? null : violation(threshold, value);
     if (found !== null) return found;
   }
@@ -48,7 +48,7 @@ export const violation = (threshold: Threshold, actual: number): Violation | nul
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 
 /** Reads a number or numeric string as signed, so that a negative gauge does not count as too high (D148). */
-export function numberOf(value: unknown): number | null {
+export function parseStatNumber(value: unknown): number | null {
   if (typeof value === 'number') return withSign(value);
   return typeof value === 'string' && DECIMAL.test(value) ? withSign(Number(value)) : null;
 }

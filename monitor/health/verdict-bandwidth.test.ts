@@ -175,7 +175,7 @@ const numRuns = process.env['FULL'] === 'yes' ? 3000 : 300;
 describe('a threshold on free bandwidth', () => {
   it('follows the mean over the last polls, whatever the traffic, the polls and the counters', async () => {
     const cache = fc.record({ ...polls, pattern: bursts, restart: none, failing: none });
-    await fc.assert(fc.property(cache, check), { seed: 1, numRuns });
+    await fc.assert(fc.property(cache, check), { numRuns });
   });
 
   it('holds after one bad reading, a leap of the counter, a pause of the monitor or a jump of the clock', async () => {
@@ -188,11 +188,11 @@ describe('a threshold on free bandwidth', () => {
       clock,
       fault: faults,
     });
-    await fc.assert(fc.property(cache, check), { seed: 1, numRuns });
+    await fc.assert(fc.property(cache, check), { numRuns });
   });
 
   it('holds when the machine restarts, and when polls fail', async () => {
     const cache = fc.record({ ...polls, pattern: steady, restart: integer(0, 90), failing: integer(2, 20) });
-    await fc.assert(fc.property(cache, check), { seed: 1, numRuns });
+    await fc.assert(fc.property(cache, check), { numRuns });
   });
 });

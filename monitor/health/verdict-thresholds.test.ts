@@ -12,7 +12,7 @@ import {
   type Violation,
   violation,
 } from './thresholds.ts';
-import { vitalsOf } from './vitals.ts';
+import { computeVitals } from './vitals.ts';
 
 const textOf = (found: Violation | null): string | null => found && violationText(found);
 
@@ -104,7 +104,7 @@ describe('the first violated threshold', () => {
       ]);
       const monitored = [{ name: 'eth0' }, { name: 'eth1' }];
       const timing = { timeMs: SECOND, monotonicMs: SECOND, durationMs: 0, missedPolls: 0 };
-      const found = vitalsOf({ ...sample, interfaces }, timing, monitored, null, { polls: 1, error: 1 });
+      const found = computeVitals({ ...sample, interfaces }, timing, monitored, null, { polls: 1, error: 1 });
       assert.equal(textOf(firstViolation([bandwidth], { vitals: found, queryTimeMs: 1 })), reason);
     });
   }

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import type { Sample } from '../parse/sample.ts';
 import { SECOND, sampleOf } from './testing/builders.ts';
 import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts';
-import { interfaceVitals, type Vitals, vitalsOf } from './vitals.ts';
+import { computeVitals, interfaceVitals, type Vitals } from './vitals.ts';
 
 const eth0 = [{ name: 'eth0' }];
 const bonds = [{ name: 'bond0' }, { name: 'bond1' }];
@@ -17,7 +17,7 @@ const next = (
   last: Vitals | null,
   historyPolls = 1,
 ): Vitals =>
-  vitalsOf(sample, { timeMs, monotonicMs: timeMs, durationMs: 0, missedPolls: 0 }, monitored, last, {
+  computeVitals(sample, { timeMs, monotonicMs: timeMs, durationMs: 0, missedPolls: 0 }, monitored, last, {
     polls: historyPolls,
     error: 1 / 24,
   });

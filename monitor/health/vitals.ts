@@ -1,4 +1,4 @@
-/** Computes the load and bandwidth of a cache from the counters in its responses. Start at `vitalsOf`. */
+/** Computes the load and bandwidth of a cache from the counters in its responses. Start at `computeVitals`. */
 import type { InterfaceCounters, Sample } from '../parse/sample.ts';
 import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts';
 
@@ -44,7 +44,7 @@ export interface PollTiming {
 type Interfaces = readonly { readonly name: string }[];
 
 /** Computes the vitals of a sample. Rates are 0 if there is no `previous` successful poll. */
-export function vitalsOf(
+export function computeVitals(
   sample: Sample,
   timing: PollTiming,
   monitored: Interfaces,

@@ -4,10 +4,10 @@ import { cacheName, deliveryServiceId } from '../../common/ids.ts';
 import { CacheStates } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import { parseStatusText } from '../health/status-text.ts';
-import { healthConfigOf } from '../intake/cache-plan.ts';
 import { CombinedStates } from '../peers/combined-states.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
+import { planHealth } from '../pipeline/cache-plan.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, snapshotOf } from '../testing/configs.ts';
 import { CdnHistory } from './cdn-history.ts';
 import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from './trends.ts';
@@ -30,7 +30,7 @@ function monitor() {
   const states = new CacheStates(onEvent, (state, timeMs) => combined.localChanged(state, timeMs));
   const apply = (caches = [cacheServer('edge-1'), cacheServer('edge-2')], timeMs = 0) => {
     const settings = { cachePollingProtocol: 'ipv4only', statPolling: false } as const;
-    states.apply(healthConfigOf(snapshotOf({ caches }), settings).health, timeMs);
+    states.apply(planHealth(snapshotOf({ caches }), settings).health, timeMs);
     combined.apply(states.sorted, [], 'optimistic', timeMs);
   };
   apply();

@@ -272,7 +272,7 @@ function differing<K, V>(
 export interface Since {
   /** The time in ms since the epoch. */
   readonly timeMs: number;
-  /** True if it was already in this state when this monitor first saw it. */
+  /** True if it was already in this state when this monitor first saw it. Routes serve it under this name. */
   readonly isLonger: boolean;
 }
 

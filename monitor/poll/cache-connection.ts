@@ -10,7 +10,7 @@ import {
 import { isConnectionDropped } from '../../common/http/connections.ts';
 import { hostNames, hostOf } from '../../common/http/host-names.ts';
 import { trustContext } from '../../common/http/trust.ts';
-import { inNextTurn } from '../../common/slicer.ts';
+import { inNextIteration } from '../../common/slicer.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
 import { Exchange, type ExchangeConnection, type FetchOutcome } from './exchange.ts';
@@ -256,7 +256,7 @@ export class CacheConnection implements ExchangeConnection {
     this.#unpausedBytes += size;
     if (this.#unpausedBytes < PAUSE_AFTER_BYTES) return true;
     this.#unpausedBytes = 0;
-    inNextTurn(() => {
+    inNextIteration(() => {
       if (socket === this.#socket) socket.resume();
     });
     return false;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { cachegroupName, cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
@@ -22,14 +22,14 @@ const target = (name: string, fqdn = name): PollTarget => ({
 /** Creates a poller with one pending result for each cache. */
 function withWaitingResults(t: TestContext, names: readonly string[]) {
   const timers = new ManualTimers();
-  const turns = new PollCounters();
+  const ticks = new PollCounters();
   const reported: string[] = [];
   const poller = new CachePoller({
     userAgent: 'tm',
     seed: 'tm-1',
     maxEarlyPolls: 0,
     timers,
-    turns,
+    ticks,
     onResult: (result) => reported.push(result.target.cache),
   });
   t.after(() => poller.stop());
@@ -39,10 +39,10 @@ function withWaitingResults(t: TestContext, names: readonly string[]) {
   );
   timers.pass(pollOptions.intervalMs);
   const settled = async () => {
-    while (poller.isPolling) await turn();
+    while (poller.isPolling) await nextIteration();
     return reported;
   };
-  return { poller, timers, turns, settled };
+  return { poller, timers, ticks, settled };
 }
 
 describe('a pending result', () => {
@@ -55,10 +55,10 @@ describe('a pending result', () => {
   });
 
   it('blocks further polls of its cache, which count as missed because of a stall', async (t) => {
-    const { timers, turns, settled } = withWaitingResults(t, ['edge-1']);
+    const { timers, ticks, settled } = withWaitingResults(t, ['edge-1']);
     timers.pass(3 * pollOptions.intervalMs);
     assert.deepEqual(await settled(), ['edge-1']);
-    assert.deepEqual(turns.missedTurns, { slow: 0, failing: 0, stalled: 3 });
+    assert.deepEqual(ticks.missedTicks, { slow: 0, failing: 0, stalled: 3 });
   });
 });
 
@@ -111,14 +111,14 @@ describe('the counters of a poller', () => {
     assert.deepEqual([...(counters.cachegroups.get(paris)?.failures ?? [])], [['refused', 1]]);
   });
 
-  it('count both started and missed turns as due', () => {
+  it('count both started and missed ticks as due', () => {
     const counters = new PollCounters();
     counters.started(4);
     counters.started(30);
     counters.missed(1, 'slow');
     counters.missed(60, 'stalled');
     assert.deepEqual([counters.due, counters.lateness.count], [63, 2]);
-    assert.deepEqual(counters.missedTurns, { stalled: 60, slow: 1, failing: 0 });
+    assert.deepEqual(counters.missedTicks, { stalled: 60, slow: 1, failing: 0 });
     assert.equal(counters.lateness.sum, 0.034);
   });
 

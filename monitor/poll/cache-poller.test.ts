@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { cacheName } from '../../common/ids.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -35,14 +35,14 @@ const target = (name: string, probes: readonly Probe[], changes: Partial<PollTar
 });
 
 /** Creates a poller that records its results and stops after the test. */
-function pollerOf(t: TestContext, { turns = new PollCounters(), timers = systemTimers as Timers } = {}) {
+function pollerOf(t: TestContext, { ticks = new PollCounters(), timers = systemTimers as Timers } = {}) {
   const results: PollResult[] = [];
   const poller = new CachePoller({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
     maxEarlyPolls: 5,
     onResult: (result) => results.push(result),
-    turns,
+    ticks,
     timers,
   });
   t.after(() => poller.stop());
@@ -57,7 +57,7 @@ function pollerOf(t: TestContext, { turns = new PollCounters(), timers = systemT
 async function pass(poller: CachePoller, timers: ManualTimers, totalMs: number) {
   for (let ms = 0; ms < totalMs; ms++) {
     timers.pass(1);
-    while (poller.isPolling) await turn();
+    while (poller.isPolling) await nextIteration();
   }
 }
 
@@ -91,7 +91,7 @@ describe('polling', { concurrency: true }, () => {
     );
   });
 
-  it('skips the turns of a cache during its pause', async (t) => {
+  it('skips the ticks of a cache during its pause', async (t) => {
     const timers = new ManualTimers();
     const { poller, results } = pollerOf(t, { timers });
     const noop: Probe = { kind: 'noop', family: 'ipv4' };
@@ -222,20 +222,20 @@ describe('polling', { concurrency: true }, () => {
     });
   }
 
-  it('skips the turns of a cache that is still busy', async (t) => {
+  it('skips the ticks of a cache that is still busy', async (t) => {
     const requests: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => requests.push(response));
     const timers = new ManualTimers();
-    const turns = new PollCounters();
-    const { poller, results } = pollerOf(t, { turns, timers });
+    const ticks = new PollCounters();
+    const { poller, results } = pollerOf(t, { ticks, timers });
     poller.apply([target('edge-1', [at(server)])], pollOptions());
     for (let polls = 1; polls <= 3; polls++) {
       timers.pass(pollOptions().intervalMs);
       await until('the request', () => requests.length === polls);
       timers.pass(3 * pollOptions().intervalMs);
       assert.equal(requests.length, polls);
-      // Turns that were postponed instead of skipped would count as started.
-      assert.equal(turns.lateness.count, polls);
+      // Ticks that were postponed instead of skipped would count as started.
+      assert.equal(ticks.lateness.count, polls);
       requests.at(-1)?.end('ok');
       await until('its result is reported', () => results.length === polls);
     }
@@ -309,28 +309,28 @@ describe('polling during an event loop stall', () => {
   });
 });
 
-describe('the turns of a poller', () => {
+describe('the ticks of a poller', () => {
   it('are missed while a cache is busy, and counted by how its poll ends', async (t) => {
     const requests: ServerResponse[] = [];
     const server = await httpServer(t, (_request, response) => requests.push(response));
     const timers = new ManualTimers();
-    const turns = new PollCounters();
-    const { poller } = pollerOf(t, { turns, timers });
+    const ticks = new PollCounters();
+    const { poller } = pollerOf(t, { ticks, timers });
     const { intervalMs } = pollOptions();
     poller.apply([target('edge-1', [at(server)])], pollOptions());
     timers.pass(intervalMs);
     await until('the request', () => requests.length === 1);
     timers.pass(3 * intervalMs);
     requests[0]?.end('ok');
-    await until('the missed turns are reported', () => turns.missedTurns.slow > 0);
-    assert.equal(turns.missedTurns.slow, 3);
+    await until('the missed ticks are reported', () => ticks.missedTicks.slow > 0);
+    assert.equal(ticks.missedTicks.slow, 3);
     timers.pass(intervalMs);
     await until('the next request', () => requests.length === 2);
     timers.pass(2 * intervalMs);
     requests[1]?.destroy();
     await until('the retry after the dropped connection', () => requests.length === 3);
     requests[2]?.destroy();
-    await until('the next missed turns are reported', () => turns.missedTurns.failing > 0);
-    assert.deepEqual([turns.missedTurns.slow, turns.missedTurns.failing], [3, 2]);
+    await until('the next missed ticks are reported', () => ticks.missedTicks.failing > 0);
+    assert.deepEqual([ticks.missedTicks.slow, ticks.missedTicks.failing], [3, 2]);
   });
 });

@@ -5,7 +5,7 @@ import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
 import { attemptStartMs, type FetchOutcome } from './exchange.ts';
-import type { MissReason, TurnObserver } from './poll-counters.ts';
+import type { MissReason, TickObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
 import { aliasesOf } from './redirect.ts';
@@ -36,12 +36,12 @@ export interface PollerOptions {
   readonly maxEarlyPolls: number;
   /** If it returns a promise, the poll counts as running until the promise settles. */
   readonly onResult: (result: PollResult) => unknown;
-  /** Counts the turns for the metrics. */
-  readonly turns?: TurnObserver;
+  /** Counts the ticks for the metrics. */
+  readonly ticks?: TickObserver;
   /** Returns true if a refusal counts only when it happens twice, half the timeout apart. Defaults to false. */
   readonly retriesRefusals?: () => boolean;
   readonly secureContext?: ConnectionOptions['secureContext'];
-  /** Drives turns, timeouts and durations. Defaults to the system timers. */
+  /** Drives ticks, timeouts and durations. Defaults to the system timers. */
   readonly timers?: Timers;
 }
 
@@ -57,11 +57,11 @@ interface PolledTarget {
   target: PollTarget;
   /** One per probe, created by its first poll. Null while there are none, which is usual without keep-alive. */
   connections: (RetryingConnection | undefined)[] | null;
-  turn: number;
+  tick: number;
   running: boolean;
-  /** Turns missed since the running poll started. */
-  missedTurns: number;
-  /** Turns are skipped until this time on the clock of the timers; 0 if not paused. */
+  /** Ticks missed since the running poll started. */
+  missedTicks: number;
+  /** Ticks are skipped until this time on the clock of the timers; 0 if not paused. */
   pausedUntilMs: number;
 }
 
@@ -87,7 +87,7 @@ export class CachePoller {
   readonly #loop: PollLoop<PollTarget, PollOptions, PolledTarget>;
 
   constructor(options: PollerOptions) {
-    const { seed, slotMs = 10, maxEarlyPolls: maxEarlyTurns, turns, timers } = options;
+    const { seed, slotMs = 10, maxEarlyPolls: maxEarlyTicks, ticks, timers } = options;
     this.#options = options;
     this.#timers = timers ?? new BatchedTimers();
     this.#stalls = new EventLoopStalls(this.#timers);
@@ -97,19 +97,19 @@ export class CachePoller {
       open: (target) => ({
         target,
         connections: null,
-        turn: 0,
+        tick: 0,
         running: false,
-        missedTurns: 0,
+        missedTicks: 0,
         pausedUntilMs: 0,
       }),
       close: closeConnections,
-      onTurn: (polled, lateMs) => this.#onTurn(polled, lateMs),
+      onTick: (polled, lateMs) => this.#onTick(polled, lateMs),
       scheduleOptions: ({ intervalMs }) => ({
         seed,
         // Short intervals need enough slots to spread the polls.
         slotMs: Math.min(slotMs, Math.max(10, intervalMs / 30)),
-        maxEarlyTurns,
-        onLost: (count) => turns?.missed(count, 'stalled'),
+        maxEarlyTicks,
+        onLost: (count) => ticks?.missed(count, 'stalled'),
         ...(timers === undefined ? {} : { timers }),
       }),
       onStart: () => this.#stalls.start(),
@@ -121,7 +121,7 @@ export class CachePoller {
     this.#loop.apply(targets, options);
   }
 
-  /** Skips the turns of a cache for this long. They count neither as due nor as missed. */
+  /** Skips the ticks of a cache for this long. They count neither as due nor as missed. */
   pause(cache: CacheName, pauseMs: number): void {
     const polled = this.#loop.states.get(cache);
     if (polled !== undefined) polled.pausedUntilMs = this.#timers.now() + pauseMs;
@@ -132,7 +132,7 @@ export class CachePoller {
     for (const connection of this.#loop.states.get(cache)?.connections ?? []) connection?.reconnect();
   }
 
-  /** Polls a cache before its regular turn, as soon as there is room. */
+  /** Polls a cache before its regular tick, as soon as there is room. */
   pollSoon(cache: CacheName): void {
     this.#loop.pollSoon(cache);
   }
@@ -153,15 +153,15 @@ export class CachePoller {
     return false;
   }
 
-  /** As in the Go monitor, a cache misses its turn if its previous poll is still running. */
-  #onTurn(polled: PolledTarget, lateMs: number): void {
+  /** As in the Go monitor, a cache misses its tick if its previous poll is still running. */
+  #onTick(polled: PolledTarget, lateMs: number): void {
     if (polled.running) {
-      polled.missedTurns++;
+      polled.missedTicks++;
       return;
     }
     if (polled.pausedUntilMs > 0 && this.#timers.now() < polled.pausedUntilMs) return;
-    this.#options.turns?.started(lateMs);
-    this.#poll(polled, polled.turn++ % polled.target.probes.length);
+    this.#options.ticks?.started(lateMs);
+    this.#poll(polled, polled.tick++ % polled.target.probes.length);
   }
 
   #poll(polled: PolledTarget, probeIndex: number): void {
@@ -232,8 +232,8 @@ export class CachePoller {
 
   #end(polled: PolledTarget, reason: MissReason): void {
     polled.running = false;
-    if (polled.missedTurns > 0) this.#options.turns?.missed(polled.missedTurns, reason);
-    polled.missedTurns = 0;
+    if (polled.missedTicks > 0) this.#options.ticks?.missed(polled.missedTicks, reason);
+    polled.missedTicks = 0;
   }
 }
 

@@ -338,7 +338,7 @@ describe('the budget of all bodies', () => {
     assert.deepEqual(failed(await stalled), {
       class: 'too_large',
       text: 'reading body: too many large answers are in memory, and this one is the largest',
-      isCrowdedOut: true,
+      isEvicted: true,
       status: 200,
     });
     assert.equal(budget.bytes, 0);

@@ -158,7 +158,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   evict(): void {
     this.#connection.destroySocket();
-    this.onError(new ResponseError('crowded out'));
+    this.onError(new ResponseError('evicted'));
   }
 
   /** Follows a redirect within the same deadline. Returns false if there is none to handle here. */

@@ -47,7 +47,7 @@ const RESPONSE_CODES = {
   malformed: 'HPE_INVALID',
   'head too large': 'UND_ERR_HEADERS_OVERFLOW',
   'unpacked too large': 'ERR_BUFFER_TOO_LARGE',
-  'crowded out': 'CROWDED_OUT',
+  evicted: 'EVICTED',
 } as const;
 
 export interface FetchFailure {
@@ -57,7 +57,7 @@ export interface FetchFailure {
   /** The HTTP status, if the response headers arrived. */
   readonly status?: number;
   /** Set if the monitor had no memory for the response. The failure then says little about the cache. */
-  readonly isCrowdedOut?: true;
+  readonly isEvicted?: true;
 }
 
 /**
@@ -93,7 +93,7 @@ export const badStatus = (status: number, detail = ''): FetchFailure => ({
 export function fetchFailure(error: Error, url: string, phase: FetchPhase): FetchFailure {
   const { class: failureClass, cause } = causeOf(error, phase);
   const text = phase === 'body' ? `reading body: ${cause}` : `Get "${url}": ${cause}`;
-  return { class: failureClass, text, ...(codeOf(error) === 'CROWDED_OUT' ? { isCrowdedOut: true } : {}) };
+  return { class: failureClass, text, ...(codeOf(error) === 'EVICTED' ? { isEvicted: true } : {}) };
 }
 
 const codeOf = (error: Error): string =>
@@ -131,7 +131,7 @@ function causeOf(error: Error, phase: FetchPhase): { class: FailureClass; cause:
             ? 'context deadline exceeded (Client.Timeout or context cancellation while reading body)'
             : 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)',
       };
-    case 'CROWDED_OUT':
+    case 'EVICTED':
       return {
         class: 'too_large',
         cause: 'too many large answers are in memory, and this one is the largest',

@@ -18,7 +18,7 @@ import {
   type RunningServer,
   tcpServer,
 } from '../testing/servers.ts';
-import type { Listen } from './news-listener.ts';
+import type { Listen } from './change-listener.ts';
 import { PeerPoller, type PeerPollOptions, type PeerResult } from './peer-poller.ts';
 import type { PeerTarget } from './peer-targets.ts';
 
@@ -71,12 +71,12 @@ describe('polling peers', { concurrency: true }, () => {
     assert.equal(server.connections(), 2);
   });
 
-  it('polls a peer with news immediately, and not the others', async (t) => {
+  it('polls a peer that announces a change immediately, and not the others', async (t) => {
     const server = await httpServer(t, (_request, response) => response.end('{}'));
     const listeners = new Map<string, () => void>();
     let closed = 0;
-    const { poller, results, more } = pollerOf(t, (url, onNews) => {
-      listeners.set(url, onNews);
+    const { poller, results, more } = pollerOf(t, (url, onChange) => {
+      listeners.set(url, onChange);
       return { close: () => closed++ };
     });
     const [first, second] = [at('tm-b', server), at('tm-c', server, 'localhost')];

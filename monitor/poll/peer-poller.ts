@@ -1,8 +1,8 @@
 import type { MonitorName } from '../../common/ids.ts';
 import { monitorBodies } from './body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
+import { EarlyPolls, earlySpacingMs, type Listen } from './change-listener.ts';
 import type { FetchOutcome } from './exchange.ts';
-import { EarlyTurns, earlySpacingMs, type Listen } from './news-listener.ts';
 import type { PeerTarget } from './peer-targets.ts';
 import { PollLoop } from './poll-loop.ts';
 import { secureUrl } from './redirect.ts';
@@ -31,14 +31,14 @@ export interface PeerPollerOptions {
   /** Shifts the schedule, so that two monitors poll a peer at different times. */
   readonly seed: string;
   readonly onResult: (result: PeerResult) => void;
-  /** If given, a peer that announces news is polled before its turn. */
+  /** If given, a peer that announces a change is polled early. */
   readonly listen?: Listen;
 }
 
 interface PolledPeer {
   target: PeerTarget;
   readonly connection: PeerConnection;
-  readonly early: EarlyTurns;
+  readonly early: EarlyPolls;
   readonly listener: ReturnType<Listen> | undefined;
   isRunning: boolean;
   hasLastPollSucceeded: boolean;
@@ -59,7 +59,7 @@ export class PeerPoller {
       early.close();
       connection.close();
     },
-    onTurn: (polled) => this.#poll(polled),
+    onTick: (polled) => this.#poll(polled),
     scheduleOptions: () => ({ seed: this.#options.seed }),
   });
 
@@ -84,7 +84,7 @@ export class PeerPoller {
   #open(target: PeerTarget, options: PeerPollOptions): PolledPeer {
     const connection = new PeerConnection(target.url, this.#options.userAgent, options, 2);
     const spacingMs = () => earlySpacingMs(options.intervalMs, this.#loop.states.size);
-    const early = new EarlyTurns(spacingMs, () => this.#poll(polled));
+    const early = new EarlyPolls(spacingMs, () => this.#poll(polled));
     const listener = this.#options.listen?.(target.url, () => early.request());
     const polled: PolledPeer = {
       target,

@@ -22,23 +22,23 @@ export interface CachegroupCounters {
 }
 
 /**
- * The reason for a missed turn. `stalled`: the event loop stalled for more than an interval. `slow`: the
+ * The reason for a missed tick. `stalled`: the event loop stalled for more than an interval. `slow`: the
  * previous poll was still running, and later succeeded. `failing`: it was still running, and later failed.
  */
 export type MissReason = 'stalled' | 'slow' | 'failing';
 
-/** Receives the started and missed turns of a poller. */
-export interface TurnObserver {
+/** Receives the started and missed ticks of a poller. */
+export interface TickObserver {
   /** A poll started, `lateMs` behind schedule. */
   started(lateMs: number): void;
-  /** Turns that were missed because of a running poll are reported when that poll ends. */
+  /** Ticks that were missed because of a running poll are reported when that poll ends. */
   missed(count: number, reason: MissReason): void;
 }
 
 /** Counts the polls of one poller since the process started. Costs the same for any number of caches. */
-export class PollCounters implements TurnObserver {
+export class PollCounters implements TickObserver {
   due = 0;
-  readonly missedTurns: Record<MissReason, number> = { stalled: 0, slow: 0, failing: 0 };
+  readonly missedTicks: Record<MissReason, number> = { stalled: 0, slow: 0, failing: 0 };
   /** Seconds. */
   readonly lateness = new Histogram(LATENESS_BOUNDS);
   readonly #byCachegroup = new Map<CachegroupName, CachegroupCounters>();
@@ -50,7 +50,7 @@ export class PollCounters implements TurnObserver {
 
   missed(count: number, reason: MissReason): void {
     this.due += count;
-    this.missedTurns[reason] += count;
+    this.missedTicks[reason] += count;
   }
 
   /** Counts a finished poll. `failure` is null if its response was parsed. */

@@ -14,15 +14,15 @@ interface Turn {
 const EPOCH = 1_700_000_000_000;
 
 /** Creates a schedule on a manual clock. */
-function scheduleAt(t: TestContext, intervalMs: number, { seed = 'tm-1', maxEarlyTurns = 5 } = {}) {
+function scheduleAt(t: TestContext, intervalMs: number, { seed = 'tm-1', maxEarlyTicks = 5 } = {}) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: EPOCH });
-  const turns: Turn[] = [];
+  const ticks: Turn[] = [];
   const lost: number[] = [];
   const schedule = new Schedule({
     intervalMs,
     seed,
-    maxEarlyTurns,
-    onTurn: (id, lateMs) => turns.push({ id, lateMs, ms: Date.now() - EPOCH }),
+    maxEarlyTicks,
+    onTick: (id, lateMs) => ticks.push({ id, lateMs, ms: Date.now() - EPOCH }),
     onLost: (count) => lost.push(count),
     timers: { ...systemTimers, now: () => Date.now() },
   });
@@ -30,8 +30,8 @@ function scheduleAt(t: TestContext, intervalMs: number, { seed = 'tm-1', maxEarl
   const pass = (ms: number): void => {
     for (let i = 0; i < ms; i++) t.mock.timers.tick(1);
   };
-  const timesOf = (id: string): number[] => turns.filter((turn) => turn.id === id).map(({ ms }) => ms);
-  return { schedule, turns, lost, pass, timesOf };
+  const timesOf = (id: string): number[] => ticks.filter((tick) => tick.id === id).map(({ ms }) => ms);
+  return { schedule, ticks, lost, pass, timesOf };
 }
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `edge-${i}.cdn.test`);
@@ -41,7 +41,7 @@ function addAll(schedule: Schedule, ids: readonly string[]): void {
 }
 
 describe('a schedule', () => {
-  it('gives each member one turn per interval, always in the same slot', (t) => {
+  it('gives each member one tick per interval, always in the same slot', (t) => {
     const { schedule, pass, timesOf } = scheduleAt(t, 500);
     const ids = names(40);
     addAll(schedule, ids);
@@ -68,20 +68,20 @@ describe('a schedule', () => {
     schedule.start();
     pass(600);
     const slots = new Set(timesOf('edge-1').map((ms) => ms % 500));
-    assert.equal(slots.size, 1, `turns at ${timesOf('edge-1')}`);
+    assert.equal(slots.size, 1, `ticks at ${timesOf('edge-1')}`);
   });
 
   for (const filled of ['before', 'after'] as const) {
     it(`spreads thousands of members that are added ${filled} the start: no slot has more than twice the mean`, (t) => {
-      const { schedule, turns, pass } = scheduleAt(t, 2000);
+      const { schedule, ticks, pass } = scheduleAt(t, 2000);
       const ids = names(8000);
       if (filled === 'before') addAll(schedule, ids);
       schedule.start();
       if (filled === 'after') addAll(schedule, ids);
       pass(2010);
       const perSlot = new Map<number, number>();
-      for (const { ms } of turns) perSlot.set(ms, (perSlot.get(ms) ?? 0) + 1);
-      assert.ok(new Set(turns.map(({ id }) => id)).size === 8000);
+      for (const { ms } of ticks) perSlot.set(ms, (perSlot.get(ms) ?? 0) + 1);
+      assert.ok(new Set(ticks.map(({ id }) => id)).size === 8000);
       const mean = 8000 / 200;
       assert.ok(Math.max(...perSlot.values()) <= 2 * mean, `${Math.max(...perSlot.values())} at once`);
       assert.ok(perSlot.size > 190, `only ${perSlot.size} slots are used`);
@@ -103,7 +103,7 @@ describe('a schedule', () => {
     }
   });
 
-  it('gives a new member an early turn, and the next in its slot, at least half an interval later', (t) => {
+  it('gives a new member an early tick, and the next in its slot, at least half an interval later', (t) => {
     const { schedule, pass, timesOf } = scheduleAt(t, 1000);
     schedule.start();
     for (const id of names(40)) {
@@ -112,85 +112,85 @@ describe('a schedule', () => {
       schedule.addEarly(id);
       pass(3000);
       const [first = Number.NaN, second = Number.NaN, ...later] = timesOf(id);
-      assert.ok(first > cameMs && first <= cameMs + 20, `${id} came at ${cameMs}, first turn at ${first}`);
+      assert.ok(first > cameMs && first <= cameMs + 20, `${id} came at ${cameMs}, first tick at ${first}`);
       assert.ok(second - first >= 490 && second - first <= 1510, `${id} at ${first} and ${second}`);
       assert.equal(later[0], second + 1000);
       schedule.remove(id);
     }
   });
 
-  it('limits the early turns per slot, but never delays a member beyond its own slot', (t) => {
-    const { schedule, turns, pass, timesOf } = scheduleAt(t, 1000, { maxEarlyTurns: 2 });
+  it('limits the early ticks per slot, but never delays a member beyond its own slot', (t) => {
+    const { schedule, ticks, pass, timesOf } = scheduleAt(t, 1000, { maxEarlyTicks: 2 });
     const ids = names(400);
     for (const id of ids) schedule.addEarly(id);
     schedule.start();
     pass(100);
-    const early = turns.length;
+    const early = ticks.length;
     assert.ok(
       early >= 2 * 9 + 20 && early <= 2 * 10 + 70,
-      `${early} turns: two in each slot, and a tenth in their own slots`,
+      `${early} ticks: two in each slot, and a tenth in their own slots`,
     );
     pass(910);
-    assert.equal(new Set(turns.map(({ id }) => id)).size, ids.length);
+    assert.equal(new Set(ticks.map(({ id }) => id)).size, ids.length);
     pass(2000);
     for (const id of ids)
       assert.ok(timesOf(id).length >= 2 && timesOf(id).length <= 4, `${id} at ${timesOf(id)}`);
   });
 
-  it('has no turn for a new member that is removed before its first one', (t) => {
-    const { schedule, turns, pass } = scheduleAt(t, 1000);
+  it('has no tick for a new member that is removed before its first one', (t) => {
+    const { schedule, ticks, pass } = scheduleAt(t, 1000);
     schedule.start();
     schedule.addEarly('edge-1');
     schedule.remove('edge-1');
     pass(2500);
-    assert.deepEqual(turns, []);
+    assert.deepEqual(ticks, []);
   });
 
   it('does not move the others when a member is removed', (t) => {
-    const { schedule, turns, pass, timesOf } = scheduleAt(t, 500);
+    const { schedule, ticks, pass, timesOf } = scheduleAt(t, 500);
     const ids = names(10);
     addAll(schedule, ids);
     schedule.start();
     pass(500);
     schedule.remove('edge-3.cdn.test');
-    const before = turns.length;
+    const before = ticks.length;
     pass(1000);
     assert.equal(timesOf('edge-3.cdn.test').filter((ms) => ms > 500).length, 0);
-    assert.equal(turns.length - before, 2 * 9);
+    assert.equal(ticks.length - before, 2 * 9);
   });
 
-  it('has no more turns after it was stopped, even if a turn stops it', (t) => {
-    const { schedule, turns, pass } = scheduleAt(t, 100);
+  it('has no more ticks after it was stopped, even if a tick stops it', (t) => {
+    const { schedule, ticks, pass } = scheduleAt(t, 100);
     schedule.add('edge-1');
     schedule.start();
     pass(250);
     schedule.stop();
-    const before = turns.length;
+    const before = ticks.length;
     pass(500);
-    assert.equal(turns.length, before);
+    assert.equal(ticks.length, before);
   });
 
-  it('gives each member one turn after a long stall, not those that it missed', (t) => {
-    const { schedule, turns, pass } = scheduleAt(t, 500);
+  it('gives each member one tick after a long stall, not those that it missed', (t) => {
+    const { schedule, ticks, pass } = scheduleAt(t, 500);
     const ids = names(30);
     addAll(schedule, ids);
     schedule.start();
     pass(500);
-    turns.length = 0;
+    ticks.length = 0;
     t.mock.timers.setTime(EPOCH + 60_000);
     pass(1);
     const counts = new Map<string, number>();
-    for (const { id } of turns) counts.set(id, (counts.get(id) ?? 0) + 1);
+    for (const { id } of ticks) counts.set(id, (counts.get(id) ?? 0) + 1);
     assert.deepEqual([...counts.values()], Array(30).fill(1));
   });
 
-  it('gives no member a turn within half an interval after a stall: rates need more time', (t) => {
-    const { schedule, turns, pass, timesOf } = scheduleAt(t, 500);
+  it('gives no member a tick within half an interval after a stall: rates need more time', (t) => {
+    const { schedule, ticks, pass, timesOf } = scheduleAt(t, 500);
     const ids = names(30);
     addAll(schedule, ids);
     schedule.start();
     pass(500);
-    turns.length = 0;
+    ticks.length = 0;
     t.mock.timers.setTime(EPOCH + 60_000);
     pass(1500);
     for (const id of ids) {
@@ -200,23 +200,23 @@ describe('a schedule', () => {
     }
   });
 
-  it('reports how late a turn comes, and how many turns a long stall has lost', (t) => {
-    const { schedule, turns, lost, pass } = scheduleAt(t, 500);
+  it('reports how late a tick comes, and how many ticks a long stall has lost', (t) => {
+    const { schedule, ticks, lost, pass } = scheduleAt(t, 500);
     addAll(schedule, names(30));
     schedule.start();
     pass(1000);
     assert.ok(
-      turns.every(({ lateMs }) => lateMs >= 0 && lateMs < 10),
+      ticks.every(({ lateMs }) => lateMs >= 0 && lateMs < 10),
       'in its slot',
     );
     assert.deepEqual(lost, []);
-    turns.length = 0;
+    ticks.length = 0;
     t.mock.timers.setTime(EPOCH + 1000 + 5000);
     pass(1);
-    assert.equal(turns.length, 30);
-    assert.ok(turns.every(({ lateMs }) => lateMs >= 0 && lateMs <= 510));
-    assert.ok(turns.some(({ lateMs }) => lateMs > 250));
-    // Ten intervals have passed. Only the turns of the last one ran.
+    assert.equal(ticks.length, 30);
+    assert.ok(ticks.every(({ lateMs }) => lateMs >= 0 && lateMs <= 510));
+    assert.ok(ticks.some(({ lateMs }) => lateMs > 250));
+    // Ten intervals have passed. Only the ticks of the last one ran.
     assert.equal(lost[0], 9 * 30);
   });
 
@@ -237,26 +237,26 @@ describe('a schedule', () => {
   });
 
   it('works with an interval shorter than a slot', (t) => {
-    const { schedule, turns, pass } = scheduleAt(t, 3);
+    const { schedule, ticks, pass } = scheduleAt(t, 3);
     schedule.add('edge-1');
     schedule.start();
     pass(30);
-    assert.ok(turns.length >= 9 && turns.length <= 11, `${turns.length} turns`);
+    assert.ok(ticks.length >= 9 && ticks.length <= 11, `${ticks.length} ticks`);
   });
 });
 
 describe('a slot with many members', () => {
-  it('runs in batches of 3 ms, and a member that is removed meanwhile gets no turn', (t) => {
+  it('runs in batches of 3 ms, and a member that is removed meanwhile gets no tick', (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const ids = names(100);
-    const turns: string[] = [];
+    const ticks: string[] = [];
     let nowMs = 0;
     const schedule = new Schedule({
       intervalMs: 1000,
       slotMs: 1000,
       seed: 'tm-1',
-      onTurn: (id) => {
-        turns.push(id);
+      onTick: (id) => {
+        ticks.push(id);
         nowMs += 0.1;
       },
       timers: { ...systemTimers, now: () => nowMs },
@@ -266,10 +266,10 @@ describe('a slot with many members', () => {
     schedule.start();
     nowMs = 1000;
     t.mock.timers.tick(1000);
-    assert.equal(turns.length, 32);
+    assert.equal(ticks.length, 32);
     schedule.remove(ids.pop() ?? '');
-    for (let turn = 0; turn < 10; turn++) t.mock.timers.tick(1);
-    assert.deepEqual(turns, ids);
+    for (let tick = 0; tick < 10; tick++) t.mock.timers.tick(1);
+    assert.deepEqual(ticks, ids);
   });
 });
 
@@ -283,7 +283,7 @@ describe('a poll loop', () => {
   const hourly = { intervalMs: 3_600_000 };
 
   /** Creates a loop on a manual clock. `events` returns the driver's calls since it was last called. */
-  function loopOf(t: TestContext, scheduleOptions: { maxEarlyTurns?: number } = {}) {
+  function loopOf(t: TestContext, scheduleOptions: { maxEarlyTicks?: number } = {}) {
     const timers = new ManualTimers();
     const calls: string[] = [];
     const loop = new PollLoop<Target, { intervalMs: number }, { target: Target }>({
@@ -294,7 +294,7 @@ describe('a poll loop', () => {
         return { target };
       },
       close: ({ target }) => calls.push(`close ${target.url}`),
-      onTurn: ({ target }) => calls.push(`poll ${target.url}`),
+      onTick: ({ target }) => calls.push(`poll ${target.url}`),
       scheduleOptions: () => ({ seed: 'tm-1', timers, ...scheduleOptions }),
     });
     t.after(() => loop.stop());
@@ -311,9 +311,9 @@ describe('a poll loop', () => {
     assert.deepEqual(events(), ['close /a', 'close /moved', 'open /a']);
   });
 
-  it('polls a new target early only if the driver allows early turns', (t) => {
+  it('polls a new target early only if the driver allows early ticks', (t) => {
     for (const [scheduleOptions, polls] of [
-      [{ maxEarlyTurns: 5 }, ['poll /b']],
+      [{ maxEarlyTicks: 5 }, ['poll /b']],
       [{}, []],
     ] as const) {
       const { loop, timers, events } = loopOf(t, scheduleOptions);

@@ -10,13 +10,13 @@ export interface PollLoopDriver<Target, Options, State> {
   open(target: Target, options: Options): State;
   close(state: State): void;
   /** Called once per interval for each target, `lateMs` behind schedule. */
-  onTurn(state: State, lateMs: number): void;
-  scheduleOptions(options: Options): Omit<ScheduleOptions, 'intervalMs' | 'onTurn'>;
+  onTick(state: State, lateMs: number): void;
+  scheduleOptions(options: Options): Omit<ScheduleOptions, 'intervalMs' | 'onTick'>;
   /** Called when the loop starts or restarts. */
   onStart?(): void;
 }
 
-/** The polling loop for caches, peers and groups: keeps a state per target, and gives each a turn per interval. */
+/** The polling loop for caches, peers and groups: keeps a state per target, and gives each a tick per interval. */
 export class PollLoop<
   Target,
   Options extends { readonly intervalMs: number },
@@ -26,7 +26,7 @@ export class PollLoop<
   readonly #states = new Map<string, State>();
   #options: Options | null = null;
   #schedule: Schedule | null = null;
-  #hasEarlyTurns = false;
+  #hasEarlyTicks = false;
 
   constructor(driver: PollLoopDriver<Target, Options, State>) {
     this.#driver = driver;
@@ -58,14 +58,14 @@ export class PollLoop<
     for (const [name, target] of wanted) {
       if (this.#states.has(name)) continue;
       this.#states.set(name, driver.open(target, options));
-      // Only new targets get an early turn. At startup the network may not be ready, and the rates of a
+      // Only new targets get an early tick. At startup the network may not be ready, and the rates of a
       // reopened target would cover too short a time.
-      if (this.#hasEarlyTurns && previous.size > 0 && !previous.has(name)) schedule.addEarly(name);
+      if (this.#hasEarlyTicks && previous.size > 0 && !previous.has(name)) schedule.addEarly(name);
       else schedule.add(name);
     }
   }
 
-  /** Gives a target an early turn, as soon as there is room. */
+  /** Gives a target an early tick, as soon as there is room. */
   pollSoon(name: string): void {
     if (this.#states.has(name)) this.#schedule?.addEarly(name);
   }
@@ -84,14 +84,14 @@ export class PollLoop<
     const schedule = new Schedule({
       ...scheduleOptions,
       intervalMs: options.intervalMs,
-      onTurn: (name, lateMs) => {
+      onTick: (name, lateMs) => {
         const state = this.#states.get(name);
-        if (state !== undefined) this.#driver.onTurn(state, lateMs);
+        if (state !== undefined) this.#driver.onTick(state, lateMs);
       },
     });
     schedule.start();
     this.#driver.onStart?.();
-    this.#hasEarlyTurns = scheduleOptions.maxEarlyTurns !== undefined;
+    this.#hasEarlyTicks = scheduleOptions.maxEarlyTicks !== undefined;
     this.#options = options;
     this.#schedule = schedule;
     return schedule;

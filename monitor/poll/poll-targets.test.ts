@@ -4,7 +4,7 @@ import { cacheName, profileName } from '../../common/ids.ts';
 import { healthUrl } from '../../common/traffic-ops/health-url.ts';
 import type { CacheServer, Profile } from '../../common/traffic-ops/monitoring.ts';
 import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
-import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
+import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
 import { cacheServer, monitoringConfig, networkInterface, profile } from '../testing/configs.ts';
 import { type PollTarget, planTargets, sameTarget, statUrl } from './poll-targets.ts';
 
@@ -194,7 +194,7 @@ describe('a target', () => {
 
 function urlOf(template: string, changes: Partial<CacheServer> = {}, family: Family = 'ipv4'): string | null {
   const server = cacheServer('edge-1', changes);
-  return healthUrl(template, server, serviceAddressesOf(server), family);
+  return healthUrl(template, server, findServiceAddresses(server), family);
 }
 
 const bothFamilies = { interfaces: [networkInterface(['192.0.2.1/24', '2001:DB8::1/64'])] };

@@ -1,11 +1,11 @@
 import type { CacheName } from '../../common/ids.ts';
-import { type Probe, probesOf } from '../../common/traffic-ops/cache-probes.ts';
+import { type Probe, planProbes } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheServer,
   type MonitoringConfig,
   type Profile,
+  parseServerStatus,
   type ServerStatus,
-  statusOf,
 } from '../../common/traffic-ops/monitoring.ts';
 import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 
@@ -48,7 +48,7 @@ export function planTargets(
   const targets: PollTarget[] = [];
   const unpollable = new Map<CacheName, string>();
   for (const server of config.caches.values()) {
-    if (!statuses.includes(statusOf(server.status))) continue;
+    if (!statuses.includes(parseServerStatus(server.status))) continue;
     const target = planTarget(server, config, protocol);
     if (typeof target === 'string') unpollable.set(server.name, target);
     else targets.push(target);
@@ -63,7 +63,7 @@ export function planTarget(
   protocol: PollingProtocol,
 ): PollTarget | string {
   const profile = profiles.get(server.profile);
-  const probes = probesOf(server, profile, protocol);
+  const probes = planProbes(server, profile, protocol);
   if (typeof probes === 'string' || profile === undefined) return `cannot be polled: ${probes}`;
   return targetOf(server, profile, probes);
 }

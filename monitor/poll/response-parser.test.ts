@@ -117,7 +117,7 @@ describe('the parser of responses', () => {
     const property = fc.asyncProperty(valid, cuts, async (text, at) => {
       assert.deepEqual(ours(text, at), (await strict(text)) ?? assert.fail('not valid'));
     });
-    await fc.assert(property, { seed: 1, numRuns: RUNS / 5 });
+    await fc.assert(property, { numRuns: RUNS / 5 });
   });
 
   it('reads a damaged response like the parser of Node.js, if that accepts it', async () => {
@@ -132,7 +132,7 @@ describe('the parser of responses', () => {
       accepted++;
       assert.deepEqual(read, expected);
     });
-    await fc.assert(property, { seed: 2, numRuns: RUNS });
+    await fc.assert(property, { numRuns: RUNS });
     assert.ok(accepted > RUNS / 10 && accepted < RUNS * 0.9, `${accepted}`);
   });
 

@@ -2,18 +2,18 @@ import { stableHash } from '../../common/strings.ts';
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 
 export interface ScheduleOptions {
-  /** Time between two turns of one member. */
+  /** Time between two ticks of one member. */
   readonly intervalMs: number;
-  /** Shifts all turns, so that two monitors do not poll a cache at the same moment. */
+  /** Shifts all ticks, so that two monitors do not poll a cache at the same moment. */
   readonly seed: string;
   /** Defaults to 10. */
   readonly slotMs?: number;
-  /** Maximum number of early turns per 10 ms. Defaults to 0. */
-  readonly maxEarlyTurns?: number;
-  /** Called for each member at its turn, `lateMs` behind schedule. */
-  readonly onTurn: (id: string, lateMs: number) => void;
-  /** Called after a long stall with the number of turns that were lost. */
-  readonly onLost?: (turns: number) => void;
+  /** Maximum number of early ticks per 10 ms. Defaults to 0. */
+  readonly maxEarlyTicks?: number;
+  /** Called for each member at its tick, `lateMs` behind schedule. */
+  readonly onTick: (id: string, lateMs: number) => void;
+  /** Called after a long stall with the number of ticks that were lost. */
+  readonly onLost?: (ticks: number) => void;
   /** Defaults to the system timers, aligned with the wall clock. */
   readonly timers?: Timers;
 }
@@ -21,24 +21,24 @@ export interface ScheduleOptions {
 /** Aligned with the wall clock, so that each member keeps its slot after a restart. */
 const alignedTimers: Timers = { ...systemTimers, now: monotonicNow };
 
-/** The turns of one slot run together, so that many polls need one timer and few system calls. */
+/** The ticks of one slot run together, so that many polls need one timer and few system calls. */
 const SLOT_MS = 10;
 
 /**
- * Turns run for at most this long at a time, so that their responses arrive in batches too. This matters in
+ * Ticks run for at most this long at a time, so that their responses arrive in batches too. This matters in
  * large slots, after a stall, and while the garbage collector slows down every allocation.
  */
 const BATCH_MS = 3;
 
-/** Number of turns between two reads of the clock. */
-const TURNS_PER_CHECK = 16;
+/** Number of ticks between two reads of the clock. */
+const TICKS_PER_CHECK = 16;
 
-/** A turn that is later than this means that the event loop was stalled. */
+/** A tick that is later than this means that the event loop was stalled. */
 const STALLED_MS = 100;
 
 /**
- * Gives every member one turn per interval, with one timer for all. A stable hash of the member's name picks
- * its slot, so turns are evenly spread, even right after a start, and do not move when other members come and
+ * Gives every member one tick per interval, with one timer for all. A stable hash of the member's name picks
+ * its slot, so ticks are evenly spread, even right after a start, and do not move when other members come and
  * go.
  */
 export class Schedule {
@@ -47,14 +47,14 @@ export class Schedule {
   readonly #slotMs: number;
   readonly #seed: number;
   readonly #maxEarlyPerSlot: number;
-  readonly #onTurn: (id: string, lateMs: number) => void;
-  readonly #onLost: (turns: number) => void;
+  readonly #onTick: (id: string, lateMs: number) => void;
+  readonly #onLost: (ticks: number) => void;
   readonly #timers: Timers;
-  /** Members that wait for an early turn. */
+  /** Members that wait for an early tick. */
   readonly #early = new Set<string>();
-  /** Members whose last turn was outside their own slot, mapped to the slot in which it ran. */
+  /** Members whose last tick was outside their own slot, mapped to the slot in which it ran. */
   readonly #displaced = new Map<string, number>();
-  /** The members of an interrupted slot that still wait for their turn. */
+  /** The members of an interrupted slot that still wait for their tick. */
   #rest: { readonly slot: number; readonly members: readonly string[] } | null = null;
   #timer: object | null = null;
   /** The last completed slot, counted from the epoch. */
@@ -66,8 +66,8 @@ export class Schedule {
     intervalMs,
     seed,
     slotMs = SLOT_MS,
-    maxEarlyTurns = 0,
-    onTurn,
+    maxEarlyTicks = 0,
+    onTick,
     onLost = () => {},
     timers = alignedTimers,
   }: ScheduleOptions) {
@@ -75,13 +75,13 @@ export class Schedule {
     this.#slots = Array.from({ length: count }, () => EMPTY_SLOT);
     this.#slotMs = intervalMs / count;
     this.#seed = stableHash(seed);
-    this.#maxEarlyPerSlot = Math.round((maxEarlyTurns * slotMs) / SLOT_MS);
-    this.#onTurn = onTurn;
+    this.#maxEarlyPerSlot = Math.round((maxEarlyTicks * slotMs) / SLOT_MS);
+    this.#onTick = onTick;
     this.#onLost = onLost;
     this.#timers = timers;
   }
 
-  /** Adds a member and gives it an early turn, as soon as there is room. */
+  /** Adds a member and gives it an early tick, as soon as there is room. */
   addEarly(id: string): void {
     this.#early.add(id);
     this.add(id);
@@ -90,7 +90,7 @@ export class Schedule {
 
   add(id: string): void {
     // The slots before the awaited one are empty. Mark the past ones as completed, or the new member would
-    // get a turn outside its slot.
+    // get a tick outside its slot.
     if (this.#timer !== null && this.#currentSlot() < this.#awaited) this.#completed = this.#currentSlot();
     const index = this.#slotIndexOf(id);
     const members = this.#slot(index);
@@ -141,7 +141,7 @@ export class Schedule {
 
   #run(): void {
     const now = this.#currentSlot();
-    // Every member gets one turn after a long stall, not one for each turn that it missed.
+    // Every member gets one tick after a long stall, not one for each tick that it missed.
     const first = Math.max(this.#completed + 1, now - this.#slots.length + 1);
     let lost = 0;
     for (let number = this.#completed + 1; number < first; number++) lost += this.#slot(number).length;
@@ -153,7 +153,7 @@ export class Schedule {
       this.#completed = number - 1;
       break;
     }
-    this.#runEarlyTurns(now);
+    this.#runEarlyTicks(now);
     if (this.#timer !== null) this.#wait(this.#nextUsed());
   }
 
@@ -165,18 +165,18 @@ export class Schedule {
     const lateMs = this.#timers.now() - number * this.#slotMs;
     const isDisplaced = lateMs > STALLED_MS && now - number > this.#slots.length / 2;
     for (const [index, id] of members.entries()) {
-      if (index % TURNS_PER_CHECK === 0 && this.#timers.now() > endMs) {
+      if (index % TICKS_PER_CHECK === 0 && this.#timers.now() > endMs) {
         this.#rest = { slot: number, members: members.slice(index) };
         return false;
       }
       if (!this.#isDue(id, number)) continue;
       if (isDisplaced) this.#displaced.set(id, now);
-      this.#onTurn(id, lateMs);
+      this.#onTick(id, lateMs);
     }
     return true;
   }
 
-  /** Skips a turn within half an interval of the last one, because rates over a short time are unreliable. */
+  /** Skips a tick within half an interval of the last one, because rates over a short time are unreliable. */
   #isDue(id: string, slot: number): boolean {
     // The usual case.
     if (this.#early.size === 0 && this.#displaced.size === 0) return true;
@@ -187,13 +187,13 @@ export class Schedule {
     return slot - displaced >= this.#slots.length / 2;
   }
 
-  #runEarlyTurns(slot: number): void {
+  #runEarlyTicks(slot: number): void {
     let room = this.#maxEarlyPerSlot;
     for (const id of this.#early) {
       if (room-- === 0) return;
       this.#early.delete(id);
       this.#displaced.set(id, slot);
-      this.#onTurn(id, 0);
+      this.#onTick(id, 0);
     }
   }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
-import { healthConfigOf } from '../intake/cache-plan.ts';
+import { planHealth } from '../pipeline/cache-plan.ts';
 import {
   cacheServer,
   networkInterface,
@@ -144,7 +144,7 @@ describe('CrStates', () => {
     writer.write();
     const caches = [cacheServer('edge-1', { status: 'ONLINE' }), cacheServer('edge-0')];
     states.apply(
-      healthConfigOf(snapshotOf({ caches }), { cachePollingProtocol: 'both', statPolling: false }).health,
+      planHealth(snapshotOf({ caches }), { cachePollingProtocol: 'both', statPolling: false }).health,
       T,
     );
     const { caches: written } = JSON.parse(String(writer.write()));

@@ -19,7 +19,7 @@ import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
 import { eventLog } from './events.ts';
 import { commonDate, htmlSafeString, rfc3339 } from './http/json-text.ts';
-import { type Identity, NO_REVISION, userAgentOf, versionText } from './identity.ts';
+import { formatUserAgent, type Identity, NO_REVISION, versionText } from './identity.ts';
 import { processStats } from './process-stats.ts';
 import { availableCount, bandwidthKbps, cacheCount, capacityKbps, downCount } from './totals.ts';
 
@@ -367,7 +367,7 @@ describe('the version string', () => {
     assert.equal(versionText(identity), 'traffic_monitor-1.2.3.012345');
     assert.equal(versionText({ ...identity, gitRevision: 'abc' }), 'traffic_monitor-1.2.3.abc');
     assert.equal(versionText({ ...identity, gitRevision: NO_REVISION }), 'traffic_monitor-1.2.3.unknown');
-    assert.equal(userAgentOf(identity), 'traffic_monitor/1.2.3');
+    assert.equal(formatUserAgent(identity), 'traffic_monitor/1.2.3');
   });
 });
 

@@ -113,7 +113,10 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
   peers.apply([tm2, tm3], 1e9);
   if (statPolling) {
     const sharing = { polled: new Set([edge1, edge2]), polledElsewhere: new Set([edge3]) };
-    statistics.configure({ config: monitoring, monitoredCaches, document: null, ...sharing }, T + 0.5);
+    statistics.configure(
+      { config: monitoring, monitoredCaches, crConfigServices: null, ...sharing },
+      T + 0.5,
+    );
     statistics.services.apply([...monitoring.deliveryServices.keys()], monitoredCaches, T + 0.5);
   }
   const poll = (cache: typeof edge1, poller: PollerName, endMs: number, outcome: ParseOutcome): void => {

@@ -20,4 +20,4 @@ export const versionText = ({ version, gitRevision }: Identity): string =>
   `traffic_monitor-${version}.${gitRevision === NO_REVISION ? 'unknown' : gitRevision.slice(0, 6)}`;
 
 /** Returns the `User-Agent` of all outgoing requests. */
-export const userAgentOf = ({ program, version }: Identity): string => `${program}/${version}`;
+export const formatUserAgent = ({ program, version }: Identity): string => `${program}/${version}`;

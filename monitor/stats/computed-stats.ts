@@ -17,7 +17,7 @@ export interface StatInfo {
 const NO_LOAD: Load = { loadAverage: 0, kbpsOut: 0, maxKbps: 0 };
 
 /** Builds the result of a stat poll. `vitals` is null if the cache does not respond. */
-export function statInfoOf(
+export function buildStatInfo(
   timeMs: number,
   durationMs: number,
   vitals: Load | null,

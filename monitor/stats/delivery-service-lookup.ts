@@ -187,14 +187,14 @@ export function deliveryServiceHosts(
   return [...config.deliveryServices.values()].map((service) => {
     const { xmlId } = service;
     const { type, hostRegexes } = (service.type === '' ? crConfig?.services.get(xmlId) : service) ?? UNKNOWN;
-    return { xmlId, type: typeOf(type), regexes: hostRegexes };
+    return { xmlId, type: parseServiceType(type), regexes: hostRegexes };
   });
 }
 
 const UNKNOWN = { type: '', hostRegexes: [] };
 
 /** Parses a delivery service type, ignoring case. */
-export function typeOf(type: unknown): DeliveryServiceType | null {
+export function parseServiceType(type: unknown): DeliveryServiceType | null {
   const upper = typeof type === 'string' ? type.toUpperCase() : '';
   return upper === 'HTTP' || upper === 'DNS' ? upper : null;
 }

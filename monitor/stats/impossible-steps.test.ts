@@ -34,7 +34,7 @@ function ratesAfter(...changes: Reading[]): number[] {
       deliveryServices: new Map([[web, { xmlId: web, type: 'HTTP', hostRegexes }]]),
     } as unknown as MonitoringConfig;
     const polled = { polled: polledOf(monitoredCaches), polledElsewhere: new Set<CacheName>() };
-    statistics.configure({ config, monitoredCaches, ...polled, document: null }, 0);
+    statistics.configure({ config, monitoredCaches, ...polled, crConfigServices: null }, 0);
     statistics.services.apply([web], monitoredCaches, 0);
     const upS = DAY_S + poll * 6 + pausedS;
     const stats = {

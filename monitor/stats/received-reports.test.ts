@@ -69,7 +69,7 @@ class Monitor {
   share(polled: Iterable<CacheName>, nowMs = 0): void {
     this.#polled = new Set(polled);
     const polledElsewhere = new Set(CACHES.filter((name) => !this.#polled.has(name)));
-    const input = { config, monitoredCaches, polled: this.#polled, polledElsewhere, document: null };
+    const input = { config, monitoredCaches, polled: this.#polled, polledElsewhere, crConfigServices: null };
     this.statistics.configure(input, nowMs + this.#aheadMs);
   }
 
@@ -268,7 +268,7 @@ describe('statistics of several monitors', () => {
     const [one, other] = [new Monitor('tm-0', CACHES.slice(0, 4)), new Monitor('tm-1', CACHES.slice(4))];
     assert.ok(one !== undefined && other !== undefined);
     exchanged([one, other], []);
-    const input = { config, monitoredCaches, document: null, polledElsewhere: new Set<CacheName>() };
+    const input = { config, monitoredCaches, crConfigServices: null, polledElsewhere: new Set<CacheName>() };
     one.statistics.configure({ ...input, polled: new Set(CACHES.slice(0, 4)) }, 18_000);
     one.statistics.services.apply(SERVICES, monitoredCaches, 18_000);
     assert.equal(one.statistics.traffic.totalCapacityKbps, 40_000);

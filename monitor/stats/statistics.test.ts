@@ -39,7 +39,7 @@ function configure(statistics: Statistics, ...names: string[]): void {
     monitoredCaches,
     polled: polledOf(monitoredCaches),
     polledElsewhere: new Set<CacheName>(),
-    document: null,
+    crConfigServices: null,
   };
   assert.deepEqual(statistics.configure(input, 0), []);
   statistics.services.apply([web], monitoredCaches, 0);

@@ -5,11 +5,11 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Work } from '../../common/work.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { countersMsOf, resultTimeMs } from '../health/sample-values.ts';
+import { countersReadMs, resultTimeMs } from '../health/sample-values.ts';
 import { monitoredCapacityKbps, type Vitals } from '../health/vitals.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { CacheTraffic, NO_TRAFFIC } from './cache-traffic.ts';
-import { statInfoOf } from './computed-stats.ts';
+import { buildStatInfo } from './computed-stats.ts';
 import {
   type DeliveryServiceHosts,
   DeliveryServiceLookup,
@@ -46,7 +46,7 @@ export interface StatisticsInput {
   /** The caches that other monitors poll and report. */
   readonly polledElsewhere: ReadonlySet<CacheName>;
   /** Null unless `needsCrConfigServices` is true. */
-  readonly document: CrConfigServices | null;
+  readonly crConfigServices: CrConfigServices | null;
 }
 
 /** Holds the results of all stat polls. A poll only changes its own cache and the sums that include it. */
@@ -84,10 +84,10 @@ export class Statistics {
    * @returns warnings about unusable parts of the config
    */
   configure(
-    { config, monitoredCaches, polled, polledElsewhere, document }: StatisticsInput,
+    { config, monitoredCaches, polled, polledElsewhere, crConfigServices }: StatisticsInput,
     nowMs: number,
   ): readonly string[] {
-    const hosts = deliveryServiceHosts(config, document);
+    const hosts = deliveryServiceHosts(config, crConfigServices);
     // A new lookup means resolving every statistic of every cache again.
     if (!isDeepStrictEqual(hosts, this.#hosts)) {
       this.#lookup = new DeliveryServiceLookup(hosts);
@@ -108,7 +108,7 @@ export class Statistics {
   /** Records a stat poll. Returns true if the cache has had enough polls for the readiness gate. */
   *record({ cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll): Work<boolean> {
     if (outcome.kind === 'error') {
-      this.history.addInfo(cache, statInfoOf(endMs, durationMs, vitals, outcome.reason));
+      this.history.addInfo(cache, buildStatInfo(endMs, durationMs, vitals, outcome.reason));
       if (vitals !== null) return true;
       this.traffic.recordFailure(cache);
       this.services.recordFailure(cache, endMs);
@@ -122,10 +122,10 @@ export class Statistics {
     if (history !== null) yield* this.#reader.prepare(format, history, lookup);
     // The cache was removed from the config while the poll was running.
     if (history === null || !this.history.has(cache)) return true;
-    this.history.addInfo(cache, statInfoOf(timeMs, durationMs, vitals, null));
+    this.history.addInfo(cache, buildStatInfo(timeMs, durationMs, vitals, null));
     const counted = this.#reader.read(format, sample, history, lookup);
     // Both samples of a rate must use the same clock: the cache's or the monotonic one.
-    const rateTimeMs = countersMsOf(sample, polledMs);
+    const rateTimeMs = countersReadMs(sample, polledMs);
     const traffic = vitals !== null && hasTraffic(format) ? vitals.traffic : NO_TRAFFIC;
     const monitoredKbps = hasTraffic(format) ? monitoredCapacityKbps(vitals) : 0;
     this.traffic.record(cache, traffic, counted.capacityKbps, polledMs, monitoredKbps);

@@ -1,6 +1,6 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { finish, type Work } from '../../common/work.ts';
-import { capacityKbpsOf } from '../health/sample-values.ts';
+import { fastestInterfaceKbps } from '../health/sample-values.ts';
 import type { Sample } from '../parse/sample.ts';
 import { counters, type DeliveryServiceLookup } from './delivery-service-lookup.ts';
 import type { CacheHistory } from './history/cache-history.ts';
@@ -79,7 +79,7 @@ export class TrafficReader {
       if (isDigits && !acceptsStrings) continue;
       addTo(counts, offsets[index] ?? 0, isDigits ? digits : history.newest(slot), acceptsStrings);
     }
-    return { capacityKbps: capacityKbpsOf(sample), deliveryServices, counts, lookup };
+    return { capacityKbps: fastestInterfaceKbps(sample), deliveryServices, counts, lookup };
   }
 
   *#mappingOf(layout: StatLayout, lookup: DeliveryServiceLookup, byXmlId: boolean): Work<SlotMapping> {

@@ -22,11 +22,11 @@ import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
-import { healthConfigOf } from '../intake/cache-plan.ts';
 import { NO_STATS } from '../parse/payload-stats.ts';
 import type { Sample } from '../parse/sample.ts';
 import { CombinedStates } from '../peers/combined-states.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
+import { planHealth } from '../pipeline/cache-plan.ts';
 
 const ASTATS_URL = 'http://${hostname}/_astats?application=&inf.name=${interface_name}';
 
@@ -142,7 +142,7 @@ export class StatesWithoutPeers extends CacheStates {
 export function statesOf(parts: ConfigParts, protocol: PollingProtocol = 'both'): StatesWithoutPeers {
   const states = new StatesWithoutPeers();
   states.apply(
-    healthConfigOf(snapshotOf(parts), { cachePollingProtocol: protocol, statPolling: false }).health,
+    planHealth(snapshotOf(parts), { cachePollingProtocol: protocol, statPolling: false }).health,
     0,
   );
   return states;

@@ -6,7 +6,11 @@ import {
   type MonitorName,
   monitorName,
 } from '../../../common/ids.ts';
-import { type MonitoringConfig, type Snapshot, statusOf } from '../../../common/traffic-ops/monitoring.ts';
+import {
+  type MonitoringConfig,
+  parseServerStatus,
+  type Snapshot,
+} from '../../../common/traffic-ops/monitoring.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
 import { nameFinder } from '../../config/typed-names.ts';
 import { COMPUTED_REVISION, type ComputedAssignment } from './from-snapshot.ts';
@@ -93,7 +97,7 @@ function runningMonitors(
     return [{ name: monitorName(`${host}:${port}`), host, port }];
   }
   return [...monitors.values()]
-    .filter(({ name, status }) => name !== self && statusOf(status) === 'ONLINE')
+    .filter(({ name, status }) => name !== self && parseServerStatus(status) === 'ONLINE')
     .map(({ name, fqdn, port }) => ({ name, host: fqdn, port }));
 }
 

@@ -203,7 +203,7 @@ function gateClosedReasonFor(url: string, { gateClosedReason }: AppOptions): str
   const closed = gateClosedReason('all');
   if (closed === null) return null;
   const query = parseQuery(queryOf(url));
-  return query.has('raw') || query.has('local') ? gateClosedReason('direct') : closed;
+  return query.has('raw') || query.has('local') ? gateClosedReason('local') : closed;
 }
 
 function replyOf(route: Route, url: string, options: AppOptions): Reply | Promise<Reply> {

@@ -229,8 +229,8 @@ export function metricValues(monitor: MonitorState): MetricValues {
       POLL_FAILURES.map((reason) => ({ labels: { ...labels, reason }, value: failures.get(reason) ?? 0 })),
     ),
     tm_polls_due_total: perPoller(({ due }, poller) => one(due, { poller })),
-    tm_polls_missed_total: perPoller(({ missedTurns }, poller) =>
-      Object.entries(missedTurns).flatMap(([reason, count]) => one(count, { poller, reason })),
+    tm_polls_missed_total: perPoller(({ missedTicks }, poller) =>
+      Object.entries(missedTicks).flatMap(([reason, count]) => one(count, { poller, reason })),
     ),
     tm_poll_lateness_seconds: perPoller(({ lateness }, poller) => histogramValues(lateness, { poller })),
     tm_polls_for_other_groups_total: one(monitor.pollsForOthers),

@@ -1,6 +1,6 @@
 import type { CacheName } from '../../../common/ids.ts';
-import { type CacheType, statusOf } from '../../../common/traffic-ops/monitoring.ts';
-import { serviceAddressesOf } from '../../../common/traffic-ops/service-addresses.ts';
+import { type CacheType, parseServerStatus } from '../../../common/traffic-ops/monitoring.ts';
+import { findServiceAddresses } from '../../../common/traffic-ops/service-addresses.ts';
 import { STEP_ITEMS, type Work } from '../../../common/work.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
@@ -46,7 +46,7 @@ class LazyServedCache implements ServedCache {
   }
 
   get serviceInterface(): string | null {
-    const { interfaceName } = serviceAddressesOf(this.#monitored.server);
+    const { interfaceName } = findServiceAddresses(this.#monitored.server);
     return interfaceName === '' ? null : interfaceName;
   }
 
@@ -57,7 +57,7 @@ class LazyServedCache implements ServedCache {
       stateUrl: pollingUrl ?? '',
       status: server.status,
       isAvailable,
-      isHealthy: isAvailable || statusOf(server.status) === 'ADMIN_DOWN',
+      isHealthy: isAvailable || parseServerStatus(server.status) === 'ADMIN_DOWN',
     };
   }
 }

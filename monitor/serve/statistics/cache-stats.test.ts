@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName, monitorName } from '../../../common/ids.ts';
 import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
 import { finish } from '../../../common/work.ts';
-import { statInfoOf } from '../../stats/computed-stats.ts';
+import { buildStatInfo } from '../../stats/computed-stats.ts';
 import { StatHistory } from '../../stats/history/stat-history.ts';
 import { monitoredWith, sampleOf, stateWith } from '../../stats/testing/samples.ts';
 import type { Reply } from '../http/reply.ts';
@@ -57,10 +57,10 @@ function pastOf(): StatHistory {
       lo: { speedMbps: -1, bytesIn: 0n, bytesOut: 0n },
     };
     finish(history.record(edge1, sampleOf(stats, interfaces), poll * 1000));
-    history.addInfo(edge1, statInfoOf(poll * 1000, 12.7, vitals, null));
+    history.addInfo(edge1, buildStatInfo(poll * 1000, 12.7, vitals, null));
   }
   finish(history.record(edge2, sampleOf({}, { eth0: { speedMbps: 1, bytesIn: 1n, bytesOut: 1n } }), 1000));
-  history.addInfo(mid1, statInfoOf(2000, 1, null, 'no answer'));
+  history.addInfo(mid1, buildStatInfo(2000, 1, null, 'no answer'));
   return history;
 }
 
@@ -296,7 +296,7 @@ describe('a response with few statistics of many caches', () => {
   const many = Array.from({ length: 100 }, (_, i) => served(`edge-${i}`));
   const history = new StatHistory();
   history.apply(new Map(many.map(({ name }) => [name, 1])));
-  for (const { name } of many) history.addInfo(name, statInfoOf(1000, 1, null, 'no answer'));
+  for (const { name } of many) history.addInfo(name, buildStatInfo(1000, 1, null, 'no answer'));
   const other = {
     monitor: monitorName('tm-2'),
     caches: new Set([cacheName('edge-x')]),
@@ -341,7 +341,7 @@ describe('a response with few statistics of many caches', () => {
 
 it('another monitor gets a line for each cache that is polled here, with null if the document leaves it out', () => {
   const history = pastOf();
-  history.addInfo(cacheName('edge-2'), statInfoOf(1000, 1, vitals, null));
+  history.addInfo(cacheName('edge-2'), buildStatInfo(1000, 1, vitals, null));
   const request = { query: parseQuery('stats=none'), argument: '', caches, history, nowMs: NOW_MS };
   const text = textOf(cacheLines(cacheStats, { ...request, others: () => [] }));
   const lines = text.trimEnd().split('\n');

@@ -33,7 +33,7 @@ function routes(url: string | null = 'http://tm-2') {
     deliveryServices: new Map(),
   } as unknown as MonitoringConfig;
   const sharing = { polled: new Set([edge1]), polledElsewhere: new Set([edge2, edge3]) };
-  statistics.configure({ config, monitoredCaches, document: null, ...sharing }, 0);
+  statistics.configure({ config, monitoredCaches, crConfigServices: null, ...sharing }, 0);
   statistics.services.apply([], monitoredCaches, 0);
   finish(statistics.record(poll));
   statistics.receive(readReportLine('["edge-2","tm-2",1,true,0,0,{}]', 1, 1), 0);

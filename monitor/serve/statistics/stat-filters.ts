@@ -1,5 +1,5 @@
-import { type CacheType, cacheTypeOf } from '../../../common/traffic-ops/monitoring.ts';
-import { type DeliveryServiceType, typeOf } from '../../stats/delivery-service-lookup.ts';
+import { type CacheType, parseCacheType } from '../../../common/traffic-ops/monitoring.ts';
+import { type DeliveryServiceType, parseServiceType } from '../../stats/delivery-service-lookup.ts';
 import { type Query, queryProblem } from '../http/url.ts';
 
 /** Selects the statistics in a response. */
@@ -74,7 +74,7 @@ export function serviceFilter(query: Query, argument: string): ServiceFilter | F
   const problem = queryProblem(query, serviceKeys, serviceKeys.length) ?? wildcardProblem(query);
   if (problem !== null) return { problem };
   const text = first(query, 'type');
-  const type = text === undefined ? null : typeOf(text);
+  const type = text === undefined ? null : parseServiceType(text);
   if (type === null && text !== undefined) return { problem: typeProblem(text, 'http, dns') };
   return { stats: nameFilter(query), type, names: selectedNames(query, ['deliveryservices'], argument) };
 }
@@ -139,7 +139,7 @@ function selectedNames(query: Query, keys: readonly string[], argument: string):
 function cacheTypeFilter(query: Query): CacheType | null | FilterProblem {
   const text = first(query, 'type');
   if (text === undefined) return null;
-  const type = cacheTypeOf(text);
+  const type = parseCacheType(text);
   return type === 'invalid' ? { problem: typeProblem(text, 'edge, mid') } : type;
 }
 

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { finish } from '../../../common/work.ts';
-import { statInfoOf } from '../computed-stats.ts';
+import { buildStatInfo } from '../computed-stats.ts';
 import { sampleOf } from '../testing/samples.ts';
 import { historyLimits, StatHistory } from './stat-history.ts';
 
@@ -35,7 +35,7 @@ describe('the histories of all caches', () => {
     const history = new StatHistory();
     history.apply(new Map([[edge1, 2]]));
     for (const timeMs of [1, 2, 3]) {
-      history.addInfo(edge1, statInfoOf(timeMs, 4.9, null, timeMs === 2 ? 'failed' : null));
+      history.addInfo(edge1, buildStatInfo(timeMs, 4.9, null, timeMs === 2 ? 'failed' : null));
     }
     assert.deepEqual(
       history.infos(edge1).map(({ timeMs, error, queryTimeMs }) => [timeMs, error, queryTimeMs]),

@@ -1,4 +1,4 @@
-import { type Vitals, vitalsOf } from '../../health/vitals.ts';
+import { computeVitals, type Vitals } from '../../health/vitals.ts';
 import type { StatPoll } from '../statistics.ts';
 
 const monitored = [{ name: 'eth0' }, { name: 'bond0' }];
@@ -13,7 +13,7 @@ export function measuring(): (poll: Omit<StatPoll, 'vitals'>) => StatPoll {
       missedPolls++;
       return { ...poll, vitals: null };
     }
-    last = vitalsOf(outcome.sample, { timeMs, monotonicMs, durationMs, missedPolls }, monitored, last, {
+    last = computeVitals(outcome.sample, { timeMs, monotonicMs, durationMs, missedPolls }, monitored, last, {
       polls: 1,
       error: 1,
     });

@@ -154,7 +154,7 @@ export class SimulatedMonitor {
   pollCaches(nowMs: number, stepMs: number): void {
     this.#nowMs = nowMs;
     this.#isolation.setCaches(
-      new Set(this.#states.direct.map(({ monitored }) => monitored.name)),
+      new Set(this.#states.polledLocally.map(({ monitored }) => monitored.name)),
       TIMEOUT_MS,
     );
     this.#pollReferences();
@@ -203,8 +203,8 @@ export class SimulatedMonitor {
 
   /** Returns the answer to `?raw`, or null if the gate is closed. */
   raw(): Map<CacheName, PeerOpinion> | null {
-    if (this.#gate.notReadyReason('direct') !== null) return null;
-    const own = this.#states.direct.filter(hasOwnVerdict);
+    if (this.#gate.notReadyReason('local') !== null) return null;
+    const own = this.#states.polledLocally.filter(hasOwnVerdict);
     return new Map(
       own.map(({ monitored: { name }, verdict, lastPollMs }) => [name, { ...(verdict ?? DOWN), lastPollMs }]),
     );
@@ -212,7 +212,7 @@ export class SimulatedMonitor {
 
   /** Returns the answer to `?local`, or null if the gate is closed. */
   local(): Map<CacheName, PeerOpinion> | null {
-    if (this.#gate.notReadyReason('direct') !== null) return null;
+    if (this.#gate.notReadyReason('local') !== null) return null;
     const reported = this.#combined.sorted.filter(({ monitored: { name } }) =>
       this.ownership.hasGroupVerdict(name),
     );

@@ -29,7 +29,7 @@ interface Account {
 export class CostlyCaches {
   readonly #onWarning: (message: string) => void;
   /** The caches that have used more than their share. */
-  readonly debtors: Readonly<Record<PollerName, Map<CacheName, Account>>> = {
+  readonly debts: Readonly<Record<PollerName, Map<CacheName, Account>>> = {
     health: new Map(),
     stat: new Map(),
   };
@@ -42,12 +42,12 @@ export class CostlyCaches {
 
   /** Returns the number of caches whose last poll was followed by a pause. */
   throttled(poller: PollerName): number {
-    return [...this.debtors[poller].values()].filter(({ isThrottled }) => isThrottled).length;
+    return [...this.debts[poller].values()].filter(({ isThrottled }) => isThrottled).length;
   }
 
   /** Adds the CPU time of a poll. Returns how long to pause the polls of this cache, in ms. */
   charge(cache: CacheName, poller: PollerName, cpuMs: number, nowMs: number): number {
-    const accounts = this.debtors[poller];
+    const accounts = this.debts[poller];
     const { debtMs: beforeMs, atMs } = accounts.get(cache) ?? { debtMs: 0, atMs: nowMs };
     const owedMs = Math.max(0, beforeMs - (nowMs - atMs) * CORE_SHARE) + cpuMs - FREE_MS;
     const debtMs = Math.min(owedMs, BURST_MS + MAX_PAUSE_MS * CORE_SHARE);
@@ -64,17 +64,11 @@ export class CostlyCaches {
   }
 
   /**
-   * Logs a poll that failed because of its size. `isCrowdedOut` means that all bodies together were too
+   * Logs a poll that failed because of its size. `isEvicted` means that all bodies together were too
    * large.
    */
-  warnOfSize(
-    cache: CacheName,
-    poller: PollerName,
-    reason: string,
-    isCrowdedOut: boolean,
-    nowMs: number,
-  ): void {
-    const hint = isCrowdedOut
+  warnOfSize(cache: CacheName, poller: PollerName, reason: string, isEvicted: boolean, nowMs: number): void {
+    const hint = isEvicted
       ? '; if this affects many caches, the monitor needs more CPU or longer intervals'
       : '';
     this.warn(cache, `${poller} size`, `a ${poller} poll failed: ${reason}${hint}`, nowMs);
@@ -92,7 +86,7 @@ export class CostlyCaches {
 
   /** Forgets all other caches. */
   keepOnly(caches: ReadonlySet<CacheName>): void {
-    for (const accounts of Object.values(this.debtors)) keepOnly(accounts, caches);
+    for (const accounts of Object.values(this.debts)) keepOnly(accounts, caches);
     keepOnly(this.#warnedMs, caches);
   }
 }

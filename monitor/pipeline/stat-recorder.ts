@@ -28,14 +28,14 @@ export class StatRecorder {
   }
 
   /** Configures the statistics. Returns warnings about delivery services that they cannot match. */
-  apply({ health, monitoring, document }: CachePlan, { own, others }: PollShares): readonly string[] {
+  apply({ health, monitoring, crConfigServices }: CachePlan, { own, others }: PollShares): readonly string[] {
     const { statistics } = this.#options;
     const { monitoredCaches } = health;
     const replaced = monitoredCaches === this.#caches ? [] : replacedCaches(this.#caches, monitoredCaches);
     this.#caches = monitoredCaches;
     const polled = new Set(own.map(({ cache }) => cache));
     const polledElsewhere = new Set(others.map(({ cache }) => cache));
-    const input = { config: monitoring, monitoredCaches, polled, polledElsewhere, document };
+    const input = { config: monitoring, monitoredCaches, polled, polledElsewhere, crConfigServices };
     const warnings = statistics.configure(input, Date.now());
     // A rate between the counters of two different machines would be meaningless.
     for (const cache of replaced) {

@@ -20,11 +20,11 @@ import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import { CostlyCaches } from './costly-caches.ts';
-import { parsePoll, parseResult, pollOf } from './parse-poll.ts';
+import { parsePoll, parseResult, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
 
-export interface CachePollingOptions {
+export interface PollProcessorOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
   /** A different value on each monitor, so that they do not all poll at the same moments. */
@@ -34,7 +34,7 @@ export interface CachePollingOptions {
   /** The review of distributed mode, or null in legacy mode, where every poll counts. */
   readonly review: PollReview | null;
   /** Called when a poll changes the availability of a cache, or loses or restores the path to it. */
-  readonly onNews: () => void;
+  readonly notifyPeers: () => void;
   readonly onError: (message: string) => void;
   /** Called with problems in Traffic Ops or on a cache that an administrator should correct. */
   readonly onWarning: (message: string) => void;
@@ -55,7 +55,7 @@ const OUT_OF_FILES =
   'caches cannot be polled: this process, or its host, has too many files open; raise its limit of open files (ulimit -n, LimitNOFILE)';
 
 /** Runs the health poller and the stat poller, parses their results and records them in the cache states. */
-export class CachePolling {
+export class PollProcessor {
   readonly counters: Readonly<Record<PollerName, PollCounters>> = {
     health: new PollCounters(),
     stat: new PollCounters(),
@@ -63,7 +63,7 @@ export class CachePolling {
   /** The latest health polls of each cache, for the web UI. */
   readonly recent = new RecentPolls();
   readonly costly: CostlyCaches;
-  readonly #options: CachePollingOptions;
+  readonly #options: PollProcessorOptions;
   readonly #shapes = new ShapeMemory();
   readonly #throttle = new LogThrottle();
   readonly #stats: StatRecorder;
@@ -72,7 +72,7 @@ export class CachePolling {
   #size = 0;
   #isStopped = false;
 
-  constructor(options: CachePollingOptions) {
+  constructor(options: PollProcessorOptions) {
     this.#options = options;
     this.costly = new CostlyCaches(options.onWarning);
     this.#stats = new StatRecorder({ ...options, costly: this.costly });
@@ -127,7 +127,7 @@ export class CachePolling {
       maxEarlyPolls: FIRST_POLLS[poller],
       onResult: (result) =>
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
-      turns: this.counters[poller],
+      ticks: this.counters[poller],
       retriesRefusals: () => review?.retriesRefusals ?? false,
     });
   }
@@ -139,7 +139,7 @@ export class CachePolling {
       if (outcome.kind === 'failure' && outcome.failure.class === 'too_large')
         this.#charge(target.cache, poller, CUT_OFF_COST_MS);
       // A cheap poll pays off part of the debt.
-      else if (this.costly.debtors[poller].has(target.cache)) this.#charge(target.cache, poller, 0);
+      else if (this.costly.debts[poller].has(target.cache)) this.#charge(target.cache, poller, 0);
     } catch (error) {
       // One cache's answer must not stop the polls of all the others.
       this.#options.onFault(error);
@@ -152,7 +152,7 @@ export class CachePolling {
     const onArrival = states.get(cache)?.monitored;
     return queue
       .add(result, (outcome, queued) =>
-        this.#handleQueued(pollOf(queued, poller, outcome), queued, onArrival),
+        this.#handleQueued(toParsedPoll(queued, poller, outcome), queued, onArrival),
       )
       .then((cpuMs) => this.#charge(cache, poller, cpuMs))
       .catch(onFault);
@@ -186,13 +186,13 @@ export class CachePolling {
       this.counters[poller].ended(state.monitored.server.cachegroup, result.durationMs, failure);
     // The connection may lead to something that is not the cache, such as a proxy's maintenance page.
     if (failure === 'parse') this.#pollers[poller].reconnect(cache);
-    const isCrowdedOut = outcome.kind === 'failure' && outcome.failure.isCrowdedOut === true;
+    const isEvicted = outcome.kind === 'failure' && outcome.failure.isEvicted === true;
     const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
     if (failure === 'too_large' || reason.includes(TOO_LARGE))
-      this.costly.warnOfSize(cache, poller, reason, isCrowdedOut, result.monotonicMs);
+      this.costly.warnOfSize(cache, poller, reason, isEvicted, result.monotonicMs);
     let poll = parsed;
     // These failures are the monitor's fault, so a cache keeps its verdict for a while.
-    if (failure === 'out_of_files' || isCrowdedOut) {
+    if (failure === 'out_of_files' || isEvicted) {
       if (failure === 'out_of_files' && this.#throttle.shouldLog('files', '', monotonicNow()))
         onError(OUT_OF_FILES);
       if (
@@ -214,10 +214,10 @@ export class CachePolling {
    * @param hasPolledOtherFamily true if this poll has already caused an early one
    */
   #record(state: CacheState, poll: ParsedPoll, { target }: PollResult, hasPolledOtherFamily = false): void {
-    const { states, onNews } = this.#options;
+    const { states, notifyPeers } = this.#options;
     const { cache, outcome, endMs, durationMs } = poll;
     const before = state.verdict;
-    if (states.record(poll)) onNews();
+    if (states.record(poll)) notifyPeers();
     if (poll.poller === 'stat') {
       // The statistics of a good answer take long, so `#handleQueued` records them in steps.
       if (outcome.kind === 'error') finish(this.#stats.record(poll, target.format));

@@ -3,9 +3,9 @@ import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { defersToHealthPolls } from '../../health/poller-precedence.ts';
-import { type CachePlan, missingFamily, type PollShares } from '../../intake/cache-plan.ts';
-import { familiesOfHost } from '../../intake/host-families.ts';
-import type { PollReview, ReviewResult } from '../../intake/poll-review.ts';
+import { type CachePlan, missingFamily, type PollShares } from '../../pipeline/cache-plan.ts';
+import { familiesOfHost } from '../../pipeline/host-families.ts';
+import type { PollReview, ReviewResult } from '../../pipeline/poll-review.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { isNetworkFailure, isNoResponse } from '../../poll/fetch-failure.ts';
@@ -14,7 +14,7 @@ import type { IsolationDetector } from './isolation-detector.ts';
 import { ReferencePolls, sampleOf } from './reference-polls.ts';
 import type { SecondOpinions } from './second-opinions.ts';
 
-export interface FailedPollReviewOptions {
+export interface FailureConfirmationOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
   readonly states: CacheStates;
@@ -29,12 +29,12 @@ export interface FailedPollReviewOptions {
  * same place and would agree, so a failed poll passes two checks before it counts: other caches must have
  * answered in the meantime, and other groups get the chance to poll the cache.
  */
-export class FailedPollReview implements PollReview {
-  readonly #options: FailedPollReviewOptions;
+export class FailureConfirmation implements PollReview {
+  readonly #options: FailureConfirmationOptions;
   readonly #references: ReferencePolls;
   #missingFamily: Family | null = null;
 
-  constructor(options: FailedPollReviewOptions) {
+  constructor(options: FailureConfirmationOptions) {
     this.#options = options;
     this.#references = new ReferencePolls({
       ...options,

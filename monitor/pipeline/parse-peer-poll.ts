@@ -6,7 +6,7 @@ import type { FetchOutcome } from '../poll/exchange.ts';
 type PeerPoll = Omit<PolledPeer<string>, 'peer' | 'outcome'> & { readonly outcome: FetchOutcome };
 
 /** Parses the poll of a peer or a group. The error texts are those of the Go monitor. */
-export function polledPeer<Name extends string>(
+export function parsePeerPoll<Name extends string>(
   peer: Name,
   url: string,
   { endMs, monotonicMs, outcome }: PeerPoll,

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { EarlyTurns, earlySpacingMs } from './news-listener.ts';
+import { EarlyPolls, earlySpacingMs } from './change-listener.ts';
 
-/** Creates early turns for a member with an interval of one second, on a manual clock. */
+/** Creates early polls for a member with an interval of one second, on a manual clock. */
 function earlyTurns(t: TestContext, isFree: () => boolean = () => true) {
   let nowMs = 0;
   t.mock.timers.enable({ apis: ['setTimeout'] });
   t.mock.method(performance, 'now', () => nowMs);
   const polledAt: number[] = [];
-  const turns = new EarlyTurns(
+  const turns = new EarlyPolls(
     () => earlySpacingMs(1000, 1),
     () => {
       if (isFree()) polledAt.push(nowMs);
@@ -25,18 +25,18 @@ function earlyTurns(t: TestContext, isFree: () => boolean = () => true) {
   return { turns, polledAt, pass };
 }
 
-it('a member with news is polled immediately, and then at most four times per interval', (t) => {
+it('a member that announces changes is polled immediately, and then at most four times per interval', (t) => {
   const { turns, polledAt, pass } = earlyTurns(t);
-  for (let news = 0; news < 30; news++) {
+  for (let change = 0; change < 30; change++) {
     turns.request();
     pass(20);
   }
   assert.deepEqual(polledAt, [1, 251, 501]);
   pass(2000);
-  assert.deepEqual(polledAt, [1, 251, 501, 751], 'the last news gets a poll too, and then polling ends');
+  assert.deepEqual(polledAt, [1, 251, 501, 751], 'the last change gets a poll too, and then polling ends');
 });
 
-it('news during a request causes another request after it', (t) => {
+it('a change during a request causes another request after it', (t) => {
   let isFree = false;
   const { turns, polledAt, pass } = earlyTurns(t, () => isFree);
   turns.request();
@@ -55,7 +55,7 @@ it('there are no early polls after closing', (t) => {
   assert.deepEqual(polledAt, []);
 });
 
-it('if hundreds of members have news, each is polled less often', () => {
+it('if hundreds of members announce a change, each is polled less often', () => {
   const spacings = [1, 10, 50, 200].map((count) => earlySpacingMs(5000, count));
   assert.deepEqual(spacings, [1000, 1000, 1000, 4000]);
 });

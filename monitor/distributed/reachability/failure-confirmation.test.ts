@@ -5,10 +5,10 @@ import { groupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { statusText } from '../../health/status-text.ts';
-import { at, edge1, goodPoll, pollingOf, refused } from '../../intake/testing/polling.ts';
+import { at, edge1, goodPoll, pollingOf, refused } from '../../pipeline/testing/polling.ts';
 import { httpServer } from '../../testing/servers.ts';
+import { FailureConfirmation } from './failure-confirmation.ts';
 import { IsolationDetector } from './isolation-detector.ts';
-import { FailedPollReview } from './poll-review.ts';
 import { SecondOpinions } from './second-opinions.ts';
 
 const ASTATS = JSON.stringify({
@@ -26,7 +26,7 @@ function reviewedPolling(t: TestContext, opinions = new SecondOpinions({ ask: as
   const isolation = new IsolationDetector();
   const rig = pollingOf(t, (states) => {
     const onFault = (error: unknown) => assert.fail(String(error));
-    const review = new FailedPollReview({ userAgent: 'test', states, isolation, opinions, onFault });
+    const review = new FailureConfirmation({ userAgent: 'test', states, isolation, opinions, onFault });
     t.after(() => review.stop());
     return review;
   });

@@ -6,11 +6,11 @@ import {
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/traffic-ops/polling-protocols.ts';
-import { serviceAddressesOf } from '../../common/traffic-ops/service-addresses.ts';
+import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
-import { type MonitoredCache, monitoredCacheOf } from '../health/monitored-cache.ts';
+import { type MonitoredCache, planMonitoredCache } from '../health/monitored-cache.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/thresholds.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
@@ -23,7 +23,7 @@ export interface CachePlan {
   readonly health: HealthConfig;
   readonly monitoring: Snapshot['monitoring'];
   /** Null unless `needsCrConfigServices` is true. */
-  readonly document: CrConfigServices | null;
+  readonly crConfigServices: CrConfigServices | null;
   readonly parameters: PollingParameters;
   readonly settings: MonitorSettings;
 }
@@ -42,15 +42,15 @@ export interface HealthPlan {
 }
 
 /** Returns the caches of a snapshot, with their thresholds and polls. */
-export function healthConfigOf(
+export function planHealth(
   { monitoring }: Snapshot,
   { cachePollingProtocol: protocol, statPolling, bandwidthHistoryPolls }: PollingSettings,
-  document: CrConfigServices | null = null,
+  crConfigServices: CrConfigServices | null = null,
 ): HealthPlan {
   const plan = planTargets(monitoring, protocol);
-  const deliveryServices = deliveryServicesByCache(monitoring, document);
+  const deliveryServices = deliveryServicesByCache(monitoring, crConfigServices);
   const monitoredCaches = Array.from(monitoring.caches.values(), (server) =>
-    monitoredCacheOf(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
+    planMonitoredCache(server, monitoring, deliveryServices.get(server.name) ?? [], bandwidthHistoryPolls),
   );
   return {
     targets: plan.targets,
@@ -161,7 +161,7 @@ export function missingFamilyWarnings(
   const has = lacks === 'ipv4' ? 'ipv6' : 'ipv4';
   const isConcerned = monitoredCaches.some(({ status, server, hasIpv4, hasIpv6 }) => {
     if (status !== 'REPORTED' || !(lacks === 'ipv4' ? hasIpv4 : hasIpv6)) return false;
-    const address = serviceAddressesOf(server)[lacks];
+    const address = findServiceAddresses(server)[lacks];
     return address !== null && !LOOPBACK.has(address);
   });
   if (!isConcerned) return [];

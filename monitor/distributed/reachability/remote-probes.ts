@@ -9,9 +9,9 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { reasonText } from '../../health/status-text.ts';
 import { checkPoll, isGood } from '../../health/verdict.ts';
-import { AnswerQueue } from '../../intake/answer-queue.ts';
-import { parseResult, pollOf } from '../../intake/parse-poll.ts';
 import { ShapeMemory } from '../../parse/fast-json/shape-memory.ts';
+import { AnswerQueue } from '../../pipeline/answer-queue.ts';
+import { parseResult, toParsedPoll } from '../../pipeline/parse-poll.ts';
 import type { ConnectionOptions } from '../../poll/cache-connection.ts';
 import type { PollResult } from '../../poll/cache-poller.ts';
 import { attemptStartMs, type FetchOutcome } from '../../poll/exchange.ts';
@@ -22,7 +22,7 @@ import { RetryingConnection } from '../../poll/retrying-connection.ts';
 import type { IsolationDetector } from './isolation-detector.ts';
 import type { RemotePollResult } from './opinion-format.ts';
 
-export interface GuestPollsOptions {
+export interface RemoteProbesOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
   /** The detector of distributed mode, or null in legacy mode. */
@@ -31,7 +31,7 @@ export interface GuestPollsOptions {
   readonly cacheNamed: (cache: CacheName) => MonitoredCache | undefined;
 }
 
-export interface GuestPollsConfig {
+export interface RemoteProbesConfig {
   readonly monitoring: MonitoringConfig;
   readonly settings: Pick<MonitorSettings, 'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'>;
 }
@@ -52,9 +52,9 @@ const MIN_TIMEOUT_MS = 500;
 const KEPT_MS = 60_000;
 
 /** A cache of another group, polled over one IP family. */
-interface Guest {
+interface ProbedCache {
   /** The config from which `target` was planned. */
-  readonly config: GuestPollsConfig;
+  readonly config: RemoteProbesConfig;
   readonly target: PollTarget;
   readonly probe: Probe;
   readonly monitored: MonitoredCache;
@@ -71,22 +71,22 @@ interface Guest {
 }
 
 /** Polls caches on request, to give other groups a second opinion. See docs/distributed.md. */
-export class GuestPolls {
+export class RemoteProbes {
   /** The number of polls so far, for metrics. */
   total = 0;
-  readonly #options: GuestPollsOptions;
-  readonly #guests = new Map<string, Guest>();
+  readonly #options: RemoteProbesOptions;
+  readonly #probed = new Map<string, ProbedCache>();
   readonly #shapes = new ShapeMemory(0);
   readonly #answers = new AnswerQueue((result) => parseResult(result, this.#shapes));
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
   #running = 0;
-  #config: GuestPollsConfig | null = null;
+  #config: RemoteProbesConfig | null = null;
 
-  constructor(options: GuestPollsOptions) {
+  constructor(options: RemoteProbesOptions) {
     this.#options = options;
   }
 
-  apply(config: GuestPollsConfig): void {
+  apply(config: RemoteProbesConfig): void {
     this.#config = config;
   }
 
@@ -102,25 +102,25 @@ export class GuestPolls {
     if (this.#config === null || monitored === undefined) return `no cache is called "${cache}"`;
     const lost = isolation?.isolationReason(monotonicNow()) ?? null;
     if (lost !== null) return lost;
-    const guest = this.#guestFor(monitored, family, this.#config);
-    if (typeof guest === 'string') return guest;
-    if (!guest.isRunning && monotonicNow() - guest.polledMs > SHARED_MS) {
+    const entry = this.#find(monitored, family, this.#config);
+    if (typeof entry === 'string') return entry;
+    if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {
       if (this.#running >= MAX_CONCURRENT_POLLS) return 'this monitor already polls many caches for others';
-      this.#poll(guest, Math.max(withinMs, MIN_TIMEOUT_MS));
+      this.#poll(entry, Math.max(withinMs, MIN_TIMEOUT_MS));
     }
-    return guest.result;
+    return entry.result;
   }
 
   stop(): void {
     clearInterval(this.#cleaning);
-    for (const key of this.#guests.keys()) this.#forget(key);
+    for (const key of this.#probed.keys()) this.#forget(key);
   }
 
   /** Returns the state for polling a cache, or the reason why it cannot be polled. */
-  #guestFor(monitored: MonitoredCache, family: Family, config: GuestPollsConfig): Guest | string {
+  #find(monitored: MonitoredCache, family: Family, config: RemoteProbesConfig): ProbedCache | string {
     const { name } = monitored;
     const key = `${family} ${name}`;
-    const known = this.#guests.get(key);
+    const known = this.#probed.get(key);
     if (known?.config === config) return known;
     this.#forget(key);
     const { monitoring, settings } = config;
@@ -128,7 +128,7 @@ export class GuestPolls {
     if (typeof target === 'string') return `cache "${name}" ${target}`;
     const probe = target.probes.find((one) => one.family === family);
     if (probe?.kind !== 'http') return `this monitor does not poll cache "${name}" over ${family}`;
-    const guest: Guest = {
+    const entry: ProbedCache = {
       config,
       target,
       probe,
@@ -140,11 +140,11 @@ export class GuestPolls {
       result: Promise.resolve(null),
       abandon: () => {},
     };
-    this.#guests.set(key, guest);
-    return guest;
+    this.#probed.set(key, entry);
+    return entry;
   }
 
-  #connect(target: PollTarget, url: string, settings: GuestPollsConfig['settings']): RetryingConnection {
+  #connect(target: PollTarget, url: string, settings: RemoteProbesConfig['settings']): RetryingConnection {
     const { userAgent, secureContext } = this.#options;
     return new RetryingConnection({
       url,
@@ -155,34 +155,34 @@ export class GuestPolls {
       secureContext,
       timeoutMs: target.timeoutMs,
       maxBodyBytes: settings.maxBodyBytes,
-      keepAlive: this.#guests.size < MAX_KEPT_CONNECTIONS,
+      keepAlive: this.#probed.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,
       aliases: () => aliasesOf(target),
       retriesRefusals: () => false,
     });
   }
 
-  #poll(guest: Guest, withinMs: number): void {
-    const { target, probe, connection } = guest;
+  #poll(entry: ProbedCache, withinMs: number): void {
+    const { target, probe, connection } = entry;
     const startMs = systemTimers.now();
     this.total++;
     this.#running++;
-    guest.isRunning = true;
-    guest.polledMs = monotonicNow();
+    entry.isRunning = true;
+    entry.polledMs = monotonicNow();
     const { promise, resolve } = Promise.withResolvers<RemotePollResult | null>();
-    guest.result = promise;
-    guest.abandon = () => resolve(null);
+    entry.result = promise;
+    entry.abandon = () => resolve(null);
     const done = (outcome: FetchOutcome): void => {
       const durationMs = systemTimers.now() - attemptStartMs(outcome, startMs);
       const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs: 0 };
       void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
         oneStep(() => {
           // The cache was forgotten while its answer was queued.
-          if (!guest.isRunning) return;
+          if (!entry.isRunning) return;
           this.#running--;
-          guest.isRunning = false;
+          entry.isRunning = false;
           if (parsed.kind === 'error') connection.reconnect();
-          resolve(this.#judge(guest, pollOf(result, 'health', parsed), result));
+          resolve(this.#judge(entry, toParsedPoll(result, 'health', parsed), result));
         }),
       );
     };
@@ -190,13 +190,13 @@ export class GuestPolls {
   }
 
   /** Evaluates the poll like one of this monitor's own. The bandwidth is known from the second poll on. */
-  #judge({ monitored, polls }: Guest, polled: ParsedPoll, result: PollResult): RemotePollResult | null {
+  #judge({ monitored, polls }: ProbedCache, polled: ParsedPoll, result: PollResult): RemotePollResult | null {
     const evaluation = polls.record(monitored, polled);
     const { outcome } = result;
     if (outcome.kind === 'failure') {
       const { failure } = outcome;
       const isReached = !isNetworkFailure(failure);
-      const isOwnFault = failure.class === 'out_of_files' || failure.isCrowdedOut === true;
+      const isOwnFault = failure.class === 'out_of_files' || failure.isEvicted === true;
       if (isOwnFault || (!isReached && this.#options.isolation?.suspectsOutage === true)) return null;
       return { isReached, isHealthy: false, reason: failure.text };
     }
@@ -205,17 +205,17 @@ export class GuestPolls {
   }
 
   #forget(key: string): void {
-    const guest = this.#guests.get(key);
-    if (guest === undefined) return;
-    this.#guests.delete(key);
-    guest.connection.close();
-    if (guest.isRunning) this.#running--;
-    guest.isRunning = false;
-    guest.abandon();
+    const entry = this.#probed.get(key);
+    if (entry === undefined) return;
+    this.#probed.delete(key);
+    entry.connection.close();
+    if (entry.isRunning) this.#running--;
+    entry.isRunning = false;
+    entry.abandon();
   }
 
   #forgetOld(): void {
     const nowMs = monotonicNow();
-    for (const [key, { polledMs }] of this.#guests) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
+    for (const [key, { polledMs }] of this.#probed) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
   }
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { FetchOutcome } from '../poll/exchange.ts';
-import { polledPeer } from './peer-answers.ts';
+import { parsePeerPoll } from './parse-peer-poll.ts';
 
 const URL = 'http://tm-b.cdn.test:80/publish/CrStates?raw';
 
-const parse = (outcome: FetchOutcome) => polledPeer('tm-b', URL, { endMs: 7, monotonicMs: 5, outcome });
+const parse = (outcome: FetchOutcome) => parsePeerPoll('tm-b', URL, { endMs: 7, monotonicMs: 5, outcome });
 const answer = (body: string): FetchOutcome => ({ kind: 'answer', body: Buffer.from(body), contentType: '' });
 
 describe('a poll of a peer', () => {

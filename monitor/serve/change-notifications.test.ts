@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
-import { NewsListener } from '../poll/news-listener.ts';
+import { ChangeListener } from '../poll/change-listener.ts';
 import { ask } from '../testing/asking.ts';
 import { httpServer, type RunningServer } from '../testing/servers.ts';
-import { SPACING_MS, VerdictNews } from './verdict-news.ts';
+import { ChangeNotifications, SPACING_MS } from './change-notifications.ts';
 
 async function served(
   t: TestContext,
   maxMonitors?: number,
-): Promise<{ news: VerdictNews; server: RunningServer }> {
-  const news = new VerdictNews(maxMonitors);
-  const server = await httpServer(t, (request, response) => news.answer(request, response));
-  t.after(() => news.close());
-  return { news, server };
+): Promise<{ notifications: ChangeNotifications; server: RunningServer }> {
+  const notifications = new ChangeNotifications(maxMonitors);
+  const server = await httpServer(t, (request, response) => notifications.answer(request, response));
+  t.after(() => notifications.close());
+  return { notifications, server };
 }
 
 /** Starts another monitor that listens, and counts its notifications. */
-function listener(t: TestContext, { port }: RunningServer): { seen: number; line: NewsListener } {
+function listener(t: TestContext, { port }: RunningServer): { seen: number; line: ChangeListener } {
   const listening = {
     seen: 0,
-    line: new NewsListener({
+    line: new ChangeListener({
       url: `http://127.0.0.1:${port}/api/verdict-news`,
       userAgent: 'traffic_monitor/1.2.3',
-      onNews: () => listening.seen++,
+      onChange: () => listening.seen++,
     }),
   };
   t.after(() => listening.line.close());
@@ -32,41 +32,41 @@ function listener(t: TestContext, { port }: RunningServer): { seen: number; line
 
 describe('verdict notifications', { concurrency: true }, () => {
   it('reach every monitor that listens, and simultaneous changes are one message', async (t) => {
-    const { news, server } = await served(t);
+    const { notifications, server } = await served(t);
     const others = [listener(t, server), listener(t, server)];
     await until('both listen and have had their first notification', () =>
       others.every(({ seen }) => seen === 1),
     );
-    for (let change = 0; change < 4000; change++) news.publish();
+    for (let change = 0; change < 4000; change++) notifications.publish();
     await until('both are notified', () => others.every(({ seen }) => seen === 2));
     others[0]?.line.close();
     await until('one has hung up', () => server.open() === 1);
-    news.publish();
+    notifications.publish();
     await until('the other one is notified', () => others[1]?.seen === 3);
     assert.equal(others[0]?.seen, 2);
   });
 
   it('are sent at most four times a second, and once more when CrStates has every change', async (t) => {
-    const { news, server } = await served(t);
+    const { notifications, server } = await served(t);
     const other = listener(t, server);
     await until('it listens', () => other.seen === 1);
     const startMs = performance.now();
     await until('it is notified three times', () => {
-      news.publish();
+      notifications.publish();
       return other.seen > 3;
     });
     const tookMs = performance.now() - startMs;
     assert.ok(tookMs >= 2 * SPACING_MS - 5, `${tookMs} ms`);
     const { seen } = other;
-    news.publish();
+    notifications.publish();
     await until('it is notified of the last change', () => other.seen > seen);
   });
 
   it('also come when the connection ends, and when it is back', async (t) => {
-    const { news, server } = await served(t);
+    const { notifications, server } = await served(t);
     const other = listener(t, server);
     await until('it listens', () => other.seen === 1);
-    news.close();
+    notifications.close();
     await until('it is notified of the disconnect', () => other.seen === 2);
     await until('it listens again', () => other.seen === 3);
   });

@@ -8,8 +8,8 @@ import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { pollingParameters } from '../../poll/polling-parameters.ts';
 import { Statistics } from '../../stats/statistics.ts';
 import { cacheServer, networkInterface, sample, settings, snapshotOf } from '../../testing/configs.ts';
-import { healthConfigOf } from '../cache-plan.ts';
-import { CachePolling } from '../cache-polling.ts';
+import { planHealth } from '../cache-plan.ts';
+import { PollProcessor } from '../poll-processor.ts';
 import type { PollReview } from '../poll-review.ts';
 export const edge1 = cacheName('edge-1');
 
@@ -44,13 +44,13 @@ export function pollingOf(
   const events: AvailabilityEvent[] = [];
   const states = new CacheStates((event) => events.push(event), ignore);
   const errors: string[] = [];
-  const polling = new CachePolling({
+  const polling = new PollProcessor({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
     states,
     review: newReview(states),
     statistics,
-    onNews: ignore,
+    notifyPeers: ignore,
     onWarning: ignore,
     onError: (message) => errors.push(message),
     onFault: (error) => errors.push(String(error)),
@@ -63,13 +63,13 @@ export function pollingOf(
     const cache = cacheServer(edge1, { deliveryServices, ...changes });
     const snapshot = snapshotOf({ caches: [cache], deliveryServices });
     const { monitoring } = snapshot;
-    const { health, targets } = healthConfigOf(snapshot, monitor);
+    const { health, targets } = planHealth(snapshot, monitor);
     const parameters = {
       ...pollingParameters(monitoring),
       healthIntervalMs: intervalMs,
       statIntervalMs: intervalMs,
     };
-    const plan = { health, monitoring, document: null, parameters, settings: monitor };
+    const plan = { health, monitoring, crConfigServices: null, parameters, settings: monitor };
     states.apply(health, 0);
     polling.apply(plan, isOwn ? { own: targets, others: [] } : { own: [], others: targets });
     statistics.services.apply(deliveryServices, health.monitoredCaches, 0);

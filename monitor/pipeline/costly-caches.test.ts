@@ -16,7 +16,7 @@ describe('the cost of a cache', () => {
     const pauses = [250, ...Array(100).fill(5)].map((cpuMs, at) =>
       costly.charge(edge, 'stat', cpuMs, at * 1000),
     );
-    assert.deepEqual([Math.max(...pauses), warnings, costly.debtors.stat.size], [0, [], 0]);
+    assert.deepEqual([Math.max(...pauses), warnings, costly.debts.stat.size], [0, [], 0]);
   });
 
   it('is held at 2 % of a core by pauses, with one warning that names the cache', () => {

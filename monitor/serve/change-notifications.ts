@@ -17,7 +17,7 @@ const RECENT_MS = 20;
  * Serves `/api/verdict-news`: an empty server-sent event whenever CrStates changes. Other monitors then poll
  * CrStates early.
  */
-export class VerdictNews {
+export class ChangeNotifications {
   readonly #streams: OpenStreams;
   #next: NodeJS.Timeout | null = null;
   #changedMs = Number.NEGATIVE_INFINITY;

@@ -18,29 +18,29 @@ const client = new HttpClient({
   bodyTimeoutMs: IDLE_TIMEOUT_MS,
 });
 
-/** Starts listening for news of the monitor that is polled at `url`. */
-export type Listen = (url: string, onNews: () => void) => { close(): void };
+/** Starts listening for change notifications of the monitor that is polled at `url`. */
+export type Listen = (url: string, onChange: () => void) => { close(): void };
 
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
-export const newsListeners =
+export const changeListeners =
   (userAgent: string): Listen =>
-  (url, onNews) =>
-    new NewsListener({ url: new URL('/api/verdict-news', url).href, userAgent, onNews });
+  (url, onChange) =>
+    new ChangeListener({ url: new URL('/api/verdict-news', url).href, userAgent, onChange });
 
-export interface NewsListenerOptions {
+export interface ChangeListenerOptions {
   /** The URL of another monitor's `/api/verdict-news`. */
   readonly url: string;
   readonly userAgent: string;
   /** Called when the verdicts of the other monitor may have changed. */
-  readonly onNews: () => void;
+  readonly onChange: () => void;
 }
 
-/** Listens for another monitor's news of changed verdicts. It only saves time: the next poll finds them too. */
-export class NewsListener {
-  readonly #options: NewsListenerOptions;
+/** Listens for another monitor's change notifications. It only saves time: the next poll finds them too. */
+export class ChangeListener {
+  readonly #options: ChangeListenerOptions;
   readonly #closing = new AbortController();
 
-  constructor(options: NewsListenerOptions) {
+  constructor(options: ChangeListenerOptions) {
     this.#options = options;
     void this.#keepListening();
   }
@@ -59,7 +59,7 @@ export class NewsListener {
 
   /** Resolves when the connection ends. Returns false if there was no event stream, as with a Go monitor. */
   async #listen(url: string): Promise<boolean> {
-    const { userAgent, onNews } = this.#options;
+    const { userAgent, onChange } = this.#options;
     let isStream = false;
     try {
       const { statusCode, headers, body } = await client.get(url, {
@@ -74,13 +74,13 @@ export class NewsListener {
         return secure === null ? false : await this.#listen(secure);
       }
       // Something may have changed before the stream was open.
-      onNews();
-      for await (const text of body) if (String(text).includes('data:')) onNews();
+      onChange();
+      for await (const text of body) if (String(text).includes('data:')) onChange();
     } catch {
       // The regular polls of that monitor run into the same problem, and report it.
     }
     // The other monitor may have stopped, which invalidates its last verdicts.
-    if (isStream && !this.#closing.signal.aborted) onNews();
+    if (isStream && !this.#closing.signal.aborted) onChange();
     return isStream;
   }
 }
@@ -88,29 +88,29 @@ export class NewsListener {
 const SPACING_FRACTION = 0.25;
 const MAX_SPACING_MS = 1000;
 
-/** Minimum time between the early turns of two members, if many have news at the same time. */
+/** Minimum time between the early polls of two members, if many announce a change at the same time. */
 const MIN_GAP_MS = 20;
 
 /**
- * Returns the minimum time between two early turns: a quarter of the interval or one second, whichever is
- * less. All members together get at most fifty early turns a second.
- * @param intervalMs time between two regular turns
- * @param count number of members that may have news
+ * Returns the minimum time between two early polls: a quarter of the interval or one second, whichever is
+ * less. All members together get at most fifty early polls a second.
+ * @param intervalMs time between two regular polls
+ * @param count number of members that may announce a change
  */
 export const earlySpacingMs = (intervalMs: number, count: number): number =>
   Math.max(Math.min(MAX_SPACING_MS, SPACING_FRACTION * intervalMs), MIN_GAP_MS * count);
 
-/** Polls a member ahead of its regular turn when it has news. */
-export class EarlyTurns {
+/** Polls a member ahead of its regular poll when it announces a change. */
+export class EarlyPolls {
   readonly #spacingMs: () => number;
   readonly #poll: () => boolean;
   #lastMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | null = null;
 
   /**
-   * @param spacingMs returns the minimum time between two early turns
+   * @param spacingMs returns the minimum time between two early polls
    * @param poll starts a poll; returns false if one is already running, which may have started before the
-   * news
+   * change
    */
   constructor(spacingMs: () => number, poll: () => boolean) {
     this.#spacingMs = spacingMs;

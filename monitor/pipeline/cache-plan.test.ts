@@ -5,10 +5,10 @@ import { decodeCrConfigServices } from '../../common/traffic-ops/cr-config-servi
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { networkInterface, profileOf, serverOf, serviceIds } from '../health/testing/builders.ts';
 import { monitoringOf, snapshotOf } from '../health/testing/monitoring.ts';
-import { healthConfigOf } from './cache-plan.ts';
+import { planHealth } from './cache-plan.ts';
 
 const warningsOf = (monitoring: MonitoringConfig): readonly string[] =>
-  healthConfigOf(snapshotOf(monitoring), { cachePollingProtocol: 'both', statPolling: false }).warnings;
+  planHealth(snapshotOf(monitoring), { cachePollingProtocol: 'both', statPolling: false }).warnings;
 
 describe('the health config', () => {
   it('has every cache with its delivery services, polled or not', () => {
@@ -17,7 +17,7 @@ describe('the health config', () => {
       serverOf({ name: 'b', status: 'OFFLINE' }),
       serverOf({ name: 'c', status: 'ONLINE' }),
     ];
-    const applied = healthConfigOf(snapshotOf(monitoringOf({ caches, services: { x: {}, y: {} } })), {
+    const applied = planHealth(snapshotOf(monitoringOf({ caches, services: { x: {}, y: {} } })), {
       cachePollingProtocol: 'ipv4only',
       statPolling: false,
     });
@@ -43,7 +43,7 @@ describe('the health config', () => {
       ['HTTP', []],
     ] as const) {
       const monitoring = monitoringOf({ caches: [serverOf()], services: { x: { type } } });
-      const { health } = healthConfigOf(
+      const { health } = planHealth(
         snapshotOf(monitoring),
         { cachePollingProtocol: 'both', statPolling: false },
         decodeCrConfigServices({ contentServers }),
@@ -85,7 +85,7 @@ describe('a warning', () => {
     const threshold = (stat: string) => ({ stat, comparator: '<', value: 1 }) as const;
     const profiles = [profileOf({ thresholds: ['isHealthy', 'proxy.node.uptime'].map(threshold) })];
     const settings = { cachePollingProtocol: 'both', statPolling: true } as const;
-    const { warnings, health } = healthConfigOf(snapshotOf(monitoringOf({ profiles })), settings);
+    const { warnings, health } = planHealth(snapshotOf(monitoringOf({ profiles })), settings);
     assert.deepEqual(warnings, [
       'profile "EDGE1": health.threshold.isHealthy is not checked: this statistic is not a number',
     ]);

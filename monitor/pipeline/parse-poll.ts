@@ -8,7 +8,7 @@ import type { PollResult } from '../poll/cache-poller.ts';
 
 /** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
 export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>
-  pollOf(result, poller, finish(parseResult(result, shapes)));
+  toParsedPoll(result, poller, finish(parseResult(result, shapes)));
 
 /** Parses the body in the format of the cache's profile. The error texts are those of the Go monitor. */
 export function parseResult({ target, probe, outcome }: PollResult, shapes: ShapeMemory): Work<ParseOutcome> {
@@ -26,7 +26,7 @@ export function parseResult({ target, probe, outcome }: PollResult, shapes: Shap
 const failed = (reason: string): Work<ParseOutcome> => oneStep(() => ({ kind: 'error', reason }));
 
 /** Combines the times of a poll with its parsed body. */
-export function pollOf(
+export function toParsedPoll(
   { target, probe, endMs, monotonicMs, durationMs, stalledMs, outcome }: PollResult,
   poller: PollerName,
   parsed: ParseOutcome,

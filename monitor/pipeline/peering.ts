@@ -3,10 +3,10 @@ import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
-import { newsListeners } from '../poll/news-listener.ts';
+import { changeListeners } from '../poll/change-listener.ts';
 import { PeerPoller, type PeerPollOptions, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
-import { polledPeer } from './peer-answers.ts';
+import { parsePeerPoll } from './parse-peer-poll.ts';
 
 /** A peer is idle if it has polled no cache for this many intervals, and for at least a minute. */
 const IDLE_INTERVALS = 4;
@@ -61,7 +61,7 @@ export class Peering {
     this.#poller = new PeerPoller({
       userAgent,
       seed,
-      listen: newsListeners(userAgent),
+      listen: changeListeners(userAgent),
       onResult: (result) => {
         try {
           this.#record(result);
@@ -113,7 +113,7 @@ export class Peering {
 
   #record(result: PeerResult): void {
     const { peer, url } = result.target;
-    const polled = polledPeer(peer, url, { ...result, monotonicMs: monotonicNow() });
+    const polled = parsePeerPoll(peer, url, { ...result, monotonicMs: monotonicNow() });
     this.#onChange(this.states.record(polled), polled.endMs);
     this.#observe(monotonicNow());
     // A peer that has stopped polling still answers, but its answer does not count (D154).

@@ -62,7 +62,7 @@ class QueuedAnswer implements CpuMeter {
   }
 
   evict(): void {
-    const failure = { ...fetchFailure(new ResponseError('crowded out'), '', 'body'), status: 200 };
+    const failure = { ...fetchFailure(new ResponseError('evicted'), '', 'body'), status: 200 };
     this.result = { ...this.result, outcome: { kind: 'failure', failure } };
   }
 }

@@ -14,15 +14,15 @@ import {
   snapshotOf,
   statesOf,
 } from '../../testing/configs.ts';
-import { GuestPolls } from './guest-polls.ts';
 import { IsolationDetector } from './isolation-detector.ts';
+import { RemoteProbes } from './remote-probes.ts';
 
 const edge1 = cacheName('edge-1');
 const ADDRESS = '127.0.0.1';
 const LONG_MS = 60_000;
 
 /** A monitor that polls nothing itself, and a cache that others ask about. */
-async function guestsOf(t: TestContext, state: Partial<CacheState> = {}) {
+async function remoteProbesOf(t: TestContext, state: Partial<CacheState> = {}) {
   const farm = await CacheFarm.start();
   t.after(() => farm.close());
   const described = { name: edge1, fqdn: 'edge-1.cdn.test', address: ADDRESS, format: 'astats' } as const;
@@ -44,16 +44,16 @@ async function guestsOf(t: TestContext, state: Partial<CacheState> = {}) {
   };
   const states = statesOf(parts);
   const isolation = new IsolationDetector();
-  const guests = new GuestPolls({
+  const remoteProbes = new RemoteProbes({
     userAgent: 'traffic_monitor/1.2.3',
     isolation,
     cacheNamed: (cache) => states.get(cache)?.monitored,
   });
-  t.after(() => guests.stop());
+  t.after(() => remoteProbes.stop());
   const apply = (): void =>
-    guests.apply({ monitoring: snapshotOf(parts).monitoring, settings: settings().monitor });
+    remoteProbes.apply({ monitoring: snapshotOf(parts).monitoring, settings: settings().monitor });
   apply();
-  return { farm, guests, isolation, apply };
+  return { farm, remoteProbes, isolation, apply };
 }
 
 describe('a poll for another group', { concurrency: true }, () => {
@@ -66,57 +66,57 @@ describe('a poll for another group', { concurrency: true }, () => {
   ];
   for (const [what, state, isReached, reason] of found) {
     it(`finds ${what}`, async (t) => {
-      const { guests } = await guestsOf(t, state);
-      const { reason: text, ...flags } = await asked(guests.poll(edge1, 'ipv4', LONG_MS));
+      const { remoteProbes } = await remoteProbesOf(t, state);
+      const { reason: text, ...flags } = await asked(remoteProbes.poll(edge1, 'ipv4', LONG_MS));
       assert.deepEqual(flags, { isReached, isHealthy: false });
       assert.match(text, reason);
     });
   }
 
   it('is not cut short by one monitor that hardly waits: others may wait for it too', async (t) => {
-    const { guests, farm } = await guestsOf(t, { latencyMs: 20 });
-    const both = [guests.poll(edge1, 'ipv4', 1), guests.poll(edge1, 'ipv4', LONG_MS)];
+    const { remoteProbes, farm } = await remoteProbesOf(t, { latencyMs: 20 });
+    const both = [remoteProbes.poll(edge1, 'ipv4', 1), remoteProbes.poll(edge1, 'ipv4', LONG_MS)];
     assert.deepEqual(await Promise.all(both.map(asked)), [healthy, healthy]);
     assert.equal(farm.cache(edge1).healthPolls, 1);
   });
 
   it('is made once for all that ask at the same time, and again for those that ask later', async (t) => {
-    const { guests, farm } = await guestsOf(t);
-    const both = [guests.poll(edge1, 'ipv4', LONG_MS), guests.poll(edge1, 'ipv4', LONG_MS)];
+    const { remoteProbes, farm } = await remoteProbesOf(t);
+    const both = [remoteProbes.poll(edge1, 'ipv4', LONG_MS), remoteProbes.poll(edge1, 'ipv4', LONG_MS)];
     assert.deepEqual(await Promise.all(both.map(asked)), [healthy, healthy]);
     assert.equal(farm.cache(edge1).healthPolls, 1);
     await until('it is polled again', async () => {
-      await asked(guests.poll(edge1, 'ipv4', LONG_MS));
+      await asked(remoteProbes.poll(edge1, 'ipv4', LONG_MS));
       return farm.cache(edge1).healthPolls === 2;
     });
-    assert.equal(guests.total, 2);
+    assert.equal(remoteProbes.total, 2);
   });
 
   it('uses the newest config', async (t) => {
-    const { guests, farm, apply } = await guestsOf(t, { behaviour: { kind: 'hang' } });
-    const old = guests.poll(edge1, 'ipv4', LONG_MS);
+    const { remoteProbes, farm, apply } = await remoteProbesOf(t, { behaviour: { kind: 'hang' } });
+    const old = remoteProbes.poll(edge1, 'ipv4', LONG_MS);
     await farm.update(edge1, { behaviour: { kind: 'healthy' } });
     apply();
-    assert.deepEqual(await asked(guests.poll(edge1, 'ipv4', LONG_MS)), healthy);
+    assert.deepEqual(await asked(remoteProbes.poll(edge1, 'ipv4', LONG_MS)), healthy);
     assert.equal(await old, null);
   });
 
   it('measures the bandwidth from one poll to the next', async (t) => {
-    const { guests } = await guestsOf(t, { kbps: 19_999_900, speedMbps: 20_000 });
-    assert.deepEqual(await asked(guests.poll(edge1, 'ipv4', LONG_MS)), healthy);
+    const { remoteProbes } = await remoteProbesOf(t, { kbps: 19_999_900, speedMbps: 20_000 });
+    assert.deepEqual(await asked(remoteProbes.poll(edge1, 'ipv4', LONG_MS)), healthy);
     await until('its bandwidth is known', async () => {
-      const { isHealthy, reason } = await asked(guests.poll(edge1, 'ipv4', LONG_MS));
+      const { isHealthy, reason } = await asked(remoteProbes.poll(edge1, 'ipv4', LONG_MS));
       return !isHealthy && reason.startsWith('availableBandwidthInKbps too low');
     });
   });
 
   it('is refused for caches that this monitor cannot judge', async (t) => {
-    const { guests, isolation } = await guestsOf(t);
-    assert.equal(guests.poll(cacheName('edge-9'), 'ipv4', LONG_MS), 'no cache is called "edge-9"');
-    assert.match(String(guests.poll(edge1, 'ipv6', LONG_MS)), /does not poll cache "edge-1" over ipv6/);
+    const { remoteProbes, isolation } = await remoteProbesOf(t);
+    assert.equal(remoteProbes.poll(cacheName('edge-9'), 'ipv4', LONG_MS), 'no cache is called "edge-9"');
+    assert.match(String(remoteProbes.poll(edge1, 'ipv6', LONG_MS)), /does not poll cache "edge-1" over ipv6/);
     isolation.configure({ otherGroups: 1, pollIntervalMs: 1000, peerIntervalMs: 1000 }, 0);
     isolation.setCaches(new Set(), 1000);
-    assert.match(String(guests.poll(edge1, 'ipv4', LONG_MS)), /cut off from the caches/);
+    assert.match(String(remoteProbes.poll(edge1, 'ipv4', LONG_MS)), /cut off from the caches/);
   });
 });
 
@@ -129,15 +129,15 @@ describe('/api/second-opinion', () => {
   ];
   for (const [query, status, body] of refused) {
     it(`answers ${status} to "${query}"`, async (t) => {
-      const { guests } = await guestsOf(t);
-      const reply = await secondOpinionReply(parseQuery(query), guests);
+      const { remoteProbes } = await remoteProbesOf(t);
+      const reply = await secondOpinionReply(parseQuery(query), remoteProbes);
       assert.equal(reply.status, status);
       assert.match(String(reply.body), body);
     });
   }
 });
 
-async function asked(found: ReturnType<GuestPolls['poll']>) {
+async function asked(found: ReturnType<RemoteProbes['poll']>) {
   const result = await found;
   if (result === null || typeof result === 'string') throw new Error(result ?? 'no result');
   return result;

@@ -112,7 +112,7 @@ it('an answer is not older than its request, if the event loop stalled before it
     seed: 'tm-1',
     maxEarlyPolls: 5,
     onResult: (result) => results.push(result),
-    turns: { started: () => queueMicrotask(holdUp), missed: () => {} },
+    ticks: { started: () => queueMicrotask(holdUp), missed: () => {} },
   });
   t.after(() => poller.stop());
   const url = `http://127.0.0.1:${port}/`;
