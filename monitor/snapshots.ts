@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { type Log, messageOf } from '../common/log.ts';
 import { BackupFiles } from '../common/traffic-ops/backup-files.ts';
 import { needsCrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
@@ -34,6 +35,8 @@ export class Snapshots {
     const crConfigServices = needsCrConfigServices(snapshot.monitoring)
       ? await loadCrConfigServices(snapshot.crConfig)
       : null;
+    // Checking a large snapshot and applying it each take a while, so polls and requests get to run in between.
+    await setTimeout(1);
     this.#options.onSnapshot({ snapshot, crConfigServices });
   }
 

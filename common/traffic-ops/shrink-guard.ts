@@ -135,8 +135,7 @@ const stopsPolls = ({ unpollable, polled }: Losses): boolean =>
  * has the earlier status.
  */
 function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: PollingProtocol): Losses {
-  const problemIn = ({ monitoring }: GuardedSnapshot, server: CacheServer): string | null =>
-    pollingProblem(server, monitoring.profiles.get(server.profile), protocol);
+  const [before, after] = [pollingProblems(inForce, protocol), pollingProblems(fresh, protocol)];
   let total = 0;
   let polled = 0;
   const missing: CacheName[] = [];
@@ -145,11 +144,11 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
     const status = parseServerStatus(newStatusOf(server, fresh));
     if (!inForce.crConfig.caches.has(name) || status === 'OFFLINE' || status === 'invalid') continue;
     const isPolled = status !== 'ONLINE';
-    if (isPolled && problemIn(inForce, server) !== null) continue;
+    if (isPolled && before.has(name)) continue;
     const next = fresh.crConfig.caches.has(name) ? fresh.monitoring.caches.get(name) : undefined;
     // Monitors ignore a cache without a status.
     const isMissing = next === undefined || next.status === '';
-    const problem = isPolled && !isMissing ? problemIn(fresh, next) : null;
+    const problem = isPolled && !isMissing ? (after.get(name) ?? null) : null;
     const wasOff = parseServerStatus(inForce.crConfig.caches.get(name) ?? '') === 'ADMIN_DOWN';
     if (status === 'ADMIN_DOWN' && (problem === null || wasOff)) continue;
     total++;
@@ -158,6 +157,25 @@ function lossesOf(inForce: GuardedSnapshot, fresh: GuardedSnapshot, protocol: Po
     else if (problem !== null) unpollable.push([name, problem]);
   }
   return { total, polled, missing, unpollable };
+}
+
+/** A config is compared when it arrives, at every poll while it is held back, and with its successor. */
+const knownProblems = new WeakMap<object, Partial<Record<PollingProtocol, ReadonlyMap<CacheName, string>>>>();
+
+/** Returns the caches that cannot be polled, each with the reason. */
+function pollingProblems(
+  { monitoring }: GuardedSnapshot,
+  protocol: PollingProtocol,
+): ReadonlyMap<CacheName, string> {
+  const known = knownProblems.get(monitoring)?.[protocol];
+  if (known !== undefined) return known;
+  const problems = new Map<CacheName, string>();
+  for (const server of monitoring.caches.values()) {
+    const problem = pollingProblem(server, monitoring.profiles.get(server.profile), protocol);
+    if (problem !== null) problems.set(server.name, problem);
+  }
+  knownProblems.set(monitoring, { [protocol]: problems });
+  return problems;
 }
 
 function describeLosses({ total, polled, missing, unpollable }: Losses): string {
