@@ -101,10 +101,11 @@ export class MonitorUnderTest {
     return this.#trafficOps.prepare(world);
   }
 
-  /** Resolves when the program next requests the monitoring config, the first of a snapshot's two documents. */
-  async nextDownload(): Promise<void> {
+  /** Resolves when the program next requests this document, with the time of that request. */
+  async nextDownload(document: 'monitoring' | 'snapshot'): Promise<number> {
     const { counts } = this.#trafficOps;
-    for (const before = counts.monitoring; counts.monitoring === before; ) await sleep(5);
+    for (const before = counts[document]; counts[document] === before; ) await sleep(5);
+    return performance.now();
   }
 
   async stop(): Promise<void> {

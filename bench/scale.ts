@@ -96,15 +96,23 @@ export async function measureBlocks(scenario: Scenario): Promise<void> {
     console.log(`${'| --- '.repeat(8)}|`);
     await sleep(hasStatistics ? intervalsOf(scenario).stat : 5000);
     const cores = await step(tested, 'polls, peer, unchanged Traffic Ops', null, () => sleep(12_000, null));
+    const inForceMs: number[] = [];
     for (const revision of [1, 2]) {
       const world = largeCdn(optionsOf(scenario), revision);
       tested.prepareSnapshot(world)();
-      await tested.nextDownload();
-      await step(tested, 'new snapshot', cores, () => applied(tested, world));
+      // The step starts with the first of the two downloads.
+      await tested.nextDownload('monitoring');
+      const lastDownload = tested.nextDownload('snapshot');
+      await step(tested, 'new snapshot', cores, async () => {
+        await applied(tested, world);
+        inForceMs.push(performance.now() - (await lastDownload));
+        return null;
+      });
     }
-    const peak = peakMb(tested.pid).toFixed(0);
+    const seconds = inForceMs.map((ms) => (ms / 1000).toFixed(2)).join(' and ');
+    const summary = `new snapshots: in force ${seconds} s after the last download; peak memory ${peakMb(tested.pid).toFixed(0)} MB`;
     for (const route of ROUTES) await step(tested, route, cores, () => download(tested.url + route));
-    console.log(`\npeak memory with new snapshots: ${peak} MB`);
+    console.log(`\n${summary}; ${await countFailures(tested)} caches went down`);
   } finally {
     await tested.stop();
   }
@@ -251,12 +259,20 @@ async function step(
 /** Waits until routers get a snapshot. */
 async function applied(tested: MonitorUnderTest, { snapshot }: World): Promise<null> {
   for (;;) {
-    await sleep(100);
+    await sleep(50);
     const overview = (await (await fetch(`${tested.url}/api/overview`)).json()) as {
       snapshot: { dateMs: number };
     };
     if (overview.snapshot.dateMs === snapshot.stats.date * 1000) return null;
   }
+}
+
+/** Returns how often a cache in service has gone down. All caches are healthy, so it should be 0. */
+async function countFailures({ url }: MonitorUnderTest): Promise<number> {
+  const { changes } = (await (await fetch(`${url}/api/changes?limit=30000`)).json()) as {
+    changes: readonly { subject: string; kind: string }[];
+  };
+  return changes.filter(({ subject, kind }) => subject === 'cache' && kind === 'down').length;
 }
 
 /** Reads an answer in another process. @returns its bytes on the wire @throws if it is incomplete */
