@@ -65,8 +65,13 @@ async function run<Job extends DocumentJob>(
 async function inWorker(workerData: JobRequest): Promise<JobResults[keyof JobResults]> {
   let reply: JobReply;
   try {
-    // Options such as `--import` are meant for the main thread.
-    const worker = new Worker(moduleFile('common/traffic-ops/document-worker'), { workerData, execArgv: [] });
+    const worker = new Worker(moduleFile('common/traffic-ops/document-worker'), {
+      workerData,
+      // Options such as `--import` are meant for the main thread.
+      execArgv: [],
+      // The default takes 30 MB more, and is no faster.
+      resourceLimits: { maxYoungGenerationSizeMb: 6 },
+    });
     [reply] = await once(worker, 'message');
   } catch (error) {
     throw new WorkerError(
