@@ -240,7 +240,7 @@ export class CdnController {
 
   /** Queues the groups for which something has changed. */
   #enqueueGroups({ plan, keeper, writeFailure, queuedFor }: CdnView, groups: readonly ResolvedGroup[]): void {
-    const common = JSON.stringify([plan?.revision, keeper.facts, writeFailure]);
+    const common = JSON.stringify([plan?.revision, keeper.factsRevision, writeFailure]);
     const targets = findTakeoverTargets(plan);
     for (const { plan: group } of groups) {
       const own = JSON.stringify([

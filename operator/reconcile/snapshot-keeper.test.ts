@@ -67,6 +67,17 @@ test('it is unknown whether Traffic Ops answers until the first attempt has ende
   await until(() => keeper.facts.reachable === false);
 });
 
+test('every state of Traffic Ops that a reader can see is announced', async (t) => {
+  const from = await trafficOps(t);
+  const announced: unknown[] = [];
+  const keeper: SnapshotKeeper = keeping(t, from, { onChange: () => announced.push(keeper.facts) });
+  const first = keeper.facts;
+  await until(() => keeper.facts.reachable === true);
+  assert.deepEqual(announced.at(-1), keeper.facts);
+  assert.notDeepEqual(first, keeper.facts);
+  assert.ok(keeper.factsRevision > 0);
+});
+
 test('a saved snapshot is used while Traffic Ops is down', async (t) => {
   const kept = await keptOf(t, await trafficOps(t));
   const away = await trafficOps(t);

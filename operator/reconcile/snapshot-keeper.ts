@@ -62,7 +62,8 @@ export class SnapshotKeeper {
   /** The monotonic time when the credentials may be read next. */
   #reconnectMs = 0;
   #connection: Connection | null = null;
-  #reportedFacts = '';
+  #facts: TrafficOpsFacts;
+  #factsRevision = 0;
   #running: Promise<void> = Promise.resolve();
 
   constructor({ kept, ...options }: KeeperOptions) {
@@ -70,11 +71,13 @@ export class SnapshotKeeper {
     // The saved snapshot is used immediately: planning must not wait for Traffic Ops, which may be down for
     // long.
     const found = recovered(kept, options);
-    if (found === null) return;
-    const { monitoring, crConfig } = found.documents;
-    this.#seed = found.documents;
-    this.#snapshot = { cdn: options.cdn, monitoring, crConfig, source: 'backup' };
-    this.#gzipped = found.gzipped;
+    if (found !== null) {
+      const { monitoring, crConfig } = found.documents;
+      this.#seed = found.documents;
+      this.#snapshot = { cdn: options.cdn, monitoring, crConfig, source: 'backup' };
+      this.#gzipped = found.gzipped;
+    }
+    this.#facts = this.#readFacts();
   }
 
   start(): void {
@@ -101,7 +104,17 @@ export class SnapshotKeeper {
     return this.#feed?.status ?? null;
   }
 
+  /** They change only together with a call of `onChange`, so that no reader keeps a state that has passed. */
   get facts(): TrafficOpsFacts {
+    return this.#facts;
+  }
+
+  /** Increases whenever `facts` change, even if they change back. */
+  get factsRevision(): number {
+    return this.#factsRevision;
+  }
+
+  #readFacts(): TrafficOpsFacts {
     const { url } = this.#options;
     const date = this.#snapshot?.crConfig.stats.date;
     // Reports the snapshot's own date, which users compare. The time of acceptance changes with every poll.
@@ -190,9 +203,10 @@ export class SnapshotKeeper {
   #reportStatus(): void {
     const { status } = this;
     if (status !== null) this.#options.onStatus(status);
-    const now = JSON.stringify(this.facts);
-    if (now === this.#reportedFacts) return;
-    this.#reportedFacts = now;
+    const facts = this.#readFacts();
+    if (isDeepStrictEqual(facts, this.#facts)) return;
+    this.#facts = facts;
+    this.#factsRevision++;
     this.#options.onChange();
   }
 }
