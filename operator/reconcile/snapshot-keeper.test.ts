@@ -8,6 +8,7 @@ import { FakeTrafficOps } from '../../common/traffic-ops/testing/fake-traffic-op
 import { until } from '../../common/traffic-ops/testing/feed-harness.ts';
 import { CDN, crConfigText } from '../../common/traffic-ops/testing/fixtures.ts';
 import { snapshotConfigMaps } from '../resources/snapshot-config-maps.ts';
+import type { TrafficOpsFacts } from './group-conditions.ts';
 import { type KeeperOptions, SnapshotKeeper } from './snapshot-keeper.ts';
 
 const quiet = { error() {}, warning() {}, info() {}, debug() {} };
@@ -76,6 +77,16 @@ test('every state of Traffic Ops that a reader can see is announced', async (t) 
   assert.deepEqual(announced.at(-1), keeper.facts);
   assert.notDeepEqual(first, keeper.facts);
   assert.ok(keeper.factsRevision > 0);
+});
+
+test('the first snapshot is announced together with the fact that Traffic Ops answers', async (t) => {
+  const announced: TrafficOpsFacts[] = [];
+  const keeper: SnapshotKeeper = keeping(t, await trafficOps(t), {
+    onChange: () => keeper.snapshot !== null && announced.push(keeper.facts),
+  });
+  await until(() => announced.length > 0);
+  assert.equal(announced[0]?.reachable, true);
+  assert.notEqual(announced[0]?.acceptedAt, null);
 });
 
 test('a saved snapshot is used while Traffic Ops is down', async (t) => {

@@ -124,10 +124,11 @@ export class SnapshotKeeper {
     if (this.#connectProblem !== null)
       return { ...common, reachable: false, problem: this.#connectProblem, isHeldBack: false };
     const { trafficOpsReachable = false, lastError = null, heldBackCaches = 0 } = this.status ?? {};
+    // If there is neither success nor an error, the first attempt has not ended yet.
+    const firstAttempt = this.#snapshot?.source === 'traffic-ops' ? true : null;
     return {
       ...common,
-      // If there is neither success nor an error, the first attempt has not ended yet.
-      reachable: trafficOpsReachable || (lastError === null ? null : false),
+      reachable: trafficOpsReachable || (lastError === null ? firstAttempt : false),
       problem: lastError,
       isHeldBack: heldBackCaches > 0,
     };
@@ -190,6 +191,7 @@ export class SnapshotKeeper {
   async #applySnapshot(snapshot: Snapshot, monitoringDocument: GzippedDocument): Promise<void> {
     const before = this.#snapshot;
     this.#snapshot = snapshot;
+    this.#reportStatus();
     this.#options.onChange();
     const isUnchanged = before?.monitoring === snapshot.monitoring && before.crConfig === snapshot.crConfig;
     if (this.#gzipped !== null && isUnchanged) return;
