@@ -122,7 +122,8 @@ export class TrafficWindow {
     this.#polls += 1 + missedPolls;
     this.#averaging = averaging;
     this.isInterrupted = false;
-    if (!hasChanged && arrivedMs - this.#seenMs < MAX_COUNTER_AGE_MS) {
+    // A slow response proves only that the counters had not changed when it was requested.
+    if (!hasChanged && requestedMs - this.#seenMs < MAX_COUNTER_AGE_MS) {
       if (stampMs === null && anyCounter(bytesOut, before, (now) => now !== 0n)) this.#markNotLive();
       this.#requestedMs = requestedMs;
       return;

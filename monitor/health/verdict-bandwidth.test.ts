@@ -191,6 +191,20 @@ describe('a threshold on free bandwidth', () => {
     await fc.assert(fc.property(cache, check), { numRuns });
   });
 
+  it('holds when a slow response repeats counters that are almost 15 s old', () => {
+    const full = { historyPolls: 25, phase: 0, pattern: [{ ms: 1000, kbps: 8_600_000 }], restart: 0 };
+    check({
+      ...full,
+      everyMs: 2354,
+      refreshMs: 14_417,
+      latenciesMs: [877, 1, 1, 1],
+      failing: 0,
+      clock: 'timestamp',
+    });
+    check({ ...full, everyMs: 1764, refreshMs: 14_214, latenciesMs: [1, 889, 1], failing: 0 });
+    check({ ...full, everyMs: 2368, refreshMs: 14_765, latenciesMs: [1, 1, 793, 1], failing: 2 });
+  });
+
   it('holds when the machine restarts, and when polls fail', async () => {
     const cache = fc.record({ ...polls, pattern: steady, restart: integer(0, 90), failing: integer(2, 20) });
     await fc.assert(fc.property(cache, check), { numRuns });
