@@ -326,7 +326,8 @@ export class TrafficWindow {
       : sent;
     const last = this.#offsetOf(this.#count - 1);
     const pollsPerRow = Math.ceil(this.#averaging.polls / MAX_ROWS);
-    const replacesLast = this.#count > 2 && this.#polls - this.#at(this.#count - 2, POLL) <= pollsPerRow;
+    const replacesLast =
+      this.#count > 2 && this.#at(this.#count - 1, POLL) - this.#at(this.#count - 2, POLL) < pollsPerRow;
     const offset = replacesLast ? last : this.#offsetOf(this.#count++);
     const rows = this.#rows;
     rows[offset + TIME] = (rows[last + TIME] ?? 0) + elapsedMs;

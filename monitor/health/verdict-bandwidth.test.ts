@@ -123,8 +123,11 @@ function check(cache: Cache): void {
 
     // A fault delays a window that is still filling, but must not affect a full one.
     const isEarly = fault !== undefined && fault.poll * everyMs < windowMs + slackMs;
-    const lostMs = isEarly ? 3 * (refreshMs + everyMs) + fault.poll * everyMs : 0;
-    const polls = restart > 0 && poll >= restart ? poll - restart : poll;
+    // So does a restart, after which the counters are first 0 and then of unknown age.
+    const hasRestarted = restart > 0 && poll >= restart;
+    const skippedMs = isEarly || hasRestarted ? 3 * (refreshMs + seenEveryMs) : 0;
+    const lostMs = skippedMs + (isEarly ? fault.poll * everyMs : 0);
+    const polls = hasRestarted ? poll - restart : poll;
     const isFull = polls * everyMs >= windowMs + slackMs + lostMs;
     const firstMs = Math.max(START_MS, endMs - historyPolls * everyMs);
     // The age of the first counters is unknown, so the first rate may begin with the next ones.
@@ -176,6 +179,26 @@ describe('a threshold on free bandwidth', () => {
   it('follows the mean over the last polls, whatever the traffic, the polls and the counters', async () => {
     const cache = fc.record({ ...polls, pattern: bursts, restart: none, failing: none });
     await fc.assert(fc.property(cache, check), { numRuns });
+  });
+
+  it('covers all of a long history when only some polls bring new counters', () => {
+    const pattern = [
+      { ms: 8454, kbps: 4_000_000 },
+      { ms: 9261, kbps: 7_947_944 },
+      { ms: 37_822, kbps: 8_689_252 },
+      { ms: 15_580, kbps: 6_936_061 },
+      { ms: 8651, kbps: 4_000_000 },
+    ];
+    check({
+      historyPolls: 56,
+      everyMs: 1000,
+      refreshMs: 1463,
+      phase: 0,
+      latenciesMs: [1],
+      pattern,
+      restart: 0,
+      failing: 0,
+    });
   });
 
   it('holds after one bad reading, a leap of the counter, a pause of the monitor or a jump of the clock', async () => {
