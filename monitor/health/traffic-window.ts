@@ -122,9 +122,12 @@ export class TrafficWindow {
     this.#polls += 1 + missedPolls;
     this.#averaging = averaging;
     this.isInterrupted = false;
+    const hasCounters = anyCounter(bytesOut, before, (now) => now !== 0n);
+    // A restart may come just before a refresh, and its zeros may last as long again.
+    const idleAfterMs = hasCounters || !this.hasSent ? MAX_COUNTER_AGE_MS : 2 * MAX_COUNTER_AGE_MS;
     // A slow response proves only that the counters had not changed when it was requested.
-    if (!hasChanged && requestedMs - this.#seenMs < MAX_COUNTER_AGE_MS) {
-      if (stampMs === null && anyCounter(bytesOut, before, (now) => now !== 0n)) this.#markNotLive();
+    if (!hasChanged && requestedMs - this.#seenMs < idleAfterMs) {
+      if (stampMs === null && hasCounters) this.#markNotLive();
       this.#requestedMs = requestedMs;
       return;
     }

@@ -228,6 +228,11 @@ describe('a threshold on free bandwidth', () => {
     check({ ...full, everyMs: 2368, refreshMs: 14_765, latenciesMs: [1, 1, 793, 1], failing: 2 });
   });
 
+  it('does not take the zeros after a restart for an idle cache', () => {
+    const full = { phase: 0, latenciesMs: [1], pattern: [{ ms: 1000, kbps: 8_600_000 }] };
+    check({ ...full, historyPolls: 29, everyMs: 2385, refreshMs: 10_371, restart: 38, failing: 2 });
+  });
+
   it('holds when the machine restarts, and when polls fail', async () => {
     const cache = fc.record({ ...polls, pattern: steady, restart: integer(0, 90), failing: integer(2, 20) });
     await fc.assert(fc.property(cache, check), { numRuns });
