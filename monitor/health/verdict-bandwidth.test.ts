@@ -123,11 +123,8 @@ function check(cache: Cache): void {
 
     // A fault delays a window that is still filling, but must not affect a full one.
     const isEarly = fault !== undefined && fault.poll * everyMs < windowMs + slackMs;
-    // So does a restart, after which the counters are first 0 and then of unknown age.
-    const hasRestarted = restart > 0 && poll >= restart;
-    const skippedMs = isEarly || hasRestarted ? 3 * (refreshMs + seenEveryMs) : 0;
-    const lostMs = skippedMs + (isEarly ? fault.poll * everyMs : 0);
-    const polls = hasRestarted ? poll - restart : poll;
+    const lostMs = isEarly ? 3 * (refreshMs + everyMs) + fault.poll * everyMs : 0;
+    const polls = restart > 0 && poll >= restart ? poll - restart : poll;
     const isFull = polls * everyMs >= windowMs + slackMs + lostMs;
     const firstMs = Math.max(START_MS, endMs - historyPolls * everyMs);
     // The age of the first counters is unknown, so the first rate may begin with the next ones.
