@@ -124,7 +124,7 @@ export class SnapshotKeeper {
     if (this.#connectProblem !== null)
       return { ...common, reachable: false, problem: this.#connectProblem, isHeldBack: false };
     const { trafficOpsReachable = false, lastError = null, heldBackCaches = 0 } = this.status ?? {};
-    // If there is neither success nor an error, the first attempt has not ended yet.
+    // The first attempt delivers its snapshot before it ends. Until then, nothing is known.
     const firstAttempt = this.#snapshot?.source === 'traffic-ops' ? true : null;
     return {
       ...common,
