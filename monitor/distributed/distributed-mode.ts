@@ -252,6 +252,7 @@ export class DistributedMode {
       group: document.group,
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
+      unreachable: [],
       notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
     };

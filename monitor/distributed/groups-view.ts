@@ -50,6 +50,7 @@ function groupView(
     members: members.map((member) => memberView(member, self, status, nowMs)),
     reachable: own || status.isReachable(name),
     ageMs: lastAnswerMs === null ? null : Math.max(0, nowMs - lastAnswerMs),
+    unreachableCachegroups: [],
   };
 }
 

@@ -45,6 +45,8 @@ export interface GroupView {
   readonly reachable: boolean;
   /** The time since its last answer, or null if it has never answered. */
   readonly ageMs: number | null;
+  /** The cachegroups that this group fails to reach while another group reaches them. Sorted. */
+  readonly unreachableCachegroups: readonly CachegroupName[];
 }
 
 export interface MemberView extends GroupMember {
@@ -94,7 +96,9 @@ export function legacyView(
     source: 'snapshot',
     redundancy: 'All',
     refused: null,
-    groups: [{ name, own: true, cachegroups, members, reachable: true, ageMs: 0 }],
+    groups: [
+      { name, own: true, cachegroups, members, reachable: true, ageMs: 0, unreachableCachegroups: [] },
+    ],
     handovers: [],
     failovers: [],
   };

@@ -114,6 +114,8 @@ export interface MemberReport {
   readonly polledRevision: number;
   /** Its cachegroups that are not fully polled yet. */
   readonly unpolled: readonly CachegroupName[];
+  /** The cachegroups of any group that this monitor fails to reach while another monitor reaches them. */
+  readonly unreachable: readonly CachegroupName[];
   /** The reason why `/readyz` fails, or null if the monitor is ready. */
   readonly notReadyReason: string | null;
   /**
