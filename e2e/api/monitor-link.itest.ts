@@ -60,6 +60,7 @@ describe('a monitor at a real API server, with only the rights that it needs', {
         appliedRevision: 3,
         polledRevision: 2,
         unpolled: [],
+        unreachable: [],
         notReadyReason: null,
         trafficOpsProblem: null,
       },

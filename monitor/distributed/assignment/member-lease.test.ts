@@ -19,6 +19,7 @@ const REPORT: MemberReport = {
   appliedRevision: 1,
   polledRevision: 0,
   unpolled: [],
+  unreachable: [],
   notReadyReason: null,
   trafficOpsProblem: null,
 };
@@ -167,6 +168,7 @@ const STARTING_REPORT: MemberReport = {
   appliedRevision: 12,
   polledRevision: 11,
   unpolled: ['cg-b', 'cg-a'].map(cachegroupName),
+  unreachable: [],
   notReadyReason: 'service still starting, some caches unpolled: edge-1, edge-2',
   trafficOpsProblem: 'status 401: Invalid username or password.',
 };

@@ -72,6 +72,7 @@ const threeGroups: MonitorState['groups'] = {
       members: [member('amer-0', false)],
       reachable: false,
       ageMs: null,
+      unreachableCachegroups: [],
     },
     {
       name: groupName('apac'),
@@ -80,6 +81,7 @@ const threeGroups: MonitorState['groups'] = {
       members: [member('apac-0', true)],
       reachable: true,
       ageMs: 1500,
+      unreachableCachegroups: [],
     },
     {
       name: groupName('emea'),
@@ -88,6 +90,7 @@ const threeGroups: MonitorState['groups'] = {
       members: [member('emea-0', true)],
       reachable: true,
       ageMs: 0,
+      unreachableCachegroups: [],
     },
   ],
 };
