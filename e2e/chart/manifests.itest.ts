@@ -286,6 +286,22 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
     assert.deepEqual(settingsIn(objects).imagePullSecrets, ['one', 'two']);
   });
 
+  test('leave out the alerts that are disabled, and no others', async () => {
+    const alertsWithout = async (disabledAlerts: readonly string[]) => {
+      const metrics = { prometheusRule: { enabled: true, disabledAlerts } };
+      const { groups } = specOf('PrometheusRule', await objectsOf({ ...minimal, metrics })) as {
+        readonly groups: readonly { readonly rules: readonly { readonly alert: string }[] }[];
+      };
+      return groups.flatMap(({ rules }) => rules.map(({ alert }) => alert));
+    };
+    const disabled = ['TrafficMonitorNoBackupGroup'];
+    const left = await alertsWithout(disabled);
+    assert.deepEqual(
+      (await alertsWithout([])).filter((alert) => !left.includes(alert)),
+      disabled,
+    );
+  });
+
   test('give every alert the labels that route it to the right people', async () => {
     const metrics = { prometheusRule: { enabled: true, alertLabels: { team: 'cdn' } } };
     const { groups } = specOf('PrometheusRule', await objectsOf({ ...minimal, metrics })) as {

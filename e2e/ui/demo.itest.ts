@@ -146,6 +146,16 @@ test('the demo shows three groups, one of which dies and comes back', {
     assert.deepEqual([errors, foreignRequests], [[], []]);
   });
 
+  await t.test('names the cachegroups that a group cannot reach, and those without a backup', async () => {
+    const { text } = await ask({ port: Number(new URL(url).port), path: '/api/monitor-groups?brief' });
+    const json = { ...JSON.parse(text), cachegroupsWithoutBackup: ['tokyo'] };
+    json.groups[0].unreachableCachegroups = ['frankfurt', 'tokyo'];
+    await page.route('**/api/monitor-groups?brief', (route) => route.fulfill({ json }));
+    await page.locator('#without-backup b', { hasText: /^tokyo$/ }).waitFor();
+    await card('amer').getByText('Cannot reach frankfurt, tokyo').waitFor();
+    assert.deepEqual(await axeFindings(page), []);
+  });
+
   await t.test('Ctrl-C ends everything', async () => {
     assert.equal(await demo.stop(), 0, demo.output);
     for (const other of urls) await assert.rejects(ask({ port: Number(new URL(other).port) }));

@@ -174,6 +174,8 @@ metrics:
     labels: {}
     # -- Added to `severity` and `namespace` on every alert. An AlertmanagerConfig handles only its own `namespace`.
     alertLabels: {}
+    # -- Names of alerts to leave out, e.g. `TrafficMonitorNoBackupGroup`.
+    disabledAlerts: []
     # -- URL of your copy of `docs/runbooks`. Default: served by monitors and operator.
     runbookBaseUrl: ""
   dashboards:

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cdnName, groupName, monitorName } from '../../common/ids.ts';
+import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
 import type { Assignment } from '../distributed/assignment/offers.ts';
 import { groupsView } from '../distributed/groups-view.ts';
 import { parseStatusText } from '../health/status-text.ts';
@@ -65,6 +65,18 @@ describe('/api/monitor-groups', () => {
         ['emea-1', false, false],
       ],
     );
+  });
+
+  it('names the cachegroups that no other group could take over', () => {
+    assert.deepEqual(documentOf(statesOf({})).cachegroupsWithoutBackup, []);
+    const groups = view.groups.map((group) => ({
+      ...group,
+      cachegroups: (group.own ? ['london', 'paris'] : ['tokyo']).map(cachegroupName),
+      unreachableCachegroups: [cachegroupName(group.own ? 'tokyo' : 'paris')],
+    }));
+    const document = JSON.parse(monitorGroups({ ...view, groups }, [], () => null, 'emea-0', NOW_MS));
+    assert.deepEqual(document.cachegroupsWithoutBackup, ['paris', 'tokyo']);
+    assert.deepEqual(document.groups[0].unreachableCachegroups, ['paris']);
   });
 
   it('has the document that was refused last', () => {

@@ -1,4 +1,6 @@
+import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup.ts';
 import type { GroupName } from '../../common/ids.ts';
+import { byByteOrder } from '../../common/strings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
 import type { GroupsView, GroupView, MemberView } from '../peers/groups-view.ts';
@@ -18,8 +20,10 @@ export function monitorGroups(
   nowMs: number,
 ): string {
   const { refused, ...rest } = view;
+  const withoutBackup = new Set([...cachegroupsWithoutBackup(view.groups).values()].flat());
   const head = JSON.stringify({
     ...rest,
+    cachegroupsWithoutBackup: [...withoutBackup].sort(byByteOrder),
     refused:
       refused === null
         ? null

@@ -288,6 +288,8 @@ export interface MonitorGroup {
   reachable: boolean;
   since?: Since | null;
   ageMs: number | null;
+  /** Older monitors lack it. */
+  unreachableCachegroups?: string[];
 }
 
 /** `/api/monitor-groups`. */
@@ -298,6 +300,8 @@ export interface MonitorGroups {
   revision: number | null;
   source: string;
   groups: MonitorGroup[];
+  /** The cachegroups that no other group could take over. Older monitors lack it. */
+  cachegroupsWithoutBackup?: string[];
   /** The last document that could not be used. */
   refused: { source: string; reason: string; time: string } | null;
   handovers: { cachegroup: string; from: string; to: string }[];

@@ -148,7 +148,13 @@ export function valuesSchema(): Schema {
         webUiUrl: { type: 'string', pattern: '^(https?://([-A-Za-z0-9._~:/%+=,;\\[\\]]|[{]cdn[}])+)?$' },
         serviceMonitor: monitoring,
         podMonitor: monitoring,
-        prometheusRule: exactly({ enabled: flag, labels: texts, alertLabels: texts, runbookBaseUrl: text }),
+        prometheusRule: exactly({
+          enabled: flag,
+          labels: texts,
+          alertLabels: texts,
+          disabledAlerts: list(text),
+          runbookBaseUrl: text,
+        }),
         dashboards: exactly({ enabled: flag, labels: texts, annotations: texts }),
       }),
       hooks: exactly({

@@ -220,6 +220,28 @@ tests:
               web_ui: "#caches?cachegroup=paris&state=path-lost"
       - { eval_time: 20m, alertname: TrafficMonitorPathLost, exp_alerts: [] }
 
+  - name: only one group reaches a cachegroup; one monitor restarts meanwhile, and another cachegroup recovers early
+    interval: 1m
+    input_series:
+      - series: tm_cachegroup_without_backup{cdn="cdn1", instance="tm-1", group="emea", cachegroup="paris"}
+        values: "1x8 stale _x2 1x13 stale"
+      - series: tm_cachegroup_without_backup{cdn="cdn1", instance="tm-2", group="emea", cachegroup="paris"}
+        values: "1x25 stale"
+      - series: tm_cachegroup_without_backup{cdn="cdn1", instance="tm-2", group="apac", cachegroup="tokyo"}
+        values: "1x10 stale"
+    alert_rule_test:
+      - { eval_time: 14m, alertname: TrafficMonitorNoBackupGroup, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: TrafficMonitorNoBackupGroup
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, group: emea, cachegroup: paris }
+            exp_annotations:
+              summary: Only group emea can reach cachegroup paris.
+              description: If this group fails, no other group of CDN cdn1 can check the health of these caches.
+              runbook: docs/runbooks/TrafficMonitorNoBackupGroup.md
+              web_ui: "#groups"
+      - { eval_time: 28m, alertname: TrafficMonitorNoBackupGroup, exp_alerts: [] }
+
   - name: a document is refused, then a good one comes
     interval: 1m
     input_series:

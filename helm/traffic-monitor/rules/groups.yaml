@@ -132,6 +132,18 @@ groups:
           runbook: docs/runbooks/TrafficMonitorPathLost.md
           web_ui: "#caches?cachegroup={{ $labels.cachegroup | urlquery }}&state=path-lost"
 
+      - alert: TrafficMonitorNoBackupGroup
+        expr: max by (namespace, cdn, group, cachegroup) (tm_cachegroup_without_backup) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Only group {{ $labels.group }} can reach cachegroup {{ $labels.cachegroup }}.
+          description: >-
+            If this group fails, no other group of CDN {{ $labels.cdn }} can check the health of these caches.
+          runbook: docs/runbooks/TrafficMonitorNoBackupGroup.md
+          web_ui: "#groups"
+
       - alert: TrafficMonitorAssignmentRefused
         expr: tm_assignment_refused == 1
         for: 2m

@@ -97,11 +97,15 @@ spec:
   groups:
     {{- range $path, $_ := $.Files.Glob "rules/*.yaml" }}
     {{- range $group := ($.Files.Get $path | fromYaml).groups }}
+    {{- $rules := list }}
     {{- range $rule := $group.rules }}
+    {{- if not (has $rule.alert ($.Values.metrics.prometheusRule.disabledAlerts | default list)) }}
     {{- $_ := mergeOverwrite $rule.labels $.Values.metrics.prometheusRule.alertLabels }}
     {{- include "tm.addLinks" (dict "root" $ "group" $group.name "rule" $rule) }}
+    {{- $rules = append $rules $rule }}
     {{- end }}
-    {{- list $group | toYaml | nindent 4 }}
+    {{- end }}
+    {{- list (set $group "rules" $rules) | toYaml | nindent 4 }}
     {{- end }}
     {{- end }}
 {{- end }}

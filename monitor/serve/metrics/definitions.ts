@@ -99,6 +99,15 @@ export const METRICS = {
   ),
   tm_cut_off: gauge('1 while no cache responds, and until all are polled again. Data routes return 503.'),
   tm_group_cachegroups: gauge('Cachegroups assigned to the group.', 'group'),
+  tm_group_cachegroups_unreachable: gauge(
+    'Cachegroups that the group cannot reach while another group can.',
+    'group',
+  ),
+  tm_cachegroup_without_backup: gauge(
+    '1 if no group but its owner, `group`, can reach the cachegroup. Absent otherwise.',
+    'cachegroup',
+    'group',
+  ),
   tm_group_members: gauge('Members of the group.', 'group'),
   tm_group_reachable: gauge('1 if the last request to the group succeeded.', 'group'),
   tm_group_age_seconds: gauge(

@@ -55,6 +55,14 @@ const member = (name: string, live: boolean) => ({
   live,
   lastSeenMs: null,
 });
+const groupOf = (name: string, live: boolean) => ({
+  name: groupName(name),
+  own: name === 'emea',
+  cachegroups: [],
+  members: [member(`${name}-0`, live)],
+  reachable: live,
+  unreachableCachegroups: [],
+});
 const threeGroups: MonitorState['groups'] = {
   group: 'emea',
   handovers: 2,
@@ -65,33 +73,9 @@ const threeGroups: MonitorState['groups'] = {
   isCutOff: true,
   silentGroups: new Set([groupName('amer')]),
   groups: [
-    {
-      name: groupName('amer'),
-      own: false,
-      cachegroups: [],
-      members: [member('amer-0', false)],
-      reachable: false,
-      ageMs: null,
-      unreachableCachegroups: [],
-    },
-    {
-      name: groupName('apac'),
-      own: false,
-      cachegroups: [paris],
-      members: [member('apac-0', true)],
-      reachable: true,
-      ageMs: 1500,
-      unreachableCachegroups: [],
-    },
-    {
-      name: groupName('emea'),
-      own: true,
-      cachegroups: [],
-      members: [member('emea-0', true)],
-      reachable: true,
-      ageMs: 0,
-      unreachableCachegroups: [],
-    },
+    { ...groupOf('amer', false), ageMs: null, unreachableCachegroups: [paris] },
+    { ...groupOf('apac', true), ageMs: 1500, cachegroups: [paris] },
+    { ...groupOf('emea', true), ageMs: 0, unreachableCachegroups: [paris] },
   ],
 };
 
@@ -299,6 +283,8 @@ describe('metrics of groups', () => {
     ['tm_handovers', [' 2']],
     ['tm_cachegroups_unassigned', [' 1']],
     ['tm_group_cachegroups', ['{group="amer"} 0', '{group="apac"} 1', '{group="emea"} 0']],
+    ['tm_group_cachegroups_unreachable', ['{group="amer"} 1', '{group="apac"} 0', '{group="emea"} 1']],
+    ['tm_cachegroup_without_backup', ['{cachegroup="cg-paris",group="apac"} 1']],
     ['tm_group_members', ['{group="amer"} 1', '{group="apac"} 1', '{group="emea"} 1']],
     ['tm_assignment_refusals_total', [' 3']],
     ['tm_assignment_refused', [' 1']],

@@ -1,3 +1,4 @@
+import { cachegroupsWithoutBackup } from '../../../common/assignment/without-backup.ts';
 import type { GroupName } from '../../../common/ids.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
@@ -195,6 +196,12 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_cut_off: groups === null ? [] : flag(groups.isCutOff),
     tm_group_cachegroups: (groups?.groups ?? []).flatMap((group) =>
       one(group.cachegroups.length, { group: group.name }),
+    ),
+    tm_group_cachegroups_unreachable: (groups?.groups ?? []).flatMap(({ name, unreachableCachegroups }) =>
+      one(unreachableCachegroups.length, { group: name }),
+    ),
+    tm_cachegroup_without_backup: [...cachegroupsWithoutBackup(groups?.groups ?? [])].flatMap(
+      ([group, names]) => names.flatMap((cachegroup) => one(1, { cachegroup, group })),
     ),
     tm_group_members: (groups?.groups ?? []).flatMap(({ name, members }) =>
       one(members.length, { group: name }),

@@ -17,6 +17,7 @@ export function showGroups(document, cachegroups, sort = 'name') {
   const legacy = document === null || document.mode === 'legacy';
   byId('groups-legacy').hidden = !legacy;
   byId('groups-head').hidden = legacy;
+  replaceChanged(byId('without-backup'), withoutBackupOf(document?.cachegroupsWithoutBackup ?? []));
   if (document === null || legacy) {
     // All monitors are equal in legacy mode, so a group name would mean nothing.
     const peers = sortedGroups(document?.groups ?? [], sort).map((group) => ({
@@ -56,6 +57,20 @@ export function showGroups(document, cachegroups, sort = 'name') {
   );
 }
 
+/** @param {readonly string[]} cachegroups */
+function withoutBackupOf(cachegroups) {
+  if (cachegroups.length === 0) return [];
+  return [
+    element('h3', {}, 'Cachegroups without a backup group'),
+    element(
+      'p',
+      {},
+      'No other group can reach these if their own group fails: ',
+      element('b', {}, cachegroups.join(', ')),
+    ),
+  ];
+}
+
 /** @param {string} source */
 function sourceLabel(source) {
   if (source === 'snapshot') return 'the Traffic Ops snapshot';
@@ -67,6 +82,7 @@ function sourceLabel(source) {
  * @param {ReadonlyMap<string, string>} homes the home group of each cachegroup that it has taken over */
 function cardOf(group, note, counts, homes) {
   const health = healthOf(group);
+  const unreachable = group.unreachableCachegroups ?? [];
   const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
   const badge =
     live === 0
@@ -120,6 +136,9 @@ function cardOf(group, note, counts, homes) {
         return chip;
       }),
     ),
+    ...(unreachable.length === 0
+      ? []
+      : [element('p', { class: 'unreachable' }, `Cannot reach ${unreachable.join(', ')}`)]),
   );
 }
 
