@@ -664,7 +664,9 @@ spec:
                     properties:
                       type:
                         type: string
-                        description: Available, Progressing, Degraded, TrafficOpsReachable or CoverageComplete.
+                        description: >-
+                          Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete or
+                          FailoverPathsOpen.
                       status:
                         type: string
                         enum:

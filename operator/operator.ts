@@ -273,6 +273,7 @@ export class Operator {
       before?.ready !== report?.ready ||
       before?.notReadyReason !== report?.notReadyReason ||
       before?.trafficOpsProblem !== report?.trafficOpsProblem ||
+      !isDeepStrictEqual(before?.unreachable, report?.unreachable) ||
       (before?.unpolled === 0) !== (report?.unpolled === 0);
     if (hasChanged && this.#manages(cdn)) this.#controllers?.onReport(this.#keyOf(group), cdn);
   }

@@ -164,12 +164,16 @@ export interface FailoverInput {
 
 /**
  * Returns a backup group for each cachegroup of an inactive group. With `closest`, the three closest active
- * groups share them; with `buckets`, all active groups do. If these exclude a cachegroup, any other active
- * group may get it. Cachegroups that no group may poll are left out.
+ * groups share them; with `buckets`, all active groups do. If these exclude or cannot reach a cachegroup, any
+ * other active group may get it. Cachegroups that no group may poll are left out.
  */
 function planFailovers(input: FailoverInput): Owners {
   const { groups, cachegroups, strategy, homes, previousOwners } = input;
-  const active = groups.filter((group) => group.onDuty);
+  const active = excludingUnreachable(groups.filter((group) => group.onDuty));
+  // Failovers are rebalanced only when a group joins or returns, so that a changed path moves nothing else.
+  const busy = new Set(previousOwners.values());
+  const withHomes = new Set(homes.values());
+  const hasJoined = active.some(({ name }) => withHomes.has(name) && !busy.has(name));
   const orphansByHome = Map.groupBy(cachegroups, ({ name }) => homes.get(name));
   const backups = new Map<CachegroupName, GroupName>();
   const evenly = strategy === 'buckets' ? shareByHash : shareByDistance;
@@ -182,13 +186,29 @@ function planFailovers(input: FailoverInput): Owners {
     const before = new Set(orphans.map(({ name }) => previousOwners.get(name)));
     const close = strategy === 'buckets' ? active : neighboursOf(down, active);
     const candidates = active.filter((group) => close.includes(group) || before.has(group.name));
+    for (const { name } of hasJoined ? [] : orphans) {
+      const owner = candidates.find((group) => group.name === previousOwners.get(name));
+      if (owner !== undefined && !owner.excludes.includes(name)) backups.set(name, owner.name);
+    }
+    const open = orphans.filter(({ name }) => !backups.has(name));
     const pool = { previous: previousOwners, others: new Map([...own, ...backups]) };
-    const found = evenly({ ...pool, groups: candidates, cachegroups: orphans });
-    const left = orphans.filter(({ name }) => !found.has(name));
+    const found = evenly({ ...pool, groups: candidates, cachegroups: open });
+    const left = open.filter(({ name }) => !found.has(name));
     const further = evenly({ ...pool, groups: active, cachegroups: left });
     for (const [cachegroup, group] of [...found, ...further]) backups.set(cachegroup, group);
   }
   return backups;
+}
+
+/** Makes each group exclude the cachegroups that it cannot reach, if another group may poll and reach them. */
+function excludingUnreachable(active: readonly AssignableGroup[]): AssignableGroup[] {
+  const blocked = active.map(({ excludes, unreachable = [] }) => new Set([...excludes, ...unreachable]));
+  const listed = new Set(active.flatMap(({ unreachable = [] }) => unreachable));
+  const reached = new Set([...listed].filter((name) => blocked.some((names) => !names.has(name))));
+  return active.map((group) => ({
+    ...group,
+    excludes: [...group.excludes, ...(group.unreachable ?? []).filter((name) => reached.has(name))],
+  }));
 }
 
 function neighboursOf(down: AssignableGroup, active: readonly AssignableGroup[]): AssignableGroup[] {

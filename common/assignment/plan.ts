@@ -54,6 +54,8 @@ export interface AssignableGroup extends GroupPlace {
   readonly claims: readonly CachegroupName[];
   /** Cachegroups that it must not poll. */
   readonly excludes: readonly CachegroupName[];
+  /** Cachegroups that it cannot reach. It takes them over only if no other group can reach them either. */
+  readonly unreachable?: readonly CachegroupName[];
   /** False if the group is inactive and others take over its cachegroups. `isOnDuty` decides this. */
   readonly onDuty: boolean;
 }

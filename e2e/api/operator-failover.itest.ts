@@ -25,6 +25,19 @@ describeOnGround('a group whose monitors die', (at) => {
     assert.ok(own.length > 0);
   });
 
+  test('names its cachegroups that no other group can reach beforehand; nothing moves', async () => {
+    const { ground } = at();
+    const [hidden = ''] = own;
+    const { revision } = (await ground.assignment('apac')) ?? {};
+    ground.members.block('emea', [hidden]);
+    const message = await ground.untilReason('apac', 'FailoverPathsOpen', 'NoBackupGroup');
+    assert.ok(message.startsWith(`no other group can reach ${hidden};`), message);
+    assert.equal((await ground.condition('emea', 'FailoverPathsOpen'))?.status, 'True');
+    ground.members.block('emea', []);
+    await ground.untilReason('apac', 'FailoverPathsOpen', 'NoneBlocked');
+    assert.equal((await ground.assignment('apac'))?.revision, revision);
+  });
+
   test('is degraded when one monitor is dead; nothing moves', async () => {
     const { ground } = at();
     const { revision } = (await ground.assignment('apac')) ?? {};

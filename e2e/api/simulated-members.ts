@@ -24,6 +24,8 @@ export class SimulatedMembers {
   readonly #dead = new Set<string>();
   /** Members that have applied the assignment, but have not polled its new caches. */
   readonly #slow = new Set<string>();
+  /** Group → the cachegroups that its monitors cannot reach. */
+  readonly #unreachable = new Map<string, readonly string[]>();
   /** The existing Leases, and the revision of each group's document. */
   #known: { readonly leases: readonly KubeObject[]; readonly revisions: ReadonlyMap<string, number> } = {
     leases: [],
@@ -72,6 +74,11 @@ export class SimulatedMembers {
 
   speedUp(prefix: string): void {
     this.#slow.delete(prefix);
+  }
+
+  /** The monitors of the group report that they cannot reach these cachegroups. */
+  block(group: string, cachegroups: readonly string[]): void {
+    this.#unreachable.set(`tm-${group}`, cachegroups);
   }
 
   /** Waits until each live monitor has renewed its Lease this many times more. */
@@ -125,13 +132,16 @@ export class SimulatedMembers {
   ): Promise<void> {
     const { name } = metadata;
     if ([...this.#dead].some((prefix) => name.startsWith(prefix))) return;
-    const revision = revisions.get(name.replace(/-\d+$/, '')) ?? 0;
+    const group = name.replace(/-\d+$/, '');
+    const revision = revisions.get(group) ?? 0;
     const isSlow = [...this.#slow].some((prefix) => name.startsWith(prefix));
     await this.#rest.mergePatch(`${base}/${name}`, {
       metadata: {
         annotations: {
           'trafficcontrol.cdn/applied-revision': String(revision),
           'trafficcontrol.cdn/ready': 'true',
+          'trafficcontrol.cdn/unreachable': JSON.stringify(this.#unreachable.get(group) ?? []),
+          'trafficcontrol.cdn/unreachable-holder': name,
           ...(isSlow ? {} : { 'trafficcontrol.cdn/polled-revision': String(revision) }),
         },
       },

@@ -321,3 +321,19 @@ describe('the plan of a CDN', () => {
     assert.equal(plan.revision, 42);
   });
 });
+
+test('a blocked path makes no revision, but is reported and decides a failover', () => {
+  const before = settled(facts([group('a'), group('b'), group('c')]));
+  const ofA = cachegroupsOf(before, 'a').map(cachegroupName);
+  const [hidden = assert.fail()] = ofA;
+  const others = [group('b', { unreachable: ofA }), group('c', { unreachable: [hidden] })];
+  const blocked = planCdn(facts([group('a'), ...others], written(before)), before.memory);
+  assert.equal(blocked.revision, before.revision);
+  assert.deepEqual([...blocked.withoutBackup], [['a', [hidden]]]);
+  const later = { ...written(blocked), nowMs: 60_000 };
+  const { plan } = settled(facts([group('a', { live: false }), ...others], later), blocked.memory);
+  assert.deepEqual(
+    ofA.map((name) => plan.owners.get(name)),
+    ['b', 'c', 'c', 'c'],
+  );
+});

@@ -4,6 +4,7 @@ import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { nextActivityChangeMs } from '../../common/assignment/group-activity.ts';
 import { type Ownership, planHandover } from '../../common/assignment/handover.ts';
 import type { AssignableGroup, Plan, PlanProblem } from '../../common/assignment/plan.ts';
+import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup.ts';
 import type { CachegroupName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
 import { type ChangeKind, classifyChange, type SharedContent, sharedContent } from './draft-documents.ts';
@@ -25,6 +26,8 @@ export interface CdnPlan {
   readonly plan: Plan;
   /** Groups that have been down long enough for others to take over. */
   readonly inactiveGroups: ReadonlySet<GroupName>;
+  /** The cachegroups of each group that no other group could take over. */
+  readonly withoutBackup: ReadonlyMap<GroupName, readonly CachegroupName[]>;
   /** The latest time to plan again, on the monotonic clock, or null to wait for a change. */
   readonly wakeAtMs: number | null;
   readonly memory: PlanMemory;
@@ -84,6 +87,7 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
     documents,
     plan,
     inactiveGroups: new Set([...activity].filter(([, is]) => !is).map(([name]) => name)),
+    withoutBackup: withoutBackupIn(draft, groups),
     wakeAtMs: earliest([
       step.wakeAtMs,
       isNew ? null : releaseMs,
@@ -104,6 +108,13 @@ export function planCdn(facts: PlanFacts, remembered: PlanMemory | null): CdnPla
       revisedMs: isNew ? nowMs : memory.revisedMs,
     },
   };
+}
+
+function withoutBackupIn(draft: SharedContent, groups: readonly GroupFacts[]): CdnPlan['withoutBackup'] {
+  const unreachable = new Map(groups.map((group) => [group.name, group.unreachable]));
+  return cachegroupsWithoutBackup(
+    draft.groups.map((group) => ({ ...group, unreachableCachegroups: unreachable.get(group.name) ?? [] })),
+  );
 }
 
 /** Returns true if a group has nothing left to poll, so that its monitors can be deleted. */
@@ -154,11 +165,16 @@ function cachedPlanFor(
   { cached, previous, placements, ownership }: PlanMemory,
 ): CachedPlan {
   const { cachegroups } = facts;
+  // Paths matter only for failovers, so otherwise they do not count as new input.
+  const isAnyInactive = [...activity.values()].includes(false);
   // Sorted, so that another order of the groups does not count as new input.
   const groups = facts.groups
     .filter(({ state }) => state !== 'leaving')
     .toSorted((a, b) => byByteOrder(a.name, b.name))
-    .map((group) => assignable(group, activity.get(group.name) ?? true, facts, ownership));
+    .map((group) => ({
+      ...assignable(group, activity.get(group.name) ?? true, facts, ownership),
+      unreachable: isAnyInactive ? group.unreachable : [],
+    }));
   const inputKey = JSON.stringify(groups);
   if (cached?.inputKey === inputKey && cached.cachegroups === cachegroups) return cached;
   const past = pastWithout(movedGroups(facts.groups, placements), { groups, cachegroups, previous });

@@ -16,6 +16,8 @@ export interface GroupFacts {
   readonly excludes: readonly CachegroupName[];
   readonly redundancy: Redundancy;
   readonly members: readonly GroupMember[];
+  /** Cachegroups that its monitors cannot reach while another group can. */
+  readonly unreachable: readonly CachegroupName[];
   /** True if any member is live. `sinceMs` is the monotonic time when that last changed. */
   readonly live: boolean;
   readonly sinceMs: number;

@@ -14,7 +14,7 @@ import { groupObjectName, snapshotConfigMapName } from '../resources/names.ts';
 import { SNAPSHOT_PIECES } from '../resources/snapshot-config-maps.ts';
 import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
-import { buildMembers, groupLife, type Watching } from './group-members.ts';
+import { buildMembers, groupLife, unreachableCachegroups, type Watching } from './group-members.ts';
 import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
 import { byAge, chooseTrafficOps, type ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
@@ -145,6 +145,7 @@ export class CdnController {
         wasOnDuty,
         coordinates: location === null ? null : (monitoring.cachegroups.get(location) ?? null),
         members,
+        unreachable: unreachableCachegroups(members, liveness, nowMs),
       };
     });
     const reports = groups.flatMap(({ plan }) => listReports(plan, liveness));
@@ -247,6 +248,7 @@ export class CdnController {
         // A resumed group needs the document that the others already have.
         plan?.documents.get(group.name)?.revision,
         plan?.inactiveGroups.has(group.name),
+        plan?.withoutBackup.get(group.name),
         plan === null ? [] : selectProblems(group.name, plan.plan.problems),
       ]);
       const now = `${group.uid} ${common} ${own}`;

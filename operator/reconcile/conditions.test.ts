@@ -8,6 +8,7 @@ const good: Findings = {
   Degraded: { status: 'False', reason: 'AsExpected', message: '' },
   TrafficOpsReachable: { status: 'True', reason: 'Answers', message: '' },
   CoverageComplete: { status: 'True', reason: 'AllAssigned', message: '' },
+  FailoverPathsOpen: { status: 'True', reason: 'NoneBlocked', message: '' },
 };
 const bad: Findings = {
   ...good,
@@ -24,6 +25,7 @@ test('conditions always have the same order', () => {
     'Degraded',
     'TrafficOpsReachable',
     'CoverageComplete',
+    'FailoverPathsOpen',
   ]);
 });
 

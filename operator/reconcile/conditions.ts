@@ -5,6 +5,7 @@ export const CONDITION_TYPES = [
   'Degraded',
   'TrafficOpsReachable',
   'CoverageComplete',
+  'FailoverPathsOpen',
 ] as const;
 
 export type ConditionType = (typeof CONDITION_TYPES)[number];

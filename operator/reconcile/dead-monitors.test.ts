@@ -31,6 +31,7 @@ const report = {
   notReadyReason: '',
   unpolled: 0,
   trafficOpsProblem: '',
+  unreachable: null,
 };
 
 interface Case {

@@ -5,44 +5,7 @@ import { test } from 'node:test';
 import { cachegroupName, groupName } from '../../common/ids.ts';
 import type { ConditionType } from './conditions.ts';
 import { buildConditions, type ConditionFacts } from './group-conditions.ts';
-
-const member = (name: string, changes: Partial<ConditionFacts['members'][number]> = {}) => ({
-  name,
-  live: true,
-  ready: true,
-  notReadyReason: '',
-  trafficOpsProblem: '',
-  appliedRevision: 7,
-  starting: false,
-  ...changes,
-});
-
-const well: ConditionFacts = {
-  paused: false,
-  leaving: false,
-  foregroundDeleted: false,
-  members: [member('tm-a-0'), member('tm-a-1')],
-  revision: 7,
-  revisionIsNew: false,
-  rollingOut: false,
-  wait: null,
-  handovers: 0,
-  inactive: false,
-  failoverCount: 0,
-  applyError: null,
-  trafficOps: {
-    url: 'https://to',
-    reachable: true,
-    acceptedAt: '2026-01-01T00:00:00Z',
-    problem: null,
-    lastingProblem: null,
-    isHeldBack: false,
-  },
-  secret: 'cdn/traffic-ops',
-  lastTrafficOpsCondition: null,
-  problems: [],
-  cachegroups: 30,
-};
+import { member, well } from './testing/condition-facts.ts';
 
 const cases: readonly [
   what: string,
@@ -366,6 +329,25 @@ test('a condition stays readable however many problems there are', () => {
   const { message } = buildConditions({ ...well, problems }).CoverageComplete;
   assert.match(message, /and 495 more$/);
   assert.ok(message.length < 1500);
+});
+
+test('cachegroups without a backup group are named, and change no other condition', () => {
+  const withoutBackup = Array.from({ length: 23 }, (_, i) => `cg-${i}`);
+  const { FailoverPathsOpen: blocked, ...others } = buildConditions({ ...well, withoutBackup });
+  const { FailoverPathsOpen: open, ...usual } = buildConditions(well);
+  assert.deepEqual([open.status, blocked.status, blocked.reason], ['True', 'False', 'NoBackupGroup']);
+  assert.match(blocked.message, /^no other group can reach cg-0, cg-1, .*, cg-19 and 3 more;/);
+  assert.deepEqual(others, usual);
+});
+
+test('FailoverPathsOpen stays False while the only monitor restarts, but not after a failover', () => {
+  const lastPathsCondition = buildConditions({ ...well, withoutBackup: ['cg-1'] }).FailoverPathsOpen;
+  const statusWith = (changes: Partial<ConditionFacts>) =>
+    buildConditions({ ...well, lastPathsCondition, ...changes }).FailoverPathsOpen.status;
+  const members = [member('tm-a-0', { ready: false })];
+  assert.equal(statusWith({ members }), 'False');
+  assert.equal(statusWith({ members, inactive: true }), 'True');
+  assert.equal(statusWith({}), 'True');
 });
 
 test('docs/conditions.md names every condition with each of its reasons, and no other', () => {

@@ -55,6 +55,10 @@ export interface ConditionFacts {
   readonly lastTrafficOpsCondition: Finding | null;
   readonly problems: readonly PlanProblem[];
   readonly cachegroups: number;
+  /** Its cachegroups that no other group could take over. */
+  readonly withoutBackup: readonly string[];
+  /** The condition `FailoverPathsOpen` in its current status, or null. */
+  readonly lastPathsCondition: Finding | null;
 }
 
 export interface TrafficOpsFacts {
@@ -73,6 +77,7 @@ export interface TrafficOpsFacts {
 
 /** A condition lists at most this many problems and counts the rest, to stay readable. */
 const MAX_LISTED_PROBLEMS = 5;
+const MAX_LISTED_CACHEGROUPS = 20;
 
 /** Makes the conditions of a group from facts alone. docs/conditions.md explains the reasons. */
 export function buildConditions(facts: ConditionFacts): Findings {
@@ -82,6 +87,7 @@ export function buildConditions(facts: ConditionFacts): Findings {
     Degraded: degraded(facts),
     TrafficOpsReachable: trafficOpsReachable(facts),
     CoverageComplete: coverageComplete(facts),
+    FailoverPathsOpen: failoverPathsOpen(facts),
   };
 }
 
@@ -221,14 +227,11 @@ function accessProblems({ members, trafficOps }: ConditionFacts): string | null 
   return `${lines.slice(0, MAX_LISTED_PROBLEMS).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }
 
+const CACHEGROUPS_UNKNOWN =
+  'the operator does not know the cachegroups yet: it has no snapshot; see TrafficOpsReachable';
+
 function coverageComplete({ problems, cachegroups, trafficOps }: ConditionFacts): Finding {
-  if (trafficOps.acceptedAt === null) {
-    return finding(
-      'Unknown',
-      'NoSnapshot',
-      'the operator does not know the cachegroups yet: it has no snapshot; see TrafficOpsReachable',
-    );
-  }
+  if (trafficOps.acceptedAt === null) return finding('Unknown', 'NoSnapshot', CACHEGROUPS_UNKNOWN);
   const gaps = problems.filter(leavesGap);
   if (gaps.length > 0) return finding('False', 'CachegroupsUnpolled', listProblems(gaps));
   const unassigned = problems.filter(leavesUnassigned);
@@ -237,6 +240,27 @@ function coverageComplete({ problems, cachegroups, trafficOps }: ConditionFacts)
     'True',
     'AllAssigned',
     `all ${cachegroups} cachegroups of the CDN have a group that polls them`,
+  );
+}
+
+function failoverPathsOpen(facts: ConditionFacts): Finding {
+  const { withoutBackup, lastPathsCondition, members, inactive, trafficOps } = facts;
+  if (trafficOps.acceptedAt === null) return finding('Unknown', 'NoSnapshot', CACHEGROUPS_UNKNOWN);
+  // While the only monitors that reach a cachegroup restart, other groups cannot tell it from a dead one.
+  const isRestarting = !inactive && !members.some(({ live, ready }) => live && ready);
+  if (isRestarting && lastPathsCondition?.status === 'False') return lastPathsCondition;
+  if (withoutBackup.length === 0)
+    return finding(
+      'True',
+      'NoneBlocked',
+      'none of its cachegroups is known to be blocked for all other groups',
+    );
+  const more = withoutBackup.length - MAX_LISTED_CACHEGROUPS;
+  const list = `${withoutBackup.slice(0, MAX_LISTED_CACHEGROUPS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return finding(
+    'False',
+    'NoBackupGroup',
+    `no other group can reach ${list}; if this group fails, no monitor can check these caches; let another group through their firewalls and access lists`,
   );
 }
 

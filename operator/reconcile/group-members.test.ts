@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
-import { monitorName } from '../../common/ids.ts';
+import { cachegroupName, monitorName } from '../../common/ids.ts';
 import { Store } from '../../common/kube/store.ts';
 import type { PodObject } from '../kube/kinds.ts';
 import { groupPlan } from '../resources/testing/group-plans.ts';
-import { buildMembers, groupLife, type Watching } from './group-members.ts';
+import { buildMembers, groupLife, unreachableCachegroups, type Watching } from './group-members.ts';
 import { Liveness } from './liveness.ts';
 
 test('a paused group keeps its members, whatever its replicas say: peers must not ask monitors that do not exist', () => {
@@ -42,6 +42,7 @@ const report = (renewTime: string, polledRevision: number) => ({
   notReadyReason: '',
   unpolled: 0,
   trafficOpsProblem: '',
+  unreachable: null,
 });
 
 test('a group is live since its oldest live member is, and has polled what all live members have polled', () => {
@@ -94,3 +95,27 @@ test('a group that was live is silent since its last renewal, or since this proc
   assert.equal(groupLife(members, liveness, { groupMs: 0, podsMs: 0, pods: [] }, 20_000).sinceMs, 1000);
   assert.equal(groupLife(members, liveness, { groupMs: 9000, podsMs: 9000, pods: [] }, 20_000).sinceMs, 9000);
 });
+
+type Paths = readonly [state: 'ready' | 'not ready' | 'dead', unreachable: readonly string[] | null];
+
+const paths: readonly [what: string, first: Paths, second: Paths, expected: readonly string[]][] = [
+  ['what none of its monitors reaches', ['ready', ['x', 'y']], ['ready', ['y', 'z']], ['y']],
+  ['what only a dead monitor reached', ['ready', ['x']], ['dead', []], ['x']],
+  ['what only an unready monitor reached', ['ready', ['x']], ['not ready', []], ['x']],
+  ['what its monitors list, ignoring one without a list', ['ready', null], ['ready', ['x']], ['x']],
+  ['nothing if only a dead monitor has a list', ['ready', null], ['dead', ['x']], []],
+  ['what it last reported if no monitor is ready', ['not ready', ['x']], ['dead', ['x']], ['x']],
+];
+for (const [what, first, second, expected] of paths) {
+  test(`a group cannot reach ${what}`, () => {
+    const liveness = new Liveness(LEASE_MS);
+    for (let nowMs = 0; nowMs <= 2 * LEASE_MS; nowMs += 1000) {
+      for (const [ordinal, [state, names]] of [first, second].entries()) {
+        const renewal = report(state === 'dead' ? '0' : String(nowMs), 7);
+        const unreachable = names?.map(cachegroupName) ?? null;
+        liveness.observe(`tm-a-${ordinal}`, { ...renewal, ready: state !== 'not ready', unreachable }, nowMs);
+      }
+    }
+    assert.deepEqual(unreachableCachegroups(members, liveness, 2 * LEASE_MS), expected);
+  });
+}

@@ -1,5 +1,5 @@
 import type { AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
-import { monitorName } from '../../common/ids.ts';
+import { type CachegroupName, monitorName } from '../../common/ids.ts';
 import type { Store } from '../../common/kube/store.ts';
 import type { PodObject } from '../kube/kinds.ts';
 import { HTTP_PORT } from '../resources/monitor-files.ts';
@@ -85,4 +85,24 @@ function startedMs(members: readonly GroupMember[], { groupMs, podsMs, pods }: W
   if (podsMs === null) return groupMs + CREATION_MS;
   const cannotStart = pods.length >= members.length && pods.every((pod) => podProblem(pod) !== null);
   return cannotStart ? podsMs : podsMs + STARTING_MS;
+}
+
+/**
+ * Returns the cachegroups that none of a group's ready monitors reaches. Without a ready monitor the last
+ * reports count, so that restarting a group's only monitor changes nothing. Monitors without a list are ignored.
+ */
+export function unreachableCachegroups(
+  members: readonly GroupMember[],
+  liveness: Liveness,
+  nowMs: number,
+): CachegroupName[] {
+  const reports = members.flatMap(({ name }) => {
+    const report = liveness.of(name)?.report;
+    return report === undefined ? [] : [{ ...report, ready: report.ready && liveness.isLive(name, nowMs) }];
+  });
+  const ready = reports.filter((report) => report.ready);
+  const [first = [], ...others] = (ready.length > 0 ? ready : reports).flatMap(({ unreachable }) =>
+    unreachable === null ? [] : [new Set(unreachable)],
+  );
+  return [...first].filter((cachegroup) => others.every((other) => other.has(cachegroup)));
 }

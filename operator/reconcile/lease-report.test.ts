@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decodeLeaseReport } from './lease-report.ts';
 
 const decode = (annotations: Readonly<Record<string, string>>) =>
-  decodeLeaseReport({ metadata: { annotations }, spec: { renewTime: 't1' } });
+  decodeLeaseReport({ metadata: { annotations }, spec: { renewTime: 't1', holderIdentity: 'tm-a-0_now' } });
 
 test('a Lease that was never renewed has no report', () => {
   assert.equal(decodeLeaseReport({}), null);
@@ -18,6 +18,8 @@ test('the annotations of a Lease are the report of its monitor', () => {
     'trafficcontrol.cdn/ready': 'true',
     'trafficcontrol.cdn/not-ready-because': 'starting',
     'trafficcontrol.cdn/traffic-ops-problem': 'login refused',
+    'trafficcontrol.cdn/unreachable': '["cg-a"]',
+    'trafficcontrol.cdn/unreachable-holder': 'tm-a-0_now',
   });
   assert.deepEqual(report, {
     renewTime: 't1',
@@ -27,6 +29,7 @@ test('the annotations of a Lease are the report of its monitor', () => {
     ready: true,
     notReadyReason: 'starting',
     trafficOpsProblem: 'login refused',
+    unreachable: ['cg-a'],
   });
 });
 
@@ -36,4 +39,14 @@ test('invalid annotations count as missing', () => {
     const annotations = Object.fromEntries(names.map((name) => [`trafficcontrol.cdn/${name}`, value]));
     assert.deepEqual(decode(annotations), decode({}), value);
   }
+});
+
+test('unreachable cachegroups are unknown if the list is missing, invalid or left by another process', () => {
+  const unreachable = (list: string, holder = 'tm-a-0_now') =>
+    decode({ 'trafficcontrol.cdn/unreachable': list, 'trafficcontrol.cdn/unreachable-holder': holder })
+      ?.unreachable;
+  assert.deepEqual(unreachable('[]'), []);
+  assert.equal(decode({})?.unreachable, null);
+  assert.equal(unreachable('["cg-a"]', 'tm-a-0_earlier'), null);
+  for (const list of ['', '[', '{}', '"cg-a"', '[1]']) assert.equal(unreachable(list), null, list);
 });

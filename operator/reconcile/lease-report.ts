@@ -1,3 +1,4 @@
+import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import type { Lease } from '../../common/kube/objects.ts';
 
 /** The state that a monitor reports in its Lease. */
@@ -13,6 +14,8 @@ export interface LeaseReport {
   readonly unpolled: number;
   /** The monitor's problem with Traffic Ops, or empty if it reports none. */
   readonly trafficOpsProblem: string;
+  /** Cachegroups that it cannot reach while another monitor can, or null if it does not report them. */
+  readonly unreachable: readonly CachegroupName[] | null;
 }
 
 const APPLIED = 'trafficcontrol.cdn/applied-revision';
@@ -21,6 +24,8 @@ const UNPOLLED = 'trafficcontrol.cdn/unpolled';
 const READY = 'trafficcontrol.cdn/ready';
 const NOT_READY_REASON = 'trafficcontrol.cdn/not-ready-because';
 const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
+const UNREACHABLE = 'trafficcontrol.cdn/unreachable';
+const UNREACHABLE_HOLDER = 'trafficcontrol.cdn/unreachable-holder';
 
 /**
  * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
@@ -35,6 +40,8 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     [READY]: ready,
     [NOT_READY_REASON]: notReadyReason,
     [TRAFFIC_OPS_PROBLEM]: trafficOpsProblem,
+    [UNREACHABLE]: unreachable,
+    [UNREACHABLE_HOLDER]: unreachableHolder,
   } = metadata?.annotations ?? {};
   return {
     renewTime,
@@ -44,6 +51,8 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     notReadyReason: notReadyReason ?? '',
     unpolled: parseCount(unpolled),
     trafficOpsProblem: trafficOpsProblem ?? '',
+    // After a rollback, an older monitor holds the Lease and never updates the list.
+    unreachable: unreachableHolder === spec?.holderIdentity ? parseCachegroups(unreachable) : null,
   };
 }
 
@@ -58,5 +67,16 @@ function parseCount(text: string | undefined): number {
     return typeof count === 'number' && Number.isSafeInteger(count) && count > 0 ? count : 0;
   } catch {
     return 0;
+  }
+}
+
+function parseCachegroups(text: string | undefined): CachegroupName[] | null {
+  try {
+    const names: unknown = JSON.parse(text ?? 'null');
+    return Array.isArray(names) && names.every((name) => typeof name === 'string')
+      ? names.map(cachegroupName)
+      : null;
+  } catch {
+    return null;
   }
 }

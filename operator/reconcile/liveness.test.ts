@@ -11,6 +11,7 @@ const renewed = (renewTime: string, polledRevision = 1): LeaseReport => ({
   notReadyReason: '',
   unpolled: 0,
   trafficOpsProblem: '',
+  unreachable: null,
 });
 
 /** Simulates a working watch until the given time. */

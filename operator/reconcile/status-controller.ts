@@ -213,6 +213,8 @@ class GroupStatusWriter {
       lastTrafficOpsCondition: before.find(({ type }) => type === 'TrafficOpsReachable') ?? null,
       problems: selectProblems(plan.name, cdnPlan?.plan.problems ?? []),
       cachegroups: cdnPlan?.plan.owners.size ?? 0,
+      withoutBackup: cdnPlan?.withoutBackup.get(plan.name) ?? [],
+      lastPathsCondition: before.find(({ type }) => type === 'FailoverPathsOpen') ?? null,
     };
   }
 

@@ -48,7 +48,7 @@ async function leasing(t: TestContext) {
     await idle();
   };
   const stored = () => server.objects.get(PATH, 'emea-0') as Lease | undefined;
-  return { server, clock, log, state, lease, idle, pass, stored };
+  return { server, api, clock, log, state, lease, idle, pass, stored };
 }
 
 describe("a monitor's Lease", () => {
@@ -93,6 +93,40 @@ describe("a monitor's Lease", () => {
       () => stored()?.metadata?.annotations?.['trafficcontrol.cdn/applied-revision'] === '7',
     );
     assert.equal(clock.now(), 0);
+  });
+
+  test('keeps the unreachable cachegroups while the monitor is new or not ready', async (t) => {
+    const { api, state, lease, pass, idle, stored } = await leasing(t);
+    const annotation = (name: string) => stored()?.metadata?.annotations?.[`trafficcontrol.cdn/${name}`];
+    const annotations = { 'trafficcontrol.cdn/unreachable': '["cg-old"]' };
+    await api.create(LEASES, { metadata: { namespace: NAMESPACE, name: 'emea-0', annotations } });
+    state.report = { ...REPORT, unreachable: ['cg-b', 'cg-a'].map(cachegroupName) };
+    lease.start();
+    await idle();
+    for (let round = 0; round < 29; round++) await pass(2000);
+    assert.deepEqual(
+      [annotation('unreachable'), annotation('unreachable-holder')],
+      ['["cg-old"]', 'emea-0_then'],
+    );
+    await pass(2000);
+    assert.equal(annotation('unreachable'), '["cg-a","cg-b"]');
+    state.report = { ...REPORT, notReadyReason: 'it is cut off' };
+    await pass(2000);
+    assert.equal(annotation('unreachable'), '["cg-a","cg-b"]');
+    state.report = REPORT;
+    await pass(2000);
+    assert.equal(annotation('unreachable'), '[]');
+  });
+
+  test('lists as many unreachable cachegroups as fit into 16 KiB', async (t) => {
+    const { state, lease, pass, stored } = await leasing(t);
+    const unreachable = Array.from({ length: 5000 }, (_, number) => cachegroupName(`zürich-${number}`));
+    state.report = { ...REPORT, unreachable };
+    lease.start();
+    for (let round = 0; round < 30; round++) await pass(2000);
+    const text = stored()?.metadata?.annotations?.['trafficcontrol.cdn/unreachable'] ?? '';
+    assert.ok(Buffer.byteLength(text) <= 16 * 1024);
+    assert.deepEqual(JSON.parse(text).slice(0, 1000), unreachable.toSorted().slice(0, 1000));
   });
 
   test('is recreated after it was deleted', async (t) => {

@@ -27,6 +27,9 @@ const MAX_RENEW_INTERVAL_MS = 2000;
 /** The final renewal must be quick, because the pod has to stop within its grace period. */
 const FINAL_DEADLINE_MS = 1000;
 
+/** A monitor that has been ready for this long has probed every cachegroup and heard the other groups. */
+const PATHS_KNOWN_AFTER_MS = 60_000;
+
 /** Renews the monitor's own Lease. A failure never stops the polls, and is logged when its reason changes. */
 export class MemberLease {
   readonly #options: MemberLeaseOptions;
@@ -37,6 +40,7 @@ export class MemberLease {
   readonly #logThrottle = new LogThrottle(Number.POSITIVE_INFINITY);
   #wake = new AbortController();
   #running: Promise<void> | null = null;
+  #firstReadyMs: number | null = null;
 
   constructor(options: MemberLeaseOptions) {
     this.#options = options;
@@ -94,13 +98,27 @@ export class MemberLease {
     const current = report();
     if (current === null) return;
     const spec = leaseSpec(holder, leaseMs, wallNow());
-    const metadata = reportMeta(current);
+    const { labels, annotations } = reportMeta(current);
+    const metadata = { labels, annotations: { ...annotations, ...this.#pathAnnotations(current) } };
     try {
       await api.mergePatch(LEASES, { namespace, name }, { metadata, spec }, call);
     } catch (error) {
       if (!isNotFound(error)) throw error;
       await api.create(LEASES, { metadata: { ...metadata, namespace, name }, spec }, call);
     }
+  }
+
+  /**
+   * While the paths are unknown, the patch omits the list. The Lease then keeps the last one, even that of
+   * the previous process, so that a restart changes nothing for the operator.
+   */
+  #pathAnnotations({ notReadyReason, unreachable }: MemberReport): Record<string, string> {
+    // An older monitor would leave the list behind after a rollback. The operator detects that by the holder.
+    const holder = { [`${PREFIX}/unreachable-holder`]: this.#options.holder };
+    if (notReadyReason !== null) return holder;
+    this.#firstReadyMs ??= this.#clock.now();
+    if (this.#clock.now() - this.#firstReadyMs < PATHS_KNOWN_AFTER_MS) return holder;
+    return { ...holder, [`${PREFIX}/unreachable`]: limitedList(unreachable) };
   }
 }
 
@@ -130,8 +148,10 @@ const PREFIX = 'trafficcontrol.cdn';
 const MAX_LISTED_CACHEGROUPS = 50;
 /** The monitor's log has the full text. */
 const MAX_PROBLEM_LENGTH = 400;
+/** Every renewal stores the whole Lease, and Kubernetes allows 256 KiB for all annotations. */
+const MAX_UNREACHABLE_BYTES = 16 * 1024;
 
-/** Returns all labels and annotations of the Lease. */
+/** Returns the labels and annotations that every renewal writes. */
 export function reportMeta(report: MemberReport): Required<Pick<ObjectMeta, 'labels' | 'annotations'>> {
   const { cdn, group, appliedRevision, polledRevision, unpolled, notReadyReason, trafficOpsProblem } = report;
   const listed = {
@@ -154,6 +174,16 @@ export function reportMeta(report: MemberReport): Required<Pick<ObjectMeta, 'lab
       [`${PREFIX}/traffic-ops-problem`]: truncate(trafficOpsProblem ?? ''),
     },
   };
+}
+
+/** Returns a JSON list of the first names that fit. */
+function limitedList(cachegroups: readonly CachegroupName[]): string {
+  let bytes = 1;
+  const listed = cachegroups.toSorted().filter((name) => {
+    bytes += Buffer.byteLength(JSON.stringify(name)) + 1;
+    return bytes <= MAX_UNREACHABLE_BYTES;
+  });
+  return JSON.stringify(listed);
 }
 
 const truncate = (text: string): string =>

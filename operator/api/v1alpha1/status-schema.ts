@@ -12,7 +12,9 @@ const listOf = <Item extends Type.TSchema>(item: Item, description: string) =>
 
 const conditionSchema = fields(
   {
-    type: stringField('Available, Progressing, Degraded, TrafficOpsReachable or CoverageComplete.'),
+    type: stringField(
+      'Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete or FailoverPathsOpen.',
+    ),
     status: oneOf(['True', 'False', 'Unknown'], { description: 'Condition status.' }),
     reason: stringField('Machine-readable cause.'),
     message: stringField('Cause and remedy.'),

@@ -14,6 +14,7 @@ export function group(name: string, changes: Partial<GroupFacts> = {}): GroupFac
     strategy: 'closest',
     claims: [],
     excludes: [],
+    unreachable: [],
     redundancy: 'All',
     members: [{ name: monitorName(`tm-${name}-0`), host: '198.18.0.1', port: 8080 }],
     live: true,

@@ -67,7 +67,13 @@ export async function cdnOnFake(t: TestContext) {
       nowMs += 1000;
       const revision = plan()?.revision ?? 0;
       const report = { appliedRevision: revision, polledRevision: revision, unpolled: 0, ready: true };
-      const renewal = { ...report, renewTime: `${nowMs}`, notReadyReason: '', trafficOpsProblem: '' };
+      const renewal = {
+        ...report,
+        renewTime: `${nowMs}`,
+        notReadyReason: '',
+        trafficOpsProblem: '',
+        unreachable: null,
+      };
       for (const name of liveGroups) context.liveness.observe(`tm-${name}-0`, renewal, nowMs);
       await cdns.reconcile(plainSpec.cdn);
     }
