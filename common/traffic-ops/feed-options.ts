@@ -1,5 +1,5 @@
 import type { Log } from '../log.ts';
-import type { Clock } from '../time.ts';
+import type { Clock, Timers } from '../time.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';
@@ -31,7 +31,7 @@ export interface TrafficOpsFeedOptions {
     /** The minimum and maximum delay after a failed login. */
     readonly minMs: number;
     readonly maxMs: number;
-    /** The backup files are used once more logins than this have failed. */
+    /** The backup files are used once more logins than this have failed, or after 3 s of waiting for each. */
     readonly diskAfterFailures: number;
   };
   /** The poll interval if Traffic Ops sets no `tm.polling.interval`. */
@@ -56,6 +56,8 @@ export interface TrafficOpsFeedOptions {
   readonly maxBytes?: number | undefined;
   /** Replaced in tests. */
   readonly clock?: Clock;
+  /** They limit the wait for the first snapshot. Replaced in tests. */
+  readonly timers?: Timers;
   /** Returns a number in [0, 1). Replaced in tests. */
   readonly random?: () => number;
 }

@@ -36,6 +36,12 @@ export class FeedReport {
     this.#log.info('logged in to Traffic Ops with the current credentials');
   }
 
+  tooSlow(waitedMs: number): void {
+    this.#log.warning(
+      `Traffic Ops sent no snapshot within ${waitedMs / 1000} s; using the backup files until it does`,
+    );
+  }
+
   trafficOpsWorks(): void {
     if (this.#throttle.reset('traffic-ops')) this.#log.info('Traffic Ops works again');
   }

@@ -1,13 +1,13 @@
 import { type CdnName, cdnName, monitorName } from '../ids.ts';
 import { messageOf } from '../log.ts';
-import { type Clock, systemClock } from '../time.ts';
+import { type Clock, systemClock, systemTimers } from '../time.ts';
 import { loginDelayMs, mayUseDisk, pollIntervalMs } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
 import { crConfigProblem } from './cr-config.ts';
 import { DecodeOnce } from './decode-once.ts';
-import { hasResponded, pauseAfter, retryAfterOf, TrafficOpsError } from './errors.ts';
+import { hasResponded, pauseAfter, retryAfterOf, SnapshotRejected, TrafficOpsError } from './errors.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
@@ -22,23 +22,12 @@ import {
   RECENT_BACKUP_MS,
   ShrinkGuard,
 } from './shrink-guard.ts';
+import { StartupWait } from './startup-wait.ts';
 
 /** The address that the Go monitor records in the history when it continues with its own copy. */
 const OWN_COPY = '127.0.0.1';
 
 type FreshDocuments = Pick<Snapshot, 'crConfig' | 'monitoring'>;
-
-/** Traffic Ops answered, but with a snapshot that must not replace the one in force. */
-class SnapshotRejected extends Error {
-  readonly stats: CrConfigStats;
-  readonly remoteAddress: string;
-
-  constructor(problem: string, stats: CrConfigStats, remoteAddress: string) {
-    super(problem);
-    this.stats = stats;
-    this.remoteAddress = remoteAddress;
-  }
-}
 
 /** The loop of the feed for one configuration: log in, then poll until the signal is aborted. */
 export class FeedRun {
@@ -49,6 +38,7 @@ export class FeedRun {
   readonly #client: TrafficOpsClient;
   readonly #report: FeedReport;
   readonly #cdnFinder: CdnFinder;
+  readonly #wait: StartupWait;
   readonly #backups: BackupFiles | undefined;
   readonly #configuredCdn: CdnName | undefined;
   readonly #monitoring = new DecodeOnce(loadMonitoring);
@@ -73,6 +63,7 @@ export class FeedRun {
       maxBytes,
     });
     this.#report = new FeedReport(options.log, now);
+    this.#wait = new StartupWait(options.timers ?? systemTimers, (ms) => this.#stopWaiting(ms));
     this.#backups = options.backupFiles && new BackupFiles(options.backupFiles);
     this.#cdnFinder = new CdnFinder({
       client: () => state.client ?? this.#client,
@@ -109,7 +100,7 @@ export class FeedRun {
     const state = this.#state;
     for (let failures = 1; !this.#signal.aborted; failures++) {
       try {
-        await this.#client.login(this.#signal);
+        await this.#wait.forLogin(this.#client.login(this.#signal), retry.diskAfterFailures);
         if (this.#signal.aborted) return;
         if (state.client !== undefined && state.loginError !== null) this.#report.newLoginWorks();
         state.client?.close();
@@ -187,7 +178,7 @@ export class FeedRun {
     return error.kind === 'login' || (error.status === 401 && this.#state.client !== this.#client);
   }
 
-  async #fetchAndApply(): Promise<void> {
+  async #fetch() {
     const signal = this.#signal;
     const client = this.#state.client ?? this.#client;
     const cdn = await this.#cdnFinder.find(signal);
@@ -210,7 +201,12 @@ export class FeedRun {
         ),
       signal,
     );
-    if (signal.aborted) return;
+    return { cdn, monitoring, crConfig, remoteAddress };
+  }
+
+  async #fetchAndApply(): Promise<void> {
+    const { cdn, monitoring, crConfig, remoteAddress } = await this.#wait.forFetch(this.#fetch());
+    if (this.#signal.aborted) return;
     this.#state.remoteAddress = remoteAddress;
     const fresh = { crConfig, monitoring: monitoring.value };
     await this.#preferRecentBackups(cdn, fresh);
@@ -329,6 +325,14 @@ export class FeedRun {
     try {
       await this.#acceptCopy(await this.#backups.load());
     } catch {}
+  }
+
+  async #stopWaiting(waitedMs: number): Promise<void> {
+    if (this.#state.accepted !== undefined) return;
+    await this.#startFromBackups();
+    if (this.#state.accepted === undefined) return;
+    this.#state.usingDummyTo = this.#state.client === undefined;
+    this.#report.tooSlow(waitedMs);
   }
 
   /** Uses the backup files if there is no snapshot yet. */

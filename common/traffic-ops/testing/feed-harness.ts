@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { ManualTimers } from '../../testing/manual-time.ts';
 import { until as untilNamed } from '../../testing/waiting.ts';
 import { TrafficOpsFeed, type TrafficOpsFeedOptions } from '../feed.ts';
 import type { Snapshot } from '../monitoring.ts';
@@ -45,6 +46,7 @@ export async function feedHarness(
     log: { error: write('error'), warning: write('warning'), info: write('info'), debug: write('debug') },
     onSnapshot: (snapshot) => void snapshots.push(snapshot),
     requestTimeoutMs: 120_000,
+    timers: new ManualTimers(),
     ...changes,
   };
   const feed = new TrafficOpsFeed(options);
