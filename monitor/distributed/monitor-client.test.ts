@@ -52,7 +52,7 @@ it('a request times out even while connecting', async (t) => {
 
 async function sourceOf(t: TestContext, listener: RequestListener, timeoutMs = 5000) {
   const { port } = await httpServer(t, listener);
-  const source = new LineSource({ userAgent: 'test', timeoutMs: () => timeoutMs });
+  const source = new LineSource({ userAgent: 'test', timeoutMs });
   t.after(() => source.close());
   return (signal = new AbortController().signal) =>
     source.lines(`http://127.0.0.1:${port}/path?query=1`, signal);
@@ -112,19 +112,10 @@ describe('lines of another monitor', () => {
   it('do not wait longer than the timeout for a connection to a dead monitor', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
-    const source = new LineSource({ userAgent: 'test', timeoutMs: () => 200 });
+    const source = new LineSource({ userAgent: 'test', timeoutMs: 200 });
     t.after(() => source.close());
     const lines = source.lines(`http://127.0.0.2:${server.port}/`, new AbortController().signal);
     await beforeConnected(assert.rejects(all(lines), { message: 'no answer within 200 ms' }));
-  });
-
-  it('keep Traffic Ops waiting for five seconds at most', async (t) => {
-    const lines = await sourceOf(t, () => {}, 60_000);
-    t.mock.timers.enable({ apis: ['setTimeout'] });
-    const answer = lines();
-    t.mock.timers.tick(5000);
-    t.mock.timers.reset();
-    await assert.rejects(all(answer), { message: 'no answer within 5000 ms' });
   });
 
   it('report to a late reader that they broke off, and cause no unhandled error', async (t) => {

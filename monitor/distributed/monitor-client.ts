@@ -30,19 +30,16 @@ export class MonitorClient {
 /** The history of one cache makes a long line, but an endless line must not fill the memory. */
 const MAX_LINE_LENGTH = 64 * 2 ** 20;
 
-/** Traffic Ops gives up after 10 s. It must get our response before that, even if another monitor hangs. */
-const MAX_TIMEOUT_MS = 5000;
-
 export interface LineSourceOptions {
   readonly userAgent: string;
-  /** Returns the maximum wait for the headers, including connecting, and between two chunks of the body. */
-  readonly timeoutMs: () => number;
+  /** The maximum wait for the headers, including connecting, and between two chunks of the body. */
+  readonly timeoutMs: number;
 }
 
 /** Streams long responses of other monitors line by line. */
 export class LineSource {
   readonly #options: LineSourceOptions;
-  readonly #client = new HttpClient({ connections: 8 });
+  readonly #client = new HttpClient({ connections: 8, idleTimeoutMs: 60_000 });
 
   constructor(options: LineSourceOptions) {
     this.#options = options;
@@ -51,25 +48,32 @@ export class LineSource {
   /**
    * Sends the request immediately, and yields the lines as they arrive. The iteration throws a human-readable
    * error if the response is incomplete or its status is not 200.
+   *
+   * @param onChunk called whenever data is read, with its length
    */
-  lines(url: string, signal: AbortSignal): AsyncIterable<string> {
-    const body = this.#open(url, signal);
+  lines(
+    url: string,
+    signal: AbortSignal,
+    { keepAlive = true, onChunk = (_length: number): void => {} } = {},
+  ): AsyncIterable<string> {
+    const body = this.#open(url, signal, keepAlive);
     // The caller may read other responses first, so a failure here must not become an unhandled rejection.
     body.catch(() => {});
-    return linesOf(body);
+    return linesOf(body, onChunk);
   }
 
   close(): Promise<void> {
     return this.#client.close();
   }
 
-  async #open(url: string, signal: AbortSignal): Promise<Readable> {
-    const timeoutMs = Math.min(this.#options.timeoutMs(), MAX_TIMEOUT_MS);
+  async #open(url: string, signal: AbortSignal, keepAlive: boolean): Promise<Readable> {
+    const { timeoutMs } = this.#options;
     const deadline = new Deadline((ms) => new Error(`no answer within ${ms} ms`));
     deadline.start(timeoutMs);
     const { headers, body } = await requestMonitor(this.#client, url, {
       headers: { 'user-agent': this.#options.userAgent, 'accept-encoding': 'gzip' },
       bodyTimeoutMs: timeoutMs,
+      keepAlive,
       signal: AbortSignal.any([signal, deadline.signal]),
     }).finally(() => deadline.release());
     if (headers['content-encoding'] !== 'gzip') return body;
@@ -82,11 +86,15 @@ export class LineSource {
   }
 }
 
-async function* linesOf(pendingBody: Promise<Readable>): AsyncGenerator<string> {
+async function* linesOf(
+  pendingBody: Promise<Readable>,
+  onChunk: (length: number) => void,
+): AsyncGenerator<string> {
   const body = await pendingBody;
   body.setEncoding('utf8');
   let partial = '';
   for await (const chunk of body as AsyncIterable<string>) {
+    onChunk(chunk.length);
     const lines = chunk.split('\n');
     const last = lines.pop() ?? '';
     for (const line of lines) {

@@ -1,5 +1,6 @@
+// Own process: it moves the monotonic clock.
 import assert from 'node:assert/strict';
-import type { RequestListener } from 'node:http';
+import type { RequestListener, ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { AssignmentDocument, Redundancy } from '../../common/assignment/document.ts';
 import {
@@ -124,7 +125,7 @@ describe('the exchange of statistics', () => {
     await until('all have reported', () => statistics.traffic.totalKbps === 16);
     assert.equal(exchange.waitingReason(), null);
     assert.equal(statistics.traffic.totalCapacityKbps, 20_000);
-    assert.ok(urls.every((url) => url === '/api/group-statistics?local'));
+    assert.ok(urls.every((url) => url === '/api/group-statistics?local&sums'));
   });
 
   it('asks members of the own group for what they poll, if they divide the caches', async (t) => {
@@ -198,6 +199,52 @@ describe('the exchange of statistics', () => {
     isGone = true;
     await until('its rate counts no more', () => statistics.traffic.totalKbps === 0);
     assert.equal(statistics.traffic.totalCapacityKbps, 10_000);
+  });
+
+  it('neither cuts off a slow transfer nor lets the rates expire meanwhile', async (t) => {
+    const realNow = performance.now.bind(performance);
+    let skippedMs = 0;
+    t.mock.method(performance, 'now', () => realNow() + skippedMs);
+    const responses: ServerResponse[] = [];
+    let ticks = 0;
+    const { statistics, warnings } = await exchangeWith(t, [
+      (_request, response) => void responses.push(response),
+      (_request, response) => {
+        ticks++;
+        response.end('{"version":1,"cdn":"cdn","monitor":"tm-2","nowMs":0,"caches":[\n\n]}\n');
+      },
+    ]);
+    const lines = (cache: string) => reportOf(cacheName(cache)).replaceAll('"tm"', '"tm-1"').split('\n');
+    const [head, first] = lines('edge-1');
+    await until('the request', () => responses.length > 0);
+    responses[0]?.write(`${head}\n${first},\n`);
+    await until('the first line counts', () => statistics.traffic.totalKbps === 8);
+    skippedMs = 60_000;
+    const before = ticks;
+    await until('more polls of the other group', () => ticks > before + 3);
+    assert.equal(statistics.traffic.totalKbps, 8);
+    responses[0]?.end(`${lines('edge-2')[1]}\n]}\n`);
+    await until('both lines count', () => statistics.traffic.totalKbps === 16);
+    assert.deepEqual(warnings, []);
+  });
+
+  it('keeps neither the readiness gate nor Traffic Ops waiting for over five seconds', async (t) => {
+    let isAsked = false;
+    const { exchange, ports } = await exchangeWith(t, [
+      () => {
+        isAsked = true;
+      },
+    ]);
+    await until('the request', () => isAsked);
+    const laterMs = performance.now() + 5001;
+    const now = t.mock.method(performance, 'now', () => laterMs);
+    assert.equal(exchange.waitingReason(), null);
+    now.mock.restore();
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const lines = exchange.lines(`http://127.0.0.1:${ports[0]}/`, new AbortController().signal);
+    t.mock.timers.tick(5000);
+    t.mock.timers.reset();
+    await assert.rejects(lines[Symbol.asyncIterator]().next(), { message: 'no answer within 5000 ms' });
   });
 
   it('knows where a monitor answers, while it is a member', async (t) => {

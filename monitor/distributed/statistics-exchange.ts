@@ -1,22 +1,20 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import { requestProblem } from '../../common/http/connections.ts';
 import { type CacheName, groupName, type MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { Slicer } from '../../common/slicer.ts';
+import { stableHash } from '../../common/strings.ts';
 import { monotonicNow } from '../../common/time.ts';
-import type { Work } from '../../common/work.ts';
+import { oneStep } from '../../common/work.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
+import { PollLoop } from '../poll/poll-loop.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
+import { ReportError } from '../stats/report-lines.ts';
 import type { Statistics } from '../stats/statistics.ts';
-import { GroupPoller, type GroupResult, type GroupTarget } from './group-poller.ts';
+import { type GroupTarget, MemberRotation } from './group-poller.ts';
 import { LineSource } from './monitor-client.ts';
-import {
-  GROUP_STATISTICS,
-  type OtherMonitors,
-  ReportError,
-  readReportBody,
-  readReportLine,
-} from './statistics-format.ts';
+import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
 
 export interface StatisticsExchangeOptions {
   readonly self: MonitorName;
@@ -29,8 +27,34 @@ export interface StatisticsExchangeOptions {
   readonly onFault: (error: unknown) => void;
 }
 
-/** The size limit of an answer, gzipped or not. Each delivery service of each cache takes 150 bytes. */
+/** Asks a member for its whole group. Monitors that do not know `sums` send one report per cache. */
+const OF_GROUP = '?local&sums';
+
+/** The size limit of an answer after decompression. Each delivery service of a line takes 150 bytes. */
 const MAX_ANSWER_BYTES = 256 * 2 ** 20;
+
+/** Other groups with larger answers are polled once per stat interval, which is how often their values change. */
+const LARGE_ANSWER_BYTES = 2 ** 18;
+
+/** A transfer fails after this long without data. At 400 ms, TCP needs 9 s to resend a packet four times. */
+const MAX_SILENCE_MS = 15_000;
+const MAX_TRANSFER_MS = 900_000;
+
+/** The longest wait for a silent monitor in a client's request, or at startup. Traffic Ops gives up after 10 s. */
+const MAX_WAIT_MS = 5000;
+
+/** A polled group, or a polled member of the own group. Times are on the monotonic clock. */
+interface Source {
+  target: GroupTarget;
+  readonly options: PeerPollOptions;
+  readonly rotation: MemberRotation;
+  readonly closed: AbortController;
+  /** The running transfers that have delivered data. */
+  readonly transfers: Set<{ readonly startMs: number; dataMs: number }>;
+  /** The time from the start of the last complete transfer to the earliest start of the next one. */
+  periodMs: number;
+  nextMs: number;
+}
 
 /** At most this many groups are named in a log line. */
 const MAX_NAMES = 10;
@@ -41,39 +65,41 @@ const MAX_NAMES = 10;
  */
 export class StatisticsExchange implements OtherMonitors {
   readonly #options: StatisticsExchangeOptions;
-  readonly #poller: GroupPoller;
-  readonly #source: LineSource;
+  readonly #loop = new PollLoop<GroupTarget, PeerPollOptions, Source>({
+    nameOf: ({ name }) => name,
+    isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
+    open: (target, options) => {
+      const names = target.members.map(({ name }) => name);
+      const rotation = new MemberRotation(names, stableHash(`${this.#options.self} ${target.name}`));
+      const closed = new AbortController();
+      return { target, options, rotation, closed, transfers: new Set(), periodMs: 0, nextMs: 0 };
+    },
+    close: ({ closed }) => closed.abort(),
+    onTick: (source) => this.#tick(source),
+    scheduleOptions: () => ({ seed: `${this.#options.self} statistics` }),
+  });
+  readonly #polls: LineSource;
+  readonly #requests: LineSource;
   readonly #slicer = new Slicer();
   /** The current problem of each monitor, so that it is logged only once. */
   readonly #problems = new Map<string, string>();
-  /** The groups and members that were polled at least once, even without success. */
-  readonly #asked = new Set<string>();
-  /** Groups whose last answer is still being read. */
-  readonly #reading = new Set<string>();
-  #groups: readonly GroupTarget[] = [];
+  /** The time until which the readiness gate waits for each source, from its first poll on. */
+  readonly #awaitedMs = new Map<string, number>();
   #document: AssignmentDocument | null = null;
-  #timeoutMs = 1000;
-  #staleMs = Number.POSITIVE_INFINITY;
+  #statIntervalMs = 0;
 
   constructor(options: StatisticsExchangeOptions) {
     this.#options = options;
-    const { self, userAgent } = options;
-    this.#poller = new GroupPoller({
-      userAgent,
-      seed: `${self} statistics`,
-      onResult: (answer) => void this.#record(answer).catch(options.onFault),
-    });
-    this.#source = new LineSource({ userAgent, timeoutMs: () => this.#timeoutMs });
+    this.#polls = new LineSource({ userAgent: options.userAgent, timeoutMs: MAX_SILENCE_MS });
+    this.#requests = new LineSource({ userAgent: options.userAgent, timeoutMs: MAX_WAIT_MS });
   }
 
   /** Polls the monitors of this assignment from now on. */
   apply(document: AssignmentDocument, options: PeerPollOptions, { statIntervalMs }: PollingParameters): void {
     this.#document = document;
-    this.#timeoutMs = options.timeoutMs;
-    // Statistics may take this long from another group's poll to this monitor, if one answer is lost.
-    this.#staleMs = 2 * (2 * options.intervalMs + statIntervalMs) + options.timeoutMs;
-    this.#groups = monitorsToPoll(document, this.#options.self);
-    this.#poller.apply(this.#groups, { ...options, maxBodyBytes: MAX_ANSWER_BYTES });
+    this.#statIntervalMs = statIntervalMs;
+    const targets = monitorsToPoll(document, this.#options.self).filter(({ members }) => members.length > 0);
+    this.#loop.apply(targets, options);
   }
 
   /**
@@ -81,17 +107,18 @@ export class StatisticsExchange implements OtherMonitors {
    * because the sums would not cover the whole CDN.
    */
   waitingReason(): string | null {
-    const names = this.#groups
-      .filter(({ name, members }) => members.length > 0 && !this.#asked.has(name))
-      .map(({ name }) => name);
+    const nowMs = monotonicNow();
+    const names = [...this.#loop.states.keys()].filter(
+      (name) => nowMs <= (this.#awaitedMs.get(name) ?? nowMs),
+    );
     return names.length === 0
       ? null
       : `statistics of other monitors not requested yet: ${names.slice(0, MAX_NAMES).join(', ')}`;
   }
 
   async stop(): Promise<void> {
-    this.#poller.stop();
-    await this.#source.close();
+    this.#loop.stop();
+    await Promise.all([this.#polls.close(), this.#requests.close()]);
   }
 
   hasGroupVerdict(cache: CacheName): boolean {
@@ -111,47 +138,102 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   lines(url: string, signal: AbortSignal): AsyncIterable<string> {
-    return this.#source.lines(url, signal);
+    return this.#requests.lines(url, signal);
   }
 
   onFailure(message: string): void {
     this.#options.log.warning(message);
   }
 
-  async #record({ group, member, url, endMs, outcome, isGroupUnreachable }: GroupResult): Promise<void> {
-    const receivedMs = monotonicNow();
-    this.#options.statistics.expire(receivedMs - this.#staleMs, endMs);
-    if (outcome.kind === 'failure') {
-      if (isGroupUnreachable) this.#asked.add(group);
-      this.#logProblem(member, `cannot get its statistics from ${url}: ${outcome.failure.text}`);
-      return;
-    }
-    // Reading one answer at a time saves memory, and the next answer replaces this one anyway.
-    if (this.#reading.has(group)) return;
-    this.#reading.add(group);
-    try {
-      await this.#slicer.run(this.#read(outcome.body, receivedMs));
-      this.#problems.delete(member);
-    } catch (error) {
-      if (!(error instanceof ReportError)) throw error;
-      this.#poller.reconnect(group, member);
-      this.#logProblem(member, `its statistics from ${url} are not used: ${error.message}`);
-    } finally {
-      this.#reading.delete(group);
-      this.#asked.add(group);
-    }
+  #tick(source: Source): void {
+    const { target, options, rotation, transfers } = source;
+    const nowMs = monotonicNow();
+    this.#expire(nowMs - 2 * this.#renewalMs(options) - options.timeoutMs, nowMs);
+    if (!this.#awaitedMs.has(target.name)) this.#awaitedMs.set(target.name, nowMs + MAX_WAIT_MS);
+    // A second transfer would slow down the first. One that has stalled goes on beside it.
+    const isBusy = [...transfers].some(({ dataMs }) => nowMs - dataMs < options.timeoutMs);
+    if (isBusy || nowMs < source.nextMs) return;
+    for (const member of rotation.next()) void this.#poll(source, member).catch(this.#options.onFault);
   }
 
-  /** @throws ReportError for an invalid line; the lines before it are kept */
-  *#read(body: Buffer, receivedMs: number): Work {
-    const { head, lines } = readReportBody(body);
-    const cdn = this.#document?.cdn;
-    if (cdn !== undefined && head.cdn !== cdn)
-      throw new ReportError(`they are for CDN "${head.cdn}", this monitor is in CDN "${cdn}"`);
-    for (const line of lines) {
-      this.#options.statistics.receive(readReportLine(line, head.nowMs, receivedMs), Date.now());
-      yield;
+  /** Statistics take up to this long from another group's poll to this monitor, if transfers are fast. */
+  #renewalMs({ intervalMs }: PeerPollOptions): number {
+    return 2 * intervalMs + this.#statIntervalMs;
+  }
+
+  /** The reports of a slow source last longer: by its last transfer, and by the one that is running. */
+  #expire(beforeMs: number, nowMs: number): void {
+    const delays = new Map<MonitorName, number>();
+    for (const { target, periodMs, transfers } of this.#loop.states.values()) {
+      const runningMs = Math.max(0, ...[...transfers].map(({ startMs }) => nowMs - startMs));
+      for (const { name } of target.members) delays.set(name, periodMs + runningMs);
     }
+    this.#options.statistics.expire(beforeMs, Date.now(), (from) => delays.get(from) ?? 0);
+  }
+
+  async #poll(source: Source, member: string): Promise<void> {
+    const { target, rotation, closed } = source;
+    const url = target.members.find(({ name }) => name === member)?.url ?? '';
+    try {
+      await this.#transfer(source, url, !this.#problems.has(member));
+      this.#problems.delete(member);
+      rotation.succeeded(member);
+    } catch (error) {
+      if (closed.signal.aborted) return;
+      const problem =
+        error instanceof ReportError
+          ? `its statistics from ${url} are not used: ${error.message}`
+          : `cannot get its statistics from ${url}: ${requestProblem(error)}`;
+      this.#logProblem(member, problem);
+      const substitute = rotation.failed(member);
+      if (substitute !== null) return this.#poll(source, substitute);
+      if (rotation.hasHealthyMember) return;
+    }
+    this.#awaitedMs.set(target.name, 0);
+  }
+
+  /**
+   * Records an answer while it arrives. If it fails, the lines so far are kept.
+   *
+   * @param isTrusted false closes the connection afterwards, because it may lead to the wrong server
+   */
+  async #transfer(source: Source, url: string, isTrusted: boolean): Promise<void> {
+    const { statistics } = this.#options;
+    const { options, transfers, closed } = source;
+    const transfer = { startMs: monotonicNow(), dataMs: 0 };
+    let bytes = 0;
+    let receivedMs = 0;
+    const onChunk = (length: number): void => {
+      transfer.dataMs = monotonicNow();
+      transfers.add(transfer);
+      receivedMs ||= transfer.dataMs;
+      bytes += length;
+      if (bytes > MAX_ANSWER_BYTES) throw new ReportError(`they have more than ${MAX_ANSWER_BYTES} bytes`);
+      if (transfer.dataMs - transfer.startMs > MAX_TRANSFER_MS)
+        throw new Error(`no complete answer within ${MAX_TRANSFER_MS} ms`);
+    };
+    const reader = new ReportReader(this.#document?.cdn);
+    const record = (line: string): void => {
+      const entry = reader.read(line, receivedMs);
+      if (entry === null) return;
+      if ('sum' in entry) statistics.receiveSum(entry, receivedMs - this.#renewalMs(options), Date.now());
+      else statistics.receive(entry, Date.now());
+    };
+    const lines = this.#polls.lines(url, closed.signal, {
+      keepAlive: options.keepAlive && isTrusted,
+      onChunk,
+    });
+    try {
+      for await (const line of lines) await this.#slicer.run(oneStep(() => record(line)));
+    } finally {
+      transfers.delete(transfer);
+    }
+    reader.end();
+    // Polls start at ticks, so half an interval less selects the nearest one.
+    const isPaced = bytes > LARGE_ANSWER_BYTES && url.endsWith(OF_GROUP);
+    const pauseMs = isPaced ? this.#statIntervalMs - options.intervalMs / 2 : 0;
+    source.periodMs = Math.max(pauseMs, monotonicNow() - transfer.startMs);
+    source.nextMs = transfer.startMs + pauseMs;
   }
 
   #logProblem(member: string, problem: string): void {
@@ -175,7 +257,7 @@ function monitorsToPoll({ group, groups, redundancy }: AssignmentDocument, self:
       const base = member.name === self ? null : monitorUrl(member.host, member.port);
       return base === null
         ? []
-        : [{ name: member.name, url: `${base}${GROUP_STATISTICS}${isOwn ? '' : '?local'}` }];
+        : [{ name: member.name, url: `${base}${GROUP_STATISTICS}${isOwn ? '' : OF_GROUP}` }];
     });
     if (!isOwn) asked.push({ name, members: targets });
     else if (redundancy !== 'All') {

@@ -3,14 +3,10 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, cdnName, deliveryServiceId, monitorName } from '../../common/ids.ts';
 import type { CacheReport } from '../stats/received-reports.ts';
+import { ReportError, readReportLine, reportLine } from '../stats/report-lines.ts';
 import { quantized } from '../stats/service-statistics.ts';
-import {
-  ReportError,
-  readReportDocument,
-  readReportLine,
-  reportDocument,
-  reportLine,
-} from './statistics-format.ts';
+import { readReportDocument } from '../testing/report-document.ts';
+import { reportDocument } from './statistics-format.ts';
 
 const limb = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const rate = fc.oneof(fc.constant(0), fc.double({ min: 0, max: 2 ** 40, noNaN: true })).map(quantized);
@@ -75,12 +71,14 @@ describe('a report of a cache', () => {
   it('is one line of a JSON document', async () => {
     await fc.assert(
       fc.property(fc.array(reports, { maxLength: 5 }), (all) => {
-        const head = { cdn: cdnName('cdn-1'), monitor: monitorName('tm-1'), nowMs: 1234 };
+        const head = { cdn: cdnName('cdn'), monitor: monitorName('tm-1'), nowMs: 1234 };
         const text = [...reportDocument(head, all)].join('');
-        const document = readReportDocument(text);
-        assert.deepEqual(document.head, head);
-        assert.deepEqual(document.lines, all.map(reportLine));
-        assert.equal(JSON.parse(text).caches.length, all.length);
+        assert.deepEqual(
+          readReportDocument(text, 99),
+          all.map((report) => readReportLine(reportLine(report), head.nowMs, 99)),
+        );
+        const caches = all.map((report) => JSON.parse(reportLine(report)));
+        assert.deepEqual(JSON.parse(text), { version: 1, ...head, caches });
       }),
       { numRuns: 50 },
     );
@@ -112,14 +110,15 @@ describe('a report of a cache', () => {
     });
   }
 
+  const head = '{"version":1,"cdn":"cdn","monitor":"m","nowMs":1,"caches":[\n';
   const documents: readonly [what: string, text: string, reason: RegExp][] = [
-    ['nothing', '', /the last line is wrong/],
-    ['an HTML page', '<html>\n</html>', /the last line is wrong/],
-    [
-      'half of it',
-      '{"version":1,"cdn":"c","monitor":"m","nowMs":1,"caches":[\n["e"',
-      /the last line is wrong/,
-    ],
+    ['nothing', '', /the first line is wrong/],
+    ['an HTML page', '<html>\n</html>', /the first line is wrong/],
+    ['half of it', `${head}["e","tm",1,true,0,0,{}],\n`, /the last line is wrong/],
+    ['half of a line', `${head}["e"`, /JSON/],
+    ['a line that is too long', head + ' '.repeat(5_000_000), /a line has more than/],
+    ['a sum without caches', `${head}{"sum":{}}\n]}`, /must list its caches/],
+    ['a sum without values', `${head}{"caches":[]}\n]}`, /must be an object/],
     ['another version', '{"version":2,"caches":[\n]}', /version 2, this monitor reads version 1/],
     ['no names', '{"version":1,"caches":[\n]}', /must name their CDN/],
   ];

@@ -10,12 +10,12 @@ import {
 } from '../../common/ids.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import { finish } from '../../common/work.ts';
-import { readReportLine } from '../distributed/statistics-format.ts';
 import { EventRing } from '../health/events.ts';
 import type { PollerName } from '../health/parsed-poll.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
+import { readReportLine } from '../stats/report-lines.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { sampleOf } from '../stats/testing/samples.ts';
 import {

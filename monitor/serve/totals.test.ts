@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
-import { readReportLine } from '../distributed/statistics-format.ts';
 import { CacheTraffic } from '../stats/cache-traffic.ts';
+import { readReportLine } from '../stats/report-lines.ts';
 import { cacheServer, networkInterface, recordGood, sample, settings } from '../testing/configs.ts';
 import { metricValues } from './metrics/values.ts';
 import type { Served } from './served.ts';

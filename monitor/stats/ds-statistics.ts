@@ -25,6 +25,12 @@ export interface StatisticsConfig {
   readonly services: readonly ServiceConfig[];
 }
 
+/** The values of several caches of one cachegroup and type, which count in place of their own. */
+export interface CacheSum {
+  readonly caches: readonly CacheName[];
+  readonly values: Contribution;
+}
+
 /**
  * Holds the statistics and availability of delivery services. A stat poll subtracts its cache's old values
  * from the sums and adds the new ones, without touching other caches. The sums are exact, so they never
@@ -40,6 +46,10 @@ export class DsStatistics implements DeliveryServiceAvailability {
   #config: StatisticsConfig = { monitoredCaches: [], polled: new Set(), services: [] };
   readonly #services = new Map<DeliveryServiceId, ServiceStatistics>();
   readonly #caches = new Map<CacheName, ReportingCache>();
+  /** Each sum, with the function that subtracts it again. */
+  readonly #sums = new Map<CacheSum, () => void>();
+  /** The delivery services to check at the end of `atomically`, or null outside of it. */
+  #unchecked: Set<DeliveryServiceId> | null = null;
   #sorted: readonly DeliveryServiceId[] = [];
   #computedMs = 0;
   #revision = 0;
@@ -82,6 +92,7 @@ export class DsStatistics implements DeliveryServiceAvailability {
       this.#setAvailable(cache, availableNames.has(monitored.name));
     }
     for (const name of gone) this.#remove(name);
+    for (const sum of this.#sums.keys()) this.#countSum(sum);
     keepOnly(this.#services, wanted);
     this.#sorted = [...wanted].sort();
     this.#updateAvailabilities(ids, nowMs);
@@ -121,6 +132,41 @@ export class DsStatistics implements DeliveryServiceAvailability {
   /** Drops the local results for a cache. */
   forgetOwn(name: CacheName, nowMs: number): void {
     this.#change(name, nowMs, (cache) => cache.forgetOwn());
+  }
+
+  addSum(sum: CacheSum, nowMs: number): void {
+    this.#countSum(sum);
+    this.#updateAvailabilities(sum.values.deliveryServices, nowMs);
+    this.#markChanged(nowMs);
+  }
+
+  removeSum(sum: CacheSum, nowMs: number): void {
+    this.#sums.get(sum)?.();
+    this.#sums.delete(sum);
+    this.#updateAvailabilities(sum.values.deliveryServices, nowMs);
+    this.#markChanged(nowMs);
+  }
+
+  /** Checks the thresholds only after all of `change`, so that its intermediate sums cause no events. */
+  atomically(nowMs: number, change: () => void): void {
+    const unchecked = new Set<DeliveryServiceId>();
+    this.#unchecked = unchecked;
+    try {
+      change();
+    } finally {
+      this.#unchecked = null;
+    }
+    this.#updateAvailabilities(unchecked, nowMs);
+  }
+
+  /** Returns a key for the cachegroup and type of a cache, or null if the cache is unknown. */
+  partOf(name: CacheName): string | null {
+    const cache = this.#caches.get(name);
+    return cache === undefined ? null : `${cache.type} ${cache.group}`;
+  }
+
+  assignedTo(name: CacheName): ReadonlySet<DeliveryServiceId> {
+    return this.#caches.get(name)?.assigned ?? NONE_ASSIGNED;
   }
 
   /** Returns a cache's current contribution, or undefined if it is unknown. Later polls modify its rates. */
@@ -243,18 +289,29 @@ export class DsStatistics implements DeliveryServiceAvailability {
     }
   }
 
-  /** Adds a cache's values to all sums. Rates count only for delivery services that it is assigned to. */
-  #add(cache: ReportingCache, contribution: Contribution): readonly (Target | null)[] {
+  /** Counts a sum in the cachegroup and type of its first known cache, or moves it there. */
+  #countSum(sum: CacheSum): void {
+    this.#sums.get(sum)?.();
+    const cache = sum.caches.map((name) => this.#caches.get(name)).find((known) => known !== undefined);
+    const targets = cache === undefined ? [] : this.#add(cache, sum.values, true);
+    this.#sums.set(sum, () => cache && subtract(cache, targets, sum.values));
+  }
+
+  /** Adds values to all sums. A single cache's rates count only for delivery services that it is assigned to. */
+  #add(cache: ReportingCache, contribution: Contribution, isSum = false): readonly (Target | null)[] {
     return contribution.deliveryServices.map((id, index): Target | null => {
       const service = this.#services.get(id);
       if (service === undefined) return null;
-      const hasRates = contribution.isReporting && cache.assigned.has(id);
+      const hasRates = contribution.isReporting && (isSum || cache.assigned.has(id));
       return { service, hasRates, parts: contribute(cache, { service, hasRates }, contribution, index, 1) };
     });
   }
 
   #updateAvailabilities(ids: Iterable<DeliveryServiceId>, timeMs: number): void {
-    for (const id of ids) this.#updateAvailability(this.#services.get(id), timeMs);
+    for (const id of ids) {
+      if (this.#unchecked === null) this.#updateAvailability(this.#services.get(id), timeMs);
+      else this.#unchecked.add(id);
+    }
   }
 
   /** Emits an event if the availability has changed. The texts are the Go monitor's. */

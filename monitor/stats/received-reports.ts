@@ -15,6 +15,8 @@ export interface CacheReport extends Contribution {
   readonly capacityKbps: number;
   /** The speed of the monitored interfaces together, or 0 if it is unknown. */
   readonly monitoredKbps: number;
+  /** Set if the values of its delivery services are left out, because they are part of a sum. */
+  readonly isSummed?: true;
 }
 
 /** The state of this monitor's own polls of a cache. */
@@ -76,6 +78,21 @@ export class ReceivedReports {
     return true;
   }
 
+  /**
+   * Offers the reports of a sum, for caches without local results. Returns true if it accepts them all, and false
+   * if it accepts none. Members poll at different times, so a sum with an older poll is skipped, or counters
+   * would go back. It is accepted anyway if it renews a report polled before `dueMs`.
+   */
+  offerTogether(reports: readonly CacheReport[], dueMs: number): boolean {
+    const heldMs = ({ cache }: CacheReport): number =>
+      this.#held.get(cache)?.polledMs ?? Number.NEGATIVE_INFINITY;
+    const newer = reports.filter((report) => report.polledMs - heldMs(report) > CLOCK_TOLERANCE_MS);
+    const hasOlder = reports.some((report) => heldMs(report) - report.polledMs > CLOCK_TOLERANCE_MS);
+    if (!newer.some((report) => !hasOlder || heldMs(report) < dueMs)) return false;
+    for (const report of reports) this.#held.set(report.cache, report);
+    return true;
+  }
+
   /** Hands a cache over to other monitors. The `last` local values count until they report it. */
   handOver(cache: CacheName, last: CacheReport | null): void {
     this.#own.delete(cache);
@@ -91,10 +108,10 @@ export class ReceivedReports {
   /**
    * Expires the reports of polls before `beforeMs`, whose rates are too old. Returns the newly expired ones.
    */
-  expire(beforeMs: number): readonly CacheReport[] {
+  expire(beforeMs: number, delayMsOf: (from: MonitorName) => number): readonly CacheReport[] {
     const expired: CacheReport[] = [];
     for (const [cache, held] of this.#held) {
-      if (held.polledMs >= beforeMs || !held.isReporting) continue;
+      if (!held.isReporting || held.polledMs >= beforeMs - delayMsOf(held.from)) continue;
       const old = { ...held, isReporting: false };
       this.#held.set(cache, old);
       expired.push(old);

@@ -18,6 +18,7 @@ import {
 import { DsStatistics } from './ds-statistics.ts';
 import { historyLimits, StatHistory } from './history/stat-history.ts';
 import { type CacheReport, ReceivedReports } from './received-reports.ts';
+import { hasValues, ReceivedSums, type SummedReports } from './received-sums.ts';
 import { copyContribution } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
 import { hasTraffic, TrafficReader } from './traffic-counters.ts';
@@ -58,6 +59,7 @@ export class Statistics {
   readonly #self: MonitorName;
   readonly #reader = new TrafficReader();
   readonly #received: ReceivedReports;
+  readonly #sums: ReceivedSums;
   readonly #reports = new Map<CacheName, CacheReport>();
   /** The caches that this or another monitor polls. */
   #polledAnywhere: ReadonlySet<CacheName> = new Set();
@@ -74,6 +76,7 @@ export class Statistics {
     this.#self = self;
     this.#received = new ReceivedReports(self);
     this.services = new DsStatistics(onEvent);
+    this.#sums = new ReceivedSums(this.services, (cache) => this.#received.held(cache)?.isReporting === true);
   }
 
   /**
@@ -138,12 +141,36 @@ export class Statistics {
   receive(report: CacheReport, nowMs: number): void {
     const { cache } = report;
     if (!this.#polledAnywhere.has(cache) || !this.#received.offer(report)) return;
-    this.#count(this.#received.held(cache) ?? report, nowMs);
+    this.services.atomically(nowMs, () => this.#count(this.#received.held(cache) ?? report, nowMs));
   }
 
-  /** Stops counting the rates of reports polled before `beforeMs`, on the monotonic clock (D39). */
-  expire(beforeMs: number, nowMs: number): void {
-    for (const old of this.#received.expire(beforeMs)) this.#count(old, nowMs);
+  /**
+   * Accepts a sum from another group, for those of its caches that have no local results.
+   *
+   * @param dueMs reports polled before this monotonic time must be renewed now, or they may expire
+   */
+  receiveSum({ reports, sum }: SummedReports, dueMs: number, nowMs: number): void {
+    const known = reports.filter(({ cache }) => this.#polledAnywhere.has(cache));
+    const before = known.flatMap(({ cache }) => this.report(cache) ?? []).filter(hasValues);
+    const own = before.filter(({ cache }) => this.#received.hasOwnResult(cache));
+    const replaced = before.filter(({ cache }) => !this.#received.hasOwnResult(cache));
+    const offered = known.filter(({ cache }) => !this.#received.hasOwnResult(cache));
+    if (!this.#received.offerTogether(offered, dueMs)) return;
+    const ownNames = new Set(own.map(({ cache }) => cache));
+    const caches = known.map(({ cache }) => cache).filter((cache) => !ownNames.has(cache));
+    this.services.atomically(nowMs, () => {
+      this.#sums.add(caches, sum, { replaced, own }, nowMs);
+      for (const report of offered) this.#count(report, nowMs);
+    });
+  }
+
+  /**
+   * Stops counting the rates of reports polled before `beforeMs`, on the monotonic clock (D39).
+   *
+   * @param delayMsOf returns the extra time for the reports of a monitor, whose transfers may be slow
+   */
+  expire(beforeMs: number, nowMs: number, delayMsOf: (from: MonitorName) => number = () => 0): void {
+    for (const old of this.#received.expire(beforeMs, delayMsOf)) this.#count(old, nowMs);
   }
 
   /** Returns the current report, local or received, or null. It is the same object until it changes. */
@@ -179,13 +206,17 @@ export class Statistics {
     this.#reports.delete(cache);
     if (!this.#received.recordOwnPoll(cache, isGood, polledMs)) return;
     const held = this.#received.held(cache) ?? null;
-    this.services.receive(cache, held, nowMs);
-    this.traffic.receive(cache, held);
+    this.services.atomically(nowMs, () => {
+      this.services.receive(cache, held, nowMs);
+      this.traffic.receive(cache, held);
+      this.#sums.update(cache, this.report(cache), nowMs);
+    });
   }
 
   #count(report: CacheReport, nowMs: number): void {
     this.services.receive(report.cache, report, nowMs);
     this.traffic.receive(report.cache, report);
+    this.#sums.update(report.cache, report, nowMs);
   }
 
   #applyHandovers(
@@ -199,6 +230,7 @@ export class Statistics {
       this.#reports.delete(cache);
       if (!polledElsewhere.has(cache)) {
         this.#received.forget(cache);
+        this.services.atomically(nowMs, () => this.#sums.forget(cache, nowMs));
         continue;
       }
       // The cache was already polled elsewhere.

@@ -1,7 +1,15 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import { GROUP_STATISTICS, type OtherMonitors } from '../../distributed/statistics-format.ts';
+import {
+  GROUP_STATISTICS,
+  type OtherMonitors,
+  type ReportHead,
+  reportDocument,
+} from '../../distributed/statistics-format.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
+import { sumReports } from '../../stats/received-sums.ts';
 import type { Statistics } from '../../stats/statistics.ts';
+import { coalesced } from '../http/pieces.ts';
+import type { Query } from '../http/url.ts';
 import type { CacheDocument, ServedCache } from '../statistics/cache-document.ts';
 import { type CacheFilter, filterQuery } from '../statistics/stat-filters.ts';
 import type { RemoteMonitor } from './merged-pieces.ts';
@@ -57,14 +65,29 @@ const failing = (reason: string): AsyncIterable<string> => ({
   [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error(reason)) }),
 });
 
+/** Writes the body of `/api/group-statistics`. With `?sums`, it has sums per cachegroup and cache type. */
+export function* groupStatistics(
+  source: GroupStatisticsSource,
+  head: ReportHead,
+  query: Query,
+): Generator<string> {
+  const reports = outgoingReports(source, query.has('local'));
+  if (!query.has('sums')) return yield* coalesced(reportDocument(head, reports));
+  const work = sumReports([...reports], source.statistics.services);
+  let step = work.next();
+  for (; step.done !== true; step = work.next()) yield '';
+  yield* coalesced(reportDocument(head, step.value));
+}
+
 /** Yields the reports on caches polled by this monitor or, with `isLocal`, by its group. */
-export function* outgoingReports(
+function* outgoingReports(
   { statistics, others, self }: GroupStatisticsSource,
   isLocal: boolean,
 ): Generator<CacheReport> {
   for (const report of statistics.reports()) {
     const isIncluded =
       isLocal && others !== null ? others.hasGroupVerdict(report.cache) : report.from === self();
-    if (isIncluded) yield report;
+    // The previous owner's report came in a sum. Without its values, it would erase them at the reader.
+    if (isIncluded && !(report.isSummed === true && report.isReporting)) yield report;
   }
 }

@@ -47,6 +47,23 @@ const valuesOf = (body: { caches: Record<string, { kbps: [{ value: string }] }> 
   Object.fromEntries(Object.entries(body.caches).map(([name, { kbps }]) => [name, kbps[0].value]));
 
 describe('a document merged from several monitors', () => {
+  it('reads from one monitor while another is still sending', async () => {
+    const fastDone = Promise.withResolvers<void>();
+    const remote = (name: string): RemoteMonitor => ({
+      monitor: name,
+      caches: new Set([cacheName(name)]),
+      async *lines() {
+        if (name === 'slow') await fastDone.promise;
+        yield member(name, name);
+        fastDone.resolve();
+      },
+      onFailure: assert.fail,
+    });
+    let text = '';
+    for await (const piece of mergedPieces(FRAME, ['slow', 'fast'].map(remote), () => [])) text += piece;
+    assert.deepEqual(valuesOf(JSON.parse(text)), { slow: 'slow', fast: 'fast' });
+  });
+
   it('has all caches, each from the monitor that polls it', async () => {
     const { body, failures, excepted, signals } = await merged(
       ['edge-1'],

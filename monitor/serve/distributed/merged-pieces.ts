@@ -37,35 +37,23 @@ export async function* mergedPieces(
   others: readonly RemoteMonitor[],
   own: (names: ReadonlySet<CacheName>) => Iterable<string>,
 ): AsyncGenerator<string> {
+  const failures: Record<string, string> = {};
   const gone = new AbortController();
   // Start all requests now, so that only the slowest one adds to the response time.
-  const answers = others.map((other) => ({ other, lines: other.lines(gone.signal) }));
+  const answers = others.map((other) => membersOf(other, other.lines(gone.signal), gone.signal, failures));
   const text = new TextPieces();
   text.add(head);
   let separator = '';
-  const failures: Record<string, string> = {};
   try {
     for (const piece of own(new Set(others.flatMap(({ caches }) => [...caches])))) {
       text.add(piece);
       if (piece !== '') separator = ',';
       yield text.isFull ? text.flush() : '';
     }
-    for (const { other, lines } of answers) {
-      const wanted = new Set(other.caches);
-      try {
-        for await (const line of lines) {
-          if (!wanted.delete(cacheOf(line)) || line.endsWith(LEFT_OUT)) continue;
-          text.add(separator + line.slice(1, -1));
-          separator = ',';
-          if (text.isFull) yield text.flush();
-        }
-        // Their new owner has not reported them yet.
-        if (wanted.size > 0) throw new Error(`it does not poll ${wanted.size} of them now`);
-      } catch (error) {
-        const reason = requestProblem(error);
-        failures[other.monitor] = reason;
-        other.onFailure(reason);
-      }
+    for await (const member of interleaved(answers)) {
+      text.add(separator + member);
+      separator = ',';
+      yield text.isFull ? text.flush() : '';
     }
     text.add(tail);
     if (Object.keys(failures).length > 0) text.add(`,"incomplete":${JSON.stringify(failures)}`);
@@ -73,6 +61,43 @@ export async function* mergedPieces(
     yield text.flush();
   } finally {
     gone.abort();
+  }
+}
+
+/** Yields the members that a monitor sends. If it fails, the reason goes into `failures`. */
+async function* membersOf(
+  other: RemoteMonitor,
+  lines: AsyncIterable<string>,
+  gone: AbortSignal,
+  failures: Record<string, string>,
+): AsyncGenerator<string> {
+  const wanted = new Set(other.caches);
+  try {
+    for await (const line of lines) {
+      if (gone.aborted) return;
+      if (wanted.delete(cacheOf(line)) && !line.endsWith(LEFT_OUT)) yield line.slice(1, -1);
+    }
+    // Their new owner has not reported them yet.
+    if (wanted.size > 0) throw new Error(`it does not poll ${wanted.size} of them now`);
+  } catch (error) {
+    if (gone.aborted) return;
+    const reason = requestProblem(error);
+    failures[other.monitor] = reason;
+    other.onFailure(reason);
+  }
+}
+
+/** Reads all sources at the same time. A monitor that had to wait for a slow one would hit its write timeout. */
+async function* interleaved(sources: readonly AsyncIterator<string>[]): AsyncGenerator<string> {
+  const next = async (source: AsyncIterator<string>) => ({ source, step: await source.next() });
+  const pending = new Map(sources.map((source) => [source, next(source)]));
+  while (pending.size > 0) {
+    const { source, step } = await Promise.race(pending.values());
+    // It moves to the end, so that the sources take turns.
+    pending.delete(source);
+    if (step.done === true) continue;
+    pending.set(source, next(source));
+    yield step.value;
   }
 }
 

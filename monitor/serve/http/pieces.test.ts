@@ -121,3 +121,15 @@ it('the write timeout of a streamed response restarts with each piece', async (t
   assert.equal((await ask({ port })).body.length, 50 * PIECE.length);
   assert.ok(refresh.mock.callCount() >= 50);
 });
+
+it('the write timeout of a paced response restarts with each chunk', async (t) => {
+  const timer = setTimeout(() => {}, 3_600_000);
+  const refresh = t.mock.method(timer, 'refresh');
+  const { port } = await httpServer(t, (request, response) => {
+    t.mock.method(globalThis, 'setTimeout', () => timer, { times: 1 });
+    setWriteTimeout(response, 10_000);
+    send(request, response, { ...json(PIECE.repeat(10)), isPaced: true }, () => {});
+  });
+  assert.equal((await ask({ port })).body.length, 10 * PIECE.length);
+  assert.ok(refresh.mock.callCount() >= 10);
+});

@@ -19,6 +19,8 @@ export interface Reply {
   readonly headers?: Readonly<Record<string, string>>;
   /** Never compressed, even if the client accepts gzip. */
   readonly isPlain?: true;
+  /** The write timeout applies to each chunk of the body, even if it is not streamed. For slow links. */
+  readonly isPaced?: true;
   /** The reason for a 503, for the error log. */
   readonly refusal?: string;
 }
@@ -128,7 +130,9 @@ export function send(
     headers['Content-Length'] = bytes.length;
     response.writeHead(reply.status, headers);
     if (request.method !== 'HEAD') (response as Counted)[bodyBytes] = bytes.length;
-    response.end(request.method === 'HEAD' ? undefined : bytes);
+    if (request.method === 'HEAD') response.end();
+    else if (reply.isPaced === true) sendPaced(response, bytes);
+    else response.end(bytes);
   };
   const isGzipped =
     reply.isPlain !== true && body.size > 0 && acceptsGzip(request.headers['accept-encoding']);
@@ -136,6 +140,20 @@ export function send(
   const bytes = isGzipped ? body.gzipped() : body.plain();
   if (bytes instanceof Promise) bytes.then(finish, fail);
   else finish(bytes);
+}
+
+const PACED_CHUNK_BYTES = 16_384;
+
+function sendPaced(response: Counted, bytes: Buffer): void {
+  if (bytes.length <= PACED_CHUNK_BYTES) response.end(bytes);
+  else {
+    response.write(bytes.subarray(0, PACED_CHUNK_BYTES), (error) => {
+      // An error only means that the client is gone.
+      if (error || response.destroyed) return;
+      response[writeTimer]?.refresh();
+      sendPaced(response, bytes.subarray(PACED_CHUNK_BYTES));
+    });
+  }
 }
 
 /** Sends the body in chunks, because its length is not known yet. */

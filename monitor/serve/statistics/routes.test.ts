@@ -3,9 +3,10 @@ import { describe, it } from 'node:test';
 import { cacheName, cdnName, groupName, monitorName } from '../../../common/ids.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { finish } from '../../../common/work.ts';
-import { readReportDocument, readReportLine } from '../../distributed/statistics-format.ts';
+import { readReportLine } from '../../stats/report-lines.ts';
 import { Statistics, type StatPoll } from '../../stats/statistics.ts';
 import { monitoredWith, stateWith } from '../../stats/testing/samples.ts';
+import { readReportDocument } from '../../testing/report-document.ts';
 import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { servedCache } from './cache-document.ts';
@@ -68,10 +69,11 @@ describe('the statistics that monitors exchange', () => {
   ];
   for (const [query, expected] of cases) {
     it(`is about ${expected.join(' and ')} for the query ?${query}`, async () => {
-      const { head, lines } = readReportDocument(textOf(await routes()('/api/group-statistics', query)));
+      const text = textOf(await routes()('/api/group-statistics', query));
+      const head = JSON.parse(text);
       assert.deepEqual([head.cdn, head.monitor], ['cdn', 'tm-1']);
       assert.deepEqual(
-        lines.map((line) => readReportLine(line, 0, 0).cache),
+        readReportDocument(text).map((entry) => 'cache' in entry && entry.cache),
         expected,
       );
     });

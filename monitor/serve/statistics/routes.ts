@@ -1,13 +1,12 @@
 import type { CdnName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { GROUP_STATISTICS, reportDocument } from '../../distributed/statistics-format.ts';
+import { GROUP_STATISTICS } from '../../distributed/statistics-format.ts';
 import {
   type GroupStatisticsSource,
-  outgoingReports,
+  groupStatistics,
   remoteMonitors,
 } from '../distributed/group-statistics.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
-import { coalesced } from '../http/pieces.ts';
 import { badRequest, isStreamed, json, type Reply } from '../http/reply.ts';
 import {
   type CacheDocument,
@@ -66,14 +65,12 @@ export function statisticsRoutes(served: StatisticsServed): readonly Route[] {
         if (argument === '') {
           // Never cached, because it contains the current time.
           const head = { cdn: served.cdn(), monitor: served.self(), nowMs: monotonicNow() };
-          return json({
-            pieces: coalesced(reportDocument(head, outgoingReports(served, query.has('local')))),
-          });
+          return { ...json({ pieces: groupStatistics(served, head, query) }), isPaced: true };
         }
         const document = documents.find(({ path }) => path === `/publish/${argument}`);
         if (document === undefined) return badRequest(`no statistics of caches are called '${argument}'`);
         const requested = cacheRequestOf(served, { query, argument: '' });
-        return cached(GROUP_STATISTICS, request, cacheLines(document, requested));
+        return { ...cached(GROUP_STATISTICS, request, cacheLines(document, requested)), isPaced: true };
       },
     },
   ];

@@ -1,0 +1,163 @@
+import { cacheName, type DeliveryServiceId, deliveryServiceId, monitorName } from '../../common/ids.ts';
+import { messageOf } from '../../common/log.ts';
+import type { CacheReport } from './received-reports.ts';
+import type { SummedReports } from './received-sums.ts';
+import { COUNTERS, MAX_RATE, quantized, RATES } from './service-statistics.ts';
+import { NO_VALUES, type SummedValues } from './summed-values.ts';
+import { COUNTS_PER_SERVICE } from './traffic-counters.ts';
+
+/** Thrown for a document or line from another monitor that cannot be used. */
+export class ReportError extends Error {
+  override readonly name = 'ReportError';
+}
+
+/** Rates are rounded to six decimals, which is the most that any route publishes. */
+const RATE_STEPS = 1e6;
+
+const LIMB = 2 ** 32;
+const MAX_COUNT = 2n ** 64n - 1n;
+/** A cache has a few thousand delivery services at most. */
+const MAX_SERVICES = 100_000;
+
+/** Caches the encoded lines, because a report stays the same until the next poll. */
+const texts = new WeakMap<CacheReport, string>();
+
+/**
+ * Encodes a report as `[cache, from, polledMs, isReporting, outBytesPerSecond, capacityKbps, services]`,
+ * followed by `monitoredKbps` if that differs from `capacityKbps`. Older monitors ignore it and never send it.
+ * `polledMs` is on the sender's clock. Each delivery service has the values of `counters`, as strings if a
+ * number would lose digits, followed by the rates of the first five.
+ */
+export function reportLine(report: CacheReport): string {
+  const known = texts.get(report);
+  if (known !== undefined) return known;
+  const { cache, from, polledMs, isReporting, outBytesPerSecond, capacityKbps } = report;
+  const monitored = report.monitoredKbps === capacityKbps ? '' : `,${report.monitoredKbps}`;
+  const text = `[${JSON.stringify(cache)},${JSON.stringify(from)},${polledMs},${isReporting},${rounded(outBytesPerSecond)},${capacityKbps},${servicesText(report)}${monitored}]`;
+  texts.set(report, text);
+  return text;
+}
+
+/** Encodes a sum as `{caches, sum}`: the reports without delivery services, and those of all together. */
+export const sumLine = ({ reports, sum }: SummedReports): string =>
+  `{"caches":[${reports.map(reportLine).join(',')}],"sum":${servicesText(sum)}}`;
+
+function servicesText({ deliveryServices, counts, rates }: SummedValues): string {
+  const services = deliveryServices.map((id, service) => {
+    const values: string[] = [];
+    for (let counter = 0; counter < COUNTERS; counter++) {
+      const at = service * COUNTS_PER_SERVICE + counter * 2;
+      values.push(countText(counts[at] ?? 0, counts[at + 1] ?? 0));
+    }
+    for (let rate = 0; rate < RATES; rate++) values.push(String(rounded(rates[service * RATES + rate] ?? 0)));
+    return `${JSON.stringify(id)}:[${values.join(',')}]`;
+  });
+  return `{${services.join(',')}}`;
+}
+
+/** Like `readReportLine`, for a line written by `sumLine`. */
+export function readSumLine(line: string, sentMs: number, receivedMs: number): SummedReports {
+  const { caches, sum }: Record<string, unknown> = Object(parsed(line));
+  const invalid = (what: string): ReportError => new ReportError(`${what}: ${excerpt(line)}`);
+  if (!Array.isArray(caches)) throw invalid('a sum must list its caches');
+  const reports = caches.map((fields) => readReport(fields, line, sentMs, receivedMs));
+  return {
+    reports: reports.map((report) => ({ ...report, ...NO_VALUES, isSummed: true })),
+    sum: readServices(sum, invalid),
+  };
+}
+
+/**
+ * Decodes a line written by `reportLine`.
+ *
+ * @param sentMs the time at which it was sent, on the sender's clock
+ * @param receivedMs the time at which it was received, on this monitor's clock
+ * @throws ReportError if the line is malformed
+ */
+export function readReportLine(line: string, sentMs: number, receivedMs: number): CacheReport {
+  return readReport(parsed(line), line, sentMs, receivedMs);
+}
+
+function readReport(fields: unknown, line: string, sentMs: number, receivedMs: number): CacheReport {
+  if (!Array.isArray(fields)) throw new ReportError(`a report must be an array, got ${excerpt(line)}`);
+  const [cache, from, polledMs, isReporting, outBytesPerSecond, capacityKbps, services]: unknown[] = fields;
+  if (typeof cache !== 'string' || cache === '')
+    throw new ReportError(`a report must begin with the name of a cache: ${excerpt(line)}`);
+  const invalid = (what: string): ReportError => new ReportError(`report of cache "${cache}": ${what}`);
+  if (typeof from !== 'string') throw invalid('the name of its monitor must be a string');
+  if (typeof polledMs !== 'number') throw invalid('the time of its poll must be a number');
+  if (typeof isReporting !== 'boolean') throw invalid('isReporting must be a boolean');
+  if (!isAmount(outBytesPerSecond)) throw invalid('its rate must be a number, 0 or more');
+  if (!isAmount(capacityKbps)) throw invalid('its capacity must be a number, 0 or more');
+  const monitoredKbps: unknown = fields[7] ?? capacityKbps;
+  if (!isAmount(monitoredKbps)) throw invalid('its monitored capacity must be a number, 0 or more');
+  return {
+    cache: cacheName(cache),
+    from: monitorName(from),
+    // Older monitors use the wall clock, so a poll may appear to be later than its report.
+    polledMs: receivedMs - Math.max(0, sentMs - polledMs),
+    isReporting,
+    outBytesPerSecond: Math.min(outBytesPerSecond, MAX_RATE),
+    capacityKbps,
+    monitoredKbps,
+    ...readServices(services, invalid),
+  };
+}
+
+function readServices(services: unknown, invalid: (what: string) => ReportError): SummedValues {
+  if (typeof services !== 'object' || services === null)
+    throw invalid('its delivery services must be an object');
+  const entries: readonly (readonly [id: string, values: unknown])[] = Object.entries(services);
+  if (entries.length > MAX_SERVICES) throw invalid(`more than ${MAX_SERVICES} delivery services`);
+  const deliveryServices: DeliveryServiceId[] = [];
+  const counts = new Uint32Array(entries.length * COUNTS_PER_SERVICE);
+  const rates = new Float64Array(entries.length * RATES);
+  for (const [service, [id, values]] of entries.entries()) {
+    if (!Array.isArray(values) || values.length !== COUNTERS + RATES)
+      throw invalid(`delivery service "${id}" must have ${COUNTERS + RATES} values`);
+    deliveryServices.push(deliveryServiceId(id));
+    for (let counter = 0; counter < COUNTERS; counter++) {
+      const halves = halvesOf(values[counter]);
+      if (halves === null) throw invalid(`delivery service "${id}" has an invalid counter`);
+      counts.set(halves, service * COUNTS_PER_SERVICE + counter * 2);
+    }
+    for (let index = 0; index < RATES; index++) {
+      const rate: unknown = values[COUNTERS + index];
+      if (!isAmount(rate)) throw invalid(`delivery service "${id}" has an invalid rate`);
+      rates[service * RATES + index] = quantized(Math.min(rate, MAX_RATE));
+    }
+  }
+  return { deliveryServices, counts, rates };
+}
+
+const rounded = (rate: number): number => Math.round(rate * RATE_STEPS) / RATE_STEPS;
+
+function countText(high: number, low: number): string {
+  const number = high * LIMB + low;
+  return Number.isSafeInteger(number) ? String(number) : `"${BigInt(high) * BigInt(LIMB) + BigInt(low)}"`;
+}
+
+/** Returns the high and low 32 bits of a counter, or null if the value is not a valid counter. */
+function halvesOf(value: unknown): readonly [high: number, low: number] | null {
+  if (typeof value === 'number') {
+    const isCount = Number.isSafeInteger(value) && value >= 0;
+    return isCount ? [Math.floor(value / LIMB), value % LIMB] : null;
+  }
+  if (typeof value !== 'string' || !/^\d{1,20}$/.test(value)) return null;
+  const count = BigInt(value);
+  return count <= MAX_COUNT ? [Number(count >> 32n), Number(count & 0xffffffffn)] : null;
+}
+
+const isAmount = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isFinite(value) && value >= 0;
+
+/** @throws ReportError if the line is not JSON */
+export function parsed(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch (error) {
+    throw new ReportError(`${messageOf(error)}: ${excerpt(line)}`);
+  }
+}
+
+const excerpt = (line: string): string => (line.length <= 80 ? line : `${line.slice(0, 80)}…`);

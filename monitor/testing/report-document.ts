@@ -1,0 +1,12 @@
+import { cdnName } from '../../common/ids.ts';
+import { ReportReader } from '../distributed/statistics-format.ts';
+import type { CacheReport } from '../stats/received-reports.ts';
+import type { SummedReports } from '../stats/received-sums.ts';
+
+/** Reads a whole body of `/api/group-statistics` for the CDN `cdn`. @throws ReportError if it is malformed */
+export function readReportDocument(text: string, receivedMs = 0): readonly (CacheReport | SummedReports)[] {
+  const reader = new ReportReader(cdnName('cdn'));
+  const entries = text.split('\n').flatMap((line) => reader.read(line, receivedMs) ?? []);
+  reader.end();
+  return entries;
+}
