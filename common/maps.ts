@@ -10,3 +10,13 @@ export function keepOnly<Key, Value>(
     onRemove?.(value);
   });
 }
+
+/** Returns the value for a key, and first stores a new one if there is none. */
+export function getOrCreate<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {
+  let value = map.get(key);
+  if (value === undefined) {
+    value = create();
+    map.set(key, value);
+  }
+  return value;
+}

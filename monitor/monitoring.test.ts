@@ -54,7 +54,7 @@ it('a monitor that has not reached any cache gives no second opinion', (t) => {
   const monitoring = monitoringFor(t);
   monitoring.receive(cdnWith(['edge-1']));
   assert.match(
-    String(monitoring.remoteProbes.poll(cacheName('edge-1'), 'ipv4', 1000)),
+    String(monitoring.extraPolls.poll(cacheName('edge-1'), 'ipv4', 1000)),
     /cut off from the caches/,
   );
 });
@@ -91,7 +91,7 @@ it('states and polls follow a change of ownership immediately', (t) => {
   assert.ok(distributed !== null);
   t.mock.method(distributed.ownership, 'recordReport', () => true);
   t.mock.getter(distributed.ownership, 'polledElsewhere', () => new Set([cacheName('edge-1')]));
-  distributed.memberReported(other, [], 0);
+  distributed.memberReported(other, new Map(), 0);
   assert.deepEqual(
     [states.polledLocally.map(({ monitored }) => monitored.name), polling.size],
     [['edge-2'], 1],

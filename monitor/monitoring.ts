@@ -1,8 +1,8 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
+import { ExtraPolls } from './distributed/extra-polls.ts';
 import { MissingAssignmentError } from './distributed/group-plan.ts';
-import { RemoteProbes } from './distributed/reachability/remote-probes.ts';
 import { scheduleGc } from './garbage-collection.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
@@ -55,7 +55,7 @@ export class Monitoring {
   readonly history = new CdnHistory();
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
-  readonly remoteProbes: RemoteProbes;
+  readonly extraPolls: ExtraPolls;
   readonly #gate: ReadinessGate;
   readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
@@ -84,8 +84,6 @@ export class Monitoring {
       seed: `${self} peer`,
       onEvent,
       onChange: (change, timeMs) => {
-        // Combining reads the verdicts that were adopted from the members of the group.
-        this.distributed?.ownership.adoptVerdicts(change.caches, timeMs);
         this.combined.peersChanged(change, timeMs);
         // Other groups may poll any member for the verdicts of the whole group.
         if (this.distributed !== null && change.caches.length > 0) notifyPeers();
@@ -110,7 +108,11 @@ export class Monitoring {
           states: this.states,
           members: this.peering.states,
           cdn: () => this.#latest?.snapshot.cdn ?? null,
-          onAssignment: () => this.#onAssignment(),
+          sendPoll: (poll, done) => this.extraPolls.send(poll, done),
+          pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
+          onAssignment: () => this.#applyAgain(),
+          onStatuses: () => this.#applyAgain(),
+          onProgress: () => this.#gate.update(),
           onOwnershipChange: () => this.#updateOwnership(),
         })
       : null;
@@ -126,15 +128,16 @@ export class Monitoring {
       onWarning: (message) => logs.for('config').warning(message),
       onFault,
     });
-    this.remoteProbes = new RemoteProbes({
+    this.extraPolls = new ExtraPolls({
       userAgent,
       secureContext,
-      isolation: this.distributed?.isolation ?? null,
+      onFault,
+      cutOffReason: () => this.distributed?.cutOffReason ?? null,
       cacheNamed: (cache) => this.states.get(cache)?.monitored,
     });
     this.#gate = new ReadinessGate(
       this.states,
-      () => this.peering.waitingReason() ?? this.distributed?.exchange?.waitingReason() ?? null,
+      () => this.peering.waitingReason() ?? this.distributed?.waitingReason() ?? null,
       () => this.distributed?.cutOffReason ?? null,
       notifyPeers,
     );
@@ -194,7 +197,7 @@ export class Monitoring {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.polling.stop();
-    this.remoteProbes.stop();
+    this.extraPolls.stop();
     this.peering.stop();
     await this.distributed?.stop();
   }
@@ -208,13 +211,17 @@ export class Monitoring {
     if (this.#latest === null) return null;
     const { settings, onError } = this.#options;
     try {
-      return planMonitoring({
+      const { snapshot } = this.#latest;
+      const plan = planMonitoring({
         ...this.#latest,
+        snapshot: this.distributed?.verdicts.statuses.apply(snapshot) ?? snapshot,
         settings: settings().monitor,
         self: this.self,
         hostFamilies: familiesOfHost(),
         assignment: this.distributed?.sources ?? null,
       });
+      // The routes serve the documents as Traffic Ops sent them.
+      return { ...plan, snapshot };
     } catch (error) {
       if (!(error instanceof MissingAssignmentError)) throw error;
       onError('groups', `the snapshot is not applied: ${error.message}; keeping the previous state`);
@@ -231,9 +238,9 @@ export class Monitoring {
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
     this.states.apply({ ...health, polledElsewhere: this.#polledElsewhere }, nowMs);
     this.peering.apply(peers);
-    if (groups !== null) this.distributed?.apply(groups);
+    if (groups !== null) this.distributed?.apply(groups, groups.verdicts);
     const warnings = this.#applyPolls(caches, targets);
-    this.remoteProbes.apply(caches);
+    this.extraPolls.apply(caches);
     // This recounts the delivery services, so the statistics must have their config by now.
     this.combined.apply(this.states.sorted, health.deliveryServices, settings.healthProtocol, nowMs);
     this.#gate.update();
@@ -247,7 +254,7 @@ export class Monitoring {
     return this.polling.apply(caches, { own, others });
   }
 
-  #onAssignment(): void {
+  #applyAgain(): void {
     try {
       this.applyLatest();
     } catch (error) {

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AssignmentDocument } from '../common/assignment/document.ts';
-import { cacheName, cdnName, groupName, monitorName } from '../common/ids.ts';
+import { cachegroupName, cacheName, cdnName, groupName, monitorName } from '../common/ids.ts';
 import { type AssignmentState, MissingAssignmentError } from './distributed/group-plan.ts';
-import { planMonitoring } from './plan.ts';
-import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
+import { type PlanInput, planMonitoring } from './plan.ts';
+import { cacheServer, profile, settings, snapshotOf } from './testing/configs.ts';
 
 const snapshot = snapshotOf({
   caches: [cacheServer(cacheName('edge-1')), cacheServer(cacheName('edge-2'), { status: 'OFFLINE' })],
 });
 
-const planWith = (assignment: AssignmentState | null) =>
+const planWith = (assignment: AssignmentState | null, changes: Partial<PlanInput> = {}) =>
   planMonitoring({
     snapshot,
     crConfigServices: null,
@@ -18,6 +18,7 @@ const planWith = (assignment: AssignmentState | null) =>
     self: monitorName('tm-1'),
     hostFamilies: new Set(['ipv4', 'ipv6']),
     assignment,
+    ...changes,
   });
 
 const member = (name: string) => ({ name: monitorName(name), host: `${name}.test`, port: 80 });
@@ -78,4 +79,51 @@ describe('the plan of a snapshot', () => {
       assert.throws(() => planWith(assignment), { name: MissingAssignmentError.name, message });
     });
   }
+});
+
+describe('a threshold on queryTime', () => {
+  const [near, far, unassigned] = [
+    cachegroupName('near'),
+    cachegroupName('far'),
+    cachegroupName('unassigned'),
+  ];
+  const thresholds = ['loadavg', 'queryTime'].map((stat) => ({ stat, comparator: '<', value: 25 }) as const);
+  const limited = snapshotOf({
+    caches: [near, far, unassigned].map((cachegroup) => cacheServer(cachegroup, { cachegroup })),
+    profiles: [profile({ thresholds })],
+  });
+  const emea = { name: groupName('emea'), cachegroups: [near], members: [member('tm-1')] };
+  const amer = { name: groupName('amer'), cachegroups: [far], members: [member('tm-3')] };
+  const thresholdsWith = (assignment: AssignmentState | null, changes: Partial<PlanInput> = {}) =>
+    Object.fromEntries(
+      planWith(assignment, { snapshot: limited, ...changes }).caches.health.monitoredCaches.map(
+        ({ name, computedThresholds }) => [name, computedThresholds.map(({ stat }) => stat).join()],
+      ),
+    );
+  const all = { near: 'loadavg,queryTime', far: 'loadavg,queryTime', unassigned: 'loadavg,queryTime' };
+
+  it('is dropped only for the caches of other groups', () => {
+    assert.deepEqual(thresholdsWith(assigned({ groups: [emea, amer] })), { ...all, far: 'loadavg' });
+  });
+
+  it('is dropped for caches that this group has taken over', () => {
+    const groups = [
+      { ...emea, cachegroups: [near, far] },
+      { ...amer, cachegroups: [] },
+    ];
+    const failovers = [{ cachegroup: far, home: amer.name, standIn: emea.name }];
+    assert.deepEqual(thresholdsWith(assigned({ groups, failovers })), { ...all, far: 'loadavg' });
+  });
+
+  it('stays for a cachegroup that this group shares with another', () => {
+    const groups = [emea, { ...amer, cachegroups: [near, far] }];
+    assert.deepEqual(thresholdsWith(assigned({ groups })), { ...all, far: 'loadavg' });
+  });
+
+  it('stays in legacy mode', () => assert.deepEqual(thresholdsWith(null), all));
+
+  it("stays on a developer's monitor", () => {
+    const { monitor } = settings({}, { developerCaches: [cacheName('far')] });
+    assert.deepEqual(thresholdsWith(assigned({ groups: [emea, amer] }), { settings: monitor }), all);
+  });
 });

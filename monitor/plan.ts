@@ -3,7 +3,13 @@ import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
-import { type AssignmentState, type GroupPlan, planGroups } from './distributed/group-plan.ts';
+import {
+  type AssignmentState,
+  type GroupPlan,
+  planGroups,
+  withoutFarQueryTimes,
+} from './distributed/group-plan.ts';
+import { planVerdicts, type VerdictsPlan } from './distributed/verdicts-plan.ts';
 import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
 import type { PeeringConfig } from './pipeline/peering.ts';
 import { planPeers } from './poll/peer-targets.ts';
@@ -30,7 +36,7 @@ export interface Plan {
   readonly targets: readonly PollTarget[];
   readonly peers: PeeringConfig;
   /** The groups, or null in legacy mode. */
-  readonly groups: GroupPlan | null;
+  readonly groups: (GroupPlan & { readonly verdicts: VerdictsPlan }) | null;
   /** Problems in Traffic Ops, the settings or the assignment that an administrator should correct. */
   readonly warnings: readonly string[];
 }
@@ -55,9 +61,13 @@ export function planMonitoring(input: PlanInput): Plan {
   };
   const groups = assignment === null ? null : planGroups({ snapshot, assignment, self, caches, peerOptions });
   const { peers, warnings: peerWarnings } = groups ?? planPeers(monitoring, self);
+  const isDistributed = groups !== null && settings.developerCaches.length === 0;
+  const monitoredCaches = isDistributed
+    ? withoutFarQueryTimes(health.monitoredCaches, groups.assignment.document)
+    : health.monitoredCaches;
   return {
     snapshot,
-    caches,
+    caches: { ...caches, health: { ...health, monitoredCaches } },
     targets,
     peers: {
       targets: peers,
@@ -65,7 +75,7 @@ export function planMonitoring(input: PlanInput): Plan {
       pollIntervalMs: parameters.healthIntervalMs,
       quorumMin: settings.peerOptimisticQuorumMin,
     },
-    groups,
+    groups: groups && { ...groups, verdicts: planVerdicts(groups, caches, targets, hostFamilies) },
     warnings: [
       ...warnings,
       ...parameters.warnings,

@@ -191,7 +191,7 @@ export class TrafficMonitor {
       garbageCollection: watchGarbageCollection(),
       throttled: (poller) => monitoring.polling.costly.throttled(poller),
       recent: monitoring.polling.recent,
-      secondOpinions: monitoring.remoteProbes,
+      secondOpinions: monitoring.extraPolls,
       monitorName: () => monitoring.self,
       gateClosedReason: () => monitoring.gateClosedReason(),
     };

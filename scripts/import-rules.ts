@@ -36,6 +36,7 @@ const pureFolders: readonly string[] = [
   'monitor/health',
   'monitor/peers',
   'monitor/distributed/ownership',
+  'monitor/distributed/verdicts',
   'monitor/stats',
   'monitor/history',
   'common/assignment',
@@ -47,8 +48,7 @@ const pureFolders: readonly string[] = [
 const pureFiles: readonly string[] = [
   'monitor/plan.ts',
   'monitor/distributed/assignment/offers.ts',
-  'monitor/distributed/reachability/isolation-detector.ts',
-  'monitor/distributed/reachability/opinion-format.ts',
+  'monitor/distributed/second-opinions/opinion-format.ts',
   'monitor/distributed/statistics-format.ts',
 ];
 

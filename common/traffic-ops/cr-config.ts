@@ -72,6 +72,9 @@ export interface PreviousCrConfig {
 
 const MAX_CLOCK_SKEW_MS = 300_000;
 
+/** Returns true if a snapshot's date, in seconds, is in the future and therefore a mistake. */
+export const isAhead = (date: number, nowMs: number): boolean => date * 1000 > nowMs + MAX_CLOCK_SKEW_MS;
+
 /**
  * Returns the reason why a snapshot must not replace the previous one, or undefined if it may. An equal date is
  * allowed. A previous date in the future was a mistake, so it does not block older snapshots.
@@ -91,8 +94,7 @@ export function crConfigProblem(
   if (lastCdn !== undefined && stats.CDN_name !== lastCdn && stats.CDN_name !== previous.cdn) {
     return `${invalid}.CDN ${stats.CDN_name} different than last received CRConfig.Stats.CDNName ${lastCdn} ${received}`;
   }
-  const isAhead = (lastDate ?? 0) * 1000 > nowMs + MAX_CLOCK_SKEW_MS;
-  if (lastDate !== undefined && stats.date < lastDate && !isAhead) {
+  if (lastDate !== undefined && stats.date < lastDate && !isAhead(lastDate, nowMs)) {
     return `${invalid}.Date ${stats.date} older than last received CRConfig.Stats.Date ${lastDate} ${received}`;
   }
   return undefined;

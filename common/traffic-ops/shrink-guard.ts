@@ -12,6 +12,9 @@ const MIN_LOST_CACHES = 10;
 /** If more than this share of the caches is lost at once, it is probably a mistake. */
 const MAX_LOST_SHARE = 0.25;
 
+export const isMassLoss = (lost: number, total: number): boolean =>
+  lost >= MIN_LOST_CACHES && lost > MAX_LOST_SHARE * total;
+
 /** Default time to hold back a snapshot that has lost many caches, in ms. */
 export const SHRINK_HOLD_MS = 300_000;
 
@@ -72,8 +75,7 @@ export class ShrinkGuard {
     const losses = lossesOf(inForce, fresh, pollingProtocol);
     const lost = losses.missing.length + losses.unpollable.length;
     const isBroken = stopsPolls(losses);
-    const isShrunk = lost >= MIN_LOST_CACHES && lost > MAX_LOST_SHARE * losses.total;
-    if (holdMs === 0 || !(isBroken || isShrunk)) return this.#accept();
+    if (holdMs === 0 || !(isBroken || isMassLoss(lost, losses.total))) return this.#accept();
     const { forMs, lastMs } = this.#missing ?? { forMs: 0, lastMs: nowMs };
     const countedMs = Math.min(Math.max(0, nowMs - lastMs), Math.max(2 * intervalMs, SLOW_RESPONSE_MS));
     // Time spent with unpollable caches does not count towards the hold for missing ones.

@@ -101,7 +101,7 @@ export const MONITOR_KEYS = {
   drain_ms: milliseconds(5000, { meaning: 'Time to keep serving after SIGTERM.', isNew: true }),
   group_failover_ms: milliseconds(60_000, {
     meaning:
-      'If another group is unreachable for this long, poll its caches until it returns. Caches that no group reports follow later. 0 disables this.',
+      'If another group is unreachable for this long, poll its caches until it returns. Caches that no group reports are checked too. 0 disables both.',
     isNew: true,
   }),
   handover_timeout_ms: milliseconds(60_000, {
@@ -157,7 +157,7 @@ export const MONITOR_KEYS = {
   }),
   second_opinion_ms: milliseconds(1000, {
     meaning:
-      'Time that other groups get for a [second opinion](distributed.md#a-second-opinion) on an unreachable cache. 0 or `pessimistic` disables this.',
+      'Time that other groups get for a [second opinion](distributed.md#a-second-opinion) on an unreachable cache, beyond the measured delays. 0 or `pessimistic` disables this.',
     isNew: true,
   }),
   serve_read_timeout_ms: milliseconds(10_000, { meaning: 'Timeout for receiving a request; 0 means none.' }),

@@ -7,9 +7,10 @@ import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitorLogs } from '../log/logs.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
+import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import { someNames } from '../pipeline/cache-plan.ts';
-import type { ConnectionOptions } from '../poll/cache-connection.ts';
+import type { PollReview } from '../pipeline/poll-review.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { Assignment } from './assignment/offers.ts';
@@ -21,16 +22,17 @@ import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { PollProgress } from './ownership/handover.ts';
 import type { MemberPollOutcome } from './ownership/member-liveness.ts';
 import { membersOf } from './ownership/responsibility.ts';
-import { FailureConfirmation } from './reachability/failure-confirmation.ts';
-import { IsolationDetector } from './reachability/isolation-detector.ts';
-import { OpinionClient } from './reachability/opinion-client.ts';
+import { OpinionClient } from './second-opinions/opinion-client.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
+import { CdnVerdicts, type CdnVerdictsOptions, TICK_MS } from './verdicts/cdn-verdicts.ts';
+import type { Report, ReportRequest } from './verdicts/report-format.ts';
+import type { VerdictsPlan } from './verdicts-plan.ts';
 
-export interface DistributedOptions {
+export interface DistributedOptions
+  extends Pick<CdnVerdictsOptions, 'sendPoll' | 'pollSoon' | 'notifyPeers'> {
   readonly self: MonitorName;
   readonly settings: () => Settings;
   readonly userAgent: string;
-  readonly secureContext: ConnectionOptions['secureContext'];
   /** The start of the process, in ms since the epoch. */
   readonly startedMs: number;
   readonly logs: MonitorLogs;
@@ -50,6 +52,10 @@ export interface DistributedOptions {
   readonly onAssignment: () => void;
   /** Called when `ownership.polledElsewhere` changes under the same assignment. */
   readonly onOwnershipChange: () => void;
+  /** Called when `verdicts.statuses` changes the snapshot. */
+  readonly onStatuses: () => void;
+  /** Called when the readiness gate has less to wait for. */
+  readonly onProgress: () => void;
 }
 
 /** The interval of the check for unreachable groups and overdue handovers. */
@@ -59,8 +65,9 @@ const TICK_INTERVAL_MS = 1000;
 export class DistributedMode {
   readonly sources: AssignmentSources;
   readonly ownership: CacheOwnership;
-  readonly isolation = new IsolationDetector();
-  readonly review: FailureConfirmation;
+  readonly verdicts: CdnVerdicts;
+  /** Null on a developer's monitor: its few caches may all be down, so its failed polls always count. */
+  readonly review: PollReview | null;
   /** The exchange of statistics, or null without stat polling and on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
   readonly #options: DistributedOptions;
@@ -68,31 +75,63 @@ export class DistributedMode {
   readonly #groups: GroupPeering;
   readonly #opinions: OpinionClient;
   readonly #progress = new PollProgress();
-  #timer: NodeJS.Timeout | null = null;
+  #timers: readonly NodeJS.Timeout[] = [];
   #assignment: Assignment | null = null;
 
   constructor(options: DistributedOptions) {
     this.#options = options;
     const { self, settings, states, members, userAgent, logs, onEvent, onFault } = options;
-    const { isolation } = this;
     const log = logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     this.#log = log;
-    this.#groups = new GroupPeering({
+    this.#opinions = new OpinionClient({
       userAgent,
-      self,
-      isolation,
-      isDeveloperMonitor,
-      log,
-      onEvent,
+      isOlder: (name) => this.#groups.isOlder(name) && this.#groups.isAnswering(name),
+    });
+    this.verdicts = new CdnVerdicts({
+      ...{
+        self,
+        states,
+        sendPoll: options.sendPoll,
+        pollSoon: options.pollSoon,
+        notifyPeers: options.notifyPeers,
+      },
+      ownersOf: (cachegroup) => this.ownership.responsibility?.groupsOf(cachegroup) ?? [],
+      now: monotonicNow,
+      wallNow: Date.now,
+      pollMonitors: () => this.#groups.pollEarly(),
+      opinions: {
+        groups: () => this.#opinions.groups(),
+        ask: (group, { cache, family }, done) =>
+          void this.#opinions.ask(group, cache.name, family, cache.timeoutMs).then(done).catch(onFault),
+      },
+      onStatuses: (group) => {
+        const { size } = this.verdicts.statuses;
+        log.info(
+          `group ${group} has a newer snapshot: its status applies to ${size} caches until Traffic Ops sends it`,
+        );
+        options.onStatuses();
+      },
+    });
+    this.review = isDeveloperMonitor ? null : this.verdicts;
+    this.#groups = new GroupPeering({
+      ...{ userAgent, self, isDeveloperMonitor, log, onEvent, onFault },
+      verdicts: this.verdicts,
+      verdictOf: (cache) => {
+        const { verdict = null, lastPollMs = null } = states.get(cache) ?? {};
+        return verdict && { ...verdict, lastPollMs };
+      },
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) options.onOwnershipChange();
       },
-      onFault,
+      onProgress: options.onProgress,
     });
-    this.#opinions = new OpinionClient({ userAgent, isAnswering: (name) => this.#groups.isAnswering(name) });
-    this.review = new FailureConfirmation({ ...options, isolation, opinions: this.#opinions.opinions });
-    this.ownership = new CacheOwnership({ self, states, sources: { members, groups: this.#groups.states } });
+    this.ownership = new CacheOwnership({
+      self,
+      states,
+      members,
+      silenceMs: (group) => this.verdicts.silenceMs(group),
+    });
     this.sources = new AssignmentSources({
       self,
       userAgent,
@@ -105,7 +144,7 @@ export class DistributedMode {
         options.onAssignment();
         this.sources.reportNow();
       },
-      report: () => this.#report(),
+      report: () => this.#memberReport(),
     });
     this.exchange =
       settings().monitor.statPolling && !isDeveloperMonitor
@@ -119,36 +158,43 @@ export class DistributedMode {
   }
 
   async start(): Promise<void> {
-    this.#timer = setInterval(() => {
-      try {
-        this.#tick();
-      } catch (error) {
-        this.#options.onFault(error);
-      }
-    }, TICK_INTERVAL_MS);
+    const every = (ms: number, tick: () => void): NodeJS.Timeout =>
+      setInterval(() => {
+        try {
+          tick();
+        } catch (error) {
+          this.#options.onFault(error);
+        }
+      }, ms);
+    this.#timers = [every(TICK_INTERVAL_MS, () => this.#tick()), every(TICK_MS, () => this.verdicts.tick())];
     await this.sources.watch();
   }
 
-  /** Exchanges verdicts, second opinions and statistics with the groups of this plan from now on. */
-  apply({ assignment, otherGroups, parameters, settings, peerOptions }: GroupPlan): void {
+  /** Exchanges observations and statistics with the groups of this plan from now on. */
+  apply(
+    { assignment, otherGroups, parameters, peerOptions }: GroupPlan,
+    { config, polling }: VerdictsPlan,
+  ): void {
     const { document } = assignment;
-    const { healthIntervalMs: pollIntervalMs, peerIntervalMs } = parameters;
     this.#assignment = assignment;
-    // The few caches of a developer's monitor may all be down, so its failed polls always count, as in legacy
-    // mode. It also must not cause extra polls on the running monitors.
-    if (settings.developerCaches.length === 0) {
-      const staffed = otherGroups.filter(({ members }) => members.length > 0).length;
-      this.#opinions.apply(document, settings, pollIntervalMs);
-      this.isolation.configure({ otherGroups: staffed, pollIntervalMs, peerIntervalMs }, monotonicNow());
-    }
-    this.#groups.apply(otherGroups, peerOptions);
+    this.verdicts.apply(config, polling);
+    this.#opinions.apply(otherGroups);
+    this.#groups.apply(
+      otherGroups,
+      document.groups.find(({ name }) => name === document.group) ?? null,
+      peerOptions,
+    );
     this.exchange?.apply(document, peerOptions, parameters);
   }
 
+  /** Returns what the readiness gate waits for, or null. */
+  waitingReason(): string | null {
+    return this.#groups.waitingReason() ?? this.exchange?.waitingReason() ?? null;
+  }
+
   async stop(): Promise<void> {
-    if (this.#timer !== null) clearInterval(this.#timer);
-    this.review.stop();
-    this.#groups.stop();
+    for (const timer of this.#timers) clearInterval(timer);
+    await this.#groups.stop();
     await this.#opinions.stop();
     await this.sources.stop();
     await this.exchange?.stop();
@@ -165,8 +211,10 @@ export class DistributedMode {
   }
 
   /** Records the caches that a member of this monitor's group reports. */
-  memberReported(name: MonitorName, caches: Iterable<CacheName>, timeMs: number): void {
-    if (this.ownership.recordReport({ kind: 'member', name }, caches, timeMs))
+  memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number): void {
+    const group = this.#assignment?.document.group;
+    if (group !== undefined && this.#groups.isOlder(name)) this.verdicts.receiveOlder(group, name, caches);
+    if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
       this.#options.onOwnershipChange();
   }
 
@@ -194,7 +242,7 @@ export class DistributedMode {
 
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
   get cutOffReason(): string | null {
-    return this.isolation.isolationReason(monotonicNow());
+    return this.verdicts.network.cutOffReason(monotonicNow());
   }
 
   /** A monitor that is cut off cannot take over the caches of others. */
@@ -202,10 +250,20 @@ export class DistributedMode {
     return this.cutOffReason !== null;
   }
 
-  /** Returns true if this monitor has polled the cache often enough to report it in `?raw`. */
+  /** Answers a request to `/api/observations`. Returns null until there is a plan. */
+  report(request: ReportRequest): Report | null {
+    return this.verdicts.report(request);
+  }
+
+  /** Returns true if no monitor can confirm the verdict on a cache now. */
+  isUnknown(cache: CacheName): boolean {
+    return this.verdicts.isUnknown(cache);
+  }
+
+  /** Returns true if this monitor reports a cache in `?raw`. A mere last state must not override a member's poll. */
   hasOwnVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
-    return state !== undefined && hasOwnVerdict(state);
+    return state !== undefined && hasOwnVerdict(state) && !this.isUnknown(cache);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
@@ -227,6 +285,7 @@ export class DistributedMode {
         lastSeenMs: (name) => (own.has(name) ? liveness.lastSeenMs(name) : groups.memberLastAnswerMs(name)),
         isReachable: (name) => groups.states.get(name)?.isAvailable ?? false,
         lastAnswerMs: (name) => groups.lastAnswerMs(name),
+        unreachableCachegroups: (name) => this.verdicts.unreachableCachegroups(name),
       },
       this.sources.lastRefusal,
       nowMs,
@@ -242,7 +301,7 @@ export class DistributedMode {
   }
 
   /** Returns the report for the operator, or null if there is no assignment document yet. */
-  #report(): MemberReport | null {
+  #memberReport(): MemberReport | null {
     const document = this.sources.current?.document;
     if (document === undefined) return null;
     const appliedRevision = this.#assignment?.document.revision;
@@ -252,7 +311,7 @@ export class DistributedMode {
       group: document.group,
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
-      unreachable: [],
+      unreachable: this.verdicts.unreachableCachegroups(),
       notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
     };

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
+import type { RequestListener, ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { groupName, monitorName } from '../../common/ids.ts';
+import { Deadline } from '../../common/http/client.ts';
+import { cacheName, groupName, monitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { statusText } from '../health/status-text.ts';
+import { sample } from '../testing/configs.ts';
+import { verdictsOf } from '../testing/group-verdicts.ts';
 import { httpServer } from '../testing/servers.ts';
 import { GroupPeering } from './group-peering.ts';
-import { IsolationDetector } from './reachability/isolation-detector.ts';
+import { OBSERVATIONS_ROUTE, type ReportRequest, readReportRequest } from './verdicts/report-format.ts';
 
 const options = {
   intervalMs: 50,
@@ -32,8 +37,7 @@ it('a member whose answers cannot be read does not make its group unreachable', 
   let answers = 0;
   const asking = new GroupPeering({
     userAgent: 'traffic_monitor/1.2.3',
-    self: monitorName('tm-1'),
-    isolation: new IsolationDetector(),
+    ...verdictsOf('emea'),
     onEvent: (event) => events.push(event),
     onAnswer: () => {
       answers++;
@@ -41,7 +45,7 @@ it('a member whose answers cannot be read does not make its group unreachable', 
     onFault: (error) => assert.fail(String(error)),
   });
   t.after(() => asking.stop());
-  asking.apply([{ name: groupName('apac'), cachegroups: [], members }], options);
+  asking.apply([{ name: groupName('apac'), cachegroups: [], members }], null, options);
   await until('the group has answered often', () => answers >= 10);
   assert.deepEqual(
     events.map(({ isAvailable }) => isAvailable),
@@ -49,10 +53,171 @@ it('a member whose answers cannot be read does not make its group unreachable', 
   );
 });
 
+const edge1 = cacheName('edge-1');
+const apac = groupName('apac');
+
+/** A group with one member, which is served by this listener. */
+async function groupOf(t: TestContext, name: string, listener: RequestListener) {
+  const { port } = await httpServer(t, listener);
+  const members = [{ name: monitorName(`${name}-0`), host: '127.0.0.1', port }];
+  return { name: groupName(name), cachegroups: [], members };
+}
+
+/** The group apac, which has polled edge-1 and serves reports. */
+async function reportingGroup(
+  t: TestContext,
+  send = (response: ServerResponse, body: string): unknown => response.end(body),
+) {
+  const { verdicts, poll } = verdictsOf('apac');
+  const paths = new Set<string>();
+  const requests: ReportRequest[] = [];
+  const group = await groupOf(t, apac, ({ url = '' }, response) => {
+    const { pathname, searchParams } = new URL(url, 'http://127.0.0.1');
+    paths.add(pathname);
+    if (pathname !== OBSERVATIONS_ROUTE) return void response.writeHead(404).end();
+    const request = readReportRequest(searchParams.get('request') ?? undefined);
+    const body = JSON.stringify(verdicts.report(request));
+    // The first request only tests for the route.
+    if (request.monitor === '') return void response.end(body);
+    requests.push(request);
+    send(response, body);
+  });
+  return { group, poll, paths, requests };
+}
+
+/** The peering of a monitor of emea. `answers` has the group and the known caches of each answer. */
+function peeringOf(t: TestContext) {
+  const emea = verdictsOf('emea');
+  const answers: string[][] = [];
+  const peering = new GroupPeering({
+    ...emea,
+    userAgent: 'traffic_monitor/1.2.3',
+    onEvent: () => {},
+    onAnswer: (group, caches) => answers.push([group, ...caches]),
+    onFault: (error) => assert.fail(String(error)),
+  });
+  t.after(() => peering.stop());
+  return { peering, answers, verdict: () => emea.states.get(edge1)?.verdict };
+}
+
+describe('the report of another group', () => {
+  it('is fetched and merged', async (t) => {
+    const { group, poll, paths, requests } = await reportingGroup(t);
+    const { peering, answers, verdict } = peeringOf(t);
+    peering.apply([group], null, options);
+    assert.equal(peering.waitingReason(), 'some groups not asked yet: apac');
+    await until('the group has answered', () => answers.length > 0);
+    assert.deepEqual([answers[0], verdict()?.isAvailable], [[apac, edge1], true]);
+    assert.deepEqual(
+      [requests[0]?.group, requests[0]?.monitor, requests[0]?.isWhole],
+      ['emea', 'emea-0', true],
+    );
+    assert.deepEqual([peering.waitingReason(), peering.isOlder(monitorName('apac-0'))], [null, false]);
+
+    poll({ kind: 'sample', sample: sample({ notAvailable: true }) });
+    await until('the cache is down', () => verdict()?.isAvailable === false);
+    assert.match(statusText(verdict()), /system\.notAvailable == true/);
+    assert.equal(paths.has('/publish/CrStates'), false);
+  });
+
+  for (const [what, status, body] of [
+    ['lacks the route', 404, '404 page not found'],
+    ['answers the route with HTML', 200, '<html></html>'],
+  ] as const) {
+    it(`is replaced by CrStates?local if the monitor ${what}`, async (t) => {
+      const group = await groupOf(t, apac, ({ url }, response) => {
+        if (url === '/publish/CrStates?local') response.end(states);
+        else response.writeHead(status).end(body);
+      });
+      const { peering, answers, verdict } = peeringOf(t);
+      peering.apply([group], null, options);
+      await until('the group was polled', () => peering.waitingReason() === null);
+      assert.deepEqual([answers[0], verdict()?.isAvailable], [[apac, edge1], true]);
+      assert.equal(peering.isOlder(monitorName('apac-0')), true);
+    });
+  }
+
+  it('is refused if it is for another CDN', async (t) => {
+    const { group } = await reportingGroup(t, (response, body) =>
+      response.end(body.replace('test-cdn', 'other')),
+    );
+    const { peering, answers, verdict } = peeringOf(t);
+    peering.apply([group], null, options);
+    await until('the group was polled', () => peering.waitingReason() === null);
+    assert.match(peering.states.get(apac)?.error ?? '', /it monitors CDN "other", not "test-cdn"/);
+    assert.deepEqual([answers, verdict()], [[], null]);
+  });
+
+  it('is asked to relay a group while that group fails', async (t) => {
+    let isFailing = true;
+    const amer = await groupOf(t, 'amer', (_request, response) =>
+      response.writeHead(isFailing ? 503 : 200).end(states),
+    );
+    const { group, requests } = await reportingGroup(t);
+    const { peering } = peeringOf(t);
+    peering.apply([amer, group], null, options);
+    await until('a relay is requested', () => requests.some(({ relay }) => relay.length > 0));
+    const first = requests.find(({ relay }) => relay.length > 0);
+    assert.deepEqual([first?.relay, first?.isWhole], [['amer'], true]);
+    assert.equal(peering.isOlder(monitorName('amer-0')), false);
+    isFailing = false;
+    await until('no relay is requested', () => requests.at(-1)?.relay.length === 0);
+  });
+});
+
+describe('a slow report', () => {
+  /** Starts a report whose body the test sends in parts. Deadlines follow a clock that only `pass` moves. */
+  async function slowReport(t: TestContext) {
+    const { start } = Deadline.prototype;
+    const clock = { nowMs: 0, dueMs: 0, expire: (): void => {} };
+    const started = t.mock.method(Deadline.prototype, 'start', function (this: Deadline, timeoutMs: number) {
+      clock.dueMs = clock.nowMs + timeoutMs;
+      clock.expire = () => start.call(this, 0);
+    });
+    const requested = Promise.withResolvers<[ServerResponse, string]>();
+    const { group } = await reportingGroup(t, (...reply) => requested.resolve(reply));
+    const emea = peeringOf(t);
+    emea.peering.apply([group], null, { ...options, intervalMs: 3_600_000 });
+    const [response, body] = await requested.promise;
+    const write = async (part: string): Promise<void> => {
+      const before = started.mock.callCount();
+      response.write(part);
+      await until('the part is read', () => started.mock.callCount() > before);
+    };
+    const pass = (ms: number): void => {
+      clock.nowMs += ms;
+      if (clock.nowMs >= clock.dueMs) clock.expire();
+    };
+    return { ...emea, response, body, write, pass };
+  }
+
+  it('is not cut off while it makes progress', async (t) => {
+    const { peering, verdict, response, body, write, pass } = await slowReport(t);
+    for (const character of body.slice(0, 5)) {
+      await write(character);
+      pass(0.9 * options.timeoutMs);
+    }
+    response.end(body.slice(5));
+    await until('the group was polled', () => peering.waitingReason() === null);
+    assert.deepEqual([peering.states.get(apac)?.error, verdict()?.isAvailable], [null, true]);
+  });
+
+  it('fails when it stalls', async (t) => {
+    const { peering, answers, body, write, pass } = await slowReport(t);
+    await write(body.slice(0, 5));
+    pass(1.1 * options.timeoutMs);
+    await until('the group was polled', () => peering.waitingReason() === null);
+    assert.match(peering.states.get(apac)?.error ?? '', /deadline exceeded/);
+    assert.deepEqual([answers, peering.isOlder(monitorName('apac-0'))], [[], false]);
+  });
+});
+
 describe("a developer's monitor", () => {
   it('logs once why no running monitor answers, and when one does', async (t) => {
     let isRight = false;
+    let asked = 0;
     const { port } = await httpServer(t, (_request, response) => {
+      asked++;
       response.statusCode = isRight ? 200 : 404;
       response.end(states);
     });
@@ -67,15 +232,10 @@ describe("a developer's monitor", () => {
       info: line('info'),
       debug: () => {},
     } as Log;
-    let asked = 0;
-    const isolation = new IsolationDetector();
-    t.mock.method(isolation, 'recordGroupRequest', () => {
-      asked++;
-    });
     const asking = new GroupPeering({
       userAgent: 'traffic_monitor/1.2.3',
+      ...verdictsOf('emea'),
       self: monitorName('laptop'),
-      isolation,
       isDeveloperMonitor: true,
       log,
       onEvent: () => {},
@@ -84,8 +244,12 @@ describe("a developer's monitor", () => {
     });
     t.after(() => asking.stop());
     const member = { name: monitorName('localhost:9080'), host: '127.0.0.1', port };
-    asking.apply([{ name: groupName('running-monitors'), cachegroups: [], members: [member] }], options);
-    await until('it was asked often', () => asked >= 5);
+    asking.apply(
+      [{ name: groupName('running-monitors'), cachegroups: [], members: [member] }],
+      null,
+      options,
+    );
+    await until('it was asked often', () => asked > 5);
     assert.deepEqual(lines, [
       'warning: monitor localhost:9080 does not report the caches that are not in developer_caches: bad HTTP status: 404; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network',
     ]);

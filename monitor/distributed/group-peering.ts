@@ -4,18 +4,29 @@ import { type Log, LogThrottle } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-import { DISTRIBUTED_PEERS, type PeerContact, PeerStates, sinceAfter } from '../peers/peer-states.ts';
+import { NO_ANSWER, type PeerOpinion } from '../peers/peer-answer.ts';
+import {
+  DISTRIBUTED_PEERS,
+  type PeerContact,
+  PeerStates,
+  type PolledPeer,
+  sinceAfter,
+} from '../peers/peer-states.ts';
 import { parsePeerPoll } from '../pipeline/parse-peer-poll.ts';
 import { changeListeners } from '../poll/change-listener.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
-import { GroupPoller, type GroupResult } from './group-poller.ts';
-import type { IsolationDetector } from './reachability/isolation-detector.ts';
+import { GroupPoller, type GroupResult, type GroupTarget } from './group-poller.ts';
+import { ReportClient, type ReportOutcome } from './report-client.ts';
+import type { CdnVerdicts } from './verdicts/cdn-verdicts.ts';
+import { OBSERVATIONS_ROUTE, type ReportRequest } from './verdicts/report-format.ts';
 
 export interface GroupPeeringOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
-  readonly isolation: IsolationDetector;
+  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'request' | 'receive' | 'receiveOlder'>;
+  /** Returns this monitor's verdict on a cache. It stands for that of a group that sends observations. */
+  readonly verdictOf: (cache: CacheName) => PeerOpinion | null;
   /**
    * A developer's monitor requests the whole CDN, because the others may run in legacy mode. It does not
    * listen for change notifications, to keep their load low.
@@ -24,11 +35,16 @@ export interface GroupPeeringOptions {
   /** The log for warnings while no running monitor answers a developer's monitor. */
   readonly log?: Log;
   readonly onEvent: (event: AvailabilityEvent) => void;
-  /** Called with the caches in a group's answer, after `states` has recorded it. */
+  /** Called with the caches whose state a group knows from its own polls. */
   readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
+  /** Called when `waitingReason` has changed. */
+  readonly onProgress?: () => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
+
+/** A request may take this much longer than the one before, and still gets all changes in between. */
+const CHANGES_MARGIN_MS = 1500;
 
 /** Polls members of the other groups, and keeps what each group reports. */
 export class GroupPeering {
@@ -40,14 +56,30 @@ export class GroupPeering {
   /** The last answers of groups and their members, in ms since the epoch. */
   readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
   readonly #contacts = new Map<MonitorName, PeerContact>();
+  readonly #reports: ReportClient;
+  /** The start of each member's last report on the monotonic clock, and the groups that it was asked to relay. */
+  readonly #fetched = new Map<
+    MonitorName,
+    { readonly sentMs: number; readonly relay: readonly GroupName[] }
+  >();
+  #unpolled = new Set<GroupName>();
+  #own: AssignedGroup | null = null;
+  #timeoutMs = 0;
+  #intervalMs = 0;
 
   constructor(options: GroupPeeringOptions) {
     this.#options = options;
+    this.#reports = new ReportClient(options.userAgent);
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
       seed: `${options.self} groups`,
-      ...(options.isDeveloperMonitor === true ? {} : { listen: changeListeners(options.userAgent) }),
+      ...(options.isDeveloperMonitor === true
+        ? {}
+        : {
+            listen: changeListeners(options.userAgent),
+            fetchReport: (...request) => this.#fetchReport(...request),
+          }),
       onResult: (result) => {
         try {
           this.#record(result);
@@ -59,27 +91,60 @@ export class GroupPeering {
     });
   }
 
-  /** Polls these groups from now on. */
-  apply(groups: readonly AssignedGroup[], options: PeerPollOptions): void {
+  /** Polls these groups from now on, and the other members of this monitor's group. */
+  apply(groups: readonly AssignedGroup[], own: AssignedGroup | null, options: PeerPollOptions): void {
+    const isFirst = this.#intervalMs === 0;
+    this.#own = own;
+    this.#timeoutMs = options.timeoutMs;
+    this.#intervalMs = options.intervalMs;
     this.states.apply(
       groups.map(({ name }) => name),
       2 * (options.intervalMs + options.timeoutMs),
     );
     const names = new Set<string>(
-      groups.flatMap(({ name, members }) => [name, ...members.map((one) => one.name)]),
+      [...groups, ...(own === null ? [] : [own])].flatMap(({ name, members }) => [
+        name,
+        ...members.map((one) => one.name),
+      ]),
     );
     keepOnly(this.#lastAnswerMs.groups, names);
     keepOnly(this.#lastAnswerMs.members, names);
     keepOnly(this.#contacts, names);
+    keepOnly(this.#fetched, names);
     const view = this.#options.isDeveloperMonitor === true ? 'all' : 'local';
-    const asked = groups.map(({ name, members }) => ({
+    const targetOf = ({ name, members }: AssignedGroup): GroupTarget => ({
       name,
       members: members.flatMap((member) => {
         const url = crStatesUrl(member.host, member.port, view);
         return url === null ? [] : [{ name: member.name, url }];
       }),
+    });
+    const members =
+      own === null ? [] : targetOf(own).members.filter(({ name }) => name !== this.#options.self);
+    const ownTargets = members.map((member) => ({
+      name: own?.name as GroupName,
+      isOwn: true,
+      members: [member],
     }));
-    this.#poller.apply(asked, options);
+    this.#poller.apply([...groups.map(targetOf), ...ownTargets], options);
+    const unpolled = groups.filter(({ name }) => isFirst || this.#unpolled.has(name)).map(targetOf);
+    this.#unpolled = new Set(unpolled.flatMap(({ name, members }) => (members.length > 0 ? [name] : [])));
+    if (isFirst) this.pollEarly();
+  }
+
+  pollEarly(): void {
+    if (this.#options.isDeveloperMonitor !== true) this.#poller.pollEarly();
+  }
+
+  /** Returns true if a monitor has been found to send no reports. */
+  isOlder(member: MonitorName): boolean {
+    return this.#poller.isOlder(member);
+  }
+
+  /** Names the groups that have not been polled yet. One of them may be the only one that reaches a cache. */
+  waitingReason(): string | null {
+    const names = this.#unpolled.size === 0 ? null : [...this.#unpolled].join(', ');
+    return names && `some groups not asked yet: ${names}`;
   }
 
   /** Returns true if a member answered its last request, or has had none yet. */
@@ -102,32 +167,98 @@ export class GroupPeering {
     return this.#lastAnswerMs.groups.get(group) ?? null;
   }
 
-  stop(): void {
+  stop(): Promise<void> {
     this.#poller.stop();
+    return this.#reports.close();
   }
 
-  #record({ group, member, url, endMs, durationMs, outcome, isGroupUnreachable }: GroupResult): void {
-    const polled = parsePeerPoll(group, url, { endMs, monotonicMs: monotonicNow(), outcome });
-    const caches = polled.outcome.kind === 'answer' ? polled.outcome.answer.caches : null;
-    const { isolation, onAnswer } = this.#options;
-    isolation.recordGroupRequest({ group, durationMs, isAnswered: caches !== null });
-    this.#noteContact(member, polled.outcome.kind === 'error' ? polled.outcome.reason : null, endMs);
-    if (outcome.kind === 'answer' && caches === null) this.#poller.reconnect(group, member);
-    // One failed member does not make its group unreachable while there is another member to try.
-    if (outcome.kind === 'failure' && !isGroupUnreachable) return;
-    // An unreadable answer does not either. The last answer of another member counts until it expires.
-    if (outcome.kind === 'answer' && caches === null && this.states.get(group)?.isAvailable === true) return;
-    this.states.record(polled);
-    if (polled.outcome.kind === 'error') {
-      const reason = outcome.kind === 'failure' ? outcome.failure.text : polled.outcome.reason;
-      this.#logSilence(group, member, reason, endMs);
+  /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
+  async #fetchReport(
+    group: GroupName,
+    { name, url }: GroupTarget['members'][number],
+    isEarly: boolean,
+  ): Promise<ReportOutcome> {
+    const { verdicts } = this.#options;
+    const { roundTripMs } = verdicts.network;
+    // A new connection and a lost packet cost a round trip each.
+    const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
+      this.#reports.fetch(url, request, verdicts.cdn, this.#timeoutMs + 2 * roundTripMs);
+    // An older monitor logs each request, so it only ever gets this short one.
+    const test = this.#fetched.has(name) ? null : await fetch({ isWhole: false });
+    if (test?.kind === 'failure') return test;
+    const relay = this.#unheardGroups();
+    const last = this.#fetched.get(name);
+    const isWhole = !isEarly || last === undefined || relay.some((one) => !last.relay.includes(one));
+    const sinceMs = monotonicNow() - (last?.sentMs ?? Number.NEGATIVE_INFINITY);
+    const changesMs = Math.round(Math.min(sinceMs + roundTripMs + CHANGES_MARGIN_MS, 4 * this.#intervalMs));
+    const request = verdicts.request(group, { isWhole, changesMs, relay });
+    const outcome = await fetch(request);
+    if (outcome.kind === 'report') this.#fetched.set(name, { sentMs: outcome.sentMs, relay });
+    else if (outcome.isUnknownRoute) this.#fetched.delete(name);
+    return outcome;
+  }
+
+  /** Returns the groups that fail, and this monitor's own if one of its members does. */
+  #unheardGroups(): readonly GroupName[] {
+    const failing = this.states.sorted.filter(({ error }) => error !== null).map(({ name }) => name);
+    const isFailing = ({ name }: { name: MonitorName }): boolean => this.#contacts.get(name)?.error != null;
+    return this.#own?.members.some(isFailing) === true ? [...failing, this.#own.name] : failing;
+  }
+
+  #record(result: GroupResult): void {
+    const { group, member, endMs, outcome, isGroupUnreachable } = result;
+    const { polled, known } = this.#read(result);
+    const error = polled.outcome.kind === 'error' ? polled.outcome.reason : null;
+    const unheard = this.#unheardGroups().length;
+    this.#noteContact(member, error, endMs);
+    if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, member);
+    // One failed member does not make its group unreachable while there is another member to try. An
+    // unreadable answer does not either: the last answer of another member counts until it expires.
+    const hasOther =
+      outcome.kind === 'failure' ? !isGroupUnreachable : this.states.get(group)?.isAvailable === true;
+    const isPartial = outcome.kind === 'report' && !outcome.isWhole;
+    if (group !== this.#own?.name && (error === null ? !isPartial : !hasOther)) {
+      this.states.record(polled);
+      if (error !== null)
+        this.#logSilence(group, member, outcome.kind === 'failure' ? outcome.failure.text : error, endMs);
+      if (this.#unpolled.delete(group)) this.#options.onProgress?.();
     }
-    if (caches === null) return;
+    // The other groups may know what this one has seen.
+    if (this.#unheardGroups().length > unheard) this.pollEarly();
+    if (error !== null || group === this.#own?.name) return;
     if (this.#throttle.reset(group))
       this.#options.log?.info(`monitor ${member} reports the caches that are not in developer_caches`);
     this.#lastAnswerMs.members.set(member, endMs);
     this.#lastAnswerMs.groups.set(group, endMs);
-    onAnswer(group, caches.keys(), endMs);
+    this.#options.onAnswer(group, known, endMs);
+  }
+
+  /** Passes a response on to the verdicts. Returns it as a peer's answer, with the caches whose state it knows. */
+  #read({ group, url, endMs, durationMs, outcome }: GroupResult): {
+    polled: PolledPeer<GroupName>;
+    known: Iterable<CacheName>;
+  } {
+    const { verdicts, verdictOf } = this.#options;
+    const times = { endMs, monotonicMs: monotonicNow() };
+    if (outcome.kind !== 'report') {
+      const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
+      const polled = parsePeerPoll(group, shownUrl, { ...times, outcome });
+      if (polled.outcome.kind === 'error') return { polled, known: [] };
+      const { caches } = polled.outcome.answer;
+      verdicts.network.groupResponded(group, times.monotonicMs - durationMs, times.monotonicMs);
+      verdicts.receiveOlder(group, '', caches);
+      return { polled, known: caches.keys() };
+    }
+    const reported = verdicts.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
+    const caches = new Map<CacheName, PeerOpinion>();
+    const known: CacheName[] = [];
+    for (const [cache, isKnown] of reported) {
+      const opinion = outcome.isWhole ? verdictOf(cache) : null;
+      if (opinion !== null) caches.set(cache, opinion);
+      if (isKnown) known.push(cache);
+    }
+    const answer = { ...NO_ANSWER, caches };
+    return { polled: { peer: group, ...times, outcome: { kind: 'answer', answer } }, known };
   }
 
   #noteContact(member: MonitorName, error: string | null, timeMs: number): void {

@@ -1,6 +1,7 @@
 import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { getOrCreate } from '../../common/maps.ts';
+import type { Snapshot, Threshold } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { CachePlan } from '../pipeline/cache-plan.ts';
@@ -58,7 +59,6 @@ export function planGroups(input: GroupPlanInput): GroupPlan {
       assignment: document,
       onlyCaches,
       monitoredCaches: health.monitoredCaches,
-      protocol: settings.healthProtocol,
       // A developer's monitor never takes over other caches.
       groupFailoverMs: onlyCaches === null ? settings.groupFailoverMs : 0,
       peerIntervalMs,
@@ -136,4 +136,25 @@ function assignmentWarnings(
     );
   }
   return warnings;
+}
+
+/**
+ * Drops the thresholds on `queryTime` for caches of other groups, including those that this group has only taken
+ * over. From far away, the duration of a poll shows the distance and not the cache's health.
+ */
+export function withoutFarQueryTimes(
+  caches: readonly MonitoredCache[],
+  { group, groups, failovers }: AssignmentDocument,
+): readonly MonitoredCache[] {
+  const own = new Set(groups.find(({ name }) => name === group)?.cachegroups);
+  const far = new Set(groups.flatMap(({ cachegroups }) => cachegroups).filter((name) => !own.has(name)));
+  for (const { cachegroup } of failovers) far.add(cachegroup);
+  const shared = new Map<readonly Threshold[], readonly Threshold[]>();
+  return caches.map((cache) => {
+    const { server, computedThresholds: all } = cache;
+    const near = getOrCreate(shared, all, () => all.filter(({ stat }) => stat !== 'queryTime'));
+    return far.has(server.cachegroup) && near.length < all.length
+      ? { ...cache, computedThresholds: near }
+      : cache;
+  });
 }

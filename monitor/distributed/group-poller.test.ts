@@ -3,8 +3,10 @@ import { describe, it, type TestContext } from 'node:test';
 import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { Listen } from '../poll/change-listener.ts';
+import { badStatus } from '../poll/fetch-failure.ts';
 import { onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
 import { GroupPoller, type GroupResult, type GroupTarget, MemberRotation } from './group-poller.ts';
+import type { ReportOutcome } from './report-client.ts';
 
 const pollOptions = {
   intervalMs: 40,
@@ -141,6 +143,53 @@ describe('the members of another group', () => {
       members.reduce((sum, { asked }) => sum + asked, 0),
       1,
     );
+  });
+});
+
+describe('a member that lacks the route for reports', () => {
+  async function pollOlder(t: TestContext, isOwn: boolean) {
+    const member = await memberOf(t, 'apac-0');
+    const clock = { nowMs: 0 };
+    const now = performance.now.bind(performance);
+    t.mock.method(performance, 'now', () => now() + clock.nowMs);
+    const refusal = { kind: 'failure', failure: badStatus(404), isUnknownRoute: true } as const;
+    const fetchReport = t.mock.fn(async (): Promise<ReportOutcome> => refusal);
+    const results: GroupResult[] = [];
+    const onResult = (result: GroupResult): unknown => results.push(result);
+    const poller = new GroupPoller({
+      userAgent: 'traffic_monitor/1.2.3',
+      seed: 'tm-1',
+      fetchReport,
+      onResult,
+    });
+    t.after(() => poller.stop());
+    poller.apply([{ ...groupOf('apac', [member]), isOwn }], pollOptions);
+    await until('it counts as older', () => poller.isOlder(monitorName('apac-0')));
+    return { member, clock, fetchReport, results, poller };
+  }
+
+  it('is polled for its verdicts until it has been upgraded', async (t) => {
+    const { clock, fetchReport, results, poller } = await pollOlder(t, false);
+    await until('it has answered', () => results.length > 0);
+    assert.equal(results[0]?.outcome.kind, 'answer');
+    const report = { version: 1, cdn: 'cdn', timeMs: 0, monitors: [], verdicts: [], caches: [] } as const;
+    fetchReport.mock.mockImplementation(async () => ({
+      kind: 'report',
+      report,
+      isWhole: true,
+      sentMs: 0,
+      arrivedMs: 0,
+    }));
+    clock.nowMs += 15_000;
+    await until('it sends reports', () => results.at(-1)?.outcome.kind === 'report');
+    assert.equal(poller.isOlder(monitorName('apac-0')), false);
+  });
+
+  it("is not polled for its verdicts if it is in this monitor's group", async (t) => {
+    const { member, clock, fetchReport, results } = await pollOlder(t, true);
+    clock.nowMs += 15_000;
+    await until('it is asked again', () => fetchReport.mock.callCount() > 1);
+    assert.deepEqual([member.asked, results], [0, []]);
   });
 });
 

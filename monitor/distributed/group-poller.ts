@@ -1,13 +1,17 @@
 import type { GroupName, MonitorName } from '../../common/ids.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import { stableHash } from '../../common/strings.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../poll/change-listener.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
 import { PeerConnection, type PeerPollOptions } from '../poll/peer-poller.ts';
 import { PollLoop } from '../poll/poll-loop.ts';
+import type { ReportOutcome } from './report-client.ts';
 
-/** Another group, and the URLs of its members. */
+/** Another group and the URLs of its members, or one member of this monitor's group. */
 export interface GroupTarget {
   readonly name: GroupName;
+  /** True for a member of this monitor's group. Only its report is fetched here; its verdicts are a peer's. */
+  readonly isOwn?: boolean;
   readonly members: readonly { readonly name: MonitorName; readonly url: string }[];
 }
 
@@ -19,7 +23,7 @@ export interface GroupResult {
   /** Wall-clock time, in ms since the epoch. */
   readonly endMs: number;
   readonly durationMs: number;
-  readonly outcome: FetchOutcome;
+  readonly outcome: FetchOutcome | ReportOutcome;
   /** True if this request failed and the last request to every other member failed too. */
   readonly isGroupUnreachable: boolean;
 }
@@ -31,6 +35,12 @@ export interface GroupPollerOptions {
   readonly onResult: (result: GroupResult) => void;
   /** If given, a member that announces a change is polled early. */
   readonly listen?: Listen;
+  /** If given, members are asked for a report. Only those that lack the route are polled at their `url`. */
+  readonly fetchReport?: (
+    group: GroupName,
+    member: GroupTarget['members'][number],
+    isEarly: boolean,
+  ) => Promise<ReportOutcome>;
 }
 
 interface PolledGroup {
@@ -40,9 +50,18 @@ interface PolledGroup {
   /** Keyed by member name. */
   readonly connections: Map<string, PeerConnection>;
   readonly early: EarlyPolls;
-  readonly listeners: readonly (ReturnType<Listen> | undefined)[];
+  /** Keyed by member name. */
+  readonly listeners: Map<string, ReturnType<Listen> | undefined>;
+  /** The member that announced a change last. It reports for its whole group, so it is the most current. */
+  announcer: string | null;
   isClosed: boolean;
 }
+
+/** A monitor without reports is asked for one again after this long, because it may have been upgraded. */
+const OLDER_MS = 15_000;
+
+/** Early reports have only the changes, so they can follow each other more closely than whole CrStates. */
+const EARLY_REPORT_SPACING_MS = 250;
 
 /** A group of n members uses each connection once in n intervals. Few groups have more than ten. */
 const MAX_IDLE_INTERVALS = 20;
@@ -50,18 +69,20 @@ const MAX_IDLE_INTERVALS = 20;
 /** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */
 export class GroupPoller {
   readonly #options: GroupPollerOptions;
+  /** True for the members that send reports. For the others, the time at which they last refused one. */
+  readonly #olderMs = new Map<string, number | true>();
   readonly #loop = new PollLoop<GroupTarget, PeerPollOptions, PolledGroup>({
-    nameOf: (group) => group.name,
+    nameOf: ({ name, isOwn, members }) => (isOwn === true ? `${name} ${members[0]?.name}` : name),
     isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
     open: (group, options) => this.#open(group, options),
     close: (polled) => {
       polled.isClosed = true;
       polled.early.close();
-      for (const listener of polled.listeners) listener?.close();
+      for (const listener of polled.listeners.values()) listener?.close();
       for (const connection of polled.connections.values()) connection.close();
     },
     onTick: (polled) => {
-      for (const member of polled.rotation.next()) this.#poll(polled, member);
+      for (const member of polled.rotation.next()) this.#poll(polled, member, false);
     },
     scheduleOptions: () => ({ seed: this.#options.seed }),
   });
@@ -73,7 +94,22 @@ export class GroupPoller {
   /** Polls these groups from now on. Unchanged groups keep their connections and their slots. */
   apply(groups: readonly GroupTarget[], options: PeerPollOptions): void {
     const withMembers = groups.filter(({ members }) => members.length > 0);
+    keepOnly(
+      this.#olderMs,
+      new Set<string>(groups.flatMap(({ members }) => members.map(({ name }) => name))),
+    );
     this.#loop.apply(withMembers, options);
+  }
+
+  /** Polls each group that answers now, or as soon as its last early poll allows. */
+  pollEarly(): void {
+    for (const { rotation, early } of this.#loop.states.values())
+      if (rotation.hasHealthyMember) early.requestNow();
+  }
+
+  /** Returns true if a member has been found to send no reports. */
+  isOlder(member: MonitorName): boolean {
+    return typeof this.#olderMs.get(member) === 'number';
   }
 
   /** Returns true if this member responded to the last request, or has not been polled yet. */
@@ -93,37 +129,50 @@ export class GroupPoller {
   #open(target: GroupTarget, options: PeerPollOptions): PolledGroup {
     const names = target.members.map(({ name }) => name);
     const rotation = new MemberRotation(names, stableHash(`${this.#options.seed} ${target.name}`));
-    // Each member reports the verdicts of its whole group, so the last one to announce a change is the most current.
-    let lastAnnouncer = names[0] ?? '';
-    const spacingMs = () => earlySpacingMs(options.intervalMs, this.#loop.states.size);
+    const spacingMs = (): number => {
+      const { size } = this.#loop.states;
+      const wholeMs = earlySpacingMs(options.intervalMs, size);
+      const hasReports = names.every((name) => this.#olderMs.get(name) === true);
+      return hasReports ? Math.min(wholeMs, earlySpacingMs(4 * EARLY_REPORT_SPACING_MS, size)) : wholeMs;
+    };
     const early = new EarlyPolls(spacingMs, () => {
-      const isStarted = rotation.startEarly(lastAnnouncer);
-      if (isStarted) this.#poll(polled, lastAnnouncer);
-      return isStarted;
+      const member = rotation.startEarly(polled.announcer);
+      if (member === null) return false;
+      polled.announcer = null;
+      this.#poll(polled, member, true);
+      return true;
     });
-    const listeners = target.members.map(({ name, url }) =>
-      this.#options.listen?.(url, () => {
-        lastAnnouncer = name;
-        early.request();
-      }),
-    );
-    const connections = new Map<string, PeerConnection>();
-    const polled: PolledGroup = { target, options, rotation, connections, early, listeners, isClosed: false };
+    const polled: PolledGroup = {
+      ...{ target, options, rotation, early, connections: new Map(), listeners: new Map() },
+      announcer: null,
+      isClosed: false,
+    };
+    for (const member of target.members) this.#listen(polled, member);
     return polled;
   }
 
-  #poll(polled: PolledGroup, memberName: string): void {
-    const { target, options, rotation, connections } = polled;
+  #listen(polled: PolledGroup, { name, url }: GroupTarget['members'][number]): void {
+    const onChange = (): void => {
+      polled.announcer = name;
+      polled.early.request();
+    };
+    polled.listeners.get(name)?.close();
+    polled.listeners.set(name, this.#options.listen?.(url, onChange));
+  }
+
+  #poll(polled: PolledGroup, memberName: string, isEarly: boolean): void {
+    const { target, rotation } = polled;
     const member = target.members.find(({ name }) => name === memberName);
     if (member === undefined || polled.isClosed) return;
-    const connection =
-      connections.get(memberName) ??
-      new PeerConnection(member.url, this.#options.userAgent, options, MAX_IDLE_INTERVALS);
-    connections.set(memberName, connection);
     const startMs = performance.now();
-    connection.fetch((outcome) => {
-      const substitute = outcome.kind === 'answer' ? null : rotation.failed(memberName);
-      if (outcome.kind === 'answer') rotation.succeeded(memberName);
+    this.#fetch(polled, member, isEarly, (outcome) => {
+      if (polled.isClosed) return;
+      const hasFailed = outcome?.kind === 'failure';
+      // After an outage the listener may be waiting to reconnect, or on a dead connection.
+      if (!hasFailed && !rotation.isAnswering(memberName)) this.#listen(polled, member);
+      const substitute = hasFailed ? rotation.failed(memberName) : null;
+      if (!hasFailed) rotation.succeeded(memberName);
+      if (outcome === null) return;
       this.#options.onResult({
         group: target.name,
         member: member.name,
@@ -133,7 +182,40 @@ export class GroupPoller {
         outcome,
         isGroupUnreachable: !rotation.hasHealthyMember,
       });
-      if (substitute !== null) this.#poll(polled, substitute);
+      if (substitute !== null) this.#poll(polled, substitute, isEarly);
+    });
+  }
+
+  /** Fetches a member's report, or else its verdicts. The outcome is null for an older member of the own group. */
+  #fetch(
+    polled: PolledGroup,
+    member: GroupTarget['members'][number],
+    isEarly: boolean,
+    done: (outcome: GroupResult['outcome'] | null) => void,
+  ): void {
+    const { target, options, connections } = polled;
+    const { fetchReport, userAgent } = this.#options;
+    const { name, url } = member;
+    const known = this.#olderMs.get(name);
+    const fetchVerdicts = (): void => {
+      if (target.isOwn === true || polled.isClosed) done(null);
+      else
+        getOrCreate(
+          connections,
+          name,
+          () => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS),
+        ).fetch(done);
+    };
+    if (fetchReport === undefined || (typeof known === 'number' && performance.now() - known < OLDER_MS)) {
+      fetchVerdicts();
+      return;
+    }
+    void fetchReport(target.name, member, isEarly).then((outcome) => {
+      if (outcome.kind === 'report') this.#olderMs.set(name, true);
+      else if (outcome.isUnknownRoute || typeof known === 'number')
+        this.#olderMs.set(name, performance.now());
+      if (this.isOlder(name)) fetchVerdicts();
+      else done(outcome);
     });
   }
 }
@@ -184,12 +266,12 @@ export class MemberRotation {
     return chosen;
   }
 
-  /** Marks a member as running for an early tick. Returns false if it is running already. */
-  startEarly(name: string): boolean {
-    const state = this.#stateOf(name);
-    if (state.isRunning) return false;
-    state.isRunning = true;
-    return true;
+  /** Marks a member as running for an early tick: the given one, or else any healthy one. Returns null if it is busy. */
+  startEarly(wanted: string | null): string | null {
+    const name = wanted ?? this.#names.find((one) => this.isAnswering(one) && !this.#stateOf(one).isRunning);
+    if (name === undefined || this.#stateOf(name).isRunning) return null;
+    this.#stateOf(name).isRunning = true;
+    return name;
   }
 
   succeeded(name: string): void {

@@ -1,5 +1,5 @@
 import type { AssignedGroup, GroupMember } from '../../common/assignment/document.ts';
-import type { GroupName, MonitorName } from '../../common/ids.ts';
+import type { CachegroupName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { GroupsView, GroupView, MemberView, Refusal } from '../peers/groups-view.ts';
 import type { Assignment } from './assignment/offers.ts';
 
@@ -9,6 +9,7 @@ export interface MonitorStatus {
   lastSeenMs(member: MonitorName): number | null;
   isReachable(group: GroupName): boolean;
   lastAnswerMs(group: GroupName): number | null;
+  unreachableCachegroups(group: GroupName): readonly CachegroupName[];
 }
 
 /** Returns the groups of an assignment, and which of their members are alive. */
@@ -50,7 +51,7 @@ function groupView(
     members: members.map((member) => memberView(member, self, status, nowMs)),
     reachable: own || status.isReachable(name),
     ageMs: lastAnswerMs === null ? null : Math.max(0, nowMs - lastAnswerMs),
-    unreachableCachegroups: [],
+    unreachableCachegroups: status.unreachableCachegroups(name),
   };
 }
 

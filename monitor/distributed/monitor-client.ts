@@ -124,7 +124,7 @@ export class StatusError extends Error {
  *
  * @throws StatusError if the status is not 200
  */
-async function requestMonitor(
+export async function requestMonitor(
   client: HttpClient,
   url: string,
   options: RequestOptions,

@@ -19,6 +19,8 @@ export interface CacheState {
   readonly lastPollMs: number | null;
   /** The group that reaches the cache while this monitor cannot, per family. Normally null. */
   readonly upFrom: Readonly<Record<Family, GroupName | null>>;
+  /** The end of the last own poll that counted for the verdict, on the monotonic clock. */
+  readonly decisiveMs: number;
   /** Empty unless this monitor polls the cache. */
   readonly polls: PollResults;
 }
@@ -29,7 +31,7 @@ export type VerdictSource =
   /** The config alone, for caches that are ONLINE or cannot be polled. */
   | { readonly kind: 'config' }
   /** Another monitor's verdict. `receivedMs` is in ms since the epoch. */
-  | { readonly kind: 'received'; readonly from: string; readonly receivedMs: number };
+  | { readonly kind: 'received'; readonly from: string | null; readonly receivedMs: number };
 
 /** Who decides on a cache, and whether there is a verdict to serve yet. */
 export type Phase =

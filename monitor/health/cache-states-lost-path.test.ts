@@ -5,14 +5,17 @@ import { planHealth } from '../pipeline/cache-plan.ts';
 import { cacheServer, networkInterface, sample, snapshotOf, statesOf } from '../testing/configs.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { statusText } from './status-text.ts';
+import { judge } from './verdict.ts';
 
 const edge1 = cacheName('edge-1');
 const both = cacheServer('edge-1', { interfaces: [networkInterface(['192.0.2.1', '2001:db8::1'])] });
 const onlyIpv6 = cacheServer('edge-1', { interfaces: [networkInterface(['2001:db8::1'])] });
 const second = { upFrom: groupName('amer'), text: 'down from emea, up from amer' };
 
-/** Sets up a cache whose IPv4 path is lost. */
-function lostOverIpv4() {
+const refused = { kind: 'error', reason: 'refused' } as const;
+
+/** Sets up a cache that is available over both families. */
+function availableCache() {
   const states = statesOf({ caches: [both] });
   const poll = (changes: Partial<ParsedPoll>): boolean =>
     states.record({
@@ -22,9 +25,29 @@ function lostOverIpv4() {
     });
   poll({});
   poll({ family: 'ipv6' });
-  const hasChanged = poll({ outcome: { kind: 'error', reason: 'refused' }, second });
-  return { states, poll, hasChanged, upFrom: () => states.get(edge1)?.upFrom };
+  const state = states.get(edge1) ?? assert.fail();
+  const settle = (): boolean =>
+    states.settle(edge1, {
+      verdict: judge(state.monitored, 'ipv4', { ...refused, second }, state.verdict, 'both'),
+      upFrom: { ipv4: second.upFrom, ipv6: null },
+      ...{ family: 'ipv4', lastPollMs: 7, timeMs: 9 },
+    });
+  return { states, state, poll, settle };
 }
+
+/** Sets up a cache whose IPv4 path is lost. */
+function lostOverIpv4() {
+  const { states, poll, settle } = availableCache();
+  poll({ outcome: refused, isUndecided: true });
+  return { states, poll, settle, hasChanged: settle(), upFrom: () => states.get(edge1)?.upFrom };
+}
+
+it('an undecided poll leaves the verdict as it is', () => {
+  const { state, poll } = availableCache();
+  const { verdict } = state;
+  assert.equal(poll({ outcome: refused, isUndecided: true }), false);
+  assert.equal(state.verdict, verdict);
+});
 
 describe('a cache whose path over IPv4 is lost', () => {
   it('stays available over both families, and the change is reported', () => {
@@ -33,6 +56,8 @@ describe('a cache whose path over IPv4 is lost', () => {
     assert.deepEqual([hasChanged, isAvailable, ipv4Available, ipv6Available], [true, true, true, true]);
     assert.equal(statusText({ cause }), 'REPORTED - down from emea, up from amer: refused');
   });
+
+  it('is reported as a change only once', () => assert.equal(lostOverIpv4().settle(), false));
 
   it('recovers with a good poll over IPv4, but not over IPv6', () => {
     const { poll, upFrom } = lostOverIpv4();
@@ -53,23 +78,4 @@ describe('a cache whose path over IPv4 is lost', () => {
       assert.deepEqual(upFrom(), { ipv4: null, ipv6: null });
     });
   }
-});
-
-describe('a cache that was overloaded when its path was lost', () => {
-  it('stays down until another group has had the time to measure its bandwidth', () => {
-    const limited = networkInterface(['192.0.2.1'], { maxBandwidth: 1000 });
-    const states = statesOf({ caches: [cacheServer('edge-1', { interfaces: [limited] })] });
-    const poll = (at: number, changes: Partial<ParsedPoll>): boolean => {
-      const monotonicMs = at * 1000;
-      const sent = { sample: sample({}, BigInt(at) * 10_000_000n), kind: 'sample' } as const;
-      const times = { endMs: monotonicMs, monotonicMs, durationMs: 5 };
-      states.record({ cache: edge1, poller: 'health', family: 'ipv4', ...times, outcome: sent, ...changes });
-      return states.get(edge1)?.verdict?.isAvailable ?? false;
-    };
-    for (let second = 1; second <= 30; second++) poll(second, {});
-    assert.match(statusText(states.get(edge1)?.verdict), /maximum bandwidth exceeded/);
-    const lost = { outcome: { kind: 'error', reason: 'refused' }, second } as const;
-    const verdicts = Array.from({ length: 14 }, (_, index) => poll(31 + index, lost));
-    assert.equal(verdicts.indexOf(true), 12);
-  });
 });

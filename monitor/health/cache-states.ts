@@ -4,12 +4,19 @@ import {
   isKnown,
   isPolledLocally,
   needsMorePolls,
+  type Phase,
   type VerdictSource,
 } from './cache-state.ts';
 import type { AvailabilityEvent } from './events.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
-import { type Ownership, type PollingRules, TrackedCache } from './tracked-cache.ts';
+import {
+  type Ownership,
+  type PollEffect,
+  type PollingRules,
+  type SettledVerdict,
+  TrackedCache,
+} from './tracked-cache.ts';
 import type { Verdict } from './verdict.ts';
 
 /** The part of a snapshot that the health protocol needs. */
@@ -26,8 +33,8 @@ export interface HealthConfig extends Omit<PollingRules, 'hasSharedPolling'> {
 export interface ReceivedVerdict {
   readonly verdict: Verdict;
   readonly lastPollMs: number | null;
-  /** The name of the monitor or group. */
-  readonly from: string;
+  /** The name of the monitor or group, or null if the cache's status alone decides. */
+  readonly from: string | null;
   readonly receivedMs: number;
 }
 
@@ -79,11 +86,15 @@ export class CacheStates {
     if (cache?.acceptsPolls !== true) return false;
     this.#polls++;
     const { phase, verdict } = cache;
-    const { hasChanged, event } = cache.record(poll, this.#rules);
-    if (event !== null) this.#onEvent(event);
-    this.#verdictChanged(cache, verdict, poll.endMs);
-    this.#phaseChanged(cache, phase);
-    return hasChanged;
+    return this.#applyEffect(cache, cache.record(poll, this.#rules), phase, verdict, poll.endMs);
+  }
+
+  /** Sets the verdict on a cache after an undecided poll. Returns the same as `record`. */
+  settle(name: CacheName, settled: SettledVerdict): boolean {
+    const cache = this.#states.get(name);
+    if (cache?.acceptsPolls !== true) return false;
+    const { phase, verdict } = cache;
+    return this.#applyEffect(cache, cache.settle(settled), phase, verdict, settled.timeMs);
   }
 
   /** Adopts another monitor's verdict, unless local polls or the config already decide. */
@@ -221,6 +232,20 @@ export class CacheStates {
     this.#pollersRevision++;
   }
 
+  /** `phase` and `verdict` are those before the poll. */
+  #applyEffect(
+    cache: CacheState,
+    effect: PollEffect,
+    phase: Phase,
+    verdict: Verdict | null,
+    timeMs: number,
+  ): boolean {
+    if (effect.event !== null) this.#onEvent(effect.event);
+    this.#verdictChanged(cache, verdict, timeMs);
+    this.#phaseChanged(cache, phase);
+    return effect.hasChanged;
+  }
+
   #verdictChanged(cache: CacheState, before: Verdict | null, timeMs: number): void {
     this.#revision++;
     if (cache.verdict === before) return;
@@ -229,7 +254,7 @@ export class CacheStates {
   }
 
   /** Polls and reports only ever make a cache known, or end its need for polls. */
-  #phaseChanged(cache: CacheState, phase: CacheState['phase']): void {
+  #phaseChanged(cache: CacheState, phase: Phase): void {
     if (cache.phase === phase) return;
     if (isKnown(cache) !== isKnown({ phase })) this.#unknownCount--;
     if (needsMorePolls(cache) !== needsMorePolls({ phase })) this.#unpolledCount--;

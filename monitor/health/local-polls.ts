@@ -1,13 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Sample } from '../parse/sample.ts';
-import type { SecondOpinion } from './cause.ts';
 import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
 import { firstRawViolation, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
-import { type PollEvaluation, passesAllChecks } from './verdict.ts';
+import type { PollEvaluation } from './verdict.ts';
 import { computeVitals, type Vitals } from './vitals.ts';
 
 /** What this monitor's own polls have measured of one cache. */
@@ -56,9 +55,6 @@ const MAX_HEALTH_RATE_ERROR = 1 / 24;
 /** Published statistics follow the traffic closely, as in the Go monitor, at the cost of precision. */
 const STAT_AVERAGING: Averaging = { polls: 1, error: 1 / 3 };
 
-/** Another group needs this many health polls to measure a cache's load as well as this monitor did. */
-const POLLS_TO_MEASURE_LOAD = 12;
-
 /** A payload threshold violation expires after this many failed stat polls in a row (D35). */
 const VIOLATION_EXPIRY_POLLS = 3;
 
@@ -88,9 +84,8 @@ export class LocalPolls implements PollResults {
   record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
     const { outcome } = poll;
     if (outcome.kind === 'sample') return this.#recordSample(cache, poll, outcome.sample);
-    const second = poll.second && this.#withLastLoad(cache, poll.second);
-    if (poll.isOvertaken !== true) this.#recordFailure(poll, outcome.reason);
-    return second === undefined ? outcome : { ...outcome, second };
+    this.#recordFailure(poll, outcome.reason);
+    return outcome;
   }
 
   /** Drops the results that do not hold under a new config of the cache. */
@@ -144,19 +139,6 @@ export class LocalPolls implements PollResults {
       isAnswering: failures === 1 && before.isAnswering && before.answeredOver !== family,
     };
     if (poller === 'stat' && failures >= VIOLATION_EXPIRY_POLLS) this.rawViolation = null;
-  }
-
-  /**
-   * Overrides a second opinion if the cache's last response showed an overload that the other group cannot see
-   * yet: in its bandwidth, or in a statistic that only stat polls fetch.
-   */
-  #withLastLoad(cache: MonitoredCache, second: SecondOpinion): SecondOpinion {
-    const { vitals, failures } = this.health;
-    if (vitals === null || failures >= POLLS_TO_MEASURE_LOAD) return second;
-    const load = { vitals: { ...vitals, loadAverage: 0 }, rawViolation: this.rawViolation };
-    if (passesAllChecks(cache, { kind: 'vitals', notAvailable: false, queryTimeMs: 0, ...load }))
-      return second;
-    return { upFrom: null, text: `overloaded when it last answered; ${second.text}` };
   }
 }
 

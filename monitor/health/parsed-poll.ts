@@ -1,7 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
-import type { SecondOpinion } from './cause.ts';
 
 /** Health polls are small and frequent; stat polls fetch all statistics. Each poller has its own rates. */
 export type PollerName = 'health' | 'stat';
@@ -21,8 +20,6 @@ export interface ParsedPoll {
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;
   readonly outcome: ParseOutcome;
-  /** Present if the cache was unreachable and other groups were asked about it. */
-  readonly second?: SecondOpinion;
-  /** A newer poll finished during the wait for the second opinion, and remains the cache's last poll. */
-  readonly isOvertaken?: true;
+  /** The poll failed in distributed mode, where the polls of all monitors decide together. */
+  readonly isUndecided?: true;
 }

@@ -4,12 +4,13 @@ import {
   type Cause,
   HEALTHY,
   type InterfaceProblem,
+  isBandwidthOverload,
   NO_CAUSE,
   type PollCause,
   type ServerFinding,
 } from './cause.ts';
 import { twoDecimals } from './go-numbers.ts';
-import { isBandwidthStat, type Violation } from './thresholds.ts';
+import { isBandwidthStat, isComputedStat, type Violation } from './thresholds.ts';
 
 const AVAILABLE = 'REPORTED - available';
 
@@ -82,14 +83,20 @@ export function violationText({ stat, comparator, value: limit, actual }: Violat
 const UP_FROM = /^REPORTED - down from [^:]+?, up from ([^:]{1,253}): /;
 
 /** A second opinion puts the reason of each group in parentheses. */
-const VIOLATED_STAT = /[ (](\w+) (?:too high|too low|not equal) \(/g;
+const VIOLATED_STAT = /[ (]([\w.]+) (?:too high|too low|not equal) \(/g;
 
 /** Reads the status text of another monitor. Call it only where a peer's response enters. */
 export function parseStatusText(text: string): Cause {
   if (text === '') return NO_CAUSE;
   if (text === AVAILABLE) return HEALTHY;
-  const isBandwidthOverload =
+  const isOverload =
     text.includes(`: ${INTERFACE_TEXTS['max-bandwidth']}`) ||
     [...text.matchAll(VIOLATED_STAT)].some(([, stat = '']) => isBandwidthStat(stat));
-  return { kind: 'reported', text, isBandwidthOverload, upFrom: UP_FROM.exec(text)?.[1] ?? null };
+  return { kind: 'reported', text, isBandwidthOverload: isOverload, upFrom: UP_FROM.exec(text)?.[1] ?? null };
+}
+
+/** Returns true if a verdict rests on rates or on statistics, which a single health poll does not show. */
+export function needsMeasuring(verdict: { readonly cause: Cause }): boolean {
+  const stats = [...statusText(verdict).matchAll(VIOLATED_STAT)].map(([, stat = '']) => stat);
+  return isBandwidthOverload(verdict.cause) || stats.some((stat) => !isComputedStat(stat));
 }

@@ -46,6 +46,15 @@ export interface Ownership {
   readonly problem: string | null;
 }
 
+/** The verdict on a cache that this monitor fails to poll, from the polls of all monitors. */
+export interface SettledVerdict extends Pick<CacheState, 'upFrom' | 'lastPollMs'> {
+  readonly verdict: Verdict;
+  /** The family of the latest poll. */
+  readonly family: Family;
+  /** The time for events, in ms since the epoch. */
+  readonly timeMs: number;
+}
+
 export interface PollEffect {
   /** True if the cache went up or down, or the network path to it was lost or restored. */
   readonly hasChanged: boolean;
@@ -71,6 +80,7 @@ export class TrackedCache implements CacheState {
   source: VerdictSource | null = null;
   lastPollMs: number | null = null;
   upFrom = NO_LOST_PATH;
+  decisiveMs = -Infinity;
   polls = NO_POLLS;
   /** The family that the cache has lost while it stays available. Normally null. */
   #familyLoss: FamilyLoss | null = null;
@@ -132,18 +142,38 @@ export class TrackedCache implements CacheState {
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
     const isFirst = this.polls[poller].last === null;
     const evaluation = this.polls.record(this.monitored, poll);
-    if (needsMorePolls(this) && this.#hasEnoughPolls(poller, evaluation, isFirst, rules))
+    const isUndecided = poll.isUndecided === true;
+    const hasVerdict = !isUndecided || this.verdict !== null;
+    if (needsMorePolls(this) && hasVerdict && this.#hasEnoughPolls(poller, evaluation, isFirst, rules))
       this.phase = nextPhase(this.phase, 'enough-polls');
 
     const isOutdated = this.#isOutdated(poll);
     if (poller === 'health') this.#wasOutdated = isOutdated;
-    const keepsReport = this.phase === 'taking-over' && this.source?.kind === 'received';
+    const keepsReport = this.phase === 'taking-over' && this.source?.kind === 'received' && !isUndecided;
     const effective = withHealthVitals(this.polls, poller, evaluation);
     if (isOutdated || keepsReport || defersToHealthPolls(this, poller, effective)) return NO_EFFECT;
 
-    if (poll.isOvertaken !== true)
-      this.lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
-    return this.#judge(poll, effective, rules.protocol);
+    this.decisiveMs = poll.monotonicMs;
+    if (isUndecided) return NO_EFFECT;
+
+    const { family } = poll;
+    this.lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
+    this.#judgedStartMs[family] = startMs(poll);
+    const upFrom = this.upFrom[family] === null ? this.upFrom : { ...this.upFrom, [family]: null };
+    return this.#publish(
+      poll,
+      judge(this.monitored, family, effective, this.verdict, rules.protocol),
+      upFrom,
+    );
+  }
+
+  /** Takes the verdict that all monitors' polls give after an undecided poll. Needs `acceptsPolls`. */
+  settle({ verdict, upFrom, family, lastPollMs, timeMs }: SettledVerdict): PollEffect {
+    this.phase = nextPhase(this.phase, 'enough-polls');
+    this.lastPollMs = lastPollMs;
+    const isInService = this.monitored.status === 'REPORTED';
+    const served = isInService ? verdict : outOfService(this.monitored, verdict);
+    return this.#publish({ family, poller: 'health', endMs: timeMs }, served, upFrom);
   }
 
   /** Notes that the statistics have had enough successful stat polls. */
@@ -209,28 +239,25 @@ export class TrackedCache implements CacheState {
     return judgedBy(this) !== poll.poller && startMs(poll) < this.#judgedStartMs[poll.family];
   }
 
-  #judge(poll: ParsedPoll, evaluation: PollEvaluation, protocol: PollingProtocol): PollEffect {
-    const { family } = poll;
-    const verdict = judge(this.monitored, family, evaluation, this.verdict, protocol);
+  #publish(
+    poll: Pick<ParsedPoll, 'family' | 'poller' | 'endMs'>,
+    verdict: Verdict,
+    upFrom: CacheState['upFrom'],
+  ): PollEffect {
     // A lost path gets an event too: the cache stays up, but the network needs fixing.
-    const hasChanged = this.#updatePath(family, evaluation) || this.#isAvailable !== verdict.isAvailable;
+    const hasPathChanged = (family: Family): boolean =>
+      (upFrom[family] === null) !== (this.upFrom[family] === null);
+    const hasChanged =
+      this.#isAvailable !== verdict.isAvailable || hasPathChanged('ipv4') || hasPathChanged('ipv6');
     const buildEvent = (): AvailabilityEvent => pollEvent(this.monitored, poll, verdict);
-    const { loss, event } = familyChange(this.#familyLoss, family, this.verdict, verdict, buildEvent);
+    const { loss, event } = familyChange(this.#familyLoss, poll.family, this.verdict, verdict, buildEvent);
     this.#familyLoss = loss;
-    this.#judgedStartMs[family] = startMs(poll);
+    this.upFrom = upFrom;
     this.source = FROM_POLL[poll.poller];
     this.#setVerdict(verdict);
     return hasChanged || event !== null
       ? { hasChanged, event: hasChanged ? buildEvent() : event }
       : NO_EFFECT;
-  }
-
-  /** Stores the group that a second opinion names. Returns true if the path was lost or restored. */
-  #updatePath(family: Family, evaluation: PollEvaluation): boolean {
-    const upFrom = evaluation.kind === 'error' ? (evaluation.second?.upFrom ?? null) : null;
-    const before = this.upFrom[family];
-    if (upFrom !== before) this.upFrom = { ...this.upFrom, [family]: upFrom };
-    return (upFrom === null) !== (before === null);
   }
 
   /** Clears `upFrom` for families that are not polled, because no poll would ever clear it. */

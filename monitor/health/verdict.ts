@@ -93,6 +93,18 @@ export function judge(
   });
 }
 
+/** Returns the flags after a failed poll, with only the error as its text, for other monitors to decide on. */
+export const failureVerdict = (
+  cache: HealthRules,
+  family: Family,
+  reason: string,
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Verdict => ({
+  ...judge(cache, family, { kind: 'error', reason }, previous, protocol),
+  cause: { kind: 'reported', text: reason, isBandwidthOverload: false, upFrom: null },
+});
+
 /** Returns true if a poll found no problem with the cache. */
 export const passesAllChecks = (cache: HealthRules, evaluation: PollEvaluation): boolean =>
   isGood(checkPoll(cache, evaluation));
@@ -171,9 +183,6 @@ export const hasLostFamily = (before: Verdict | null, now: Verdict | null): bool
   before !== null &&
   now?.isAvailable === true &&
   ((before.ipv4Available && !now.ipv4Available) || (before.ipv6Available && !now.ipv6Available));
-
-export const isUpOverBoth = (verdict: Verdict | null): boolean =>
-  verdict?.ipv4Available === true && verdict.ipv6Available;
 
 const healthyVerdicts = new Map<number, Verdict>();
 

@@ -12,8 +12,8 @@ import { until } from '../../common/testing/waiting.ts';
 import { TrafficOpsSession } from '../../common/traffic-ops/session.ts';
 import { GroupPeering } from '../distributed/group-peering.ts';
 import { MonitorClient } from '../distributed/monitor-client.ts';
-import { IsolationDetector } from '../distributed/reachability/isolation-detector.ts';
 import { answered, connectTo, fetchOver } from '../testing/fetching.ts';
+import { verdictsOf } from '../testing/group-verdicts.ts';
 import { httpServer } from '../testing/servers.ts';
 import { Peering } from './peering.ts';
 import { at, edge1, pollingOf } from './testing/polling.ts';
@@ -109,16 +109,10 @@ for (const status of [502, 404, 200]) {
 
     it('is replaced for a group', async (t) => {
       const { port } = await stuckServer(t, status);
-      const self = monitorName('tm-1');
-      const groups = new GroupPeering({
-        ...monitor,
-        self,
-        isolation: new IsolationDetector(),
-        onAnswer: ignore,
-      });
+      const groups = new GroupPeering({ ...monitor, ...verdictsOf('emea'), onAnswer: ignore });
       t.after(() => groups.stop());
       const members = [{ name: monitorName('apac-0'), host: '127.0.0.1', port }];
-      groups.apply([{ name: groupName('apac'), cachegroups: [], members }], options);
+      groups.apply([{ name: groupName('apac'), cachegroups: [], members }], null, options);
       await until('the group is available', () => groups.states.available.length === 1);
     });
   });

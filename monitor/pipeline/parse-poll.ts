@@ -5,6 +5,8 @@ import type { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
+import { isNoResponse } from '../poll/fetch-failure.ts';
+import type { Response } from './poll-review.ts';
 
 /** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
 export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>
@@ -45,4 +47,10 @@ export function toParsedPoll(
     dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
     outcome: parsed,
   };
+}
+
+/** Returns what came back over the network. */
+export function responseOf({ probe, outcome }: PollResult): Response {
+  if (probe.kind !== 'http') return 'unsent';
+  return outcome.kind === 'failure' && isNoResponse(outcome.failure) ? 'none' : 'some';
 }

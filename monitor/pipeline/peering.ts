@@ -1,6 +1,7 @@
-import type { CacheName, MonitorName } from '../../common/ids.ts';
+import type { MonitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
 import { changeListeners } from '../poll/change-listener.ts';
@@ -28,7 +29,7 @@ export interface PeeringOptions {
   /** Called with every result, after `onChange`. */
   readonly onResult: (polled: PolledPeer<MonitorName>) => void;
   /** Called with the caches in each valid answer, after `onResult`. */
-  readonly onCaches?: (peer: MonitorName, caches: Iterable<CacheName>, timeMs: number) => void;
+  readonly onCaches?: (peer: MonitorName, caches: PeerAnswer['caches'], timeMs: number) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -123,7 +124,7 @@ export class Peering {
       if (result.outcome.kind === 'answer') this.#poller.reconnect(peer);
       return;
     }
-    this.#onCaches?.(peer, polled.outcome.answer.caches.keys(), polled.endMs);
+    this.#onCaches?.(peer, polled.outcome.answer.caches, polled.endMs);
   }
 
   /** Drops the answers of peers that are too old. */

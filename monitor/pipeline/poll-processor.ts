@@ -1,14 +1,14 @@
 import type { CacheName } from '../../common/ids.ts';
 import { LogThrottle } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { finish, type Work } from '../../common/work.ts';
-import { type CacheState, hasOwnVerdict, isPolledLocally } from '../health/cache-state.ts';
+import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import type { SecondOpinion } from '../health/cause.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
-import { hasLostFamily, isUpOverBoth } from '../health/verdict.ts';
+import { hasLostFamily } from '../health/verdict.ts';
 import { RecentPolls } from '../history/recent-polls.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
@@ -20,7 +20,7 @@ import type { Statistics } from '../stats/statistics.ts';
 import { AnswerQueue } from './answer-queue.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import { CostlyCaches } from './costly-caches.ts';
-import { parsePoll, parseResult, toParsedPoll } from './parse-poll.ts';
+import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
 
@@ -31,7 +31,7 @@ export interface PollProcessorOptions {
   readonly seed: string;
   readonly states: CacheStates;
   readonly statistics: Statistics;
-  /** The review of distributed mode, or null in legacy mode, where every poll counts. */
+  /** The review of distributed mode, or null where every poll counts: in legacy mode and for developers. */
   readonly review: PollReview | null;
   /** Called when a poll changes the availability of a cache, or loses or restores the path to it. */
   readonly notifyPeers: () => void;
@@ -97,7 +97,6 @@ export class PollProcessor {
     const cachegroups = new Set(plan.health.monitoredCaches.map(({ server }) => server.cachegroup));
     for (const counters of Object.values(this.counters)) counters.retain(cachegroups);
     const warnings = settings.statPolling ? this.#stats.apply(plan, shares) : [];
-    this.#options.review?.apply(plan, shares, () => health.isPolling || stat.isPolling);
     const healthOptions = { ...limits, intervalMs: healthIntervalMs, keepAlive: healthKeepAlive };
     health.apply(own, healthOptions);
     if (settings.statPolling) {
@@ -107,6 +106,11 @@ export class PollProcessor {
     const polled = new Set(own.map(({ cache }) => cache));
     for (const perCache of [this.#shapes, this.recent, this.costly]) perCache.keepOnly(polled);
     return warnings;
+  }
+
+  /** Sends a health poll before its regular time. */
+  pollSoon(cache: CacheName, family: Family): void {
+    this.#pollers.health.pollSoon(cache, family);
   }
 
   stop(): void {
@@ -128,7 +132,9 @@ export class PollProcessor {
       onResult: (result) =>
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
-      retriesRefusals: () => review?.retriesRefusals ?? false,
+      retriesRefusals: () => review !== null,
+      onRetry:
+        poller === 'health' && review !== null ? (cache, family) => review.retried(cache, family) : undefined,
     });
   }
 
@@ -202,31 +208,26 @@ export class PollProcessor {
         return;
       poll = { ...poll, isUnsent: true };
     }
-    const reviewed = review?.review(poll, result) ?? 'count';
-    if (state === undefined || reviewed === 'ignore') return;
-    if (reviewed === 'count') this.#record(state, poll, result);
-    else this.#recordWithOpinion(state, poll, result, reviewed).catch(this.#options.onFault);
+    if (state === undefined) return;
+    this.#record(state, review?.isUndecided(poll) === true ? { ...poll, isUndecided: true } : poll, result);
   }
 
-  /**
-   * Updates the verdict of a cache with a poll.
-   *
-   * @param hasPolledOtherFamily true if this poll has already caused an early one
-   */
-  #record(state: CacheState, poll: ParsedPoll, { target }: PollResult, hasPolledOtherFamily = false): void {
-    const { states, notifyPeers } = this.#options;
+  /** Updates the verdict of a cache with a poll. */
+  #record(state: CacheState, poll: ParsedPoll, result: PollResult): void {
+    const { states, review, notifyPeers } = this.#options;
     const { cache, outcome, endMs, durationMs } = poll;
     const before = state.verdict;
     if (states.record(poll)) notifyPeers();
+    review?.polled(poll, responseOf(result));
     if (poll.poller === 'stat') {
       // The statistics of a good answer take long, so `#handleQueued` records them in steps.
-      if (outcome.kind === 'error') finish(this.#stats.record(poll, target.format));
+      if (outcome.kind === 'error') finish(this.#stats.record(poll, result.target.format));
       return;
     }
     const { verdict } = state;
     const { health } = state.polls;
     // A dead cache stays up until both IP families have failed, so poll the other one now (D152).
-    if (outcome.kind === 'error' && !hasPolledOtherFamily && hasLostFamily(before, verdict))
+    if (outcome.kind === 'error' && poll.isUndecided !== true && hasLostFamily(before, verdict))
       this.#pollers.health.pollSoon(cache);
     this.recent.record(cache, {
       timeMs: endMs,
@@ -236,32 +237,6 @@ export class PollProcessor {
       kbpsOut: health.vitals?.kbpsOut ?? 0,
       durationMs,
     });
-  }
-
-  /** Records a failed poll after other groups have tried to reach the cache. */
-  async #recordWithOpinion(
-    state: CacheState,
-    poll: ParsedPoll,
-    result: PollResult,
-    opinion: Promise<SecondOpinion | null>,
-  ): Promise<void> {
-    const { cache, family, poller } = poll;
-    const { monitored, verdict, upFrom } = state;
-    const { last } = state.polls[poller];
-    // The poll over the other IP family must not wait for this opinion.
-    const pollsOtherFamily =
-      poller === 'health' &&
-      result.target.probes.length > 1 &&
-      upFrom[family] === null &&
-      isUpOverBoth(verdict);
-    if (pollsOtherFamily) this.#pollers.health.pollSoon(cache);
-    const second = await opinion;
-    // The cache may have moved to another monitor, or been replaced by another machine.
-    if (this.#options.states.get(cache) !== state || !isPolledLocally(state)) return;
-    if (!isSameMachine(monitored, state.monitored)) return;
-    let reviewed = second === null ? poll : { ...poll, second };
-    if (state.polls[poller].last !== last) reviewed = { ...reviewed, isOvertaken: true };
-    this.#record(state, reviewed, result, pollsOtherFamily);
   }
 }
 

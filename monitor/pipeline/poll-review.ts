@@ -1,19 +1,16 @@
-import type { SecondOpinion } from '../health/cause.ts';
+import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
-import type { PollResult } from '../poll/cache-poller.ts';
-import type { CachePlan, PollShares } from './cache-plan.ts';
 
-/** Checks whether a failed poll was caused by the cache or by this monitor's network. */
+/** What came back over the network. `none`: a timeout or a refusal. `unsent`: the poll used no network. */
+export type Response = 'some' | 'none' | 'unsent';
+
+/** In distributed mode, the polls of all monitors decide together whether a failed cache is down. */
 export interface PollReview {
-  /** True if a refused connection counts only when it is refused twice. */
-  readonly retriesRefusals: boolean;
-  /** @param isPolling returns true while any poll is running */
-  apply(plan: CachePlan, shares: PollShares, isPolling: () => boolean): void;
-  review(poll: ParsedPoll, result: PollResult): ReviewResult;
+  /** Returns true if a poll is a failure that must not change the verdict by itself. */
+  isUndecided(poll: ParsedPoll): boolean;
+  /** Called when a health poll has had no response for half its timeout, and is sent again. */
+  retried(cache: CacheName, family: Family): void;
+  /** Called with each poll after `CacheStates` has recorded it. */
+  polled(poll: ParsedPoll, response: Response): void;
 }
-
-/**
- * Whether a poll counts now, never, or once other groups have tried to reach the cache. The promise has null if
- * none of them could try. It stays pending if the cache answers this monitor again first.
- */
-export type ReviewResult = 'count' | 'ignore' | Promise<SecondOpinion | null>;

@@ -1,5 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { monotonicNow, type Timers } from '../../common/time.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
@@ -40,6 +41,8 @@ export interface PollerOptions {
   readonly ticks?: TickObserver;
   /** Returns true if a refusal counts only when it happens twice, half the timeout apart. Defaults to false. */
   readonly retriesRefusals?: () => boolean;
+  /** Called when a poll has had no response for half its timeout, and is sent again. */
+  readonly onRetry?: ((cache: CacheName, family: Family) => void) | undefined;
   readonly secureContext?: ConnectionOptions['secureContext'];
   /** Drives ticks, timeouts and durations. Defaults to the system timers. */
   readonly timers?: Timers;
@@ -77,7 +80,7 @@ export const SMALL_BYTES = 16_384;
  */
 const results = new Backlog();
 
-const noopOutcome: FetchOutcome = { kind: 'answer', body: Buffer.alloc(0), contentType: '' };
+export const noopOutcome: FetchOutcome = { kind: 'answer', body: Buffer.alloc(0), contentType: '' };
 
 /** Polls each cache once per interval over its own kept-alive connection, alternating between IPv4 and IPv6. */
 export class CachePoller {
@@ -132,8 +135,11 @@ export class CachePoller {
     for (const connection of this.#loop.states.get(cache)?.connections ?? []) connection?.reconnect();
   }
 
-  /** Polls a cache before its regular tick, as soon as there is room. */
-  pollSoon(cache: CacheName): void {
+  /** Polls a cache before its regular tick, as soon as there is room. Without a family, it takes the next one. */
+  pollSoon(cache: CacheName, family?: Family): void {
+    const polled = this.#loop.states.get(cache);
+    const index = polled?.target.probes.findIndex((probe) => probe.family === family) ?? -1;
+    if (polled !== undefined && index >= 0) polled.tick = index;
     this.#loop.pollSoon(cache);
   }
 
@@ -197,12 +203,17 @@ export class CachePoller {
       return;
     }
     polled.connections ??= [];
-    const connection = polled.connections[probeIndex] ?? this.#connect(polled.target, probe.url, options);
+    const connection = polled.connections[probeIndex] ?? this.#connect(polled.target, probe, options);
     polled.connections[probeIndex] = connection;
     connection.fetch(done);
   }
 
-  #connect(target: PollTarget, url: string, options: PollOptions): RetryingConnection {
+  #connect(
+    target: PollTarget,
+    { url, family }: Extract<Probe, { kind: 'http' }>,
+    options: PollOptions,
+  ): RetryingConnection {
+    const { onRetry } = this.#options;
     return new RetryingConnection({
       url,
       fqdn: target.fqdn,
@@ -214,6 +225,7 @@ export class CachePoller {
       keepAlive: keepsConnections(target, options),
       idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),
       retriesRefusals: this.#options.retriesRefusals ?? (() => false),
+      onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,
       timers: this.#timers,
       aliases: () => aliasesOf(target),

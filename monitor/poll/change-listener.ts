@@ -130,6 +130,14 @@ export class EarlyPolls {
     );
   }
 
+  /** Like `request`, but starts the poll before it returns if the spacing allows that. */
+  requestNow(): void {
+    if (this.#timer !== null) return;
+    const isDue = performance.now() >= this.#lastMs + this.#spacingMs();
+    if (isDue) this.#lastMs = performance.now();
+    if (!isDue || !this.#poll()) this.request();
+  }
+
   close(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
   }

@@ -8,6 +8,10 @@ export interface RetryingConnectionOptions extends ConnectionOptions {
    * Returns true if a failure without a response counts only when it happens twice, half the timeout apart.
    */
   readonly retriesRefusals: () => boolean;
+  /** True if even the first request and those after a failure are retried. */
+  readonly alwaysRetries?: boolean;
+  /** Called just before a retry. */
+  readonly onRetry?: (() => void) | undefined;
 }
 
 /**
@@ -70,10 +74,11 @@ export class RetryingConnection {
     };
     const retry = (): void => {
       if (this.#connection.hasResponse) return;
+      this.#options.onRetry?.();
       this.#second = new CacheConnection(this.#options);
       send(this.#second, halfMs, this.#timers.now());
     };
-    if (this.#wasFast) this.#timer = this.#timers.set(retry, halfMs);
+    if (this.#wasFast || this.#options.alwaysRetries === true) this.#timer = this.#timers.set(retry, halfMs);
     send(this.#connection, timeoutMs);
   }
 

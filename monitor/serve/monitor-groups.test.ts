@@ -38,6 +38,7 @@ const view = groupsView(
     isLive: (name) => name === 'apac-0',
     lastSeenMs: () => NOW_MS - 2000,
     isReachable: () => true,
+    unreachableCachegroups: () => [],
     lastAnswerMs: () => NOW_MS - 500,
   },
   { source: 'configmap', reason: 'too old', timeMs: Date.UTC(2026, 0, 2) },
@@ -111,6 +112,22 @@ describe('/api/monitor-groups', () => {
         ['own', 'emea-0', 100],
       ],
     );
+  });
+
+  it('marks only the caches whose state is unknown', () => {
+    const { sorted } = statesOf({ caches: ['known', 'lost'].map((name) => cacheServer(name)) });
+    const { caches } = JSON.parse(
+      monitorGroups(
+        view,
+        sorted,
+        () => null,
+        'emea-0',
+        NOW_MS,
+        (name) => name === 'lost',
+      ),
+    );
+    assert.equal(caches.lost.unknown, true);
+    assert.equal('unknown' in caches.known, false);
   });
 
   it('has one group of this monitor and its peers in legacy mode', () => {

@@ -1,5 +1,5 @@
 import { cachegroupsWithoutBackup } from '../../common/assignment/without-backup.ts';
-import type { GroupName } from '../../common/ids.ts';
+import type { CacheName, GroupName } from '../../common/ids.ts';
 import { byByteOrder } from '../../common/strings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
@@ -18,6 +18,7 @@ export function monitorGroups(
   groupOf: (cache: CacheState) => GroupName | null,
   self: string,
   nowMs: number,
+  isUnknown: (cache: CacheName) => boolean = () => false,
 ): string {
   const { refused, ...rest } = view;
   const withoutBackup = new Set([...cachegroupsWithoutBackup(view.groups).values()].flat());
@@ -32,7 +33,7 @@ export function monitorGroups(
   // An object would put numeric names first.
   const members = caches.map(
     (cache) =>
-      `${JSON.stringify(cache.monitored.name)}:${JSON.stringify(cacheEntry(cache, groupOf(cache), self, nowMs))}`,
+      `${JSON.stringify(cache.monitored.name)}:${JSON.stringify({ ...cacheEntry(cache, groupOf(cache), self, nowMs), ...(isUnknown(cache.monitored.name) && { unknown: true }) })}`,
   );
   return `${head.slice(0, -1)},"caches":{${members.join(',')}}}`;
 }

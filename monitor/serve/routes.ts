@@ -2,13 +2,15 @@ import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { SECOND_OPINION_ROUTE } from '../distributed/reachability/opinion-format.ts';
+import { SECOND_OPINION_ROUTE } from '../distributed/second-opinions/opinion-format.ts';
+import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
 import { type CrStatesView, CrStatesWriter } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
+import { observationsReply } from './distributed/observations.ts';
 import { secondOpinionReply } from './distributed/second-opinion.ts';
 import { eventLog } from './events.ts';
 import type { Route } from './http/app.ts';
@@ -79,7 +81,15 @@ export function createRoutes(served: Served): readonly Route[] {
       build: () => {
         const nowMs = Date.now();
         const { view, groupOf } = served.groupsView(nowMs);
-        return monitorGroups(withContacts(view, served), caches(), groupOf, served.monitorName(), nowMs);
+        const isUnknown = (cache: CacheName): boolean => served.groups?.isUnknown(cache) ?? false;
+        return monitorGroups(
+          withContacts(view, served),
+          caches(),
+          groupOf,
+          served.monitorName(),
+          nowMs,
+          isUnknown,
+        );
       },
       settleMs: () => GROUPS_SETTLE_MS,
       boot,
@@ -154,6 +164,12 @@ export function createRoutes(served: Served): readonly Route[] {
       isUrgent: true,
       isUngated: true,
       answer: ({ query }) => secondOpinionReply(query, served.secondOpinions),
+    },
+    {
+      path: OBSERVATIONS_ROUTE,
+      isUrgent: true,
+      isUngated: true,
+      answer: ({ query }) => observationsReply(query, served.groups),
     },
     ...webUiRoutes(served, values),
   ];

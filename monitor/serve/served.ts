@@ -3,8 +3,9 @@ import type { SnapshotHistoryEntry, TrafficOpsStatus } from '../../common/traffi
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Settings } from '../config/settings.ts';
-import type { RemotePollResult } from '../distributed/reachability/opinion-format.ts';
+import type { RemotePollResult } from '../distributed/second-opinions/opinion-format.ts';
 import type { OtherMonitors } from '../distributed/statistics-format.ts';
+import type { Report, ReportRequest } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { EventRing } from '../health/events.ts';
@@ -39,6 +40,10 @@ export interface ServedGroups extends GroupVerdicts {
   readonly silentGroups: ReadonlySet<GroupName>;
   /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
+  /** Returns true if no monitor can confirm the verdict on a cache now. */
+  isUnknown(cache: CacheName): boolean;
+  /** Returns the observations that another monitor asks for, or null until there is a plan. */
+  report(request: ReportRequest): Report | null;
 }
 
 /** Polls caches on behalf of other groups. */

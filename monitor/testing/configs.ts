@@ -22,6 +22,7 @@ import type { MonitorSettings, OpsSettings, Settings } from '../config/settings.
 import { CacheStates, type HealthConfig } from '../health/cache-states.ts';
 import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
+import { judge } from '../health/verdict.ts';
 import { NO_STATS } from '../parse/payload-stats.ts';
 import type { Sample } from '../parse/sample.ts';
 import { CombinedStates } from '../peers/combined-states.ts';
@@ -172,8 +173,17 @@ export function recordError(states: CacheStates, cache: string, endMs: number, r
 
 /** Records a health poll over IPv4 that failed here, while `group` sees the cache healthy. */
 export function recordPathLost(states: CacheStates, cache: string, endMs: number, group: string): void {
+  const name = cacheName(cache);
+  const failure = { kind: 'error', reason: 'connection refused' } as const;
+  states.record({ ...pollOf(cache, endMs, failure), isUndecided: true });
+  const state = states.get(name);
+  if (state === undefined) throw new Error(`no cache is called "${cache}"`);
   const second = { upFrom: groupName(group), text: `down from emea, up from ${group}` };
-  states.record({ ...pollOf(cache, endMs, { kind: 'error', reason: 'connection refused' }), second });
+  states.settle(name, {
+    verdict: judge(state.monitored, 'ipv4', { ...failure, second }, state.verdict, 'both'),
+    upFrom: { ...state.upFrom, ipv4: second.upFrom },
+    ...{ family: 'ipv4', lastPollMs: endMs, timeMs: endMs },
+  });
 }
 
 const pollOf = (cache: string, endMs: number, outcome: ParsedPoll['outcome']): ParsedPoll => ({

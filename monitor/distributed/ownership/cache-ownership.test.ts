@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../../common/ids.ts';
 import { configOf, goodPoll, monitoredCache, serverOf } from '../../health/testing/builders.ts';
 import { WatchedStates } from '../../health/testing/watched-states.ts';
-import { DISTRIBUTED_PEERS, PEERS, PeerStates } from '../../peers/peer-states.ts';
+import { PEERS, PeerStates } from '../../peers/peer-states.ts';
 import { CacheOwnership } from './cache-ownership.ts';
 import { documentOf } from './testing/simulation.ts';
 
@@ -16,17 +16,12 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
   const ownership = new CacheOwnership({
     self: monitorName('amer-0'),
     states,
-    sources: {
-      members: new PeerStates(PEERS, () => {}),
-      groups: new PeerStates(DISTRIBUTED_PEERS, () => {}),
-    },
+    members: new PeerStates(PEERS, () => {}),
+    silenceMs: () => 0,
   });
   const times = { groupFailoverMs: 0, peerIntervalMs: PEER_MS, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };
   const giveTo = (group: number): void =>
-    ownership.configure(
-      { assignment: documentOf([group], 'All'), monitoredCaches, protocol: 'optimistic', ...times },
-      0,
-    );
+    ownership.configure({ assignment: documentOf([group], 'All'), monitoredCaches, ...times }, 0);
   giveTo(0);
   states.apply(configOf(monitoredCaches), 0);
   for (const endMs of [1000, 2000]) states.record(goodPoll({ endMs }));

@@ -1,20 +1,22 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
+import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
-import type { HealthProtocol } from '../../config/settings.ts';
 import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
-import { UnreachableGroups, UnreportedCaches } from './failover.ts';
+import type { PeerStates } from '../../peers/peer-states.ts';
+import { UnreachableGroups } from './failover.ts';
 import { Handover } from './handover.ts';
 import { MemberLiveness, type MemberPollOutcome } from './member-liveness.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
-import { type PeerSources, resolveVerdict, type SourceTiers, sourcesByPriority } from './verdict-sources.ts';
 
 export interface OwnershipOptions {
   readonly self: MonitorName;
-  readonly states: Pick<CacheStates, 'get' | 'receive'>;
-  readonly sources: PeerSources;
+  readonly states: Pick<CacheStates, 'get'>;
+  /** The other members of this monitor's group, with their last answers. */
+  readonly members: PeerStates<MonitorName>;
+  /** Returns the time since the latest news of another group, which may have come through a third one. */
+  readonly silenceMs: (group: GroupName) => number;
 }
 
 /** The part of a plan that decides, together with the live monitors, which monitor polls which cache. */
@@ -24,11 +26,7 @@ export interface OwnershipConfig {
   readonly onlyCaches?: ReadonlySet<CacheName> | null;
   /** All caches of the snapshot. */
   readonly monitoredCaches: readonly MonitoredCache[];
-  readonly protocol: HealthProtocol;
-  /**
-   * If no member of a group answers for this long, this monitor polls that group's caches. The same applies,
-   * a little later, to a cache that no monitor reports. 0 disables both.
-   */
+  /** If there is no news of a group for this long, this monitor polls that group's caches. 0 disables this. */
   readonly groupFailoverMs: number;
   /** The interval at which monitors poll each other. */
   readonly peerIntervalMs: number;
@@ -44,16 +42,14 @@ export type Reporter =
   | { readonly kind: 'group'; readonly name: GroupName };
 
 /**
- * Decides which caches this monitor polls, and adopts the verdicts of other monitors for the rest. In a
- * handover the old owner keeps polling a cache until the new one reports it, so every cache always has a
- * poller.
+ * Decides which caches this monitor polls. In a handover the old owner keeps polling a cache until the new one
+ * reports it, so every cache always has a poller.
  */
 export class CacheOwnership {
   readonly liveness = new MemberLiveness();
   readonly #options: OwnershipOptions;
   readonly #unreachable = new UnreachableGroups();
   readonly #handover = new Handover();
-  readonly #unreported = new UnreportedCaches();
   #config: OwnershipConfig | null = null;
   #responsibility: Responsibility | null = null;
   #elsewhere: ReadonlySet<CacheName> = new Set();
@@ -86,32 +82,25 @@ export class CacheOwnership {
   }
 
   /**
-   * Adopts the reported verdicts, and ends the handover of each cache that its new owner reports.
+   * Ends the handover of each cache that its new owner reports.
    *
    * @returns true if the ownership changed
    */
   recordReport(reporter: Reporter, caches: Iterable<CacheName>, nowMs: number): boolean {
-    if (reporter.kind === 'group') this.#unreachable.answered(reporter.name);
+    if (this.#handover.size === 0) return false;
     const handedOver: CacheName[] = [];
     // Others may still repeat the former owner's verdict for this long after a change.
     const echoMs = 2 * (this.#config?.peerIntervalMs ?? 0);
-    const known = new Map<CachegroupName, SourceTiers>();
     for (const cache of caches) {
       const leavingMs = this.#handover.leavingForMs(cache, nowMs);
       if (leavingMs !== null && leavingMs > echoMs && this.#isOwner(reporter, cache)) {
         this.#handover.end(cache);
         handedOver.push(cache);
-      } else this.#adoptVerdict(cache, known, nowMs);
+      }
     }
     if (handedOver.length === 0) return false;
     this.#elsewhere = new Set([...this.#elsewhere, ...handedOver]);
     return true;
-  }
-
-  /** Adopts other monitors' verdicts on those of these caches that have no local verdict. */
-  adoptVerdicts(caches: Iterable<CacheName>, nowMs: number): void {
-    const known = new Map<CachegroupName, SourceTiers>();
-    for (const cache of caches) this.#adoptVerdict(cache, known, nowMs);
   }
 
   /**
@@ -122,11 +111,10 @@ export class CacheOwnership {
   tick(nowMs: number): { readonly hasChanged: boolean; readonly overdue: readonly CacheName[] } {
     if (this.#config === null) return { hasChanged: false, overdue: [] };
     const { groupFailoverMs, handoverTimeoutMs } = this.#config;
-    const hasFailedOver = this.#unreachable.tick(nowMs, groupFailoverMs);
+    const hasFailedOver = this.#unreachable.tick(nowMs, groupFailoverMs, this.#options.silenceMs);
     if (hasFailedOver) this.#distribute(nowMs);
-    const hasTaken = this.#takeOverUnreported(nowMs);
     const overdue = this.#handover.overdue(nowMs, handoverTimeoutMs, (cache) => this.#hasOwner(cache));
-    return { hasChanged: hasFailedOver || hasTaken, overdue };
+    return { hasChanged: hasFailedOver, overdue };
   }
 
   /** The caches of the snapshot that this monitor does not poll. Each change creates a new set. */
@@ -158,23 +146,7 @@ export class CacheOwnership {
     if (state === undefined || this.#responsibility === null) return false;
     const { cachegroup, name } = state.monitored.server;
     if (hasOwnVerdict(state)) return this.#handover.isLeaving(name) || this.#responsibility.isOwn(cachegroup);
-    return this.#responsibility.isOwn(cachegroup) && this.#options.sources.members.opinions(name).length > 0;
-  }
-
-  /** @param known caches the sources, which are the same for all caches of a cachegroup */
-  #adoptVerdict(cache: CacheName, known: Map<CachegroupName, SourceTiers>, nowMs: number): void {
-    const { states, sources } = this.#options;
-    const state = states.get(cache);
-    if (state === undefined || this.#responsibility === null || this.#config === null) return;
-    if (hasOwnVerdict(state)) return;
-    const { cachegroup } = state.monitored.server;
-    let tiers = known.get(cachegroup);
-    if (tiers === undefined) {
-      tiers = sourcesByPriority(cachegroup, this.#responsibility, sources);
-      known.set(cachegroup, tiers);
-    }
-    const sourced = resolveVerdict(cache, tiers, this.#config.protocol);
-    if (sourced !== null) states.receive(cache, { ...sourced, receivedMs: nowMs });
+    return this.#responsibility.isOwn(cachegroup) && this.#options.members.opinions(name).length > 0;
   }
 
   #distribute(nowMs: number): void {
@@ -206,32 +178,6 @@ export class CacheOwnership {
     this.#elsewhere = elsewhere;
   }
 
-  /**
-   * Takes over caches that no monitor reports, until their owner does. The members whose share would include
-   * a cache start earlier and report it, so that the other members need not poll it.
-   */
-  #takeOverUnreported(nowMs: number): boolean {
-    const responsibility = this.#responsibility;
-    if (this.#config === null || responsibility === null || this.#config.groupFailoverMs === 0) return false;
-    const { groupFailoverMs, startTimeoutMs } = this.#config;
-    const { self, states, sources } = this.#options;
-    const reported = [...sources.groups.available, ...sources.members.available].map(
-      ({ answer }) => answer.caches,
-    );
-    const unreported = this.#unreported.findOverdue(
-      this.#elsewhere,
-      (cache) =>
-        reported.some((caches) => caches.has(cache)) || !isToBePolled(states.get(cache)?.monitored.status),
-      (cache) => groupFailoverMs + startTimeoutMs * (responsibility.isInShare(cache, self) ? 1 : 2),
-      nowMs,
-    );
-    if (unreported.length === 0) return false;
-    for (const cache of unreported) this.#handover.begin(cache, nowMs);
-    const taken = new Set(unreported);
-    this.#elsewhere = new Set([...this.#elsewhere].filter((cache) => !taken.has(cache)));
-    return true;
-  }
-
   /** Returns true if this reporter has to poll the cache now. */
   #isOwner(reporter: Reporter, cache: CacheName): boolean {
     const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
@@ -243,9 +189,14 @@ export class CacheOwnership {
 
   /** Returns true if any monitor that has to poll the cache answers. */
   #hasOwner(cache: CacheName): boolean {
-    const { members, groups } = this.#options.sources;
+    const { members, silenceMs } = this.#options;
+    const { assignment, peerIntervalMs = 0 } = this.#config ?? {};
+    const heard =
+      assignment?.groups.filter(
+        ({ name }) => name !== assignment.group && silenceMs(name) < 3 * peerIntervalMs,
+      ) ?? [];
     return (
-      groups.available.some(({ name }) => this.#isOwner({ kind: 'group', name }, cache)) ||
+      heard.some(({ name }) => this.#isOwner({ kind: 'group', name }, cache)) ||
       members.available.some(({ name }) => this.#isOwner({ kind: 'member', name }, cache))
     );
   }

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Redundancy } from '../../../common/assignment/document.ts';
-import { POLL_MS } from './testing/simulated-monitor.ts';
-import { type Simulation, started } from './testing/simulation.ts';
+import { isHealthy, POLL_MS, type Simulation, started } from './testing/simulation.ts';
 
 function begun(redundancy: Redundancy, cachesEach: number): Simulation {
   const simulation = started(redundancy, cachesEach);
@@ -24,9 +23,9 @@ describe('monitors that are cut off from the network and connected again report 
       it(`${what}, ${cachesEach} caches in each cachegroup`, () => {
         for (const cutMs of cutsMs) {
           const simulation = begun(redundancy, cachesEach);
-          for (const number of cutOff) simulation.move(number, 1);
+          for (const number of cutOff) simulation.cutOff(number);
           simulation.run(cutMs);
-          for (const number of cutOff) simulation.move(number, 0);
+          simulation.reconnect();
           simulation.run(2 * POLL_MS);
         }
       });
@@ -38,10 +37,10 @@ describe('a monitor that starts while it is cut off', () => {
   it('does not open before it can know its caches', () => {
     const simulation = begun('All', 2);
     simulation.kill(0);
-    simulation.move(0, 1);
+    simulation.cutOff(0);
     simulation.restart();
     simulation.run(10 * POLL_MS);
-    simulation.move(0, 0);
+    simulation.reconnect();
     simulation.run(6 * POLL_MS);
     for (const { answers, name } of simulation.monitors) assert.equal(answers, true, name);
   });
@@ -53,7 +52,7 @@ describe('a group that loses all its caches at once', () => {
     for (const cache of simulation.caches)
       if (['lima', 'lyon'].includes(cache.cachegroup)) simulation.turn(cache);
     simulation.run(10 * POLL_MS);
-    for (const cache of simulation.caches) if (!cache.isHealthy) simulation.turn(cache);
+    for (const cache of simulation.caches) if (!isHealthy(cache)) simulation.turn(cache);
     simulation.run(5 * POLL_MS);
   });
 });

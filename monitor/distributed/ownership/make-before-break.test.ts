@@ -3,14 +3,17 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import type { Redundancy } from '../../../common/assignment/document.ts';
 import { groupName } from '../../../common/ids.ts';
-import { PEER_MS, POLL_MS } from './testing/simulated-monitor.ts';
 import {
   CACHEGROUPS,
   documentOf,
   GROUPS,
+  isHealthy,
+  PEER_MS,
+  POLL_MS,
   Simulation,
   START,
   STEP_MS,
+  snapshotWithout,
   started,
 } from './testing/simulation.ts';
 
@@ -75,6 +78,14 @@ describe('monitors whose assignment changes at any moment, while caches fail and
     });
   }
 
+  it('keep polling a cache that returns to its former group, until that group knows it again', () => {
+    const simulation = started(1);
+    simulation.assign(documentOf([1, 0, 0, 0, 0, 0], 1));
+    simulation.run(1250);
+    simulation.assign(documentOf([0, 0, 0, 0, 0, 0], 1));
+    simulation.run(4000);
+  });
+
   it('end a handover: each cache is polled by its new group only', async () => {
     await fc.assert(
       fc.property(assign, ({ owners }) => {
@@ -97,7 +108,7 @@ describe('a handover to a group that does not know of it', () => {
     const [first, second] = simulation.caches;
     assert.ok(first !== undefined && second !== undefined);
     for (const monitor of simulation.monitors) {
-      if (monitor.group !== 'emea') monitor.apply(documentOf([2, 0, 1, 1, 2, 2], 'All'), simulation.nowMs);
+      if (monitor.group !== 'emea') monitor.apply(documentOf([2, 0, 1, 1, 2, 2], 'All'), snapshotWithout([]));
     }
     simulation.run(100_000);
     assert.deepEqual(simulation.pollersOf(first), ['amer-0', 'amer-1']);
@@ -123,19 +134,26 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
         const simulation = new Simulation(documentOf(START, redundancy));
         // A monitor reports a cache that it does not know as down.
         simulation.extraDelayMs = Number.POSITIVE_INFINITY;
-        const snapshots = monitors.map(({ unknown }) =>
-          simulation.caches.filter((_, index) => !unknown.includes(index)),
+        const missing = monitors.map(({ unknown }) =>
+          simulation.caches.filter((_, index) => unknown.includes(index)),
         );
         for (const [number, { owners }] of monitors.entries()) {
           simulation.kill(number);
-          simulation.restart(snapshots[number]);
-          simulation.monitors[number]?.apply(documentOf(owners, redundancy), simulation.nowMs);
+          simulation.restart(missing[number]);
+          simulation.monitors[number]?.apply(
+            documentOf(owners, redundancy),
+            snapshotWithout(missing[number] ?? []),
+          );
         }
         const check = (): void => {
           for (const [number, monitor] of simulation.monitors.entries()) {
             assert.ok(monitor.answers, `${monitor.name} is open`);
-            for (const { name, isHealthy } of snapshots[number] ?? [])
-              assert.equal(monitor.isAvailable(name), isHealthy, `${monitor.name} about ${name}`);
+            for (const cache of simulation.caches.filter((one) => !missing[number]?.includes(one)))
+              assert.equal(
+                monitor.isAvailable(cache.name),
+                isHealthy(cache),
+                `${monitor.name} about ${cache.name}`,
+              );
           }
         };
         simulation.run(60_000);
@@ -149,22 +167,30 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
     );
   });
 
-  it('poll a cache that its group does not know, until it does', () => {
+  it('check a cache that its group does not know, and leave it to the group once it does', () => {
     const simulation = new Simulation(documentOf(START, 'All'));
     const added = simulation.caches.at(-1);
     assert.ok(added !== undefined);
     simulation.extraDelayMs = Number.POSITIVE_INFINITY;
-    const restartItsGroup = (caches = simulation.caches): void => {
+    const restartItsGroup = (missing: typeof simulation.caches = []): void => {
       simulation.kill(4);
       simulation.kill(5);
-      simulation.restart(caches);
+      simulation.restart(missing);
     };
-    restartItsGroup(simulation.caches.slice(0, -1));
+    restartItsGroup([added]);
     simulation.run(30_000);
-    assert.deepEqual(simulation.pollersOf(added), ['amer-0', 'amer-1', 'apac-0', 'apac-1']);
+    assert.deepEqual(simulation.pollersOf(added), []);
+    const reported = (): boolean[] =>
+      simulation.monitors.slice(0, 4).map((one) => one.isAvailable(added.name));
+    assert.deepEqual(reported(), [true, true, true, true]);
+    simulation.turn(added);
+    simulation.run(5000);
+    assert.deepEqual(reported(), [false, false, false, false]);
+    simulation.turn(added);
     restartItsGroup();
     simulation.run(5000);
     assert.deepEqual(simulation.pollersOf(added), ['emea-0', 'emea-1']);
+    assert.deepEqual(reported(), [true, true, true, true]);
   });
 });
 
@@ -216,12 +242,13 @@ describe('when a whole group is out of reach', () => {
     assert.deepEqual([...monitor.ownership.silentGroups], []);
   });
 
-  it("a monitor that starts meanwhile opens when it has polled that group's caches itself", () => {
+  it("a monitor that starts meanwhile opens before the failover, once it has checked that group's caches", () => {
     const simulation = new Simulation(documentOf(START, 'All'));
     simulation.kill(0);
     simulation.kill(1);
     simulation.run(9000);
-    assert.ok(simulation.monitors.every(({ answers }) => !answers));
+    assert.ok(simulation.monitors.every(({ ownership }) => ownership.silentGroups.size === 0));
+    assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));
     simulation.run(5000);
     assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));
   });

@@ -1,34 +1,35 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, groupName } from '../../../common/ids.ts';
-import { SecondOpinions } from '../../distributed/reachability/second-opinions.ts';
-import type { SecondOpinion } from '../../health/cause.ts';
-import { statusText } from '../../health/status-text.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import { FLAGS, readReportRequest } from '../../distributed/verdicts/report-format.ts';
+import { parseStatusText, statusText } from '../../health/status-text.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../../testing/configs.ts';
+import { verdictsOf } from '../../testing/group-verdicts.ts';
 import { findLostPaths, upFromOf } from './lost-paths.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 7);
 const edge = cacheName('edge-1');
 
-/** The second opinion that emea gets when only amer reaches the cache. */
-const opinion = (): Promise<SecondOpinion | null> =>
-  new Promise((resolve) => {
-    const ask = () => Promise.resolve({ isReached: true, isHealthy: true, reason: 'available' });
-    const opinions = new SecondOpinions({ ask });
-    opinions.apply({
-      own: groupName('emea'),
-      others: [groupName('amer')],
-      pollIntervalMs: 1000,
-      waitMs: 1000,
-    });
-    const about = {
-      cache: edge,
-      cachegroup: cachegroupName('cg-1'),
-      family: 'ipv4',
-      wasAvailable: true,
-    } as const;
-    opinions.request(about, resolve);
-  });
+/** Returns the verdict of apac, which polls the cache, when only emea reaches it. */
+function verdictWithLostPath() {
+  const { states, verdicts, poll } = verdictsOf('apac');
+  poll({ kind: 'error', reason: 'connection refused' });
+  const own = verdicts.report(readReportRequest()) ?? assert.fail();
+  const nowMs = monotonicNow();
+  verdicts.receive(
+    groupName('emea'),
+    {
+      ...own,
+      monitors: [['emea', 'emea-0', false, false, 0, 0, []]],
+      verdicts: [[true, true, false, 'REPORTED - available']],
+      caches: [[edge, 'ipv4', [[0, 0, FLAGS.CHECK, 0, null, 0, 0]]]],
+    },
+    nowMs,
+    nowMs,
+  );
+  return states.get(edge)?.verdict ?? assert.fail();
+}
 
 describe('the group that reaches a cache while its own monitors cannot', () => {
   const statesWith = () => statesOf({ caches: [cacheServer(edge)] });
@@ -54,17 +55,20 @@ describe('the group that reaches a cache while its own monitors cannot', () => {
     assert.equal(upFrom(states), null);
   });
 
-  it('is known to other monitors from the reason that they receive', async () => {
-    const polling = statesWith();
-    recordPathLost(polling, edge, NOW_MS, 'amer');
-    const verdict = polling.get(edge)?.verdict;
-    assert.ok(verdict != null);
-    assert.ok(statusText(verdict).includes((await opinion())?.text ?? '?'), statusText(verdict));
-
-    const states = statesWith();
-    states.setPolledElsewhere(new Set([edge]));
-    states.receive(edge, { verdict, lastPollMs: NOW_MS, from: 'emea', receivedMs: NOW_MS });
-    assert.equal(upFrom(states), 'amer');
+  it('is known to other monitors from the reason that they receive', () => {
+    const verdict = verdictWithLostPath();
+    assert.equal(statusText(verdict), 'REPORTED - down from apac, up from emea: connection refused');
+    for (const cause of [verdict.cause, parseStatusText(statusText(verdict))]) {
+      const states = statesWith();
+      states.setPolledElsewhere(new Set([edge]));
+      states.receive(edge, {
+        verdict: { ...verdict, cause },
+        lastPollMs: NOW_MS,
+        from: 'apac',
+        receivedMs: NOW_MS,
+      });
+      assert.equal(upFrom(states), 'emea');
+    }
   });
 });
 

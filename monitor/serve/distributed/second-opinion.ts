@@ -1,5 +1,5 @@
 import { cacheName } from '../../../common/ids.ts';
-import type { RemotePollResult } from '../../distributed/reachability/opinion-format.ts';
+import type { RemotePollResult } from '../../distributed/second-opinions/opinion-format.ts';
 import { badRequest, json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { ServedSecondOpinions } from '../served.ts';
@@ -10,7 +10,7 @@ const DEFAULT_TIMEOUT_MS = '800';
  * Serves `/api/second-opinion?cache=NAME&family=ipv4&timeoutMs=800`: polls a cache once and returns the
  * result. Other groups request it when they cannot reach the cache (docs/distributed.md).
  */
-export function secondOpinionReply(query: Query, remoteProbes: ServedSecondOpinions): Reply | Promise<Reply> {
+export function secondOpinionReply(query: Query, extraPolls: ServedSecondOpinions): Reply | Promise<Reply> {
   const [cache] = query.get('cache') ?? [];
   const [family = 'ipv4'] = query.get('family') ?? [];
   if (cache === undefined) return badRequest('name the cache: /api/second-opinion?cache=NAME');
@@ -19,7 +19,7 @@ export function secondOpinionReply(query: Query, remoteProbes: ServedSecondOpini
   const [timeout = DEFAULT_TIMEOUT_MS] = query.get('timeoutMs') ?? [];
   const timeoutMs = Number(timeout);
   if (!(timeoutMs > 0)) return badRequest(`timeoutMs must be a positive number, not '${timeout}'`);
-  const found = remoteProbes.poll(cacheName(cache), family, timeoutMs);
+  const found = extraPolls.poll(cacheName(cache), family, timeoutMs);
   return typeof found === 'string' ? textError(503, found) : found.then(replyOf);
 }
 

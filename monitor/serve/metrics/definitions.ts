@@ -138,7 +138,7 @@ export const METRICS = {
   tm_polls_due_total: counter('Scheduled polls.', 'poller'),
   tm_polls_missed_total: counter('Skipped polls.', 'poller', 'reason'),
   tm_poll_lateness_seconds: histogram('Delay before a scheduled poll starts.', 'poller'),
-  tm_polls_for_other_groups_total: counter('Second opinions given to other groups.'),
+  tm_polls_for_other_groups_total: counter('Checks and second opinions on caches that others poll.'),
   tm_caches_throttled: gauge(
     'Caches polled less often because their responses cost too much CPU. See the warning log.',
     'poller',

@@ -276,6 +276,7 @@ export const otherRoutes: Readonly<Record<string, string>> = {
   '/api/monitor-groups': 'not in Go',
   '/api/group-statistics': 'not in Go',
   '/api/second-opinion': 'not in Go',
+  '/api/observations': 'not in Go',
   '/api/overview': 'not in Go',
   '/api/caches': 'not in Go',
   '/api/cache': 'not in Go',

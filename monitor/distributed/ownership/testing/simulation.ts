@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import type { AssignmentDocument, Redundancy } from '../../../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../../../common/ids.ts';
-import {
-  cachesIn,
-  PEER_MS,
-  POLL_MS,
-  type SimulatedCacheTruth,
-  SimulatedMonitor,
-  TIMEOUT_MS,
-} from './simulated-monitor.ts';
+import { SimulatedCdn } from '../../testing/simulated-cdn.ts';
+import type { SimulatedMonitor } from '../../testing/simulated-monitor.ts';
+import type { SimulatedCache, SimulatedSnapshot } from '../../testing/world.ts';
 
+export const POLL_MS = 1000;
+export const PEER_MS = 500;
+const TIMEOUT_MS = 500;
+/** The interval of the checks. */
 export const STEP_MS = 50;
 export const GROUPS = ['amer', 'apac', 'emea'];
 export const CACHEGROUPS = ['lima', 'lyon', 'oslo', 'rome', 'seoul', 'tokyo'];
@@ -33,13 +32,22 @@ export const documentOf = (owners: readonly number[], redundancy: Redundancy): A
   failovers: [],
 });
 
+/** Returns a snapshot that lacks these caches. All have the same date, so none overrides another. */
+export const snapshotWithout = (missing: readonly SimulatedCache[]): SimulatedSnapshot => ({
+  date: 1_700_000_000,
+  statuses: new Map(missing.map(({ name }) => [name, 'missing'])),
+});
+
+export const isHealthy = ({ state }: SimulatedCache): boolean => state === 'healthy';
+
 /** Three groups of two monitors each, and checks of what they report to routers. */
 export class Simulation {
-  readonly caches: readonly SimulatedCacheTruth[];
-  readonly monitors: SimulatedMonitor[];
-  #document: AssignmentDocument;
-  readonly #changedMs = new Map<SimulatedCacheTruth, number>();
-  nowMs = 1_000_000;
+  readonly cdn: SimulatedCdn;
+  readonly caches: readonly SimulatedCache[];
+  readonly monitors: readonly SimulatedMonitor[];
+  readonly #changedMs = new Map<SimulatedCache, number>();
+  /** The monitors that reach only each other. */
+  readonly #cutOff = new Set<string>();
   /** True if each cache must have a poller with a verdict on it. */
   isCovered = false;
   /** The extra time for which failed caches may be reported as up. */
@@ -47,12 +55,31 @@ export class Simulation {
   samples = 0;
 
   constructor(document: AssignmentDocument, cachesEach = 2) {
-    this.caches = cachesIn(CACHEGROUPS, cachesEach);
-    this.monitors = GROUPS.flatMap((group) =>
-      [0, 1].map((ordinal) => new SimulatedMonitor(`${group}-${ordinal}`, group, this.caches)),
-    );
-    this.#document = document;
-    this.assign(document);
+    const groups = document.groups.map(({ name, members, cachegroups }) => [
+      name,
+      {
+        members: members.length,
+        cachegroups: Object.fromEntries(cachegroups.map((one) => [one, cachesEach])),
+      },
+    ]);
+    const cdn = new SimulatedCdn({
+      groups: Object.fromEntries(groups),
+      intervalMs: POLL_MS,
+      peerIntervalMs: PEER_MS,
+      timeoutMs: TIMEOUT_MS,
+      roundTripMs: 10,
+    });
+    cdn.document = document;
+    cdn.deadMonitorsRefuse = true;
+    cdn.canConnect = (from, to) => this.#cutOff.has(from.name) === this.#cutOff.has(to.name);
+    cdn.pathOf = ({ name }) => (this.#cutOff.has(name) ? 'silent' : 'open');
+    this.cdn = cdn.start();
+    this.caches = cdn.caches;
+    this.monitors = cdn.monitors;
+  }
+
+  get nowMs(): number {
+    return this.cdn.clock.nowMs;
   }
 
   kill(number: number): void {
@@ -60,41 +87,34 @@ export class Simulation {
     if (monitor !== undefined) monitor.isAlive = false;
   }
 
-  /** Restarts dead monitors without any state, with these caches in their snapshot. */
-  restart(caches = this.caches): void {
-    for (const [number, { isAlive, name, group }] of this.monitors.entries()) {
-      if (isAlive) continue;
-      const monitor = new SimulatedMonitor(name, group, caches);
-      monitor.island = this.monitors[number]?.island ?? 0;
-      monitor.apply(this.#document, this.nowMs);
-      this.monitors[number] = monitor;
-    }
+  /** Restarts dead monitors without any state, with a snapshot that lacks these caches. */
+  restart(missing: readonly SimulatedCache[] = []): void {
+    for (const group of GROUPS) this.cdn.snapshots.set(group, snapshotWithout(missing));
+    this.cdn.start();
+    this.cdn.snapshots.clear();
   }
 
   assign(document: AssignmentDocument): void {
-    this.#document = document;
-    for (const monitor of this.monitors) monitor.apply(document, this.nowMs);
+    this.cdn.document = document;
+    this.cdn.apply();
   }
 
-  /** @param island the caches are on island 0 */
-  move(number: number, island: number): void {
-    const monitor = this.monitors[number];
-    if (monitor !== undefined) monitor.island = island;
+  cutOff(number: number): void {
+    this.#cutOff.add(this.monitors[number]?.name ?? '');
   }
 
-  turn(cache: SimulatedCacheTruth): void {
-    cache.isHealthy = !cache.isHealthy;
+  reconnect(): void {
+    this.#cutOff.clear();
+  }
+
+  turn(cache: SimulatedCache): void {
+    cache.state = isHealthy(cache) ? 'silent' : 'healthy';
     this.#changedMs.set(cache, this.nowMs);
   }
 
   run(ms: number): void {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += STEP_MS) {
-      for (const monitor of this.monitors) {
-        if (!monitor.isAlive) continue;
-        monitor.pollCaches(this.nowMs, STEP_MS);
-        monitor.askOthers(this.monitors, this.nowMs, STEP_MS);
-        if (this.nowMs % 1000 === 0) monitor.pass(this.nowMs);
-      }
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
+      this.cdn.run(STEP_MS);
       this.#sample();
       this.#checkKnown();
     }
@@ -105,7 +125,7 @@ export class Simulation {
     if (!this.isCovered) return;
     for (const { name } of this.caches) {
       assert.ok(
-        this.monitors.some((monitor) => monitor.knows(name)),
+        this.monitors.some((monitor) => monitor.polls(name) && monitor.states.get(name)?.phase === 'local'),
         `no monitor knows ${name} at ${this.nowMs}`,
       );
     }
@@ -113,15 +133,15 @@ export class Simulation {
 
   #sample(): void {
     for (const monitor of this.monitors) {
-      // Routers are on the same island as the caches.
-      if (!monitor.answers || monitor.island !== 0) continue;
+      // Routers reach the same monitors as the caches do.
+      if (!monitor.answers || this.#cutOff.has(monitor.name)) continue;
       for (const cache of this.caches) {
         this.samples++;
         const forMs = this.nowMs - (this.#changedMs.get(cache) ?? 0);
         // A cache must be reported correctly once its state has lasted as long as detection may take.
         if (forMs < DETECTED_MS + this.extraDelayMs + this.#doubtMs(cache)) continue;
         const reported = monitor.isAvailable(cache.name) ? 'up' : 'down';
-        const truth = cache.isHealthy ? 'up' : 'down';
+        const truth = isHealthy(cache) ? 'up' : 'down';
         assert.equal(
           reported,
           truth,
@@ -136,15 +156,15 @@ export class Simulation {
    * dead too, so a monitor suspects its own network, and the cache has to fail once more (twice with three or
    * more).
    */
-  #doubtMs(cache: SimulatedCacheTruth): number {
-    if (cache.isHealthy) return 0;
+  #doubtMs(cache: SimulatedCache): number {
+    if (isHealthy(cache)) return 0;
     const sinceMs = this.#changedMs.get(cache) ?? 0;
-    const isDeadWith = (one: SimulatedCacheTruth): boolean =>
-      !one.isHealthy && Math.abs((this.#changedMs.get(one) ?? 0) - sinceMs) < DETECTED_MS;
+    const isDeadWith = (one: SimulatedCache): boolean =>
+      !isHealthy(one) && Math.abs((this.#changedMs.get(one) ?? 0) - sinceMs) < DETECTED_MS;
     return POLL_MS * Math.min(2, this.caches.filter(isDeadWith).length - 1);
   }
 
-  pollersOf({ name }: SimulatedCacheTruth): string[] {
+  pollersOf({ name }: SimulatedCache): string[] {
     return this.monitors.filter((monitor) => monitor.polls(name)).map((monitor) => monitor.name);
   }
 }

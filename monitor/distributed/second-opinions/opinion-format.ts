@@ -2,6 +2,7 @@ import type { CacheName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { readJsonObject } from '../../parse/json-value.ts';
 import { PayloadFields } from '../../parse/payload-fields.ts';
+import { Unreadable } from '../../parse/unreadable.ts';
 
 /** The route that makes a monitor poll a cache once and return the result. */
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';
@@ -21,7 +22,9 @@ export const secondOpinionPath = (cache: CacheName, family: Family, timeoutMs: n
 
 /** @throws Unreadable */
 export function readRemotePollResult(text: string): RemotePollResult {
-  const answer = new PayloadFields(readJsonObject(text));
+  const object = readJsonObject(text);
+  if (!('isReached' in object)) throw new Unreadable('the response is no second opinion');
+  const answer = new PayloadFields(object);
   return {
     isReached: answer.boolean('isReached'),
     isHealthy: answer.boolean('isHealthy'),

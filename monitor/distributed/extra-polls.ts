@@ -1,0 +1,242 @@
+import type { CacheName } from '../../common/ids.ts';
+import { monotonicNow, systemTimers } from '../../common/time.ts';
+import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import { oneStep } from '../../common/work.ts';
+import type { MonitorSettings } from '../config/settings.ts';
+import { LocalPolls } from '../health/local-polls.ts';
+import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
+import { reasonText } from '../health/status-text.ts';
+import { checkPoll, isGood, type PollEvaluation } from '../health/verdict.ts';
+import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
+import { AnswerQueue } from '../pipeline/answer-queue.ts';
+import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
+import type { ConnectionOptions } from '../poll/cache-connection.ts';
+import { noopOutcome, type PollResult } from '../poll/cache-poller.ts';
+import { attemptStartMs, type FetchOutcome } from '../poll/exchange.ts';
+import { isNetworkFailure } from '../poll/fetch-failure.ts';
+import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
+import { aliasesOf } from '../poll/redirect.ts';
+import { RetryingConnection } from '../poll/retrying-connection.ts';
+import type { RemotePollResult } from './second-opinions/opinion-format.ts';
+import type { ExtraPoll, ExtraPollResult } from './verdicts/probes.ts';
+
+export interface ExtraPollsOptions {
+  readonly userAgent: string;
+  readonly secureContext?: ConnectionOptions['secureContext'];
+  /** Returns why this monitor is cut off from the caches, or null if it is not. */
+  readonly cutOffReason: () => string | null;
+  /** Returns a cache of the snapshot, or undefined if there is none with this name. */
+  readonly cacheNamed: (cache: CacheName) => MonitoredCache | undefined;
+  /** Called with internal errors. */
+  readonly onFault: (error: unknown) => void;
+}
+
+export interface ExtraPollsConfig {
+  readonly monitoring: MonitoringConfig;
+  readonly settings: Pick<MonitorSettings, 'cachePollingProtocol' | 'httpPollingFormat' | 'maxBodyBytes'>;
+}
+
+/** More concurrent polls would delay the polls of this monitor's own caches. */
+const MAX_CONCURRENT_POLLS = 500;
+
+/** Caches beyond this number get no kept connection, to save memory and open files. */
+const MAX_KEPT_CONNECTIONS = 1000;
+
+/** Requests for a second opinion within this time after the start of a poll share its result. */
+const SHARED_MS = 100;
+
+/** The minimum timeout of a poll for a second opinion, because later requests may share it. */
+const MIN_TIMEOUT_MS = 500;
+
+/** A cache is forgotten after this time without a poll. Until then its bandwidth can be computed. */
+const KEPT_MS = 60_000;
+
+interface Finished {
+  readonly evaluation: PollEvaluation;
+  readonly result: PollResult;
+}
+
+/** A cache that is polled over one IP family, for one purpose. */
+interface PolledCache {
+  /** The config from which `target` was planned. */
+  readonly config: ExtraPollsConfig;
+  readonly target: PollTarget;
+  readonly probe: Probe;
+  readonly monitored: MonitoredCache;
+  readonly polls: LocalPolls;
+  /** Null for the polling type `noop`. */
+  readonly connection: RetryingConnection | null;
+  /** The start of the last poll. */
+  polledMs: number;
+  isRunning: boolean;
+  /** The last poll, or null if it says nothing about the cache. */
+  finished: Promise<Finished | null>;
+  onRetry: (() => void) | undefined;
+  /** Ends a running poll. */
+  abandon: () => void;
+}
+
+/** Polls caches outside the schedule: checks, probes, and second opinions for older monitors. */
+export class ExtraPolls {
+  /** The number of checks and second opinions so far, for metrics. */
+  total = 0;
+  readonly #options: ExtraPollsOptions;
+  readonly #polled = new Map<string, PolledCache>();
+  readonly #shapes = new ShapeMemory(0);
+  readonly #answers = new AnswerQueue((result) => parseResult(result, this.#shapes));
+  readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
+  #running = 0;
+  #config: ExtraPollsConfig | null = null;
+
+  constructor(options: ExtraPollsOptions) {
+    this.#options = options;
+  }
+
+  apply(config: ExtraPollsConfig): void {
+    this.#config = config;
+  }
+
+  /** Sends a check or a probe, with the timeout of the cache's profile. */
+  send({ cache, family, isProbe, onRetry }: ExtraPoll, done: (result: ExtraPollResult | null) => void): void {
+    const entry = this.#find(isProbe ? 'probe' : 'check', cache, family);
+    if (typeof entry !== 'string' && !entry.isRunning) {
+      if (!isProbe) this.total++;
+      entry.onRetry = onRetry;
+      this.#poll(entry, entry.target.timeoutMs);
+    }
+    const finished = typeof entry === 'string' ? Promise.resolve(null) : entry.finished;
+    finished.then((poll) => done(poll && extraPollResult(poll))).catch(this.#options.onFault);
+  }
+
+  /**
+   * Polls a cache once for a second opinion, with a timeout of `withinMs`.
+   *
+   * @returns the result, which is null if the poll was inconclusive, or the reason why the cache cannot be
+   * polled
+   */
+  poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
+    const entry = this.#options.cutOffReason() ?? this.#find('opinion', cache, family);
+    if (typeof entry === 'string') return entry;
+    if (entry.connection === null) return `this monitor does not poll cache "${cache}" over ${family}`;
+    if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {
+      if (this.#running >= MAX_CONCURRENT_POLLS) return 'this monitor already polls many caches for others';
+      this.total++;
+      this.#poll(entry, Math.min(entry.target.timeoutMs, Math.max(withinMs, MIN_TIMEOUT_MS)));
+    }
+    return entry.finished.then((poll) => poll && opinionOf(entry.monitored, poll));
+  }
+
+  stop(): void {
+    clearInterval(this.#cleaning);
+    this.#config = null;
+    for (const key of this.#polled.keys()) this.#forget(key);
+  }
+
+  /** Returns the state for polling a cache, or the reason why it cannot be polled. */
+  #find(purpose: 'check' | 'probe' | 'opinion', name: CacheName, family: Family): PolledCache | string {
+    const config = this.#config;
+    const monitored = this.#options.cacheNamed(name);
+    if (config === null || monitored === undefined) return `no cache is called "${name}"`;
+    const key = `${purpose} ${family} ${name}`;
+    const known = this.#polled.get(key);
+    // A snapshot must not cancel the checks that verdicts are waiting for.
+    if (known?.config === config || (known?.isRunning && isSameMachine(known.monitored, monitored)))
+      return known;
+    this.#forget(key);
+    const { monitoring, settings } = config;
+    const target = planTarget(monitored.server, monitoring, settings.cachePollingProtocol);
+    if (typeof target === 'string') return `cache "${name}" ${target}`;
+    const probe = target.probes.find((one) => one.family === family);
+    if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
+    const { userAgent, secureContext } = this.#options;
+    const connect = (url: string): RetryingConnection =>
+      new RetryingConnection({
+        ...{ url, userAgent, secureContext, fqdn: target.fqdn, authorization: target.authorization },
+        accept: settings.httpPollingFormat,
+        timeoutMs: target.timeoutMs,
+        maxBodyBytes: settings.maxBodyBytes,
+        keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
+        idleMs: KEPT_MS,
+        aliases: () => aliasesOf(target),
+        retriesRefusals: () => purpose === 'check',
+        alwaysRetries: purpose === 'check',
+        onRetry: () => entry.onRetry?.(),
+      });
+    const entry: PolledCache = {
+      ...{ config, target, probe, monitored, polls: new LocalPolls() },
+      connection: probe.kind === 'http' ? connect(probe.url) : null,
+      polledMs: Number.NEGATIVE_INFINITY,
+      isRunning: false,
+      finished: Promise.resolve(null),
+      onRetry: undefined,
+      abandon: () => {},
+    };
+    this.#polled.set(key, entry);
+    return entry;
+  }
+
+  /** Evaluates the poll like a scheduled one. The bandwidth is known from the second poll on. */
+  #poll(entry: PolledCache, withinMs: number): void {
+    const { target, probe, connection, monitored, polls } = entry;
+    const startMs = systemTimers.now();
+    this.#running++;
+    entry.isRunning = true;
+    entry.polledMs = monotonicNow();
+    const { promise, resolve } = Promise.withResolvers<Finished | null>();
+    entry.finished = promise;
+    entry.abandon = () => resolve(null);
+    const done = (outcome: FetchOutcome): void => {
+      const durationMs = systemTimers.now() - attemptStartMs(outcome, startMs);
+      const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs: 0 };
+      void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
+        oneStep(() => {
+          // The cache was forgotten while its answer was queued.
+          if (!entry.isRunning) return;
+          this.#running--;
+          entry.isRunning = false;
+          if (parsed.kind === 'error') connection?.reconnect();
+          const evaluation = polls.record(monitored, toParsedPoll(result, 'health', parsed));
+          resolve(isOwnFault(result.outcome) ? null : { evaluation, result });
+        }),
+      );
+    };
+    if (connection === null) done(noopOutcome);
+    else connection.fetch(done, withinMs);
+  }
+
+  #forget(key: string): void {
+    const entry = this.#polled.get(key);
+    if (entry === undefined) return;
+    this.#polled.delete(key);
+    entry.connection?.close();
+    if (entry.isRunning) this.#running--;
+    entry.isRunning = false;
+    entry.abandon();
+  }
+
+  #forgetOld(): void {
+    const nowMs = monotonicNow();
+    for (const [key, { polledMs }] of this.#polled) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
+  }
+}
+
+const isOwnFault = (outcome: FetchOutcome): boolean =>
+  outcome.kind === 'failure' &&
+  (outcome.failure.class === 'out_of_files' || outcome.failure.isEvicted === true);
+
+const extraPollResult = ({ evaluation, result }: Finished): ExtraPollResult => ({
+  evaluation,
+  response: responseOf(result),
+  durationMs: result.durationMs,
+});
+
+function opinionOf(
+  monitored: MonitoredCache,
+  { evaluation, result: { outcome } }: Finished,
+): RemotePollResult {
+  if (outcome.kind === 'failure')
+    return { isReached: !isNetworkFailure(outcome.failure), isHealthy: false, reason: outcome.failure.text };
+  const cause = checkPoll(monitored, evaluation);
+  return { isReached: true, isHealthy: isGood(cause), reason: reasonText(cause) };
+}

@@ -1,0 +1,195 @@
+/** Checks the promises of docs/distributed.md against the truth of a simulation. It shares no code with the rule. */
+import assert from 'node:assert/strict';
+import type { CacheName } from '../../../common/ids.ts';
+import { statusText } from '../../health/status-text.ts';
+import { RandomFaults } from './random-faults.ts';
+import type { SimulatedCdn } from './simulated-cdn.ts';
+import type { SimulatedMonitor } from './simulated-monitor.ts';
+import type { SimulatedCache } from './world.ts';
+
+export const SETTLED_MS = 9000;
+
+/** The number of checks of each promise, so that a test can see that they apply. */
+export type Counts = Record<'healthy' | 'kept' | 'down' | 'status', number>;
+
+/** Runs the faults of one seed, and throws if a monitor breaks a promise. */
+export function runSeed(seed: number, counts: Counts): void {
+  const faults = new RandomFaults(seed);
+  const { cdn, log } = faults;
+  const { random } = cdn;
+  if (random() < 0.25) faults.startWithStatuses();
+  const promises = new Promises(cdn, counts, (text) =>
+    assert.fail(`seed ${seed}: ${text}\n${log.join('\n')}`),
+  );
+  cdn.start().run(SETTLED_MS + 3000 * cdn.families.length * (1 + random()));
+  promises.changed();
+  for (let round = 0; round < 3; round++) {
+    // Some faults overlap with the reaction to the one before.
+    for (let isLast = false; !isLast; ) {
+      faults.next();
+      promises.changed();
+      faults.deliverSnapshots();
+      isLast = random() < 0.65;
+      if (!isLast && random() < 0.7) cdn.run(4000 * random());
+    }
+    cdn.run(SETTLED_MS);
+    if (promises.check(false)) continue;
+    cdn.run(cdn.rules.groupFailoverMs);
+    promises.check(true);
+  }
+}
+
+class Promises {
+  readonly #cdn: SimulatedCdn;
+  readonly #counts: Counts;
+  readonly #fail: (text: string) => void;
+  /** The time since which a cache has been healthy and within reach of a monitor's groups, by `monitor cache`. */
+  readonly #safeMs = new Map<string, number>();
+  /** The last time at which a monitor's path to a cachegroup was closed, by `monitor cachegroup`. */
+  readonly #closedMs = new Map<string, number>();
+  /** The caches that have been unhealthy, out of service, or unreachable for a monitor that used to reach them. */
+  readonly #suspects = new Set<CacheName>();
+  /** The monitors that have polled each cache since the last check. */
+  #pollers = new Map<CacheName, readonly SimulatedMonitor[]>();
+  readonly #everReached = new Set<string>();
+
+  constructor(cdn: SimulatedCdn, counts: Counts, fail: (text: string) => void) {
+    this.#cdn = cdn;
+    this.#counts = counts;
+    this.#fail = fail;
+    cdn.onVerdict = (monitor, cache, isAvailable) => {
+      const safeForMs =
+        cdn.clock.nowMs - (this.#safeMs.get(`${monitor.name} ${cache}`) ?? Number.POSITIVE_INFINITY);
+      if (
+        !isAvailable &&
+        monitor.answers &&
+        safeForMs >= SETTLED_MS &&
+        this.#wasUp.has(`${monitor.name} ${cache}`)
+      )
+        this.#broken(monitor, cache, 'briefly takes a healthy cache down');
+      this.#wasUp[isAvailable ? 'add' : 'delete'](`${monitor.name} ${cache}`);
+    };
+  }
+
+  readonly #wasUp = new Set<string>();
+
+  /** Call it after each change of the truth. */
+  changed(): void {
+    const { alive, caches, clock, monitors, snapshots } = this.#cdn;
+    for (const cache of caches) {
+      const isInService = [...snapshots.values()].every(({ statuses }) => !statuses.has(cache.name));
+      if (cache.state !== 'healthy' || !isInService) this.#suspects.add(cache.name);
+      this.#pollers.set(
+        cache.name,
+        (this.#pollers.get(cache.name) ?? alive).filter((one) => one.polls(cache.name)),
+      );
+      for (const monitor of monitors) {
+        const [key, path] = [`${monitor.name} ${cache.name}`, `${monitor.name} ${cache.cachegroup}`];
+        const isOpen = this.#isOpen(monitor, cache);
+        if (isOpen) this.#everReached.add(path);
+        if (!isOpen && this.#everReached.has(path)) this.#suspects.add(cache.name);
+        if (!isOpen || this.#closedMs.get(path) === Number.POSITIVE_INFINITY)
+          this.#closedMs.set(path, isOpen ? clock.nowMs : Number.POSITIVE_INFINITY);
+        const isSafe =
+          cache.state === 'healthy' &&
+          isInService &&
+          this.#heardBy(monitor).some((one) => this.#isOpen(one, cache));
+        if (!isSafe || monitor.startedMs === clock.nowMs) this.#safeMs.delete(key);
+        if (isSafe && !this.#safeMs.has(key)) this.#safeMs.set(key, clock.nowMs);
+      }
+    }
+  }
+
+  /** Returns false if some checks have to wait for the failover time, because an owner is lost. */
+  check(hasFailedOver: boolean): boolean {
+    const { alive, caches, snapshots } = this.#cdn;
+    const newestDate = Math.max(0, ...[...snapshots.values()].map(({ date }) => date));
+    let isComplete = true;
+    for (const monitor of alive.filter(({ answers }) => answers)) {
+      const heard = this.#heardBy(monitor);
+      const newest = heard
+        .map(({ group }) => this.#cdn.snapshotOf(group))
+        .find(({ date }) => date >= newestDate);
+      for (const cache of caches) {
+        const status = newest?.statuses.get(cache.name) ?? 'REPORTED';
+        const isMissing =
+          status === 'missing' || this.#cdn.snapshotOf(monitor.group).statuses.get(cache.name) === 'missing';
+        if (newest === undefined || isMissing) continue;
+        const hasPoller =
+          this.#pollers
+            .get(cache.name)
+            ?.some((one) => one.isAlive && one.group === cache.site && heard.includes(one)) ?? false;
+        if (status !== 'REPORTED') this.#expect(monitor, cache, status === 'ONLINE', 'status');
+        else if (hasPoller || hasFailedOver) this.#checkHealth(monitor, cache, heard);
+        else isComplete = false;
+      }
+    }
+    if (isComplete)
+      this.#pollers = new Map(caches.map(({ name }) => [name, alive.filter((one) => one.polls(name))]));
+    return isComplete;
+  }
+
+  #checkHealth(monitor: SimulatedMonitor, cache: SimulatedCache, heard: readonly SimulatedMonitor[]): void {
+    const knowing = heard.filter((one) => one.states.get(cache.name) !== undefined);
+    const reaching = knowing.filter((one) => this.#isOpen(one, cache));
+    if (cache.state === 'healthy' && reaching.length > 0) this.#expect(monitor, cache, true, 'healthy');
+    else if (cache.state === 'healthy') {
+      // Only monitors that a firewall never let in are left. A restarted one may have no state to keep.
+      const isFirstRun =
+        monitor.startedMs === Math.min(...this.#cdn.monitors.map(({ startedMs }) => startedMs));
+      if (isFirstRun && !this.#suspects.has(cache.name)) this.#expect(monitor, cache, true, 'kept');
+    } else if (reaching.some((one) => cache.state === 'overloaded' || this.#canTell(one, cache)))
+      this.#expect(monitor, cache, false, 'down');
+  }
+
+  /** Returns true if a monitor used to reach a dead cache's cachegroup, and can rule out its own network. */
+  #canTell(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
+    const { alive, caches, document, canConnect } = this.#cdn;
+    const closedMs = this.#closedMs.get(`${monitor.name} ${cache.cachegroup}`) ?? 0;
+    if ((monitor.answeredMs.get(cache.cachegroup) ?? 0) <= closedMs) return false;
+    const responding = (from: SimulatedMonitor): SimulatedCache[] =>
+      caches.filter(
+        (one) =>
+          from.states.get(one.name)?.monitored.status === 'REPORTED' &&
+          this.#isOpen(from, one) &&
+          (one.state === 'healthy' || one.state === 'overloaded'),
+      );
+    if (
+      cache.state === 'erroring' ||
+      responding(monitor).some(({ cachegroup }) => cachegroup === cache.cachegroup)
+    )
+      return true;
+    const others = alive.filter(({ group }) => group !== monitor.group);
+    const connected = others.filter((other) => canConnect(monitor, other));
+    if (connected.length > 0) return [monitor, ...connected].some((one) => responding(one).length > 0);
+    const isAlone = document.groups.length === 2 && !others.some((other) => canConnect(other, monitor));
+    return isAlone && responding(monitor).length > 0;
+  }
+
+  /** Returns the monitors that one hears directly or through a third. */
+  #heardBy(monitor: SimulatedMonitor): readonly SimulatedMonitor[] {
+    const { alive, canConnect } = this.#cdn;
+    const direct = monitor.isAlive ? alive.filter((other) => canConnect(monitor, other)) : [];
+    return alive.filter((other) => direct.some((third) => canConnect(third, other)));
+  }
+
+  #isOpen(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
+    return this.#cdn.pathOf(monitor, cache, 'ipv4') === 'open';
+  }
+
+  #expect(
+    monitor: SimulatedMonitor,
+    { name }: SimulatedCache,
+    isAvailable: boolean,
+    promise: keyof Counts,
+  ): void {
+    this.#counts[promise]++;
+    if (monitor.isAvailable(name) !== isAvailable)
+      this.#broken(monitor, name, `breaks the promise "${promise}"`);
+  }
+
+  #broken(monitor: SimulatedMonitor, cache: CacheName, what: string): void {
+    const status = statusText(monitor.states.get(cache)?.verdict);
+    this.#fail(`${monitor.name} ${what} at ${this.#cdn.clock.nowMs % 1_000_000}: ${cache} is "${status}"`);
+  }
+}

@@ -1,0 +1,348 @@
+import type { AssignmentDocument } from '../../../common/assignment/document.ts';
+import {
+  type CacheName,
+  cachegroupName,
+  type GroupName,
+  type MonitorName,
+  monitorName,
+} from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
+import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
+import { CacheStates } from '../../health/cache-states.ts';
+import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
+import { LocalPolls } from '../../health/local-polls.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { ReadinessGate } from '../../health/readiness-gate.ts';
+import {
+  configOf,
+  failedPoll,
+  goodPoll,
+  monitoredCache,
+  sampleOf,
+  serverOf,
+} from '../../health/testing/builders.ts';
+import { DOWN } from '../../health/verdict.ts';
+import { CombinedStates } from '../../peers/combined-states.ts';
+import type { PeerAnswer } from '../../peers/peer-answer.ts';
+import { PEERS, PeerStates } from '../../peers/peer-states.ts';
+import { CacheOwnership } from '../ownership/cache-ownership.ts';
+import { CdnVerdicts, TICK_MS } from '../verdicts/cdn-verdicts.ts';
+import type { SendPoll } from '../verdicts/probes.ts';
+import type { Report } from '../verdicts/report-format.ts';
+import { SimulatedLink, SPACING_MS } from './simulated-link.ts';
+import { SimulatedConnection, type SimulatedResult } from './simulated-polls.ts';
+import type { SimulatedCache, SimulatedSnapshot, World, WorldMonitor } from './world.ts';
+
+const SAMPLES = { healthy: sampleOf(), overloaded: { ...sampleOf(), notAvailable: true } };
+
+interface Schedule {
+  readonly cache: SimulatedCache;
+  turn: number;
+  isRunning: boolean;
+}
+
+/** A monitor without sockets and timers. It connects the real decision code as `DistributedMode` does. */
+export class SimulatedMonitor implements WorldMonitor {
+  readonly name: MonitorName;
+  readonly group: GroupName;
+  readonly startedMs: number;
+  isAlive = true;
+  /** The last usable answer from each cachegroup. */
+  readonly answeredMs = new Map<string, number>();
+  /** Caches that were logged because their new owner does not report them. */
+  readonly overdue: CacheName[] = [];
+  readonly states: CacheStates;
+  readonly verdicts: CdnVerdicts;
+  readonly ownership: CacheOwnership;
+  readonly #cdn: World;
+  readonly #members = new PeerStates<MonitorName>(PEERS, () => {});
+  readonly #combined: CombinedStates;
+  readonly #gate: ReadinessGate;
+  readonly #links: readonly SimulatedLink[];
+  readonly #schedules = new Map<CacheName, Schedule>();
+  readonly #connections = new Map<string, SimulatedConnection>();
+  #applyAgain = (): void => {};
+  #announcedMs = 0;
+
+  constructor(cdn: World, name: MonitorName, group: GroupName) {
+    this.#cdn = cdn;
+    this.name = name;
+    this.group = group;
+    this.startedMs = cdn.clock.nowMs;
+    const now = (): number => cdn.clock.nowMs;
+    const states = new CacheStates(
+      () => {},
+      (state, ms) => this.#combined.localChanged(state, ms),
+      () => this.#gate.update(),
+    );
+    this.states = states;
+    this.#combined = new CombinedStates({
+      ...{
+        peers: this.#members,
+        deliveryServices: new DeliveryServiceStates(() => {}),
+        isDistributed: true,
+        onEvent: () => {},
+      },
+      onChange: ({ monitored, isAvailable }) => cdn.onVerdict(this, monitored.name, isAvailable),
+    });
+    this.verdicts = new CdnVerdicts({
+      ...{ self: name, states, now, wallNow: now },
+      ownersOf: (cachegroup) => this.ownership.responsibility?.groupsOf(cachegroup) ?? [],
+      sendPoll: (poll, done) => this.#sendExtra(poll, done),
+      pollSoon: (cache, family) => this.#pollSoon(cache, family),
+      pollMonitors: () => this.pollMonitors(),
+      opinions: { groups: () => [], ask: () => {} },
+      notifyPeers: () => this.#announce(),
+      onStatuses: () => this.#applyAgain(),
+    });
+    this.ownership = new CacheOwnership({
+      self: name,
+      states,
+      members: this.#members,
+      silenceMs: (one) => this.verdicts.silenceMs(one),
+    });
+    this.#links = cdn.document.groups.flatMap((one) => {
+      const names = one.members.map((member) => member.name).filter((member) => member !== name);
+      return (one.name === group ? names.map((member) => [member]) : [names]).map(
+        (members) => new SimulatedLink(cdn, this, one.name, members),
+      );
+    });
+    const waiting = (): string | null =>
+      this.#links.some(({ isFailing }) => isFailing === null) ? 'unasked' : null;
+    this.#gate = new ReadinessGate(states, waiting, () => this.#cutOffReason);
+    this.apply(cdn.document, cdn.snapshotOf(group));
+    for (const cache of cdn.caches) {
+      const schedule = { cache, turn: 0, isRunning: false };
+      this.#schedules.set(cache.name, schedule);
+      this.every(cdn.rules.intervalMs, () => this.#poll(schedule));
+    }
+    this.every(TICK_MS, () => this.verdicts.tick());
+    this.every(1000, () => this.#tick());
+    this.pollMonitors();
+  }
+
+  apply(assignment: AssignmentDocument, own: SimulatedSnapshot): void {
+    this.#applyAgain = () => this.apply(assignment, own);
+    const { rules, clock, families, timeoutMs, caches } = this.#cdn;
+    const servers = caches
+      .filter(({ name }) => own.statuses.get(name) !== 'missing')
+      .map(({ name, cachegroup }) =>
+        serverOf({
+          name,
+          cachegroup: cachegroupName(cachegroup),
+          status: own.statuses.get(name) ?? 'REPORTED',
+        }),
+      );
+    const snapshot = {
+      crConfig: { stats: { date: own.date } },
+      monitoring: { caches: new Map(servers.map((one) => [one.name, one])) },
+    };
+    const monitoredCaches = [
+      ...this.verdicts.statuses.apply(snapshot as unknown as Snapshot).monitoring.caches.values(),
+    ].map((server) =>
+      monitoredCache({
+        name: server.name,
+        server,
+        status: server.status as 'REPORTED',
+        hasIpv6: families.includes('ipv6'),
+      }),
+    );
+    const times = { startTimeoutMs: 4 * rules.intervalMs, handoverTimeoutMs: 30_000 };
+    this.#gate.update();
+    this.ownership.configure(
+      { ...rules, ...times, assignment: { ...assignment, group: this.group }, monitoredCaches },
+      clock.nowMs,
+    );
+    this.states.apply(
+      configOf(monitoredCaches, { polledElsewhere: this.ownership.polledElsewhere }),
+      clock.nowMs,
+    );
+    const members = this.#links.flatMap((link) =>
+      link.group === this.group ? link.members.map(monitorName) : [],
+    );
+    this.#members.apply(members, 4 * rules.peerIntervalMs);
+    this.verdicts.apply(
+      {
+        ...{ ...rules, cdn: assignment.cdn, group: this.group, otherGroups: assignment.groups.length - 1 },
+        ...{
+          pollingProtocol: 'both',
+          missingFamily: null,
+          unpollable: new Map(),
+          usesNetwork: true,
+          onlineCaches: [],
+        },
+      },
+      new Map(caches.map(({ name }) => [name, { timeoutMs, families }])),
+    );
+    this.#combined.apply(this.states.sorted, [], rules.protocol, clock.nowMs);
+  }
+
+  /** True if routers get an answer. */
+  get answers(): boolean {
+    return this.isAlive && this.#gate.notReadyReason() === null;
+  }
+
+  isAvailable(cache: CacheName): boolean {
+    return this.#combined.get(cache)?.isAvailable ?? false;
+  }
+
+  polls(cache: CacheName): boolean {
+    return this.isAlive && isPolledLocally(this.states.get(cache) ?? { phase: 'unreported' });
+  }
+
+  after(ms: number, action: () => void): void {
+    this.#cdn.clock.after(ms, () => this.isAlive && action());
+  }
+
+  /** Repeats an action, from a random moment within its interval. */
+  every(ms: number, action: () => void): void {
+    const repeat = (): void => {
+      action();
+      this.after(ms, repeat);
+    };
+    this.after(Math.round(ms * this.#cdn.random()), repeat);
+  }
+
+  unheardGroups(): readonly string[] {
+    return this.#links.filter(({ isFailing }) => isFailing).map(({ group }) => group);
+  }
+
+  /** Polls all other monitors early. */
+  pollMonitors(): void {
+    for (const link of this.#links) link.pollEarly(null);
+    this.#gate.update();
+  }
+
+  /** Polls a monitor that has announced a change. */
+  hasChanged(member: MonitorName): void {
+    this.#links.find(({ members }) => members.includes(member))?.pollEarly(member);
+  }
+
+  /** Returns the answer to `?raw`, or null if the gate is closed. */
+  raw(): PeerAnswer | null {
+    if (this.#gate.notReadyReason('local') !== null) return null;
+    const own = this.states.polledLocally.filter(
+      (state) => hasOwnVerdict(state) && !this.verdicts.isUnknown(state.monitored.name),
+    );
+    const caches = new Map(
+      own.map(({ monitored, verdict, lastPollMs }) => [monitored.name, { ...(verdict ?? DOWN), lastPollMs }]),
+    );
+    return { caches, deliveryServices: new Map() };
+  }
+
+  receive(group: GroupName, report: Report, sentMs: number): void {
+    const { nowMs } = this.#cdn.clock;
+    const known = [...this.verdicts.receive(group, report, sentMs, nowMs)].flatMap(([cache, isKnown]) =>
+      isKnown ? [cache] : [],
+    );
+    if (group !== this.group && this.ownership.recordReport({ kind: 'group', name: group }, known, nowMs))
+      this.#updateOwnership();
+    this.#gate.update();
+  }
+
+  memberPolled(member: string, raw: PeerAnswer | 'starting' | 'failed'): void {
+    const { nowMs } = this.#cdn.clock;
+    const peer = monitorName(member);
+    const outcome =
+      typeof raw === 'string'
+        ? ({ kind: 'error', reason: raw } as const)
+        : ({ kind: 'answer', answer: raw } as const);
+    this.#combined.peersChanged(
+      this.#members.record({ peer, endMs: nowMs, monotonicMs: nowMs, outcome }),
+      nowMs,
+    );
+    const hasMoved =
+      this.#cutOffReason === null &&
+      this.ownership.memberPolled(peer, typeof raw === 'string' ? raw : 'answered', nowMs);
+    const hasEnded =
+      typeof raw !== 'string' &&
+      this.ownership.recordReport({ kind: 'member', name: peer }, raw.caches.keys(), nowMs);
+    if (hasMoved || hasEnded) this.#updateOwnership();
+  }
+
+  get #cutOffReason(): string | null {
+    return this.verdicts.network.cutOffReason(this.#cdn.clock.nowMs);
+  }
+
+  #tick(): void {
+    if (this.#cutOffReason !== null) return;
+    const { hasChanged, overdue } = this.ownership.tick(this.#cdn.clock.nowMs);
+    this.overdue.push(...overdue);
+    if (hasChanged) this.#updateOwnership();
+  }
+
+  #updateOwnership(): void {
+    const before = new Set(this.states.polledLocally);
+    this.#gate.update();
+    this.states.setPolledElsewhere(this.ownership.polledElsewhere);
+    for (const state of this.states.polledLocally)
+      if (!before.has(state)) this.#pollSoon(state.monitored.name, 'ipv4');
+  }
+
+  /** Tells the monitors that are connected to this one of a change. */
+  #announce(): void {
+    const cdn = this.#cdn;
+    const { nowMs } = cdn.clock;
+    if (this.#announcedMs > nowMs) return;
+    this.#announcedMs = Math.max(nowMs + 20, this.#announcedMs + SPACING_MS);
+    for (const other of cdn.monitors) {
+      const afterMs = this.#announcedMs - nowMs + cdn.roundTripMs(this.group, other.group) / 2;
+      if (other !== this && cdn.canConnect(other, this))
+        other.after(afterMs, () => other.hasChanged(this.name));
+    }
+  }
+
+  #pollSoon(name: CacheName, family: Family): void {
+    const schedule = this.#schedules.get(name);
+    if (schedule === undefined) return;
+    schedule.turn = this.#cdn.families.indexOf(family);
+    this.after(30, () => this.#poll(schedule));
+  }
+
+  #poll(schedule: Schedule): void {
+    const { cache } = schedule;
+    const { families } = this.#cdn;
+    if (schedule.isRunning || !this.polls(cache.name)) return;
+    const family = families[schedule.turn++ % families.length] ?? 'ipv4';
+    const onRetry = (): void => void (this.polls(cache.name) && this.verdicts.retried(cache.name, family));
+    schedule.isRunning = true;
+    this.#connection('poll', cache, family).fetch('if-open', onRetry, (result) => {
+      schedule.isRunning = false;
+      if (!this.polls(cache.name)) return;
+      const parsed = this.#parsed(cache.name, family, result);
+      const poll: ParsedPoll = this.verdicts.isUndecided(parsed) ? { ...parsed, isUndecided: true } : parsed;
+      if (this.states.record(poll)) this.#announce();
+      this.verdicts.polled(poll, result.response);
+    });
+  }
+
+  readonly #sendExtra: SendPoll = ({ cache: name, family, isProbe, onRetry = () => {} }, done) => {
+    const cache = this.#cdn.caches.find((one) => one.name === name) as SimulatedCache;
+    const connection = isProbe
+      ? new SimulatedConnection(this.#cdn, this, cache, family)
+      : this.#connection('check', cache, family);
+    connection.fetch(isProbe ? 'never' : 'always', onRetry, (result) => {
+      const monitored = this.states.get(name)?.monitored;
+      done(
+        monitored
+          ? { ...result, evaluation: new LocalPolls().record(monitored, this.#parsed(name, family, result)) }
+          : null,
+      );
+    });
+  };
+
+  #connection(purpose: string, cache: SimulatedCache, family: Family): SimulatedConnection {
+    return getOrCreate(
+      this.#connections,
+      `${purpose} ${cache.name} ${family}`,
+      () => new SimulatedConnection(this.#cdn, this, cache, family),
+    );
+  }
+
+  #parsed(cache: CacheName, family: Family, { result, durationMs }: SimulatedResult): ParsedPoll {
+    const poll = { cache, family, endMs: this.#cdn.clock.nowMs, durationMs };
+    return result === 'error' ? failedPoll(poll) : goodPoll(poll, SAMPLES[result]);
+  }
+}

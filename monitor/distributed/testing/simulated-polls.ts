@@ -1,0 +1,69 @@
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { Response } from '../../pipeline/poll-review.ts';
+import type { SimulatedCache, World, WorldMonitor } from './world.ts';
+
+export interface SimulatedResult {
+  readonly result: 'healthy' | 'overloaded' | 'error';
+  readonly response: Response;
+  readonly durationMs: number;
+}
+
+/** Polls one cache as `RetryingConnection` does. A request that meets a silent path is lost for good. */
+export class SimulatedConnection {
+  readonly #cdn: World;
+  readonly #monitor: WorldMonitor;
+  readonly #cache: SimulatedCache;
+  readonly #family: Family;
+  #isOpen = false;
+
+  constructor(cdn: World, monitor: WorldMonitor, cache: SimulatedCache, family: Family) {
+    this.#cdn = cdn;
+    this.#monitor = monitor;
+    this.#cache = cache;
+    this.#family = family;
+  }
+
+  /** @param retries whether a silent request is retried after half the timeout; a refused one is unless `never` */
+  fetch(
+    retries: 'always' | 'if-open' | 'never',
+    onRetry: () => void,
+    done: (result: SimulatedResult) => void,
+  ): void {
+    const { timeoutMs, clock } = this.#cdn;
+    const startMs = clock.nowMs;
+    const finish = (result: SimulatedResult | null): void => {
+      this.#isOpen = result?.response === 'some';
+      const durationMs = clock.nowMs - startMs;
+      done(result?.response === 'some' ? result : { result: 'error', response: 'none', durationMs });
+    };
+    const wait = (result: SimulatedResult | null, limitMs: number): void =>
+      this.#monitor.after(Math.min(result?.durationMs ?? limitMs, limitMs), () =>
+        finish((result?.durationMs ?? 0) > limitMs ? null : result),
+      );
+    const first = this.#send(this.#isOpen);
+    const isRetried =
+      retries !== 'never' &&
+      (first === null ? retries === 'always' || this.#isOpen : first.response === 'none');
+    if (!isRetried) wait(first, timeoutMs);
+    else
+      this.#monitor.after(timeoutMs / 2, () => {
+        onRetry();
+        const second = this.#send(false);
+        wait(first === null && second?.response === 'none' ? null : second, timeoutMs / 2);
+      });
+  }
+
+  /** Returns null if nothing comes back. */
+  #send(isOpen: boolean): SimulatedResult | null {
+    const { state, site } = this.#cache;
+    const path = this.#cdn.pathOf(this.#monitor, this.#cache, this.#family);
+    if (path === 'silent' || (state === 'silent' && path !== 'refused')) return null;
+    const roundTripMs = this.#cdn.roundTripMs(this.#monitor.group, site);
+    if (path === 'refused' || state === 'refusing')
+      return { result: 'error', response: 'none', durationMs: roundTripMs };
+    const durationMs = (isOpen ? 1 : 2) * roundTripMs + 1 + Math.round(20 * this.#cdn.random());
+    const isUsable = path === 'open' && (state === 'healthy' || state === 'overloaded');
+    if (isUsable) this.#monitor.answeredMs.set(this.#cache.cachegroup, this.#cdn.clock.nowMs);
+    return { result: isUsable ? state : 'error', response: 'some', durationMs };
+  }
+}

@@ -1,0 +1,60 @@
+import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import { type CachePlan, missingFamily } from '../pipeline/cache-plan.ts';
+import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
+import type { GroupPlan } from './group-plan.ts';
+import type { VerdictsConfig } from './verdicts/cdn-verdicts.ts';
+import type { CachePolling } from './verdicts/observed-cache.ts';
+
+export interface VerdictsPlan {
+  readonly config: VerdictsConfig;
+  readonly polling: ReadonlyMap<CacheName, CachePolling>;
+}
+
+/** A few ONLINE caches suffice to show that the network works. */
+const MAX_ONLINE_CACHES = 50;
+
+/** Returns what `CdnVerdicts` needs to know of a plan. */
+export function planVerdicts(
+  {
+    assignment: { document },
+    otherGroups,
+    ownership,
+  }: Pick<GroupPlan, 'assignment' | 'otherGroups' | 'ownership'>,
+  { health, monitoring, parameters, settings }: CachePlan,
+  targets: readonly PollTarget[],
+  hostFamilies: ReadonlySet<Family>,
+): VerdictsPlan {
+  // Thousands of caches are polled alike, and share one object.
+  const shared = new Map<string, CachePolling>();
+  const pollingOf = ({ timeoutMs, probes }: PollTarget): CachePolling => {
+    const families = probes.map(({ family }) => family);
+    const polling = shared.get(`${timeoutMs} ${families}`) ?? { timeoutMs, families };
+    shared.set(`${timeoutMs} ${families}`, polling);
+    return polling;
+  };
+  const online = planTargets(monitoring, settings.cachePollingProtocol, ['ONLINE']).targets;
+  const onlineCaches = online.slice(0, MAX_ONLINE_CACHES).flatMap((target) => {
+    const server = monitoring.caches.get(target.cache);
+    return server
+      ? [{ name: server.name, cachegroup: server.cachegroup, families: pollingOf(target).families }]
+      : [];
+  });
+  const isDeveloperMonitor = settings.developerCaches.length > 0;
+  const config: VerdictsConfig = {
+    cdn: document.cdn,
+    group: document.group,
+    otherGroups: otherGroups.filter(({ members }) => members.length > 0).length,
+    protocol: settings.healthProtocol,
+    pollingProtocol: settings.cachePollingProtocol,
+    secondOpinionMs: settings.secondOpinionMs,
+    groupFailoverMs: ownership.groupFailoverMs,
+    intervalMs: parameters.healthIntervalMs,
+    peerIntervalMs: parameters.peerIntervalMs,
+    missingFamily: missingFamily(hostFamilies),
+    unpollable: health.unpollable,
+    usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes[0]?.kind === 'http'),
+    onlineCaches,
+  };
+  return { config, polling: new Map(targets.map((target) => [target.cache, pollingOf(target)])) };
+}

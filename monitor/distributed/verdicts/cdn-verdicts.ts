@@ -1,0 +1,365 @@
+import type { CachegroupName, CacheName, CdnName, GroupName, MonitorName } from '../../../common/ids.ts';
+import { cdnName, groupName } from '../../../common/ids.ts';
+import { stableHash } from '../../../common/strings.ts';
+import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { PeerOpinion } from '../../peers/peer-answer.ts';
+import type { PollReview, Response } from '../../pipeline/poll-review.ts';
+import { CheckRequests } from './check-requests.ts';
+import { Checks } from './checks.ts';
+import { NewestStatuses } from './newest-statuses.ts';
+import { NEVER, type Observer } from './observation.ts';
+import type { Address, CachePolling } from './observed-cache.ts';
+import { ObservedCaches } from './observed-caches.ts';
+import { Observers } from './observers.ts';
+import { OlderMonitors, type SecondOpinions } from './older-monitors.ts';
+import { OwnNetwork } from './own-network.ts';
+import { type OwnPoll, OwnPolls } from './own-polls.ts';
+import { checkResult, scheduledResult } from './poll-results.ts';
+import { type ExtraPollResult, Probes, type ProbeTarget, type SendPoll } from './probes.ts';
+import type { Report, ReportRequest } from './report-format.ts';
+import { mergeReport, writeReport } from './reports.ts';
+import type { VerdictRules } from './timing.ts';
+import { wantedChecks } from './wanted-checks.ts';
+
+export interface CdnVerdictsOptions {
+  readonly self: MonitorName;
+  readonly states: CacheStates;
+  readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
+  /** The monotonic clock and the wall clock. */
+  readonly now: () => number;
+  readonly wallNow: () => number;
+  readonly sendPoll: SendPoll;
+  /** Sends the next scheduled poll of a cache early. */
+  readonly pollSoon: (cache: CacheName, family: Family) => void;
+  /** Asks the other monitors for their changes now, or as soon as the last such request allows. */
+  readonly pollMonitors: () => void;
+  readonly opinions: SecondOpinions;
+  /** Called when other monitors should poll this one early. */
+  readonly notifyPeers: () => void;
+  /** Called when another monitor's newer snapshot changes the status of a cache. */
+  readonly onStatuses: (from: GroupName) => void;
+}
+
+export interface VerdictsConfig extends VerdictRules {
+  readonly cdn: CdnName;
+  readonly group: GroupName;
+  /** The number of other groups that have members. */
+  readonly otherGroups: number;
+  readonly pollingProtocol: PollingProtocol;
+  /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
+  readonly missingFamily: Family | null;
+  /** The caches that cannot be polled, each with the reason. */
+  readonly unpollable: ReadonlyMap<CacheName, string>;
+  /** False if no cache is polled over the network, or on a developer's monitor, which sends no extra polls. */
+  readonly usesNetwork: boolean;
+  readonly onlineCaches: readonly ProbeTarget[];
+}
+
+/** Call `tick` this often. */
+export const TICK_MS = 100;
+
+/** Probes and expiry need no finer steps. */
+const SLOW_TICK_MS = 500;
+
+/** More concurrent checks would delay the polls of this monitor's own caches. */
+const MAX_CHECKS = 400;
+
+/** Connects the parts of this folder. It does no I/O, so the simulation runs it as it is. */
+export class CdnVerdicts implements PollReview {
+  readonly statuses = new NewestStatuses();
+  readonly network = new OwnNetwork();
+  readonly #options: CdnVerdictsOptions;
+  readonly #observers = new Observers();
+  readonly #caches: ObservedCaches;
+  readonly #own: OwnPolls;
+  readonly #probes: Probes;
+  readonly #checks: Checks;
+  readonly #requests: CheckRequests;
+  readonly #older: OlderMonitors;
+  #config: VerdictsConfig | null = null;
+  #self: Observer;
+  #pollersRevision = 0;
+  #tickedMs = NEVER;
+  #slowTickedMs = NEVER;
+  /** Until this time, another monitor relies on this one for news of third groups. */
+  #relaysUntilMs = NEVER;
+
+  constructor(options: CdnVerdictsOptions) {
+    this.#options = options;
+    const { states, ownersOf, now, wallNow, opinions, notifyPeers, pollMonitors } = options;
+    const { network } = this;
+    const observers = this.#observers;
+    const self = (): Observer => this.#self;
+    const intervalMs = (): number => this.#config?.intervalMs ?? 0;
+    this.#self = observers.get(groupName(''), options.self);
+    const caches = new ObservedCaches({
+      ...{ states, observers, self, ownersOf, wallNow },
+      roundTripMs: () => network.roundTripMs,
+      givesOpinions: (group) => opinions.groups().includes(group),
+      onChange: notifyPeers,
+    });
+    this.#caches = caches;
+    this.#requests = new CheckRequests(caches);
+    this.#older = new OlderMonitors({
+      self,
+      observers,
+      caches,
+      opinions,
+      now,
+      wallNow,
+      onChange: notifyPeers,
+    });
+    this.#probes = new Probes(
+      {
+        ...{ self, caches, observers, network, now, intervalMs },
+        onlineCaches: () => this.#config?.onlineCaches ?? [],
+        send: (poll, done) => poll.family !== this.#config?.missingFamily && options.sendPoll(poll, done),
+      },
+      stableHash(options.self),
+    );
+    this.#own = new OwnPolls({
+      ...{ self, observers, network, now, intervalMs },
+      testNetwork: (address) => {
+        this.#probes.testNetwork(address);
+        pollMonitors();
+      },
+      pollAgain: (address) => {
+        if (isPolledLocally(address.cache.state)) options.pollSoon(address.cache.name, address.family);
+        else this.#checks.repeat(address);
+      },
+      onObservation: (address, observation) => {
+        const isChange = address.add(observation, this.#self.group, now());
+        caches.review(address.cache, now());
+        if (isChange) notifyPeers();
+      },
+    });
+    this.#checks = new Checks({
+      maxRunning: MAX_CHECKS,
+      isWitness: ({ path }) => observers.isWitness(this.#self, path),
+      start: (address, done) => this.#check(address, done),
+    });
+  }
+
+  /** Follows the caches of `CacheStates`, which must have their new config already. */
+  apply(config: VerdictsConfig, polling: ReadonlyMap<CacheName, CachePolling>): void {
+    const nowMs = this.#options.now();
+    this.#config = config;
+    this.#self = this.#observers.get(config.group, this.#options.self);
+    this.#updateSelf(nowMs);
+    this.network.configure(config, config.otherGroups, config.usesNetwork, nowMs);
+    this.#caches.apply(config, polling, nowMs);
+    this.#observers.prune(this.#caches.byCachegroup, nowMs);
+  }
+
+  isUndecided({ cache, family, outcome }: ParsedPoll): boolean {
+    const isReported =
+      outcome.kind === 'error' && this.#options.states.get(cache)?.monitored.status === 'REPORTED';
+    return isReported && family !== this.#config?.missingFamily;
+  }
+
+  retried(cache: CacheName, family: Family): void {
+    const address = this.#addressOf(cache, family);
+    if (address !== undefined && family !== this.#config?.missingFamily) this.#own.retried(address);
+  }
+
+  polled(poll: ParsedPoll, response: Response): void {
+    const { family, outcome, durationMs } = poll;
+    const address = this.#addressOf(poll.cache, family);
+    if (address === undefined || this.#config === null) return;
+    this.#recordResponse(address, { response, durationMs }, outcome.kind === 'sample', poll.monotonicMs);
+    const result = scheduledResult(address, poll, this.#config);
+    if (result !== null) this.#own.record(address, { ...result, isScheduled: true, response, durationMs });
+    else if (outcome.kind === 'sample' && poll.poller === 'health') this.#own.forgetFailures(address);
+  }
+
+  /** Ends waits that are over, and starts the checks and probes that are due. */
+  tick(): void {
+    const config = this.#config;
+    if (config === null) return;
+    const nowMs = this.#options.now();
+    // Answers may be waiting in the sockets after this process was stalled.
+    const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
+    if (stalledMs > TICK_MS) this.#caches.extendWaits(this.#tickedMs, stalledMs);
+    const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
+    this.#tickedMs = nowMs;
+    this.#updateSelf(nowMs);
+    this.#retractPolls();
+    this.#own.tick(nowMs);
+    this.#caches.reviewDue(isSlowTick, nowMs);
+    if (isSlowTick) {
+      this.#slowTickedMs = nowMs;
+      this.#reportUnpollable(config, nowMs);
+      if (config.usesNetwork) this.#probes.tick(nowMs);
+    }
+    if (config.usesNetwork) this.#runChecks(config, nowMs);
+  }
+
+  /** Returns the request for the report of a monitor of `group`. */
+  request(group: GroupName, wanted: Pick<ReportRequest, 'isWhole' | 'changesMs' | 'relay'>): ReportRequest {
+    const nowMs = this.#options.now();
+    const peerIntervalMs = this.#config?.peerIntervalMs ?? 0;
+    const isDeaf = nowMs - this.network.lastAskedMs(group) > 2 * peerIntervalMs;
+    const checks = this.#requests.toSend(isDeaf, 2 * peerIntervalMs, nowMs);
+    const { group: own, name: monitor } = this.#self;
+    return { ...wanted, group: own, monitor, snapshotDate: this.statuses.date, checks };
+  }
+
+  /** Answers another monitor's request. Returns null until there is a config. */
+  report(request: ReportRequest): Report | null {
+    const config = this.#config;
+    if (config === null) return null;
+    const { now, wallNow, pollMonitors } = this.#options;
+    const nowMs = now();
+    const { group, relay, checks, snapshotDate } = request;
+    const lifetimeMs = 2 * config.peerIntervalMs;
+    this.#updateSelf(nowMs);
+    if (group !== config.group && this.#observers.knowsGroup(group))
+      this.network.groupAsked(groupName(group), nowMs);
+    if (relay.length > 0 || checks.length > 0) this.#relaysUntilMs = nowMs + 2 * lifetimeMs;
+    if (this.#requests.receive(checks, lifetimeMs, nowMs)) pollMonitors();
+    const snapshot = this.statuses.newerThan(snapshotDate, wallNow());
+    const rows = writeReport(this.#knowledge, request, nowMs, wallNow());
+    return { version: 1, cdn: config.cdn, ...rows, ...(snapshot === null ? {} : { snapshot }) };
+  }
+
+  /**
+   * Takes the report of a monitor of `group`.
+   *
+   * @returns the caches that the group polls, each with true if it knows the cache's state
+   */
+  receive(
+    group: GroupName,
+    report: Report,
+    sentMs: number,
+    arrivedMs: number,
+  ): ReadonlyMap<CacheName, boolean> {
+    const { now, wallNow, onStatuses, notifyPeers } = this.#options;
+    const own = this.#self.group;
+    if (group !== own) this.network.groupResponded(group, sentMs, arrivedMs);
+    if (report.snapshot !== undefined && this.statuses.offer(report.snapshot, wallNow())) onStatuses(group);
+    const nowMs = now();
+    this.#updateSelf(nowMs);
+    const { monitors, polled, changed } = mergeReport(this.#knowledge, report, sentMs, nowMs);
+    for (const monitor of monitors) {
+      this.network.cachesReached(monitor.respondedMs, nowMs);
+      if (monitor.group !== own) this.network.cacheRespondedElsewhere(monitor.respondedMs);
+    }
+    if (changed.has(own) || (changed.size > 0 && nowMs < this.#relaysUntilMs)) notifyPeers();
+    return polled;
+  }
+
+  /** Takes the verdicts of an older member of this monitor's group, or with an empty name of an older group. */
+  receiveOlder(group: GroupName, name: string, verdicts: ReadonlyMap<CacheName, PeerOpinion>): void {
+    this.#older.receive(group, name, verdicts);
+  }
+
+  get cdn(): CdnName {
+    return this.#config?.cdn ?? cdnName('');
+  }
+
+  /** Returns the time since the latest news of a group, which may have come through another one. */
+  silenceMs(group: GroupName): number {
+    const heard = this.#observers.heardSince(NEVER).filter((monitor) => monitor.group === group);
+    return this.#options.now() - Math.max(NEVER, ...heard.map(({ heardMs }) => heardMs));
+  }
+
+  /** Returns true if the verdict on a cache is only its last state, which no monitor can confirm now. */
+  isUnknown(cache: CacheName): boolean {
+    const rows = this.#caches.get(cache)?.addresses.map(({ decision }) => decision.row) ?? [];
+    return rows.some((row) => row === 'unknown' || row === 'waiting') && !rows.includes('owner');
+  }
+
+  /** Returns the cachegroups that a group, or without one this monitor, fails to reach while another does. */
+  unreachableCachegroups(group?: GroupName): readonly CachegroupName[] {
+    const heard = this.#observers.heardSince(this.#options.now() - 10 * (this.#config?.peerIntervalMs ?? 0));
+    return this.#observers.unreachableFrom(
+      heard.filter((one) => (group ? one.group === group : one === this.#self)),
+    );
+  }
+
+  get #knowledge() {
+    return { self: this.#self, observers: this.#observers, caches: this.#caches };
+  }
+
+  #updateSelf(nowMs: number): void {
+    const self = this.#self;
+    self.heardMs = nowMs;
+    self.respondedMs = this.network.respondedMs();
+    self.isStarting = !this.#options.states.isLocalComplete;
+  }
+
+  #addressOf(cache: CacheName, family: Family): Address | undefined {
+    return this.#caches.get(cache)?.addresses.find((address) => address.family === family);
+  }
+
+  #recordResponse(
+    { cache, path }: Address,
+    poll: Pick<OwnPoll, 'response' | 'durationMs'>,
+    isUsable: boolean,
+    endMs: number,
+  ): void {
+    if (poll.response === 'some')
+      this.network.cacheResponded(cache.cachegroup, endMs - poll.durationMs, this.#options.now());
+    if (isUsable) this.#observers.mergePath(this.#self, path, { answeredMs: endMs });
+  }
+
+  /** After a handover, this monitor's last polls must not look like those of an owner. */
+  #retractPolls(): void {
+    const { pollersRevision } = this.#options.states;
+    if (pollersRevision === this.#pollersRevision) return;
+    this.#pollersRevision = pollersRevision;
+    for (const { state, addresses } of this.#caches.all)
+      if (!isPolledLocally(state)) for (const address of addresses) this.#own.stopped(address);
+  }
+
+  /** A cache that cannot be polled has a verdict from the config, which the other monitors need too. */
+  #reportUnpollable({ intervalMs }: VerdictsConfig, nowMs: number): void {
+    for (const {
+      state,
+      addresses: [address],
+    } of this.#caches.unpollable) {
+      const { phase, verdict } = state;
+      if (phase !== 'unpollable' || verdict === null || address === undefined) continue;
+      if (nowMs - (address.own?.atMs ?? NEVER) < intervalMs) continue;
+      const poll = { isScheduled: true, response: 'unsent', durationMs: 0, lastPollMs: null } as const;
+      this.#own.record(address, { ...poll, result: 'unhealthy', verdict });
+    }
+  }
+
+  #runChecks(config: VerdictsConfig, nowMs: number): void {
+    const requested = [...this.#requests.wanted(nowMs)];
+    const { own, older, isWaiting } = wantedChecks(this.#caches.doubts, requested, config, nowMs);
+    this.#checks.run(own, config.intervalMs, nowMs);
+    this.#older.ask(older, config.intervalMs, nowMs);
+    if (isWaiting || this.#own.isUnsure) this.#options.pollMonitors();
+  }
+
+  #check(address: Address, done: () => void): void {
+    const { sendPoll, pollSoon, now, wallNow } = this.#options;
+    const { cache, family } = address;
+    if (isPolledLocally(cache.state)) {
+      pollSoon(cache.name, family);
+      done();
+      return;
+    }
+    if (now() < address.deadlineMs) this.#probes.pollElsewhere(cache);
+    const isCurrent = (): boolean =>
+      this.#addressOf(cache.name, family) === address && !isPolledLocally(cache.state);
+    const onRetry = (): void => {
+      if (isCurrent()) this.#own.retried(address);
+    };
+    const record = (poll: ExtraPollResult | null): void => {
+      done();
+      if (poll === null || this.#config === null || !isCurrent()) return;
+      const result = checkResult(address, poll.evaluation, this.#config.pollingProtocol);
+      this.#recordResponse(address, poll, result.result !== 'failed' && poll.response === 'some', now());
+      this.#own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
+    };
+    const problem = this.#config?.unpollable.get(cache.name);
+    if (problem === undefined) sendPoll({ cache: cache.name, family, isProbe: false, onRetry }, record);
+    else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
+  }
+}

@@ -1,0 +1,140 @@
+import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import { sameVerdict } from '../../health/verdict.ts';
+import { isAnswer, NEVER, type Observation } from './observation.ts';
+import { pathKey } from './observers.ts';
+import type { Decision } from './rule.ts';
+
+/** How this monitor would poll a cache. */
+export interface CachePolling {
+  readonly timeoutMs: number;
+  readonly families: readonly Family[];
+}
+
+/** A cache that some monitor has to poll. */
+export interface ObservedCache extends CachePolling {
+  readonly name: CacheName;
+  readonly cachegroup: CachegroupName;
+  readonly state: CacheState;
+  readonly addresses: readonly Address[];
+}
+
+const NO_STATE: Decision = { row: 'no-state', by: null };
+
+/** After a restart a monitor's sequence may be lower. An observation that is this much newer wins anyway. */
+const CLEARLY_NEWER_MS = 5000;
+
+/** One cache over one IP family, with all that is known about it. The rule decides on each address alone. */
+export class Address {
+  cache: ObservedCache;
+  readonly family: Family;
+  observations: readonly Observation[] = [];
+  decision = NO_STATE;
+  /** The observation behind the last state. It stays when it expires. */
+  last: Observation | null = null;
+  /** The time of the last answer that any monitor got. */
+  answeredMs = NEVER;
+  /** The start of the wait for other monitors' polls, or null if nothing is in doubt. */
+  doubtMs: number | null = null;
+  /** The end of that wait. */
+  deadlineMs = NEVER;
+  /** True if the monitors that should poll it fail or are silent, so that others check it. */
+  needsChecks = false;
+  /** The time at which the checks became necessary. */
+  checksSinceMs = NEVER;
+  /** The last time that it had a poller, and whether it has had one under its current status. */
+  reportedMs: number;
+  wasReported = false;
+  /** The time at which the rule must be applied again, even without news. */
+  reviewMs = NEVER;
+  /** The time of the last change in `observations`. */
+  changedMs = NEVER;
+  /** This monitor's own latest observation, which may have expired. */
+  own: Observation | null = null;
+  /** The key of its cachegroup in `Observer.paths`. */
+  path: string;
+  #status: ServerStatus;
+
+  constructor(cache: ObservedCache, family: Family, nowMs: number) {
+    this.cache = cache;
+    this.family = family;
+    this.reportedMs = nowMs;
+    this.path = pathKey(family, cache.cachegroup);
+    this.#status = cache.state.monitored.status;
+  }
+
+  /** Applies a new config of the cache. */
+  follow(cache: ObservedCache, status: ServerStatus, nowMs: number): void {
+    if (cache.cachegroup !== this.cache.cachegroup) this.path = pathKey(this.family, cache.cachegroup);
+    if (status !== this.#status) {
+      this.wasReported = false;
+      this.reportedMs = nowMs;
+    }
+    this.cache = cache;
+    this.#status = status;
+    this.reviewMs = NEVER;
+  }
+
+  /** Forgets the state, because no monitor polls over this family. */
+  clear(nowMs: number): void {
+    this.decision = NO_STATE;
+    this.last = null;
+    this.needsChecks = false;
+    this.reportedMs = nowMs;
+    this.wasReported = true;
+    this.endDoubt();
+  }
+
+  /** Takes another monitor's last state if it is newer than this one's. */
+  offerLastState(offered: Observation): void {
+    if (offered.atMs > (this.last?.atMs ?? NEVER) + CLEARLY_NEWER_MS) this.last = offered;
+  }
+
+  endDoubt(): void {
+    this.doubtMs = null;
+    this.deadlineMs = NEVER;
+  }
+
+  isOverdue(nowMs: number): boolean {
+    return this.doubtMs !== null && nowMs >= this.deadlineMs;
+  }
+
+  /**
+   * Stores an observation, unless a newer one of its observer is known. Returns true if it is a change, which early reports include.
+   *
+   * @param own this monitor's group. The first good polls of other groups are too many to pass on.
+   */
+  add(next: Observation, own: GroupName, nowMs: number): boolean {
+    const index = this.observations.findIndex(({ observer }) => observer === next.observer);
+    const known = this.observations[index];
+    if (known !== undefined && !isNewer(next, known)) return false;
+    const isChange =
+      nowMs < this.deadlineMs ||
+      (known === undefined ? next.observer.group === own || !isRoutine(next) : differs(next, known));
+    next.changedMs = isChange ? nowMs : (known?.changedMs ?? NEVER);
+    this.observations =
+      known === undefined ? [...this.observations, next] : this.observations.with(index, next);
+    if (isAnswer(next) && !next.observer.isOlder) this.answeredMs = Math.max(this.answeredMs, next.atMs);
+    if (isChange) this.changedMs = nowMs;
+    return isChange;
+  }
+}
+
+const isNewer = (next: Observation, known: Observation): boolean =>
+  next.observer.isOlder
+    ? next.atMs > known.atMs
+    : next.sequence > known.sequence || next.atMs > known.atMs + CLEARLY_NEWER_MS;
+
+const isRoutine = ({ result, isScheduled, sinceMs }: Observation): boolean =>
+  result === 'healthy' && isScheduled && sinceMs === null;
+
+const differs = (a: Observation, b: Observation): boolean =>
+  a.result !== b.result ||
+  a.isConfirmed !== b.isConfirmed ||
+  a.isScheduled !== b.isScheduled ||
+  hasLatePoll(a) !== hasLatePoll(b) ||
+  (a.result === 'healthy' && !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
+
+const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;

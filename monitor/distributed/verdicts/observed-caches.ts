@@ -1,0 +1,288 @@
+import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { type CacheState, hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
+import type { CacheStates } from '../../health/cache-states.ts';
+import { checkPoll, DOWN } from '../../health/verdict.ts';
+import { isAnswer, type Observation, type Observer } from './observation.ts';
+import { Address, type CachePolling, type ObservedCache } from './observed-cache.ts';
+import type { Observers } from './observers.ts';
+import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
+import { decide, type Facts, isOvertaken } from './rule.ts';
+import {
+  freshMs,
+  POLLS_TO_MEASURE_LOAD,
+  patienceMs,
+  usesSecondOpinions,
+  type VerdictRules,
+  waitMs,
+} from './timing.ts';
+
+export interface ObservedCachesOptions {
+  readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'settle'>;
+  readonly observers: Observers;
+  readonly self: () => Observer;
+  readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
+  readonly roundTripMs: () => number;
+  /** Returns true if a group of older monitors can be asked to poll a cache. */
+  readonly givesOpinions: (group: GroupName) => boolean;
+  /** Returns the time in ms since the epoch. */
+  readonly wallNow: () => number;
+  /** Called when the rule changes the verdict on a cache that this monitor polls. */
+  readonly onChange: () => void;
+}
+
+/** Holds the observations of all caches, applies the rule to them, and gives the results to `CacheStates`. */
+export class ObservedCaches {
+  /** The addresses that are in doubt or need checks. */
+  readonly doubts = new Set<Address>();
+  readonly unpollable: ObservedCache[] = [];
+  readonly #options: ObservedCachesOptions;
+  #rules: VerdictRules | null = null;
+  #caches = new Map<CacheName, ObservedCache>();
+  #byCachegroup = new Map<CachegroupName, ObservedCache[]>();
+
+  constructor(options: ObservedCachesOptions) {
+    this.#options = options;
+  }
+
+  /** Follows the caches of `CacheStates`. Those that remain keep their observations. */
+  apply(rules: VerdictRules, polling: ReadonlyMap<CacheName, CachePolling>, nowMs: number): void {
+    const before = this.#caches;
+    this.#rules = rules;
+    this.#caches = new Map();
+    this.#byCachegroup = new Map();
+    this.unpollable.length = 0;
+    for (const state of this.#options.states.sorted) {
+      if (state.phase === 'online') continue;
+      const { name, hasIpv4 } = state.monitored;
+      const unpollable = { timeoutMs: 0, families: [hasIpv4 ? 'ipv4' : 'ipv6'] } as const;
+      const cache = this.#follow(state, polling.get(name) ?? unpollable, before.get(name), nowMs);
+      if (!polling.has(name)) this.unpollable.push(cache);
+      this.#caches.set(cache.name, cache);
+      getOrCreate(this.#byCachegroup, cache.cachegroup, () => []).push(cache);
+    }
+    for (const address of this.doubts)
+      if (this.#caches.get(address.cache.name)?.addresses.includes(address) !== true)
+        this.doubts.delete(address);
+  }
+
+  get(name: CacheName): ObservedCache | undefined {
+    return this.#caches.get(name);
+  }
+
+  get all(): Iterable<ObservedCache> {
+    return this.#caches.values();
+  }
+
+  get byCachegroup(): ReadonlyMap<CachegroupName, readonly ObservedCache[]> {
+    return this.#byCachegroup;
+  }
+
+  /** Returns a cache's address in a family. It is added if only other monitors poll over that family. */
+  addressOf(cache: ObservedCache, family: Family, nowMs: number): Address {
+    let address = cache.addresses.find((one) => one.family === family);
+    if (address === undefined) {
+      address = new Address(cache, family, nowMs);
+      (cache.addresses as Address[]).push(address);
+    }
+    return address;
+  }
+
+  /** Applies the rule to a cache, and publishes the result. */
+  review(cache: ObservedCache, nowMs: number): void {
+    const rules = this.#rules;
+    if (rules === null) return;
+    for (const address of cache.addresses) this.#expire(address, rules, nowMs);
+    const isPolled = cache.addresses.some(hasPoller);
+    const isAnswered = cache.addresses.some(({ observations }) =>
+      observations.some((one) => one.isScheduled && isAnswer(one)),
+    );
+    const parts: AddressVerdict[] = [];
+    for (const address of cache.addresses) {
+      // The pollers choose the IP families, and may have another polling protocol than this monitor.
+      if (isPolled && !hasPoller(address) && (isAnswered || address.last === null))
+        this.#clear(address, nowMs);
+      else {
+        this.#decide(address, rules, nowMs);
+        const part = addressVerdict(address, usesSecondOpinions(rules));
+        if (part === null) continue;
+        parts.push(part);
+        if (address.decision.row === 'down')
+          address.last = { ...part.by, result: 'unhealthy', verdict: part.verdict };
+      }
+    }
+    // A last state covers both families, so it beats a guess about one of them.
+    const hasState = parts.some(({ address }) => address.decision.row === 'unknown');
+    this.#publish(cache, hasState ? parts.filter(({ address }) => address.last !== null) : parts, nowMs);
+  }
+
+  /** Reviews the caches whose wait has ended, and with `all` also those whose observations have expired. */
+  reviewDue(all: boolean, nowMs: number): void {
+    for (const address of this.doubts) if (address.reviewMs <= nowMs) this.review(address.cache, nowMs);
+    if (!all) return;
+    for (const cache of this.#caches.values())
+      if (cache.addresses.some(({ reviewMs }) => reviewMs <= nowMs)) this.review(cache, nowMs);
+  }
+
+  /** Prolongs the waits that had not ended at `fromMs`. */
+  extendWaits(fromMs: number, byMs: number): void {
+    for (const address of this.doubts) if (address.deadlineMs > fromMs) address.deadlineMs += byMs;
+  }
+
+  #follow(
+    state: CacheState,
+    polling: CachePolling,
+    known: ObservedCache | undefined,
+    nowMs: number,
+  ): ObservedCache {
+    const { name, status, server } = state.monitored;
+    const addresses: Address[] = [];
+    const cache = { ...polling, name, cachegroup: server.cachegroup, state, addresses };
+    for (const family of ['ipv4', 'ipv6'] as const) {
+      const kept = known?.state === state ? known.addresses.find((one) => one.family === family) : undefined;
+      const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;
+      if (!polling.families.includes(family) && (kept === undefined || !hasFamily)) continue;
+      const address = kept ?? new Address(cache, family, nowMs);
+      address.follow(cache, status, nowMs);
+      addresses.push(address);
+    }
+    return cache;
+  }
+
+  #expire(address: Address, rules: VerdictRules, nowMs: number): void {
+    const { addresses, timeoutMs } = address.cache;
+    const maxAgeMs = freshMs(rules, addresses.length, timeoutMs);
+    const isFresh = ({ atMs }: Observation): boolean => nowMs - atMs < maxAgeMs;
+    if (!address.observations.every(isFresh)) address.observations = address.observations.filter(isFresh);
+    address.reviewMs = Number.POSITIVE_INFINITY;
+    for (const { atMs } of address.observations)
+      address.reviewMs = Math.min(address.reviewMs, atMs + maxAgeMs);
+  }
+
+  #clear(address: Address, nowMs: number): void {
+    address.clear(nowMs);
+    this.doubts.delete(address);
+  }
+
+  #decide(address: Address, rules: VerdictRules, nowMs: number): void {
+    let facts = this.#factsOf(address, rules, nowMs);
+    this.#updateDoubt(address, facts, rules, nowMs);
+    if (facts.isOverdue !== address.isOverdue(nowMs)) facts = { ...facts, isOverdue: !facts.isOverdue };
+    address.decision = decide(facts);
+    const { row, by } = address.decision;
+    if (by !== null && row !== 'no-state' && isAnswer(by)) address.last = by;
+    if (address.doubtMs !== null || address.needsChecks) this.doubts.add(address);
+    else this.doubts.delete(address);
+  }
+
+  /** Starts or ends the wait for other monitors, and decides whether they have to check the cache. */
+  #updateDoubt(address: Address, facts: Facts, rules: VerdictRules, nowMs: number): void {
+    const { observations, status } = facts;
+    const standing = observations.filter((one) => isAnswer(one) && !isOvertaken(one, facts));
+    const isInDoubt =
+      status === 'REPORTED' &&
+      !standing.some(({ result }) => result === 'healthy') &&
+      (standing.length === 0
+        ? observations.length > 0
+        : observations.some(({ result }) => result === 'healthy'));
+    if (!isInDoubt) address.endDoubt();
+    else if (address.doubtMs === null) {
+      const probeMs = Math.max(0, ...facts.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0));
+      address.doubtMs = nowMs;
+      address.deadlineMs =
+        nowMs + waitMs(rules, address.cache.timeoutMs, this.#options.roundTripMs(), probeMs);
+    }
+    if (nowMs < address.deadlineMs) address.reviewMs = Math.min(address.reviewMs, address.deadlineMs);
+
+    const isPolled = hasPoller(address);
+    if (isPolled) address.wasReported = true;
+    if (isPolled || (!address.wasReported && this.#isOwnerStarting(facts))) address.reportedMs = nowMs;
+    const checkMs = address.reportedMs + patienceMs(rules, address.wasReported);
+    if (!isPolled && nowMs < checkMs) address.reviewMs = Math.min(address.reviewMs, checkMs);
+    if (!address.needsChecks) address.checksSinceMs = nowMs;
+    address.needsChecks =
+      status === 'REPORTED' &&
+      (isPolled
+        ? facts.usesSecondOpinions && !standing.some(({ isScheduled }) => isScheduled)
+        : nowMs >= checkMs);
+  }
+
+  #isOwnerStarting({ heard, isOwner }: Facts): boolean {
+    return heard().some((monitor) => monitor.isStarting && isOwner(monitor));
+  }
+
+  #factsOf(address: Address, rules: VerdictRules, nowMs: number): Facts {
+    const { observers, ownersOf, givesOpinions } = this.#options;
+    const { cache, last, answeredMs } = address;
+    const self = this.#options.self();
+    const asks = usesSecondOpinions(rules);
+    // As in the Go monitor, the verdict of an older member overrides this monitor's own only afterwards.
+    const isOlderMember = ({ observer }: Observation): boolean =>
+      observer.isOlder && observer.group === self.group;
+    const hasOlderMember = isPolledLocally(cache.state) && address.observations.some(isOlderMember);
+    return {
+      status: cache.state.monitored.status,
+      observations: hasOlderMember
+        ? address.observations.filter((one) => !isOlderMember(one))
+        : address.observations,
+      last,
+      answeredMs,
+      overloadsSinceMs: nowMs - POLLS_TO_MEASURE_LOAD * rules.intervalMs,
+      protocol: rules.protocol,
+      usesSecondOpinions: asks,
+      isOverdue: address.isOverdue(nowMs),
+      isOwner: ({ group }) => ownersOf(cache.cachegroup).includes(group),
+      isWitness: (one) =>
+        asks ? observers.isWitness(one, address.path) : observers.hasReached(one, address.path),
+      heard: () =>
+        observers
+          .heardSince(nowMs - freshMs(rules, 0, cache.timeoutMs))
+          .filter(({ isOlder, name, group }) => !isOlder || (name === '' && givesOpinions(group))),
+    };
+  }
+
+  #publish({ name, state, addresses }: ObservedCache, parts: readonly AddressVerdict[], nowMs: number): void {
+    const { states, wallNow, onChange } = this.#options;
+    const self = this.#options.self();
+    const { latest, verdict } = cacheVerdict(parts);
+    const failed =
+      isPolledLocally(state) && state.monitored.status === 'REPORTED'
+        ? addresses.find(({ own }) => own?.result === 'failed')
+        : undefined;
+    if (latest === null) {
+      // The readiness gate must not wait for a cache that is out of service anyway.
+      if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return;
+      const cause = checkPoll(state.monitored, { kind: 'error', reason: '' });
+      states.receive(name, {
+        verdict: { ...DOWN, cause },
+        lastPollMs: null,
+        from: null,
+        receivedMs: wallNow(),
+      });
+    } else if (failed !== undefined) {
+      if (parts.some(({ address }) => address.decision.row === 'waiting')) return;
+      const upFrom = {
+        ipv4: null,
+        ipv6: null,
+        ...Object.fromEntries(parts.map((one) => [one.address.family, one.upFrom])),
+      };
+      const { family } = latest.address;
+      if (
+        states.settle(name, { verdict, upFrom, family, lastPollMs: latest.by.lastPollMs, timeMs: wallNow() })
+      )
+        onChange();
+    } else if (!hasOwnVerdict(state)) {
+      const { row } = latest.address.decision;
+      // A starting monitor prefers its own first polls to an old state.
+      if (row === 'waiting' && state.verdict !== null) return;
+      if (state.phase === 'starting' && (row === 'unknown' || row === 'no-state')) return;
+      const { observer, lastPollMs, atMs } = latest.by;
+      const from = observer.group === self.group ? observer.name : observer.group;
+      const receivedMs = row === 'unknown' ? wallNow() - Math.round(nowMs - atMs) : wallNow();
+      states.receive(name, { verdict, lastPollMs, from, receivedMs });
+    }
+  }
+}
+
+const hasPoller = ({ observations }: Address): boolean => observations.some(({ isScheduled }) => isScheduled);

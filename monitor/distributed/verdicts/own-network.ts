@@ -1,0 +1,155 @@
+import type { CachegroupName, GroupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
+import { NEVER } from './observation.ts';
+import type { VerdictRules } from './timing.ts';
+
+/** The recent moments at which something worked. */
+class Moments {
+  #times: number[] = [];
+  latestMs = NEVER;
+
+  add(timeMs: number): void {
+    // Thousands of polls a second need no entry each. The earlier moment proves more.
+    const lastMs = this.#times.at(-1) ?? NEVER;
+    this.latestMs = Math.max(this.latestMs, timeMs);
+    if (timeMs >= lastMs && timeMs - lastMs < 50) return;
+    if (this.#times.push(timeMs) > 2000) this.#times = this.#times.slice(1000);
+  }
+
+  hasAny(fromMs: number, untilMs: number): boolean {
+    return (
+      this.latestMs >= fromMs && this.#times.findLast((ms) => ms >= fromMs && ms <= untilMs) !== undefined
+    );
+  }
+}
+
+/** Assumed for a group until its first response. */
+const DEFAULT_ROUND_TRIP_MS = 100;
+
+/** A response that takes this much longer than usual has waited somewhere. */
+const JITTER_MS = 100;
+
+/** The round trip to a group is the shortest of this many, because a busy monitor answers late. */
+const ROUND_TRIP_SAMPLES = 8;
+
+/** Knows whether this monitor's own network worked at a given time, and when it is cut off from all caches. */
+export class OwnNetwork {
+  #rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'> = { intervalMs: 0, peerIntervalMs: 0 };
+  #otherGroups = 0;
+  #usesNetwork = false;
+  /** Responses of caches to this monitor, by the start of the poll. */
+  readonly #byCachegroup = new Map<CachegroupName, Moments>();
+  readonly #anyCache = new Moments();
+  /** Responses of caches to other groups. */
+  readonly #elsewhere = new Moments();
+  /** Responses of other groups to this monitor. */
+  readonly #anyGroup = new Moments();
+  readonly #roundTrips = new Map<GroupName, number[]>();
+  readonly #askedMs = new Map<GroupName, number>();
+  /** The last response of a cache to any monitor that is heard. */
+  #reachedMs = NEVER;
+  #catchUpUntilMs = NEVER;
+
+  configure(rules: VerdictRules, otherGroups: number, usesNetwork: boolean, nowMs: number): void {
+    // A silence that was normal so far must not count under a shorter limit.
+    const wasConnected = this.#rules.intervalMs > 0 && this.#silenceReason(nowMs) === null;
+    const isStricter = !this.#usesNetwork || maxSilenceMs(rules) < maxSilenceMs(this.#rules);
+    if (wasConnected && isStricter) this.#reachedMs = nowMs;
+    this.#rules = rules;
+    this.#otherGroups = otherGroups;
+    this.#usesNetwork = usesNetwork;
+  }
+
+  /** Records a response of a cache, with any status. */
+  cacheResponded(cachegroup: CachegroupName, sentMs: number, nowMs: number): void {
+    getOrCreate(this.#byCachegroup, cachegroup, () => new Moments()).add(sentMs);
+    this.#anyCache.add(sentMs);
+    this.cachesReached(nowMs, nowMs);
+  }
+
+  /** Records that a cache responded to a monitor of another group. */
+  cacheRespondedElsewhere(sentMs: number): void {
+    if (sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
+  }
+
+  /** Records that some monitor reached a cache at this time. */
+  cachesReached(timeMs: number, nowMs: number): void {
+    const { intervalMs, peerIntervalMs } = this.#rules;
+    const wasCutOff = this.#reachedMs > NEVER && this.#silenceReason(nowMs) !== null;
+    this.#reachedMs = Math.max(this.#reachedMs, timeMs);
+    if (wasCutOff && this.#silenceReason(nowMs) === null)
+      this.#catchUpUntilMs = nowMs + intervalMs + Math.min(peerIntervalMs, intervalMs);
+  }
+
+  /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
+  groupResponded(group: GroupName, sentMs: number, arrivedMs: number): void {
+    const samples = getOrCreate(this.#roundTrips, group, () => []);
+    if (samples.push(arrivedMs - sentMs) > ROUND_TRIP_SAMPLES) samples.shift();
+    // A request that waited for the network proves nothing about the time when it was sent.
+    this.#anyGroup.add(Math.max(sentMs, arrivedMs - Math.min(...samples) - JITTER_MS));
+  }
+
+  /** Records a request from another group. */
+  groupAsked(group: GroupName, nowMs: number): void {
+    this.#askedMs.set(group, nowMs);
+  }
+
+  lastAskedMs(group: GroupName): number {
+    return this.#askedMs.get(group) ?? NEVER;
+  }
+
+  /** The round trip to the farthest group. */
+  get roundTripMs(): number {
+    const each = [...this.#roundTrips.values()].map((samples) => Math.min(...samples));
+    return each.length === 0 ? DEFAULT_ROUND_TRIP_MS : Math.max(...each);
+  }
+
+  /** Returns the start of the last poll to which a cache responded, of one cachegroup or of any. */
+  respondedMs(cachegroup?: CachegroupName): number {
+    return (
+      (cachegroup === undefined ? this.#anyCache : this.#byCachegroup.get(cachegroup))?.latestMs ?? NEVER
+    );
+  }
+
+  /** Returns true if a failure in a cachegroup between these times cannot be blamed on this monitor's network. */
+  worked(cachegroup: CachegroupName, fromMs: number, untilMs: number, nowMs: number): boolean {
+    const had = (moments?: Moments): boolean => moments?.hasAny(fromMs, untilMs) ?? false;
+    if (had(this.#byCachegroup.get(cachegroup))) return true;
+    if (had(this.#anyGroup)) return had(this.#anyCache) || had(this.#elsewhere);
+    return had(this.#anyCache) && this.#isAlone(nowMs);
+  }
+
+  /** Returns why this monitor must not serve verdicts now, or null if it may. */
+  cutOffReason(nowMs: number): string | null {
+    const isCatchingUp = nowMs < this.#catchUpUntilMs;
+    return (
+      this.#silenceReason(nowMs) ??
+      (isCatchingUp ? 'this monitor was cut off and has not yet asked all caches and groups again' : null)
+    );
+  }
+
+  /** Returns true if this monitor should poll some cache now, so that it does not count as cut off. */
+  isQuiet(nowMs: number): boolean {
+    return nowMs - this.#reachedMs > maxSilenceMs(this.#rules) / 2;
+  }
+
+  #silenceReason(nowMs: number): string | null {
+    const silenceMs = nowMs - this.#reachedMs;
+    if (!this.#usesNetwork || silenceMs <= maxSilenceMs(this.#rules)) return null;
+    const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
+    return `this monitor is cut off from the caches: none has answered it ${since}`;
+  }
+
+  /**
+   * Returns true if there is no other group, or just one that is silent in both directions. A group that hears
+   * neither of two others is probably cut off itself, as is one whose neighbour still polls it.
+   */
+  #isAlone(nowMs: number): boolean {
+    const silenceMs = nowMs - Math.max(this.#anyGroup.latestMs, ...this.#askedMs.values());
+    return this.#otherGroups === 0 || (this.#otherGroups === 1 && silenceMs > 2 * this.#rules.peerIntervalMs);
+  }
+}
+
+/** A monitor is cut off if no cache responds for longer than this. */
+const maxSilenceMs = (rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'>): number =>
+  2 * rules.intervalMs + rules.peerIntervalMs;

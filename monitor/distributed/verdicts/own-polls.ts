@@ -1,0 +1,201 @@
+import type { Response } from '../../pipeline/poll-review.ts';
+import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+import type { Observers } from './observers.ts';
+import type { OwnNetwork } from './own-network.ts';
+import { networkToleranceMs } from './timing.ts';
+
+/** A finished poll or check by this monitor. */
+export interface OwnPoll extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs'> {
+  readonly response: Response;
+  readonly durationMs: number;
+}
+
+export interface OwnPollsOptions {
+  readonly self: () => Observer;
+  readonly observers: Observers;
+  readonly network: OwnNetwork;
+  readonly now: () => number;
+  readonly intervalMs: () => number;
+  /** Polls other caches and groups now, to find out whether this monitor's network works. */
+  readonly testNetwork: (address: Address) => void;
+  readonly pollAgain: (address: Address) => void;
+  readonly onObservation: (address: Address, observation: Observation) => void;
+}
+
+/** The polls of one address that have failed in a row. */
+interface Failures {
+  /** The time at which the first one was overdue. */
+  readonly sinceMs: number;
+  /** The number of failed polls that are needed. A check that has kept a cache up may have lost a packet. */
+  readonly needed: number;
+  count: number;
+  /** The start of the latest retry. */
+  retriedMs: number;
+  /** The start of the last request of the latest failed poll. */
+  attemptMs: number;
+  /** The time of the latest retry or failure. */
+  latestMs: number;
+  isConfirmed: boolean;
+}
+
+/** The first failures are confirmed as soon as possible, later ones only when the next poll fails. */
+const URGENT_FAILURES = 2;
+
+/**
+ * Turns this monitor's polls into observations. A failure is confirmed if the monitor's network worked after the
+ * cache fell silent, and a request that was sent no earlier failed too. So neither the start nor the end of an
+ * outage confirms one.
+ */
+export class OwnPolls {
+  readonly #options: OwnPollsOptions;
+  readonly #failures = new WeakMap<Address, Failures>();
+  readonly #unconfirmed = new Set<Address>();
+
+  constructor(options: OwnPollsOptions) {
+    this.#options = options;
+  }
+
+  /** True while a new failure waits for proof that the network works. */
+  get isUnsure(): boolean {
+    return this.#unconfirmed.size > 0;
+  }
+
+  /** Notes that a poll has had no response for half its timeout. Other monitors start their checks now. */
+  retried(address: Address): void {
+    const { now, testNetwork } = this.#options;
+    const failures = this.#failuresOf(address, now() - address.cache.timeoutMs / 2);
+    if (!failures.isConfirmed && failures.count < URGENT_FAILURES) testNetwork(address);
+    failures.retriedMs = failures.latestMs = now();
+    const { own } = address;
+    if (own !== null && isAnswer(own)) this.#publish(address, { ...own, sinceMs: failures.sinceMs });
+  }
+
+  record(address: Address, poll: OwnPoll): void {
+    const { result, verdict, isScheduled, lastPollMs } = poll;
+    const { own } = address;
+    const atMs = this.#options.now();
+    let sinceMs: number | null = null;
+    let isConfirmed = false;
+    if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
+    else this.forgetFailures(address);
+    if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
+    this.#publish(address, { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs });
+  }
+
+  /** Turns the last scheduled poll into a check, because this monitor has stopped polling the cache. */
+  stopped(address: Address): void {
+    if (address.own?.isScheduled === true) this.#publish(address, { ...address.own, isScheduled: false });
+  }
+
+  forgetFailures(address: Address): void {
+    if (this.#failures.delete(address)) this.#unconfirmed.delete(address);
+  }
+
+  /** Confirms the failures whose proof has arrived since they ended. */
+  tick(nowMs: number): void {
+    for (const address of this.#unconfirmed) {
+      const failures = this.#failures.get(address);
+      const isOld = failures === undefined || nowMs - failures.latestMs > address.cache.timeoutMs;
+      if (!isOld && !this.#confirm(address, failures, nowMs)) continue;
+      this.#unconfirmed.delete(address);
+      if (!isOld && address.own !== null) this.#publish(address, { ...address.own, isConfirmed: true });
+    }
+  }
+
+  #failed(address: Address, { response, durationMs }: OwnPoll, nowMs: number): Failures {
+    const { self, observers, testNetwork, pollAgain } = this.#options;
+    const { cache, path } = address;
+    const startMs = nowMs - durationMs;
+    const failures = this.#failuresOf(address, startMs);
+    failures.count++;
+    failures.attemptMs = Math.max(startMs, failures.retriedMs);
+    failures.latestMs = nowMs;
+    if (response !== 'none') failures.isConfirmed = true;
+    const isUrgent = !this.#confirm(address, failures, nowMs) && failures.count <= URGENT_FAILURES;
+    if (isUrgent) this.#unconfirmed.add(address);
+    else this.#unconfirmed.delete(address);
+
+    const known = self().paths.get(path);
+    if (
+      known?.failingMs == null &&
+      (known?.answeredMs ?? NEVER) < failures.sinceMs - networkToleranceMs(cache.timeoutMs)
+    )
+      observers.mergePath(self(), path, { failingMs: failures.sinceMs });
+
+    // This failure may confirm an earlier one over the other IP family.
+    for (const one of cache.addresses) {
+      const earlier = one === address || one.own?.result !== 'failed' ? undefined : this.#failures.get(one);
+      if (
+        earlier !== undefined &&
+        !earlier.isConfirmed &&
+        this.#confirm(one, earlier, nowMs) &&
+        one.own !== null
+      )
+        this.#publish(one, { ...one.own, isConfirmed: true });
+    }
+    if (isUrgent) testNetwork(address);
+    // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
+    const other = cache.addresses.find(
+      (one) =>
+        cache.families.includes(one.family) && !this.#failures.has(one) && one.own?.result !== 'unhealthy',
+    );
+    if (failures.count === 1 && other !== undefined) pollAgain(other);
+    else if (isUrgent) pollAgain(address);
+    return failures;
+  }
+
+  #confirm(address: Address, failures: Failures, nowMs: number): boolean {
+    if (failures.isConfirmed || failures.count < failures.needed) return failures.isConfirmed;
+    const { cachegroup, timeoutMs, addresses } = address.cache;
+    const { network, intervalMs } = this.#options;
+    // A later failure over the other IP family serves as the second request.
+    const both = addresses.map((one) => this.#failures.get(one)).filter((one) => one !== undefined);
+    const attemptMs = Math.max(
+      ...both.map((one) => (one.sinceMs >= failures.sinceMs ? one.attemptMs : NEVER)),
+    );
+    // If that family has just failed, the cache has been silent since then.
+    const sinceMs = Math.min(
+      failures.sinceMs,
+      ...both.filter(({ count }) => count <= URGENT_FAILURES).map((one) => one.sinceMs),
+    );
+    const fromMs = Math.max(sinceMs - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - intervalMs());
+    failures.isConfirmed = network.worked(cachegroup, fromMs, attemptMs, nowMs);
+    return failures.isConfirmed;
+  }
+
+  /** Continues the failures of an address, unless this monitor has not polled it for a while. */
+  #failuresOf(address: Address, startMs: number): Failures {
+    const { now, intervalMs } = this.#options;
+    const known = this.#failures.get(address);
+    const maxGapMs = (address.cache.addresses.length + 0.5) * intervalMs();
+    if (known !== undefined && startMs - known.latestMs < maxGapMs) return known;
+    const { own } = address;
+    const needed = own?.result === 'healthy' && !own.isScheduled && startMs - own.atMs < maxGapMs ? 2 : 1;
+    const times = { sinceMs: now(), retriedMs: NEVER, attemptMs: NEVER, latestMs: now() };
+    const failures = { ...times, needed, count: 0, isConfirmed: false };
+    this.#failures.set(address, failures);
+    return failures;
+  }
+
+  #publish(address: Address, poll: Omit<Observation, 'observer' | 'sequence' | 'changedMs'>): void {
+    const { self, now, onObservation } = this.#options;
+    const { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs } = poll;
+    // The clock makes the sequence continue after a restart.
+    const sequence = Math.max(Math.round(now()), (address.own?.sequence ?? 0) + 1);
+    const observer = self();
+    address.own = {
+      observer,
+      result,
+      verdict,
+      isScheduled,
+      isConfirmed,
+      atMs,
+      sinceMs,
+      lastPollMs,
+      sequence,
+      changedMs: NEVER,
+    };
+    onObservation(address, address.own);
+  }
+}

@@ -1,0 +1,67 @@
+/** Turns this monitor's polls and checks into the results that it reports. */
+import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
+import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { isUpOver } from '../../health/family-events.ts';
+import { lastEvaluation } from '../../health/local-polls.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { DOWN, failureVerdict, judge, type PollEvaluation, type Verdict } from '../../health/verdict.ts';
+import type { Observation } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+
+type Result = Pick<Observation, 'result' | 'verdict'>;
+
+/**
+ * Returns the result of a poll that `CacheStates` has recorded. Returns null if the monitor has too few polls
+ * for a verdict, or for a stat poll that the health polls outweigh.
+ */
+export function scheduledResult(
+  { cache: { state }, own }: Address,
+  poll: ParsedPoll,
+  {
+    pollingProtocol,
+    missingFamily,
+  }: { readonly pollingProtocol: PollingProtocol; readonly missingFamily: Family | null },
+): (Result & Pick<Observation, 'lastPollMs'>) | null {
+  const { family, outcome } = poll;
+  const verdict = verdictInService(state, poll, own?.verdict ?? null, pollingProtocol);
+  if (state.decisiveMs !== poll.monotonicMs || verdict === null) return null;
+  if (outcome.kind === 'error' && family !== missingFamily) {
+    const failed = failureVerdict(state.monitored, family, outcome.reason, verdict, pollingProtocol);
+    return { result: 'failed', verdict: failed, lastPollMs: poll.endMs };
+  }
+  if (!hasOwnVerdict(state)) return null;
+  return {
+    result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy',
+    verdict,
+    lastPollMs: state.lastPollMs,
+  };
+}
+
+export function checkResult(
+  { cache, family }: Address,
+  evaluation: PollEvaluation,
+  protocol: PollingProtocol,
+): Result {
+  const inService = { ...cache.state.monitored, status: 'REPORTED' } as const;
+  if (evaluation.kind === 'error')
+    return {
+      result: 'failed',
+      verdict: failureVerdict(inService, family, evaluation.reason, null, protocol),
+    };
+  const verdict = judge(inService, family, evaluation, null, protocol);
+  return { result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy', verdict };
+}
+
+/** Returns the verdict that a cache would have with the status REPORTED. A reader may have a newer status. */
+function verdictInService(
+  { monitored, verdict, polls }: CacheState,
+  { family, poller, outcome }: ParsedPoll,
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Verdict | null {
+  if (monitored.status === 'REPORTED') return verdict ?? DOWN;
+  if (poller === 'stat') return null;
+  const notAvailable = outcome.kind === 'sample' && outcome.sample.notAvailable;
+  const evaluation = { ...lastEvaluation(polls), notAvailable, rawViolation: polls.rawViolation };
+  return judge({ ...monitored, status: 'REPORTED' }, family, evaluation, previous, protocol);
+}

@@ -1,0 +1,89 @@
+/** Turns the rule's decisions into the verdict and the status text that routers get. */
+import type { GroupName } from '../../../common/ids.ts';
+import type { SecondOpinion } from '../../health/cause.ts';
+import { parseStatusText, statusText } from '../../health/status-text.ts';
+import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
+import { isAnswer, type Observation } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+
+/** The result for one address. */
+export interface AddressVerdict {
+  readonly address: Address;
+  readonly by: Observation;
+  readonly verdict: Verdict;
+  /** The group that reaches the cache while the monitors that poll it do not, or null. */
+  readonly upFrom: GroupName | null;
+}
+
+/** Returns null if there is nothing to publish yet. */
+export function addressVerdict(address: Address, usesSecondOpinions: boolean): AddressVerdict | null {
+  const { decision, observations, cache } = address;
+  const { row, by } = decision;
+  if (by === null) return null;
+  const plain = { address, by, verdict: by.verdict, upFrom: null };
+  if (row === 'status' && !by.observer.isOlder) {
+    // `CacheStates` derives the text of a cache that is out of service from whether it is available.
+    const cause = checkPoll(cache.state.monitored, { kind: 'error', reason: '' });
+    return { ...plain, verdict: { ...DOWN, isAvailable: isAnswer(by), cause } };
+  }
+  if (row === 'status' || row === 'waiting' || observations.every(isAnswer)) return plain;
+  const failures = observations.filter((one) => !isAnswer(one));
+  if (row === 'unknown') {
+    const text = `${statusText(by.verdict)}; last known state, no answer from ${groupsOf(failures)}`;
+    return { ...plain, verdict: { ...by.verdict, cause: parseStatusText(text) } };
+  }
+  const failed = failures.filter(({ isScheduled }) => isScheduled);
+  if (isAnswer(by) && failed.length === 0) return plain;
+  const second = isAnswer(by)
+    ? answeredElsewhere(by, failed, address)
+    : downFrom(failures, usesSecondOpinions);
+  const reason = statusText((failed[0] ?? by).verdict);
+  const error = { kind: 'error', reason, ...(second === null ? {} : { second }) } as const;
+  const verdict = { ...by.verdict, cause: checkPoll(cache.state.monitored, error) };
+  // The failure of one member is no news while another member of the owner answers.
+  const isNews = row !== 'owner' || failed.some(({ observer }) => observer === address.own?.observer);
+  return isNews ? { ...plain, verdict, upFrom: second?.upFrom ?? null } : plain;
+}
+
+function answeredElsewhere(by: Observation, failed: readonly Observation[], address: Address): SecondOpinion {
+  const { group, name } = by.observer;
+  const isSameGroup = failed.some(({ observer }) => observer.group === group);
+  const down = `down from ${isSameGroup ? namesOf(failed.map(({ observer }) => observer.name)) : groupsOf(failed)}`;
+  const from = isSameGroup ? name : group;
+  if (by.result === 'healthy') return { upFrom: group, text: `${down}, up from ${from}` };
+  if (by.isScheduled && !address.observations.includes(by))
+    return { upFrom: null, text: `overloaded when it last answered; down from ${groupsOf(failed)}` };
+  const reason = statusText(by.verdict).replace(/^\w+ - /, '');
+  return { upFrom: null, text: `${down}, unhealthy from ${from} (${reason})` };
+}
+
+/** Names the groups, the pollers first. Without a second opinion, the text is the Go monitor's. */
+function downFrom(failures: readonly Observation[], usesSecondOpinions: boolean): SecondOpinion | null {
+  const sorted = (isScheduled: boolean): GroupName[] =>
+    failures.flatMap((one) => (one.isScheduled === isScheduled ? [one.observer.group] : [])).sort();
+  const groups = [...new Set([...sorted(true), ...sorted(false)])];
+  return groups.length > 1 && usesSecondOpinions
+    ? { upFrom: null, text: `down from ${groups.join(', ')}` }
+    : null;
+}
+
+const namesOf = (names: readonly string[]): string => [...new Set(names)].sort().join(', ');
+const groupsOf = (observations: readonly Observation[]): string =>
+  namesOf(observations.map(({ observer }) => observer.group));
+
+/** Returns the verdict on a cache: up if it is up over any family, with the text of the latest poll. */
+export function cacheVerdict(parts: readonly AddressVerdict[]): {
+  latest: AddressVerdict | null;
+  verdict: Verdict;
+} {
+  const [one, other] = parts;
+  if (one === undefined || other === undefined) return { latest: one ?? null, verdict: one?.verdict ?? DOWN };
+  const [ipv4, ipv6] = one.address.family === 'ipv4' ? [one, other] : [other, one];
+  const [ipv4Available, ipv6Available] = [ipv4.by.result === 'healthy', ipv6.by.result === 'healthy'];
+  const latest = one.by.atMs >= other.by.atMs ? one : other;
+  const isAvailable = ipv4Available || ipv6Available;
+  return {
+    latest,
+    verdict: sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: latest.verdict.cause }),
+  };
+}

@@ -1,0 +1,179 @@
+/**
+ * The wire format of `/api/observations`. Ages are in whole ms before the moment of the report, so clocks need
+ * not agree. Readers ignore additional members, and additional elements of a row.
+ */
+import { isJsonObject } from '../../../common/json/fields.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { Unreadable } from '../../parse/unreadable.ts';
+
+export const OBSERVATIONS_ROUTE = '/api/observations';
+
+/** More would not fit into the request line that proxies allow. */
+export const MAX_CHECK_REQUESTS = 100;
+
+/** Asks a monitor to poll a cache, unless it has since the doubt began, and then every interval for a while. */
+export type CheckRequest = readonly [cache: string, family: Family, ageMs: number, lifetimeMs: number];
+
+export interface ReportRequest {
+  /** The monitor that asks. It is not sent its own observations. */
+  readonly group: string;
+  readonly monitor: string;
+  /** False for an early poll, which needs only the changes. */
+  readonly isWhole: boolean;
+  /** The report includes the changes of any group within this time. */
+  readonly changesMs: number;
+  /** The groups that the asking monitor cannot poll. A whole report includes their observations. */
+  readonly relay: readonly string[];
+  /** The date of its snapshot. The report includes the statuses of a newer one. */
+  readonly snapshotDate: number;
+  readonly checks: readonly CheckRequest[];
+}
+
+export interface Report {
+  readonly version: 1;
+  readonly cdn: string;
+  /** The sender's wall clock. The times in rows are relative to it, which makes them short. */
+  readonly timeMs: number;
+  /** The sender is the first. */
+  readonly monitors: readonly MonitorRow[];
+  readonly verdicts: readonly VerdictRow[];
+  readonly caches: readonly CacheRow[];
+  readonly snapshot?: SnapshotStatuses;
+}
+
+export interface SnapshotStatuses {
+  /** Seconds since 1970. */
+  readonly date: number;
+  readonly statuses: readonly (readonly [status: string, caches: readonly string[]])[];
+}
+
+export type MonitorRow = readonly [
+  group: string,
+  name: string,
+  isOlder: boolean,
+  isStarting: boolean,
+  heardAgeMs: number,
+  respondedAgeMs: number | null,
+  paths: readonly PathRow[],
+];
+
+export type PathRow = readonly [
+  key: string,
+  answeredAgeMs: number | null,
+  failingAgeMs: number | null,
+  probeMs: number,
+];
+
+export type VerdictRow = readonly [isAvailable: boolean, ipv4: boolean, ipv6: boolean, status: string];
+
+export type CacheRow = readonly [cache: string, family: Family, observations: readonly ObservationRow[]];
+
+export type ObservationRow = readonly [
+  monitor: number,
+  verdict: number,
+  flags: number,
+  ageMs: number,
+  sinceAgeMs: number | null,
+  lastPoll: number | null,
+  sequence: number,
+];
+
+/** `LAST_STATE` marks the observation behind a state that no monitor can confirm now. */
+export const FLAGS = { FAILED: 1, UNHEALTHY: 2, CHECK: 4, CONFIRMED: 8, LAST_STATE: 16 } as const;
+
+type Test = (value: unknown) => boolean;
+
+const text: Test = (value) => typeof value === 'string';
+const flag: Test = (value) => typeof value === 'boolean';
+const integer: Test = Number.isSafeInteger;
+const age: Test = (value) => integer(value) && (value as number) >= 0;
+const family: Test = (value) => value === 'ipv4' || value === 'ipv6';
+const orNull =
+  (test: Test): Test =>
+  (value) =>
+    value === null || test(value);
+const listOf =
+  (test: Test): Test =>
+  (value) =>
+    Array.isArray(value) && value.every(test);
+const row =
+  (...tests: Test[]): Test =>
+  (value) =>
+    Array.isArray(value) && tests.every((test, index) => test(value[index]));
+const indexOf =
+  (list: unknown): Test =>
+  (value) =>
+    age(value) && (value as number) < (list as unknown[]).length;
+
+const monitorRow = row(
+  text,
+  text,
+  flag,
+  flag,
+  age,
+  orNull(age),
+  listOf(row(text, orNull(age), orNull(age), age)),
+);
+const snapshot: Test = (value) =>
+  isJsonObject(value) && integer(value['date']) && listOf(row(text, listOf(text)))(value['statuses']);
+
+/** Returns true if a document claims to be a report. Go monitors answer unknown routes with a web page. */
+export const isReport = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  isJsonObject(value) && value['version'] === 1 && 'monitors' in value;
+
+/** @throws Unreadable */
+export function readReport(value: Readonly<Record<string, unknown>>): Report {
+  const observation = row(
+    indexOf(value['monitors']),
+    indexOf(value['verdicts']),
+    age,
+    age,
+    orNull(age),
+    orNull(integer),
+    integer,
+  );
+  return checked(value, {
+    cdn: text,
+    timeMs: integer,
+    monitors: (list) => listOf(monitorRow)(list) && indexOf(list)(0),
+    verdicts: listOf(row(flag, flag, flag, text)),
+    caches: listOf(row(text, family, listOf(observation))),
+    snapshot: (one) => one === undefined || snapshot(one),
+  });
+}
+
+/** A request without parameters gets the group's own observations. */
+const DEFAULT_REQUEST: ReportRequest = {
+  ...{ group: '', monitor: '', isWhole: true, changesMs: 0, relay: [], checks: [] },
+  snapshotDate: Number.MAX_SAFE_INTEGER,
+};
+
+export const reportPath = (request: Partial<ReportRequest>): string =>
+  `${OBSERVATIONS_ROUTE}?request=${encodeURIComponent(JSON.stringify(request))}`;
+
+/** @throws Unreadable or SyntaxError */
+export function readReportRequest(json = '{}'): ReportRequest {
+  const value: unknown = JSON.parse(json);
+  if (!isJsonObject(value)) throw new Unreadable('expected an object');
+  return checked(
+    { ...DEFAULT_REQUEST, ...value },
+    {
+      ...{
+        group: text,
+        monitor: text,
+        isWhole: flag,
+        changesMs: age,
+        relay: listOf(text),
+        snapshotDate: integer,
+      },
+      checks: (list) =>
+        listOf(row(text, family, age, age))(list) && (list as unknown[]).length <= MAX_CHECK_REQUESTS,
+    },
+  );
+}
+
+function checked<T>(value: Readonly<Record<string, unknown>>, tests: Readonly<Record<string, Test>>): T {
+  for (const [key, test] of Object.entries(tests))
+    if (!test(value[key])) throw new Unreadable(`invalid ${key}`);
+  return value as T;
+}

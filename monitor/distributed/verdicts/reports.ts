@@ -1,0 +1,185 @@
+/** Writes what this monitor knows into a report, and reads the reports of others. */
+import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
+import { parseStatusText, statusText } from '../../health/status-text.ts';
+import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
+import { NEVER, type Observation, type Observer } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+import type { ObservedCaches } from './observed-caches.ts';
+import { FORGET_MS, type Observers } from './observers.ts';
+import {
+  type CacheRow,
+  FLAGS,
+  type MonitorRow,
+  type ObservationRow,
+  type PathRow,
+  type Report,
+  type ReportRequest,
+  type VerdictRow,
+} from './report-format.ts';
+
+export interface Knowledge {
+  readonly self: Observer;
+  readonly observers: Observers;
+  readonly caches: ObservedCaches;
+}
+
+/** Returns the rows that a monitor asks for. `timeMs` is the wall clock. */
+export function writeReport(
+  { self, observers, caches }: Knowledge,
+  request: ReportRequest,
+  nowMs: number,
+  timeMs: number,
+): Pick<Report, 'timeMs' | 'monitors' | 'verdicts' | 'caches'> {
+  const monitors = [self, ...observers.heardSince(nowMs - FORGET_MS).filter((one) => one !== self)];
+  const indexes = new Map(monitors.map((monitor, index) => [monitor, index]));
+  const isAsking = ({ group, name }: Observer): boolean =>
+    group === request.group && name === request.monitor;
+  const groups = new Set<string>(request.isWhole ? [self.group, ...request.relay] : []);
+  const changesMs = nowMs - request.changesMs;
+  const asked = new Set(request.checks.map(([cache]) => cache));
+  const ageOf = (ms: number): number => Math.max(0, Math.round(nowMs - ms));
+  const ageOrNull = (ms: number | null): number | null => (ms === null || ms === NEVER ? null : ageOf(ms));
+
+  const verdicts: VerdictRow[] = [];
+  const verdictIndexes = new Map<Verdict, number>();
+  const rowOf = (one: Observation, extraFlags: number): ObservationRow => {
+    const { isAvailable, ipv4Available, ipv6Available } = one.verdict;
+    const add = (): number =>
+      verdicts.push([isAvailable, ipv4Available, ipv6Available, statusText(one.verdict)]) - 1;
+    return [
+      indexes.get(one.observer) ?? 0,
+      getOrCreate(verdictIndexes, one.verdict, add),
+      flagsOf(one) | extraFlags,
+      ageOf(one.atMs),
+      ageOrNull(one.sinceMs),
+      one.lastPollMs === null ? null : Math.round(one.lastPollMs - timeMs),
+      one.sequence - timeMs,
+    ];
+  };
+
+  const rows: CacheRow[] = [];
+  const changedPaths = new Set<string>();
+  for (const { name, addresses } of caches.all) {
+    for (const address of addresses) {
+      const isChanged = address.changedMs >= changesMs || (asked.size > 0 && asked.has(name));
+      if (!isChanged && !request.isWhole) continue;
+      const sent: ObservationRow[] = [];
+      for (const one of address.observations) {
+        // A failure must not travel without the answers of the other monitors that poll the cache.
+        const isNews =
+          isChanged && (one.isScheduled || one.result !== 'failed' || one.changedMs >= changesMs);
+        if ((isNews || groups.has(one.observer.group)) && !isAsking(one.observer)) sent.push(rowOf(one, 0));
+      }
+      const { row, by } = address.decision;
+      if (request.isWhole && row === 'unknown' && by !== null) sent.push(rowOf(by, FLAGS.LAST_STATE));
+      if (sent.length > 0) rows.push([name, address.family, sent]);
+      if (isChanged) changedPaths.add(address.path);
+    }
+  }
+
+  const monitorRow = (monitor: Observer): MonitorRow => {
+    const { group, name, isOlder, isStarting, heardMs, respondedMs } = monitor;
+    // A restarted monitor learns from the others which cachegroups it used to reach.
+    const hasAllPaths = groups.has(group) || (request.isWhole && isAsking(monitor));
+    const paths = [...(hasAllPaths ? monitor.paths.keys() : changedPaths)].flatMap((key): PathRow[] => {
+      const path = monitor.paths.get(key);
+      return path
+        ? [[key, ageOrNull(path.answeredMs), ageOrNull(path.failingMs), Math.round(path.probeMs)]]
+        : [];
+    });
+    return [group, name, isOlder, isStarting, ageOf(heardMs), ageOrNull(respondedMs), paths];
+  };
+  return { timeMs, monitors: monitors.map(monitorRow), verdicts, caches: rows };
+}
+
+const flagsOf = ({ result, isScheduled, isConfirmed }: Observation): number =>
+  (result === 'failed' ? FLAGS.FAILED : result === 'unhealthy' ? FLAGS.UNHEALTHY : 0) |
+  (isScheduled ? 0 : FLAGS.CHECK) |
+  (isConfirmed ? FLAGS.CONFIRMED : 0);
+
+export interface MergedReport {
+  /** The monitors of the report. */
+  readonly monitors: readonly Observer[];
+  /** The caches that the sender's group polls, each with true if it has more than unconfirmed failures. */
+  readonly polled: ReadonlyMap<CacheName, boolean>;
+  /** The groups whose observations have changed. */
+  readonly changed: ReadonlySet<string>;
+}
+
+/**
+ * Adds a report to what is known, and reviews its caches.
+ *
+ * @param sentMs the start of the request. Ages count from it, so that passing news on never makes it younger.
+ */
+export function mergeReport(
+  { self, observers, caches }: Knowledge,
+  report: Report,
+  sentMs: number,
+  nowMs: number,
+): MergedReport {
+  const timeOf = (ageMs: number | null): number | null => (ageMs === null ? null : sentMs - ageMs);
+  const monitors = report.monitors.map(([group, name, isOlder, isStarting, heard, responded, paths]) => {
+    const monitor = observers.get(groupName(group), name, isOlder);
+    const heardMs = sentMs - heard;
+    if (monitor !== self && heardMs > monitor.heardMs) {
+      const respondedMs = Math.max(monitor.respondedMs, timeOf(responded) ?? NEVER);
+      Object.assign(monitor, { heardMs, respondedMs, isStarting });
+    }
+    for (const [key, answered, failing, probeMs] of paths)
+      observers.mergePath(monitor, key, {
+        answeredMs: timeOf(answered) ?? NEVER,
+        failingMs: timeOf(failing),
+        probeMs,
+      });
+    return monitor;
+  });
+  const verdicts = report.verdicts.map(([isAvailable, ipv4Available, ipv6Available, status]) =>
+    sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: parseStatusText(status) }),
+  );
+  const observationOf = ([
+    monitor,
+    verdict,
+    flags,
+    age,
+    since,
+    lastPoll,
+    sequence,
+  ]: ObservationRow): Observation => ({
+    observer: monitors[monitor] as Observer,
+    result: flags & FLAGS.FAILED ? 'failed' : flags & FLAGS.UNHEALTHY ? 'unhealthy' : 'healthy',
+    verdict: verdicts[verdict] as Verdict,
+    isScheduled: !(flags & FLAGS.CHECK),
+    isConfirmed: (flags & FLAGS.CONFIRMED) !== 0,
+    atMs: sentMs - age,
+    sinceMs: timeOf(since),
+    lastPollMs: lastPoll === null ? null : report.timeMs + lastPoll,
+    sequence: report.timeMs + sequence,
+    changedMs: NEVER,
+  });
+
+  const polled = new Map<CacheName, boolean>();
+  const changed = new Set<string>();
+  const merged = new Set<Address>();
+  for (const [name, family, rows] of report.caches) {
+    const cache = caches.get(cacheName(name));
+    if (cache === undefined) continue;
+    const address = caches.addressOf(cache, family, nowMs);
+    const [before, lastBefore] = [address.observations, address.last];
+    for (const row of rows) {
+      const one = observationOf(row);
+      const { observer, isScheduled, result } = one;
+      if (row[2] & FLAGS.LAST_STATE) address.offerLastState(one);
+      else if (observer !== self) {
+        if (address.add(one, self.group, nowMs)) changed.add(observer.group);
+        if (!isScheduled || observer.group !== monitors[0]?.group) continue;
+        const isKnown =
+          result !== 'failed' || (one.isConfirmed && observers.isWitness(observer, address.path));
+        polled.set(cache.name, isKnown || polled.get(cache.name) === true);
+      }
+    }
+    if (address.observations !== before || address.last !== lastBefore) merged.add(address);
+  }
+  for (const { cache } of merged) caches.review(cache, nowMs);
+  return { monitors, polled, changed };
+}

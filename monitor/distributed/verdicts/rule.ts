@@ -1,0 +1,115 @@
+/** The table in docs/distributed.md, "Which verdict counts". Start at `decide`. */
+import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
+import type { HealthProtocol } from '../../config/settings.ts';
+import { needsMeasuring } from '../../health/status-text.ts';
+import { isAnswer, type Observation, type Observer } from './observation.ts';
+
+/** Everything that the verdict on one cache over one IP family depends on. */
+export interface Facts {
+  /** The status in the newest snapshot. */
+  readonly status: ServerStatus;
+  /** The fresh observations, at most one per monitor. */
+  readonly observations: readonly Observation[];
+  /** The observation behind the last state, or null if no monitor has one. */
+  readonly last: Observation | null;
+  /** The time of the last answer that any monitor got. */
+  readonly answeredMs: number;
+  /** An overload that was measured after this time outweighs a check, which has no rates yet. */
+  readonly overloadsSinceMs: number;
+  readonly protocol: HealthProtocol;
+  /** False if `second_opinion_ms` is 0 or the protocol is pessimistic. */
+  readonly usesSecondOpinions: boolean;
+  /** True once the other monitors have had their time to poll the cache. */
+  readonly isOverdue: boolean;
+  isOwner(observer: Observer): boolean;
+  /** Returns true if a monitor can be expected to reach the cachegroup. */
+  isWitness(observer: Observer): boolean;
+  /** Returns the monitors that this one hears, including itself. */
+  heard(): readonly Observer[];
+}
+
+export interface Decision {
+  /** The rows of the table, in its order. */
+  readonly row: 'status' | 'owner' | 'other' | 'waiting' | 'down' | 'unknown' | 'no-state';
+  /** The observation whose verdict is served, or null if there is none. */
+  readonly by: Observation | null;
+}
+
+/** Returns the first row of the table that applies. */
+export function decide(facts: Facts): Decision {
+  const { status, observations, last, protocol, usesSecondOpinions, isOverdue } = facts;
+  const answer = bestAnswer(facts);
+  if (status !== 'REPORTED') return { row: 'status', by: answer ?? observations[0] ?? last };
+
+  const failures = observations.filter((one) => !isAnswer(one) && one.isConfirmed);
+  const counting = failures.filter((one) => counts(one, facts));
+  const counted = counting.find(({ isScheduled }) => isScheduled) ?? counting[0];
+  if (protocol === 'pessimistic' && counted?.isScheduled === true) return { row: 'down', by: counted };
+
+  if (answer !== null && rankOf(answer, facts) === OWNER) return { row: 'owner', by: answer };
+  if (answer !== null) return { row: 'other', by: hidesOverload(answer, facts) ? last : answer };
+
+  const hasFailure = observations.some((one) => !isAnswer(one));
+  if (hasFailure && usesSecondOpinions && !isOverdue && !haveAllFailed(facts))
+    return { row: 'waiting', by: last };
+  if (counted !== undefined) return { row: 'down', by: counted };
+  if (last !== null) return { row: 'unknown', by: last };
+  return { row: 'no-state', by: failures[0] ?? null };
+}
+
+const [OWNER, OTHER_POLLER, CHECKER] = [0, 1, 2];
+
+const rankOf = ({ isScheduled, observer }: Observation, facts: Facts): number =>
+  !isScheduled ? CHECKER : facts.isOwner(observer) ? OWNER : OTHER_POLLER;
+
+/** Returns the answer of the best rank. The health protocol chooses within a rank, and then the newest wins. */
+function bestAnswer(facts: Facts): Observation | null {
+  const { observations, protocol, usesSecondOpinions, isOverdue } = facts;
+  const winner = protocol === 'optimistic' ? 'healthy' : 'unhealthy';
+  const ignoresChecks = !usesSecondOpinions && observations.some(({ isScheduled }) => isScheduled);
+  let best: Observation | null = null;
+  for (const one of observations) {
+    if (!isAnswer(one) || (ignoresChecks && !one.isScheduled)) continue;
+    if (isOverdue && isOvertaken(one, facts)) continue;
+    const lead =
+      best === null
+        ? 1
+        : rankOf(best, facts) - rankOf(one, facts) ||
+          Number(one.result === winner) - Number(best.result === winner) ||
+          one.atMs - best.atMs;
+    if (lead > 0) best = one;
+  }
+  return best;
+}
+
+/** Times from different monitors may be off by the delay between them. */
+export const TIME_TOLERANCE_MS = 500;
+
+/** Returns true if a witness of the same or a better rank has had bad news since this answer. */
+export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
+  facts.observations.some(
+    (news) =>
+      news.sinceMs !== null &&
+      (news === answer ? news.sinceMs > news.atMs : news.sinceMs > answer.atMs + TIME_TOLERANCE_MS) &&
+      rankOf(news, facts) <= rankOf(answer, facts) &&
+      (isAnswer(news) || facts.isWitness(news.observer)),
+  );
+
+/** Returns true if a failure comes from a witness, and no monitor has reached the cache since it began. */
+function counts({ observer, sinceMs, atMs }: Observation, facts: Facts): boolean {
+  const isRefuted = facts.usesSecondOpinions && facts.answeredMs > (sinceMs ?? atMs) + 2 * TIME_TOLERANCE_MS;
+  return facts.isWitness(observer) && !isRefuted;
+}
+
+/** Returns true if every monitor that is heard has failed since the last answer. */
+function haveAllFailed({ observations, answeredMs, heard }: Facts): boolean {
+  const failed = observations.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
+  return heard().every((monitor) => failed.some(({ observer }) => observer === monitor));
+}
+
+const hidesOverload = ({ isScheduled, result }: Observation, { last, overloadsSinceMs }: Facts): boolean =>
+  !isScheduled &&
+  result === 'healthy' &&
+  last?.isScheduled === true &&
+  last.atMs > overloadsSinceMs &&
+  needsMeasuring(last.verdict);

@@ -1,0 +1,201 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName, groupName } from '../../../common/ids.ts';
+import { statusText } from '../../health/status-text.ts';
+import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
+import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
+import { FLAGS } from './report-format.ts';
+
+const A_CACHES = ['a1-0', 'a1-1'];
+
+const WHOLE_REPORT = {
+  group: '',
+  monitor: '',
+  isWhole: true,
+  changesMs: 0,
+  relay: [],
+  snapshotDate: 0,
+  checks: [],
+};
+
+const GROUPS = {
+  a: { members: 1, cachegroups: { a1: 2, a2: 1 } },
+  b: { members: 1, cachegroups: { b1: 2 } },
+  c: { members: 1, cachegroups: { c1: 2 } },
+};
+
+const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
+  new SimulatedCdn({ groups: GROUPS, ...options });
+
+function behindFirewalls(cdn: SimulatedCdn): SimulatedCdn {
+  cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
+  return cdn;
+}
+
+function started(cdn: SimulatedCdn): SimulatedCdn {
+  assertDown(cdn.start().run(20_000), []);
+  return cdn;
+}
+
+/** Asserts that all running monitors serve, and report exactly these caches down. */
+function assertDown({ alive, caches }: SimulatedCdn, expected: readonly string[]): void {
+  for (const monitor of alive) {
+    assert.ok(monitor.answers, `${monitor.name} serves`);
+    const down = caches.map(({ name }) => name).filter((name) => !monitor.isAvailable(name));
+    assert.deepEqual({ [monitor.name]: down }, { [monitor.name]: expected });
+  }
+}
+
+function forbidDown(cdn: SimulatedCdn): void {
+  cdn.onVerdict = ({ name, answers }, cache, isAvailable) =>
+    assert.ok(isAvailable || !answers, `${name} takes ${cache} down`);
+}
+
+function kill(cdn: SimulatedCdn, group: string): void {
+  for (const monitor of cdn.monitors) if (monitor.group === group) monitor.isAlive = false;
+}
+
+function cutOwnersPath(cdn: SimulatedCdn): void {
+  cdn.pathOf = ({ group }, { cachegroup }) => (group === 'a' && cachegroup === 'a1' ? 'silent' : 'open');
+}
+
+const textOf = ({ states }: SimulatedMonitor, cache: string): string =>
+  statusText(states.get(cacheName(cache))?.verdict);
+
+/** Runs the CDN, and returns the monitors of other groups that poll or check `a1`. Probes do not count. */
+function watchChecks(cdn: SimulatedCdn, ms: number): readonly string[] {
+  const checkers = new Set<string>();
+  for (let passedMs = 0; passedMs < ms; passedMs += 500) {
+    for (const { name, group, verdicts } of cdn.run(500).alive) {
+      const report = verdicts.report(WHOLE_REPORT);
+      const rows = report?.caches.flatMap(([cache, , all]) => (A_CACHES.includes(cache) ? all : [])) ?? [];
+      const hasOwn = rows.some(([monitor, , flags]) => monitor === 0 && !(flags & FLAGS.LAST_STATE));
+      if (group !== 'a' && hasOwn) checkers.add(name);
+    }
+  }
+  return [...checkers].sort();
+}
+
+describe("when the owner's path to a cachegroup is lost", () => {
+  it('the other groups check the caches, and they stay up', () => {
+    const cdn = started(cdnOf());
+    forbidDown(cdn);
+    cutOwnersPath(cdn);
+    assert.deepEqual(watchChecks(cdn, 30_000), ['b-0', 'c-0']);
+    assertDown(cdn, []);
+    for (const monitor of cdn.monitors)
+      assert.match(textOf(monitor, 'a1-0'), /^REPORTED - down from a, up from [bc]: /);
+  });
+
+  for (const options of [{ secondOpinionMs: 0 }, { protocol: 'pessimistic' }] as const) {
+    it(`with ${JSON.stringify(options)} the cachegroup is down, and no other group checks it`, () => {
+      const cdn = started(cdnOf(options));
+      cutOwnersPath(cdn);
+      assert.deepEqual(watchChecks(cdn, 9000), []);
+      assertDown(cdn, A_CACHES);
+      assert.deepEqual(watchChecks(cdn, 60_000), []);
+      assertDown(cdn, A_CACHES);
+      for (const monitor of cdn.monitors) assert.doesNotMatch(textOf(monitor, 'a1-0'), /down from/);
+      cdn.pathOf = () => 'open';
+      assertDown(cdn.run(9000), []);
+    });
+  }
+
+  it('none of 1,000 caches goes down', () => {
+    const cdn = started(
+      cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups: { a1: 1000, a2: 1 } } } }),
+    );
+    forbidDown(cdn);
+    cutOwnersPath(cdn);
+    assertDown(cdn.run(25_000), []);
+  });
+});
+
+describe("when a group's monitors die", () => {
+  it('the others take over its caches after the failover time', () => {
+    const cdn = started(cdnOf());
+    forbidDown(cdn);
+    kill(cdn, 'a');
+    for (const monitor of cdn.run(20_000).alive) assert.ok(monitor.polls(cacheName('a1-0')));
+  });
+
+  it('with groupFailoverMs 0, no other group polls or checks its caches', () => {
+    const cdn = started(cdnOf({ groupFailoverMs: 0 }));
+    forbidDown(cdn);
+    kill(cdn, 'a');
+    for (const cache of cdn.caches) if (cache.name === 'a1-0') cache.state = 'silent';
+    assert.deepEqual(watchChecks(cdn, 120_000), []);
+    for (const monitor of cdn.alive) assert.equal(monitor.polls(cacheName('a1-0')), false);
+    assertDown(cdn, []);
+  });
+
+  it('behind firewalls, its caches keep their last states, and the status says so', () => {
+    const cdn = started(behindFirewalls(cdnOf()));
+    forbidDown(cdn);
+    kill(cdn, 'a');
+    assertDown(cdn.run(60_000), []);
+    for (const monitor of cdn.alive) {
+      assert.equal(textOf(monitor, 'a1-0'), 'REPORTED - available; last known state, no answer from b, c');
+      assert.ok(monitor.verdicts.isUnknown(cacheName('a1-0')));
+    }
+    cdn.start().run(20_000);
+    for (const monitor of cdn.alive) assert.equal(textOf(monitor, 'a1-0'), 'REPORTED - available');
+  });
+});
+
+describe('a monitor that starts beside a dead group serves within 20 s', () => {
+  const options = { groupFailoverMs: 60_000 };
+  const isOther = (_name: string, group: string): boolean => group !== 'a';
+
+  it("with its own checks of that group's caches", () => {
+    const cdn = cdnOf(options);
+    for (const cache of cdn.caches) if (cache.name === 'a1-1') cache.state = 'silent';
+    assertDown(cdn.start(isOther).run(20_000), ['a1-1']);
+  });
+
+  it('behind firewalls, with the caches down that no monitor has ever reached', () => {
+    assertDown(behindFirewalls(cdnOf(options)).start(isOther).run(20_000), [...A_CACHES, 'a2-0']);
+  });
+
+  for (const deadForMs of [0, 30_000, 90_000]) {
+    it(`behind firewalls, with the last states of the others, ${deadForMs} ms after the group died`, () => {
+      const cdn = started(behindFirewalls(cdnOf(options)));
+      for (const cache of cdn.caches) if (cache.name === 'a1-1') cache.state = 'silent';
+      assertDown(cdn.run(9000), ['a1-1']);
+      kill(cdn, 'a');
+      kill(cdn.run(deadForMs), 'b');
+      cdn.start(isOther);
+      for (let passedMs = 0; passedMs < 20_000; passedMs += 100)
+        if (cdn.run(100).alive.every(({ answers }) => answers)) assertDown(cdn, ['a1-1']);
+      assertDown(cdn, ['a1-1']);
+    });
+  }
+});
+
+describe('unreachableCachegroups', () => {
+  function assertUnreachable(cdn: SimulatedCdn, expected: Readonly<Record<string, readonly string[]>>): void {
+    for (const { group, verdicts } of cdn.alive) {
+      assert.deepEqual(verdicts.unreachableCachegroups(), expected[group]);
+      for (const [other, cachegroups] of Object.entries(expected))
+        assert.deepEqual(
+          verdicts.unreachableCachegroups(groupName(other)),
+          cachegroups,
+          `${group} about ${other}`,
+        );
+    }
+  }
+
+  it('names the cachegroups behind a firewall until it opens', () => {
+    const cdn = started(behindFirewalls(cdnOf())).run(60_000);
+    assertUnreachable(cdn, { a: ['b1', 'c1'], b: ['a1', 'a2', 'c1'], c: ['a1', 'a2', 'b1'] });
+    cdn.pathOf = () => 'open';
+    assertUnreachable(cdn.run(120_000), { a: [], b: [], c: [] });
+  });
+
+  it('does not name a dead cachegroup', () => {
+    const cdn = started(cdnOf());
+    for (const cache of cdn.caches) if (cache.cachegroup === 'a1') cache.state = 'silent';
+    for (let second = 0; second < 120; second++) assertUnreachable(cdn.run(1000), { a: [], b: [], c: [] });
+    assertDown(cdn, A_CACHES);
+  });
+});

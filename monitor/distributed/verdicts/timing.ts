@@ -1,0 +1,50 @@
+import type { HealthProtocol } from '../../config/settings.ts';
+
+/** The settings and intervals that verdicts between groups depend on. */
+export interface VerdictRules {
+  readonly protocol: HealthProtocol;
+  readonly secondOpinionMs: number;
+  readonly groupFailoverMs: number;
+  /** The interval of health polls. */
+  readonly intervalMs: number;
+  /** The interval at which monitors poll each other. */
+  readonly peerIntervalMs: number;
+}
+
+export const usesSecondOpinions = ({ protocol, secondOpinionMs }: VerdictRules): boolean =>
+  protocol === 'optimistic' && secondOpinionMs > 0;
+
+/**
+ * Returns the age at which an observation expires. It must outlast a poll over each family, and three hops: to
+ * another member, to a third group, and from there.
+ */
+export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number): number =>
+  families * rules.intervalMs + timeoutMs + 3 * rules.peerIntervalMs;
+
+/** News of a failure travels to a checker and its answer travels back, each perhaps through a third group. */
+const ROUND_TRIPS = 3;
+
+/**
+ * Returns the time that other monitors get to poll a cache. The wait begins when the owner's poll is overdue,
+ * which is after half its timeout.
+ *
+ * @param probeMs the longest time that any of them needs for a poll on a new connection
+ */
+export const waitMs = (
+  rules: VerdictRules,
+  timeoutMs: number,
+  roundTripMs: number,
+  probeMs: number,
+): number => timeoutMs / 2 + rules.secondOpinionMs + ROUND_TRIPS * roundTripMs + Math.min(probeMs, timeoutMs);
+
+/** Returns how long a cache may go without a report before others check it. */
+export function patienceMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, wasReported: boolean): number {
+  if (groupFailoverMs === 0) return Number.POSITIVE_INFINITY;
+  return wasReported ? groupFailoverMs : Math.min(groupFailoverMs, 2 * peerIntervalMs);
+}
+
+/** A checker needs this many polls to measure a cache's load as well as its owner did. */
+export const POLLS_TO_MEASURE_LOAD = 12;
+
+/** A response to a poll that began this shortly before a cache fell silent still shows that the network works. */
+export const networkToleranceMs = (timeoutMs: number): number => timeoutMs / 8;

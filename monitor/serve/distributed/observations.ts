@@ -1,0 +1,20 @@
+import { messageOf } from '../../../common/log.ts';
+import { type ReportRequest, readReportRequest } from '../../distributed/verdicts/report-format.ts';
+import { badRequest, json, type Reply, textError } from '../http/reply.ts';
+import type { Query } from '../http/url.ts';
+import type { ServedGroups } from '../served.ts';
+
+/** Serves `/api/observations`: what this monitor and those that it hears have seen (docs/distributed.md). */
+export function observationsReply(query: Query, groups: Pick<ServedGroups, 'report'> | null): Reply {
+  if (groups === null) return textError(404, 'this monitor is not in distributed mode');
+  let request: ReportRequest;
+  try {
+    request = readReportRequest(query.get('request')?.[0]);
+  } catch (error) {
+    return badRequest(`the parameter request cannot be read: ${messageOf(error)}`);
+  }
+  const report = groups.report(request);
+  return report === null
+    ? textError(503, 'this monitor has no snapshot or no assignment yet')
+    : json(JSON.stringify(report));
+}

@@ -1,0 +1,66 @@
+import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
+import { monotonicNow } from '../../common/time.ts';
+import type { MonitorSettings } from '../config/settings.ts';
+import type { GroupPeeringOptions } from '../distributed/group-peering.ts';
+import { CdnVerdicts } from '../distributed/verdicts/cdn-verdicts.ts';
+import type { SecondOpinions } from '../distributed/verdicts/older-monitors.ts';
+import type { ParsedPoll } from '../health/parsed-poll.ts';
+import { planMonitoring } from '../plan.ts';
+import { cacheServer, StatesWithoutPeers, sample, settings, snapshotOf } from './configs.ts';
+
+const ignore = (): void => {};
+const edge1 = cacheName('edge-1');
+const apac = groupName('apac');
+
+/** The verdicts of the monitor `GROUP-0` in a CDN whose only cache, edge-1, is polled by apac and healthy. */
+export function verdictsOf(
+  group: 'apac' | 'emea',
+  changes: Partial<MonitorSettings> = {},
+  opinions: SecondOpinions = { groups: () => [], ask: ignore },
+) {
+  const self = monitorName(`${group}-0`);
+  // Observations must not expire on a slow machine.
+  const parameters = { 'health.polling.interval': 600_000, 'peers.polling.interval': 600_000 };
+  const snapshot = snapshotOf({ caches: [cacheServer(edge1)], parameters });
+  const document: AssignmentDocument = {
+    ...{ version: 1, revision: 1, cdn: snapshot.cdn, group: groupName(group), redundancy: 'All' },
+    groups: ['apac', 'emea'].map((name) => ({
+      name: groupName(name),
+      cachegroups: name === apac ? [cachegroupName('cg-1')] : [],
+      members: [{ name: monitorName(`${name}-0`), host: '127.0.0.1', port: 1 }],
+    })),
+    handovers: [],
+    failovers: [],
+  };
+  const { caches, groups } = planMonitoring({
+    ...{ snapshot, self, crConfigServices: null, hostFamilies: new Set(['ipv4', 'ipv6']) },
+    settings: settings({}, { statPolling: false, ...changes }).monitor,
+    assignment: { isConfigured: true, current: { document, source: 'file' }, waitingReason: null },
+  });
+  if (groups === null) throw new Error('the plan has no groups');
+  const states = new StatesWithoutPeers();
+  states.apply(caches.health, 0);
+  if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
+  const verdicts = new CdnVerdicts({
+    ...{ self, states, ownersOf: () => [apac], now: monotonicNow, wallNow: Date.now },
+    ...{ sendPoll: ignore, pollSoon: ignore, pollMonitors: ignore, notifyPeers: ignore, onStatuses: ignore },
+    opinions,
+  });
+  verdicts.apply(groups.verdicts.config, groups.verdicts.polling);
+
+  /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */
+  const poll = (outcome: ParsedPoll['outcome'] = { kind: 'sample', sample: sample() }): void => {
+    const times = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs: 5 };
+    const parsed: ParsedPoll = { cache: edge1, poller: 'health', family: 'ipv4', ...times, outcome };
+    states.record(verdicts.isUndecided(parsed) ? { ...parsed, isUndecided: true } : parsed);
+    verdicts.polled(parsed, 'some');
+  };
+  // A starting monitor needs two answers for a verdict.
+  if (group === apac) for (const _answer of [1, 2]) poll();
+  const verdictOf: GroupPeeringOptions['verdictOf'] = (cache) => {
+    const { verdict = null, lastPollMs = null } = states.get(cache) ?? {};
+    return verdict && { ...verdict, lastPollMs };
+  };
+  return { self, states, verdicts, verdictOf, poll };
+}
