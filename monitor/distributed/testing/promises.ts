@@ -18,11 +18,13 @@ export function runSeed(seed: number, counts: Counts): void {
   const { cdn, log } = faults;
   const { random } = cdn;
   if (random() < 0.25) faults.startWithStatuses();
+  if (random() < 0.1) faults.startWithDeadCachegroup();
   const promises = new Promises(cdn, counts, (text) =>
     assert.fail(`seed ${seed}: ${text}\n${log.join('\n')}`),
   );
   cdn.start().run(SETTLED_MS + 3000 * cdn.families.length * (1 + random()));
   promises.changed();
+  promises.checkStarted();
   for (let round = 0; round < 3; round++) {
     // Some faults overlap with the reaction to the one before.
     for (let isLast = false; !isLast; ) {
@@ -100,6 +102,14 @@ class Promises {
     }
   }
 
+  /** Before the first fault, every monitor serves within 20 s of its start. */
+  checkStarted(): void {
+    const { alive, clock } = this.#cdn;
+    if (alive.some(({ isStarting }) => isStarting))
+      clock.run((alive[0]?.startedMs ?? 0) + 20_000 - clock.nowMs);
+    for (const { name, isStarting } of alive) if (isStarting) this.#fail(`${name} does not serve after 20 s`);
+  }
+
   /** Returns false if some checks have to wait for the failover time, because an owner is lost. */
   check(hasFailedOver: boolean): boolean {
     const { alive, caches, snapshots } = this.#cdn;
@@ -138,6 +148,12 @@ class Promises {
       const isFirstRun =
         monitor.startedMs === Math.min(...this.#cdn.monitors.map(({ startedMs }) => startedMs));
       if (isFirstRun && !this.#suspects.has(cache.name)) this.#expect(monitor, cache, true, 'kept');
+    } else if (cache.state === 'full') {
+      const pollers = this.#pollers.get(cache.name) ?? [];
+      const isMeasured = reaching.some(
+        (one) => one.group === cache.site && pollers.includes(one) && one.polls(cache.name),
+      );
+      if (isMeasured) this.#expect(monitor, cache, false, 'down');
     } else if (reaching.some((one) => cache.state === 'overloaded' || this.#canTell(one, cache)))
       this.#expect(monitor, cache, false, 'down');
   }
@@ -152,7 +168,7 @@ class Promises {
         (one) =>
           from.states.get(one.name)?.monitored.status === 'REPORTED' &&
           this.#isOpen(from, one) &&
-          (one.state === 'healthy' || one.state === 'overloaded'),
+          ['healthy', 'overloaded', 'full'].includes(one.state),
       );
     if (
       cache.state === 'erroring' ||

@@ -79,6 +79,7 @@ export class RandomFaults {
     const changes: Readonly<Record<string, () => void>> = {
       [`${cache.name} is ${death}`]: () => set([cache], death),
       [`${cache.name} is overloaded`]: () => set([cache], 'overloaded'),
+      [`${cache.name} is full`]: () => set([cache], 'full'),
       [`cachegroup ${cachegroup} is ${death}`]: () =>
         set(
           cdn.caches.filter((one) => one.cachegroup === cachegroup),
@@ -130,6 +131,13 @@ export class RandomFaults {
   deliverSnapshots(): void {
     if (this.#hasNewSnapshot) this.cdn.apply();
     this.#hasNewSnapshot = false;
+  }
+
+  /** Starts with a cachegroup that no monitor has ever reached. */
+  startWithDeadCachegroup(): void {
+    const { cachegroup } = pick(this.#random, this.cdn.caches);
+    for (const cache of this.cdn.caches) if (cache.cachegroup === cachegroup) cache.state = 'silent';
+    this.log.push(`cachegroup ${cachegroup} is silent from the start`);
   }
 
   /** Starts with a cachegroup in maintenance and a cache that a later snapshot adds. */

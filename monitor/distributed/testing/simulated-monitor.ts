@@ -35,7 +35,8 @@ import { SimulatedLink, SPACING_MS } from './simulated-link.ts';
 import { SimulatedConnection, type SimulatedResult } from './simulated-polls.ts';
 import type { SimulatedCache, SimulatedSnapshot, World, WorldMonitor } from './world.ts';
 
-const SAMPLES = { healthy: sampleOf(), overloaded: { ...sampleOf(), notAvailable: true } };
+const UNHEALTHY = { ...sampleOf(), notAvailable: true };
+const SAMPLES = { healthy: sampleOf(), overloaded: UNHEALTHY, full: UNHEALTHY };
 
 interface Schedule {
   readonly cache: SimulatedCache;
@@ -184,6 +185,11 @@ export class SimulatedMonitor implements WorldMonitor {
     return this.isAlive && this.#gate.notReadyReason() === null;
   }
 
+  /** True until the monitor has had a verdict for every cache. */
+  get isStarting(): boolean {
+    return this.#gate.notReadyReason()?.startsWith('service still starting') ?? false;
+  }
+
   isAvailable(cache: CacheName): boolean {
     return this.#combined.get(cache)?.isAvailable ?? false;
   }
@@ -325,9 +331,10 @@ export class SimulatedMonitor implements WorldMonitor {
       : this.#connection('check', cache, family);
     connection.fetch(isProbe ? 'never' : 'always', onRetry, (result) => {
       const monitored = this.states.get(name)?.monitored;
+      const seen = result.result === 'full' ? { ...result, result: 'healthy' as const } : result;
       done(
         monitored
-          ? { ...result, evaluation: new LocalPolls().record(monitored, this.#parsed(name, family, result)) }
+          ? { ...result, evaluation: new LocalPolls().record(monitored, this.#parsed(name, family, seen)) }
           : null,
       );
     });

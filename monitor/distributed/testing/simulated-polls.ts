@@ -3,7 +3,7 @@ import type { Response } from '../../pipeline/poll-review.ts';
 import type { SimulatedCache, World, WorldMonitor } from './world.ts';
 
 export interface SimulatedResult {
-  readonly result: 'healthy' | 'overloaded' | 'error';
+  readonly result: 'healthy' | 'overloaded' | 'full' | 'error';
   readonly response: Response;
   readonly durationMs: number;
 }
@@ -62,7 +62,7 @@ export class SimulatedConnection {
     if (path === 'refused' || state === 'refusing')
       return { result: 'error', response: 'none', durationMs: roundTripMs };
     const durationMs = (isOpen ? 1 : 2) * roundTripMs + 1 + Math.round(20 * this.#cdn.random());
-    const isUsable = path === 'open' && (state === 'healthy' || state === 'overloaded');
+    const isUsable = path === 'open' && state !== 'silent' && state !== 'erroring';
     if (isUsable) this.#monitor.answeredMs.set(this.#cache.cachegroup, this.#cdn.clock.nowMs);
     return { result: isUsable ? state : 'error', response: 'some', durationMs };
   }

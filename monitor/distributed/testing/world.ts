@@ -14,7 +14,8 @@ export interface SimulatedCache {
   readonly cachegroup: string;
   /** The group that is near it. */
   readonly site: string;
-  state: 'healthy' | 'overloaded' | 'silent' | 'refusing' | 'erroring';
+  /** `full`: over its bandwidth limit, which only scheduled polls measure. */
+  state: 'healthy' | 'overloaded' | 'full' | 'silent' | 'refusing' | 'erroring';
 }
 
 export type PathState = 'open' | 'silent' | 'refused' | 'forbidden';

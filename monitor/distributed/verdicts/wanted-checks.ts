@@ -1,7 +1,9 @@
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { WantedCheck } from './checks.ts';
+import { NEVER } from './observation.ts';
 import type { Address } from './observed-cache.ts';
+import { TIME_TOLERANCE_MS } from './rule.ts';
 import { usesSecondOpinions, type VerdictRules } from './timing.ts';
 
 export interface WantedChecks {
@@ -24,7 +26,7 @@ export function wantedChecks(
   let isWaiting = requested.some(({ sinceMs }) => nowMs - sinceMs < rules.peerIntervalMs);
   for (const address of doubts) {
     const { cache, doubtMs, checksSinceMs, deadlineMs, needsChecks, own } = address;
-    const sinceMs = doubtMs ?? checksSinceMs;
+    const sinceMs = Math.max(doubtMs ?? checksSinceMs, renewalMs(address, nowMs));
     const isNew = nowMs < deadlineMs;
     isWaiting ||= isNew;
     if (!needsChecks) {
@@ -43,6 +45,16 @@ export function wantedChecks(
     older,
     isWaiting,
   };
+}
+
+/**
+ * Returns the time from which this monitor's healthy answer is newer than all bad news, or minus infinity if it
+ * has none. It adds a margin, because a distant reader sees the answer as older than it is.
+ */
+function renewalMs({ own, observations }: Address, nowMs: number): number {
+  if (own?.result !== 'healthy') return NEVER;
+  const times = observations.map(({ sinceMs }) => (sinceMs ?? NEVER) + TIME_TOLERANCE_MS);
+  return Math.max(...times.filter((ms) => ms <= nowMs));
 }
 
 /** The schedule repeats the polls of this monitor's own caches, so these only need an early one. */
