@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
-import { cacheServer, networkInterface, sample, snapshotOf, statesOf } from '../testing/configs.ts';
+import { cacheServer, networkInterface, profile, sample, snapshotOf, statesOf } from '../testing/configs.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { statusText } from './status-text.ts';
 import { judge } from './verdict.ts';
@@ -78,4 +78,20 @@ describe('a cache whose path over IPv4 is lost', () => {
       assert.deepEqual(upFrom(), { ipv4: null, ipv6: null });
     });
   }
+});
+
+it('the first answer after an undecided failure is not judged by its duration, but the next one is', () => {
+  const thresholds = [{ stat: 'queryTime', comparator: '<', value: 1000 }] as const;
+  const states = statesOf({ caches: [cacheServer('edge-1')], profiles: [profile({ thresholds })] });
+  const poll = (changes: Partial<ParsedPoll>): boolean | undefined => {
+    states.record({
+      ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 1010 },
+      outcome: { kind: 'sample', sample: sample() },
+      ...changes,
+    });
+    return states.get(edge1)?.verdict?.isAvailable;
+  };
+  poll({ durationMs: 5 });
+  poll({ outcome: { kind: 'error', reason: 'timed out' }, isUndecided: true });
+  assert.deepEqual([poll({}), poll({})], [true, false]);
 });

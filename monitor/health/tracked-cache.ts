@@ -88,6 +88,8 @@ export class TrackedCache implements CacheState {
   readonly #judgedStartMs: Record<Family, number> = { ipv4: -Infinity, ipv6: -Infinity };
   /** True if the last health poll was ignored because a newer stat poll had already finished. */
   #wasOutdated = false;
+  /** True if the last health poll was an undecided failure. */
+  #wasUndecided = false;
 
   constructor(monitored: MonitoredCache) {
     this.monitored = monitored;
@@ -141,7 +143,11 @@ export class TrackedCache implements CacheState {
     const { poller } = poll;
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
     const isFirst = this.polls[poller].last === null;
-    const evaluation = this.polls.record(this.monitored, poll);
+    const measured = this.polls.record(this.monitored, poll);
+    // The first answer after an outage may have waited for the network, so its duration says nothing.
+    const evaluation =
+      this.#wasUndecided && measured.kind === 'vitals' ? { ...measured, queryTimeMs: 0 } : measured;
+    if (poller === 'health') this.#wasUndecided = poll.isUndecided === true;
     const isUndecided = poll.isUndecided === true;
     const hasVerdict = !isUndecided || this.verdict !== null;
     if (needsMorePolls(this) && hasVerdict && this.#hasEnoughPolls(poller, evaluation, isFirst, rules))

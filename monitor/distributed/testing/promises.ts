@@ -89,7 +89,8 @@ class Promises {
         const [key, path] = [`${monitor.name} ${cache.name}`, `${monitor.name} ${cache.cachegroup}`];
         const isOpen = this.#isOpen(monitor, cache);
         if (isOpen) this.#everReached.add(path);
-        if (!isOpen && this.#everReached.has(path)) this.#suspects.add(cache.name);
+        if (!isOpen && this.#everReached.has(path) && !this.#isCutOff(monitor, cache))
+          this.#suspects.add(cache.name);
         if (!isOpen || this.#closedMs.get(path) === Number.POSITIVE_INFINITY)
           this.#closedMs.set(path, isOpen ? clock.nowMs : Number.POSITIVE_INFINITY);
         const isSafe =
@@ -144,7 +145,8 @@ class Promises {
     const reaching = knowing.filter((one) => this.#isOpen(one, cache));
     if (cache.state === 'healthy' && reaching.length > 0) this.#expect(monitor, cache, true, 'healthy');
     else if (cache.state === 'healthy') {
-      // Only monitors that a firewall never let in are left. A restarted one may have no state to keep.
+      // Only monitors that are cut off, or that a firewall never let in, are left.
+      // A restarted one may have no state to keep.
       const isFirstRun =
         monitor.startedMs === Math.min(...this.#cdn.monitors.map(({ startedMs }) => startedMs));
       if (isFirstRun && !this.#suspects.has(cache.name)) this.#expect(monitor, cache, true, 'kept');
@@ -180,6 +182,13 @@ class Promises {
     if (connected.length > 0) return [monitor, ...connected].some((one) => responding(one).length > 0);
     const isAlone = document.groups.length === 2 && !others.some((other) => canConnect(other, monitor));
     return isAlone && responding(monitor).length > 0;
+  }
+
+  /** Returns true if a monitor must blame its own network, because it reaches none of two or more other groups. */
+  #isCutOff(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
+    const { alive, canConnect, document, pathOf } = this.#cdn;
+    const isConnected = alive.some((other) => other.group !== monitor.group && canConnect(monitor, other));
+    return !isConnected && document.groups.length > 2 && pathOf(monitor, cache, 'ipv4') !== 'forbidden';
   }
 
   /** Returns the monitors that one hears directly or through a third. */
