@@ -86,7 +86,7 @@ async function reportingGroup(
 }
 
 /** The peering of a monitor of emea. `answers` has the group and the known caches of each answer. */
-function peeringOf(t: TestContext) {
+function peeringOf(t: TestContext, onFault = (error: unknown): unknown => assert.fail(String(error))) {
   const emea = verdictsOf('emea');
   const answers: string[][] = [];
   const peering = new GroupPeering({
@@ -94,10 +94,10 @@ function peeringOf(t: TestContext) {
     userAgent: 'traffic_monitor/1.2.3',
     onEvent: () => {},
     onAnswer: (group, caches) => answers.push([group, ...caches]),
-    onFault: (error) => assert.fail(String(error)),
+    onFault,
   });
   t.after(() => peering.stop());
-  return { peering, answers, verdict: () => emea.states.get(edge1)?.verdict };
+  return { peering, answers, verdicts: emea.verdicts, verdict: () => emea.states.get(edge1)?.verdict };
 }
 
 describe('the report of another group', () => {
@@ -118,6 +118,17 @@ describe('the report of another group', () => {
     await until('the cache is down', () => verdict()?.isAvailable === false);
     assert.match(statusText(verdict()), /system\.notAvailable == true/);
     assert.equal(paths.has('/publish/CrStates'), false);
+  });
+
+  it('is fetched again after an internal error', async (t) => {
+    const { group } = await reportingGroup(t);
+    const faults: unknown[] = [];
+    const { peering, answers, verdicts } = peeringOf(t, (error) => faults.push(error));
+    const bug = new Error('a bug');
+    t.mock.method(verdicts, 'request').mock.mockImplementationOnce(() => assert.fail(bug));
+    peering.apply([group], null, options);
+    await until('the group has answered', () => answers.length > 0);
+    assert.deepEqual(faults, [bug]);
   });
 
   for (const [what, status, body] of [

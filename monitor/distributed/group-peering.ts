@@ -4,6 +4,7 @@ import { type Log, LogThrottle } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { reasonOf } from '../parse/unreadable.ts';
 import { NO_ANSWER, type PeerOpinion } from '../peers/peer-answer.ts';
 import {
   DISTRIBUTED_PEERS,
@@ -14,6 +15,7 @@ import {
 } from '../peers/peer-states.ts';
 import { parsePeerPoll } from '../pipeline/parse-peer-poll.ts';
 import { changeListeners } from '../poll/change-listener.ts';
+import { fetchFailure } from '../poll/fetch-failure.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
 import { GroupPoller, type GroupResult, type GroupTarget } from './group-poller.ts';
@@ -78,7 +80,7 @@ export class GroupPeering {
         ? {}
         : {
             listen: changeListeners(options.userAgent),
-            fetchReport: (...request) => this.#fetchReport(...request),
+            fetchReport: (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error)),
           }),
       onResult: (result) => {
         try {
@@ -196,6 +198,13 @@ export class GroupPeering {
     if (outcome.kind === 'report') this.#fetched.set(name, { sentMs: outcome.sentMs, relay });
     else if (outcome.isUnknownRoute) this.#fetched.delete(name);
     return outcome;
+  }
+
+  /** An internal error fails one poll. It must not stop the later polls of that member. */
+  #fault(error: unknown): ReportOutcome {
+    this.#options.onFault(error);
+    const failure = fetchFailure(new Error(reasonOf(error)), OBSERVATIONS_ROUTE, 'before-headers');
+    return { kind: 'failure', failure, isUnknownRoute: false };
   }
 
   /** Returns the groups that fail, and this monitor's own if one of its members does. */

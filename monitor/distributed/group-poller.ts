@@ -35,7 +35,7 @@ export interface GroupPollerOptions {
   readonly onResult: (result: GroupResult) => void;
   /** If given, a member that announces a change is polled early. */
   readonly listen?: Listen;
-  /** If given, members are asked for a report. Only those that lack the route are polled at their `url`. */
+  /** If given, members are asked for a report, and only those without the route at their `url`. Never rejects. */
   readonly fetchReport?: (
     group: GroupName,
     member: GroupTarget['members'][number],

@@ -54,11 +54,15 @@ class Promises {
   /** The monitors that have polled each cache since the last check. */
   #pollers = new Map<CacheName, readonly SimulatedMonitor[]>();
   readonly #everReached = new Set<string>();
+  /** The caches that a monitor reports as available, by `monitor cache`. */
+  readonly #wasUp = new Set<string>();
+  readonly #startMs: number;
 
   constructor(cdn: SimulatedCdn, counts: Counts, fail: (text: string) => void) {
     this.#cdn = cdn;
     this.#counts = counts;
     this.#fail = fail;
+    this.#startMs = cdn.clock.nowMs;
     cdn.onVerdict = (monitor, cache, isAvailable) => {
       const safeForMs =
         cdn.clock.nowMs - (this.#safeMs.get(`${monitor.name} ${cache}`) ?? Number.POSITIVE_INFINITY);
@@ -72,8 +76,6 @@ class Promises {
       this.#wasUp[isAvailable ? 'add' : 'delete'](`${monitor.name} ${cache}`);
     };
   }
-
-  readonly #wasUp = new Set<string>();
 
   /** Call it after each change of the truth. */
   changed(): void {
@@ -147,8 +149,7 @@ class Promises {
     else if (cache.state === 'healthy') {
       // Only monitors that are cut off, or that a firewall never let in, are left.
       // A restarted one may have no state to keep.
-      const isFirstRun =
-        monitor.startedMs === Math.min(...this.#cdn.monitors.map(({ startedMs }) => startedMs));
+      const isFirstRun = monitor.startedMs === this.#startMs;
       if (isFirstRun && !this.#suspects.has(cache.name)) this.#expect(monitor, cache, true, 'kept');
     } else if (cache.state === 'full') {
       const pollers = this.#pollers.get(cache.name) ?? [];

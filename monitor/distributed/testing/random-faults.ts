@@ -105,6 +105,10 @@ export class RandomFaults {
       },
       'all paths are restored': () => this.#cuts.clear(),
       [`monitor ${monitor.name} dies`]: () => kill(monitor.name),
+      [`monitor ${monitor.name} dies with a cache of its group`]: () => {
+        kill(monitor.name);
+        set(cdn.caches.filter((one) => one.site === monitor.group).slice(0, 1), death);
+      },
       [`the monitors of ${group} die`]: () => kill(group),
       [`site ${group} dies`]: () => {
         kill(group);

@@ -187,7 +187,7 @@ export class CdnVerdicts implements PollReview {
     this.#tickedMs = nowMs;
     this.#updateSelf(nowMs);
     this.#retractPolls();
-    this.#own.tick(nowMs);
+    this.#own.tick(this.#caches.doubts, nowMs);
     this.#caches.reviewDue(isSlowTick, nowMs);
     if (isSlowTick) {
       this.#slowTickedMs = nowMs;

@@ -92,6 +92,16 @@ export class Address {
     if (offered.atMs > (this.last?.atMs ?? NEVER) + CLEARLY_NEWER_MS) this.last = offered;
   }
 
+  /** Checks cover both IP families. So a wait for the other family also counts, if this one has been silent since. */
+  startDoubt(waitMs: number, nowMs: number): void {
+    const running = this.cache.addresses.find(
+      ({ needsChecks, doubtMs, deadlineMs }) =>
+        needsChecks && nowMs < deadlineMs && this.answeredMs < (doubtMs ?? NEVER),
+    );
+    this.doubtMs = running?.doubtMs ?? nowMs;
+    this.deadlineMs = running?.deadlineMs ?? nowMs + waitMs;
+  }
+
   endDoubt(): void {
     this.doubtMs = null;
     this.deadlineMs = NEVER;

@@ -189,9 +189,7 @@ export class ObservedCaches {
     if (!isInDoubt) address.endDoubt();
     else if (address.doubtMs === null) {
       const probeMs = Math.max(0, ...facts.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0));
-      address.doubtMs = nowMs;
-      address.deadlineMs =
-        nowMs + waitMs(rules, address.cache.timeoutMs, this.#options.roundTripMs(), probeMs);
+      address.startDoubt(waitMs(rules, address.cache.timeoutMs, this.#options.roundTripMs(), probeMs), nowMs);
     }
     if (nowMs < address.deadlineMs) address.reviewMs = Math.min(address.reviewMs, address.deadlineMs);
 

@@ -116,7 +116,16 @@ export class OwnNetwork {
     const had = (moments?: Moments): boolean => moments?.hasAny(fromMs, untilMs) ?? false;
     if (had(this.#byCachegroup.get(cachegroup))) return true;
     if (had(this.#anyGroup)) return had(this.#anyCache) || had(this.#elsewhere);
-    return had(this.#anyCache) && this.#isAlone(nowMs);
+    return had(this.#anyCache) && this.isAlone(nowMs);
+  }
+
+  /**
+   * Returns true if there is no other group, or just one that is silent in both directions. A group that hears
+   * neither of two others is probably cut off itself, as is one whose neighbour still polls it.
+   */
+  isAlone(nowMs: number): boolean {
+    const silenceMs = nowMs - Math.max(this.#anyGroup.latestMs, ...this.#askedMs.values());
+    return this.#otherGroups === 0 || (this.#otherGroups === 1 && silenceMs > 2 * this.#rules.peerIntervalMs);
   }
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
@@ -138,15 +147,6 @@ export class OwnNetwork {
     if (!this.#usesNetwork || silenceMs <= maxSilenceMs(this.#rules)) return null;
     const since = Number.isFinite(silenceMs) ? `for ${Math.round(silenceMs / 1000)} s` : 'since the start';
     return `this monitor is cut off from the caches: none has answered it ${since}`;
-  }
-
-  /**
-   * Returns true if there is no other group, or just one that is silent in both directions. A group that hears
-   * neither of two others is probably cut off itself, as is one whose neighbour still polls it.
-   */
-  #isAlone(nowMs: number): boolean {
-    const silenceMs = nowMs - Math.max(this.#anyGroup.latestMs, ...this.#askedMs.values());
-    return this.#otherGroups === 0 || (this.#otherGroups === 1 && silenceMs > 2 * this.#rules.peerIntervalMs);
   }
 }
 

@@ -51,6 +51,7 @@ export class OwnPolls {
   readonly #options: OwnPollsOptions;
   readonly #failures = new WeakMap<Address, Failures>();
   readonly #unconfirmed = new Set<Address>();
+  #isAlone = false;
 
   constructor(options: OwnPollsOptions) {
     this.#options = options;
@@ -93,14 +94,16 @@ export class OwnPolls {
   }
 
   /** Confirms the failures whose proof has arrived since they ended. */
-  tick(nowMs: number): void {
+  tick(doubts: Iterable<Address>, nowMs: number): void {
     for (const address of this.#unconfirmed) {
-      const failures = this.#failures.get(address);
-      const isOld = failures === undefined || nowMs - failures.latestMs > address.cache.timeoutMs;
-      if (!isOld && !this.#confirm(address, failures, nowMs)) continue;
-      this.#unconfirmed.delete(address);
-      if (!isOld && address.own !== null) this.#publish(address, { ...address.own, isConfirmed: true });
+      const latestMs = this.#failures.get(address)?.latestMs ?? NEVER;
+      if (nowMs - latestMs > address.cache.timeoutMs) this.#unconfirmed.delete(address);
+      else this.#confirmLater(address, nowMs);
     }
+    // A monitor that has just lost its only neighbour needs less proof.
+    const wasAlone = this.#isAlone;
+    this.#isAlone = this.#options.network.isAlone(nowMs);
+    if (this.#isAlone && !wasAlone) for (const address of [...doubts]) this.#confirmLater(address, nowMs);
   }
 
   #failed(address: Address, { response, durationMs }: OwnPoll, nowMs: number): Failures {
@@ -124,16 +127,7 @@ export class OwnPolls {
       observers.mergePath(self(), path, { failingMs: failures.sinceMs });
 
     // This failure may confirm an earlier one over the other IP family.
-    for (const one of cache.addresses) {
-      const earlier = one === address || one.own?.result !== 'failed' ? undefined : this.#failures.get(one);
-      if (
-        earlier !== undefined &&
-        !earlier.isConfirmed &&
-        this.#confirm(one, earlier, nowMs) &&
-        one.own !== null
-      )
-        this.#publish(one, { ...one.own, isConfirmed: true });
-    }
+    for (const one of cache.addresses) if (one !== address) this.#confirmLater(one, nowMs);
     if (isUrgent) testNetwork(address);
     // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
     const other = cache.addresses.find(
@@ -143,6 +137,15 @@ export class OwnPolls {
     if (failures.count === 1 && other !== undefined) pollAgain(other);
     else if (isUrgent) pollAgain(address);
     return failures;
+  }
+
+  #confirmLater(address: Address, nowMs: number): void {
+    const { own } = address;
+    const failures = this.#failures.get(address);
+    if (own?.result !== 'failed' || failures?.isConfirmed !== false) return;
+    if (!this.#confirm(address, failures, nowMs)) return;
+    this.#unconfirmed.delete(address);
+    this.#publish(address, { ...own, isConfirmed: true });
   }
 
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {

@@ -111,7 +111,49 @@ describe("when the owner's path to a cachegroup is lost", () => {
   });
 });
 
+/** These cover a poll interval. */
+const DELAYS_MS = Array.from({ length: 12 }, (_, step) => 250 * step);
+
+describe('with two IP families, and a monitor that has just died and sends no checks', () => {
+  function dualStack(delayMs: number): SimulatedCdn {
+    const cdn = started(cdnOf({ families: ['ipv4', 'ipv6'] })).run(delayMs);
+    kill(cdn, 'c');
+    return cdn;
+  }
+
+  it('a dead cache is down within 9 s', () => {
+    for (const delayMs of DELAYS_MS) {
+      const cdn = dualStack(delayMs);
+      for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
+      assertDown(cdn.run(9000), ['a1-0']);
+    }
+  });
+
+  it('a cache stays up if it loses one family, and then its owner loses the other', () => {
+    for (const delayMs of DELAYS_MS.flatMap((ms) => [ms, ms + 3000])) {
+      const cdn = dualStack(0);
+      forbidDown(cdn);
+      cdn.pathOf = (_, { name }, family) => (name === 'a1-0' && family === 'ipv4' ? 'silent' : 'open');
+      cdn.run(delayMs);
+      cdn.pathOf = ({ group }, { name }, family) =>
+        name === 'a1-0' && (family === 'ipv4' || group === 'a') ? 'silent' : 'open';
+      assertDown(cdn.run(15_000), []);
+    }
+  });
+});
+
 describe("when a group's monitors die", () => {
+  it('the only other group reports its own dead cachegroup as soon as it knows that it is alone', () => {
+    for (const delayMs of DELAYS_MS) {
+      const cdn = started(cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b } }));
+      cdn.canConnect = ({ group }) => group !== 'a';
+      cdn.run(5000);
+      for (const cache of cdn.caches) if (cache.cachegroup === 'a1') cache.state = 'silent';
+      kill(cdn.run(9000 + delayMs), 'b');
+      assertDown(cdn.run(2 * cdn.rules.peerIntervalMs + 500), A_CACHES);
+    }
+  });
+
   it('the others take over its caches after the failover time', () => {
     const cdn = started(cdnOf());
     forbidDown(cdn);

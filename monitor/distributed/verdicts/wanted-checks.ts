@@ -35,10 +35,12 @@ export function wantedChecks(
       continue;
     }
     // A dead cache is down only when both families have failed, so a new doubt covers both.
-    for (const one of isNew ? cache.addresses : [address])
+    for (const one of isNew ? cache.addresses : [address]) {
       wanted.push({ address: one, sinceMs, isRepeated: one === address });
-    const isRepeated = own?.isScheduled === true;
-    if (usesSecondOpinions(rules) && (isNew || isRepeated)) older.push({ address, sinceMs, isRepeated });
+      const isRepeated = one === address && own?.isScheduled === true;
+      if (usesSecondOpinions(rules) && (isNew || isRepeated))
+        older.push({ address: one, sinceMs, isRepeated });
+    }
   }
   return {
     own: wanted.filter((check) => check.address.family !== rules.missingFamily && isUseful(check)),
