@@ -345,7 +345,8 @@ export class CdnVerdicts implements PollReview {
       done();
       return;
     }
-    if (now() < address.deadlineMs) this.#probes.pollElsewhere(cache);
+    // Another monitor's request may arrive before the news of its failure.
+    if (now() < address.deadlineMs || !address.needsChecks) this.#probes.pollElsewhere(cache);
     const isCurrent = (): boolean =>
       this.#addressOf(cache.name, family) === address && !isPolledLocally(cache.state);
     const onRetry = (): void => {

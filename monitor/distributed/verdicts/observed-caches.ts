@@ -237,6 +237,10 @@ export class ObservedCaches {
         observers
           .heardSince(nowMs - freshMs(rules, 0, cache.timeoutMs))
           .filter(({ isOlder, name, group }) => !isOlder || (name === '' && givesOpinions(group))),
+      otherFamily: () => {
+        const other = cache.addresses.find((one) => one !== address);
+        return other === undefined ? null : this.#factsOf(other, rules, nowMs);
+      },
     };
   }
 

@@ -9,7 +9,7 @@ import type { Verdict } from '../../health/verdict.ts';
 import { NEVER, type Observation, type Observer } from './observation.ts';
 import { Address } from './observed-cache.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
-import { type Decision, decide, type Facts, TIME_TOLERANCE_MS } from './rule.ts';
+import { type Decision, decide, type Facts, REPEAT_MS, TIME_TOLERANCE_MS } from './rule.ts';
 import { POLLS_TO_MEASURE_LOAD } from './timing.ts';
 
 const NOW = 100_000;
@@ -54,6 +54,7 @@ const factsOf = (observations: readonly Observation[], changes: Partial<Facts>):
   isOwner: ({ group }) => group === 'a',
   isWitness: () => true,
   heard: () => [a0, b0, c0],
+  otherFamily: () => null,
   ...changes,
 });
 
@@ -101,12 +102,20 @@ describe('an answer that is followed by bad news', () => {
   });
   it("does not count after the wait if the same monitor's next poll is late", () =>
     assertRow([{ ...LAST, sinceMs: NOW }], OVERDUE, 'unknown', LAST));
-  it('counts if the news is within the time tolerance', () =>
-    assertRow([LAST, { ...memberFailed, sinceMs: LAST.atMs + TIME_TOLERANCE_MS }], OVERDUE, 'owner', LAST));
+  it('counts if the news came at about the same time', () => {
+    const times = { sinceMs: LAST.atMs + TIME_TOLERANCE_MS, atMs: LAST.atMs + REPEAT_MS };
+    assertRow([LAST, { ...memberFailed, ...times }], OVERDUE, 'owner', LAST);
+  });
+  it('does not count if a later poll repeats that news', () => {
+    const repeated = { ...memberFailed, sinceMs: LAST.atMs };
+    assertRow([LAST, repeated], OVERDUE, 'down', repeated);
+  });
+  it('counts if the news began before it', () =>
+    assertRow([LAST, { ...memberFailed, sinceMs: LAST.atMs - TIME_TOLERANCE_MS }], OVERDUE, 'owner', LAST));
   it('counts if the news has a lower rank', () =>
     assertRow([LAST, check(b0, 'failed')], OVERDUE, 'owner', LAST));
-  it('counts if the failure is not from a witness', () =>
-    assertRow([LAST, memberFailed], { ...OVERDUE, isWitness: (one) => one !== a1 }, 'owner', LAST));
+  it('becomes a last state if the failure is not from a witness', () =>
+    assertRow([LAST, memberFailed], { ...OVERDUE, isWitness: (one) => one !== a1 }, 'unknown', LAST));
 });
 
 describe('row "other"', () => {
@@ -182,6 +191,15 @@ describe('row "down"', () => {
   it("accepts a witness's check", () => {
     const checked = check(b0, 'failed');
     assertRow([failed, checked], { ...OVERDUE, isWitness: (one) => one === b0 }, 'down', checked);
+  });
+  it('accepts a witness of the other IP family, if that takes the cache down', () => {
+    const beside = (...observations: Observation[]): Partial<Facts> => ({
+      ...{ ...OVERDUE, isWitness: () => false },
+      otherFamily: () => factsOf(observations, OVERDUE),
+    });
+    assertRow([failed], beside(failed), 'down', failed);
+    assertRow([failed], beside(failed, checkedUp), 'unknown', LAST);
+    assertRow([check(b0, 'failed')], beside(failed), 'unknown', LAST);
   });
   it('does not apply if any monitor has had an answer since the failure began', () => {
     assertRow([failed], { ...OVERDUE, answeredMs }, 'down', failed);

@@ -26,6 +26,8 @@ export interface Facts {
   isWitness(observer: Observer): boolean;
   /** Returns the monitors that this one hears, including itself. */
   heard(): readonly Observer[];
+  /** Returns the facts of the cache's other IP family, or null if it has none. */
+  otherFamily(): Facts | null;
 }
 
 export interface Decision {
@@ -52,7 +54,8 @@ export function decide(facts: Facts): Decision {
   const hasFailure = observations.some((one) => !isAnswer(one));
   if (hasFailure && usesSecondOpinions && !isOverdue && !haveAllFailed(facts))
     return { row: 'waiting', by: last };
-  if (counted !== undefined) return { row: 'down', by: counted };
+  const failure = counted ?? failureOverBoth(failures, facts);
+  if (failure !== undefined) return { row: 'down', by: failure };
   if (last !== null) return { row: 'unknown', by: last };
   return { row: 'no-state', by: failures[0] ?? null };
 }
@@ -85,15 +88,26 @@ function bestAnswer(facts: Facts): Observation | null {
 /** Times from different monitors may be off by the delay between them. */
 export const TIME_TOLERANCE_MS = 500;
 
-/** Returns true if a witness of the same or a better rank has had bad news since this answer. */
+/** Bad news that began at about the time of an answer overtakes it only if a poll repeats it this much later. */
+export const REPEAT_MS = 2000;
+
+/** Returns true if a monitor of the same or a better rank has had bad news since this answer. */
 export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
-  facts.observations.some(
-    (news) =>
-      news.sinceMs !== null &&
-      (news === answer ? news.sinceMs > news.atMs : news.sinceMs > answer.atMs + TIME_TOLERANCE_MS) &&
-      rankOf(news, facts) <= rankOf(answer, facts) &&
-      (isAnswer(news) || facts.isWitness(news.observer)),
-  );
+  facts.observations.some((news) => {
+    const { sinceMs, atMs } = news;
+    if (sinceMs === null || rankOf(news, facts) > rankOf(answer, facts)) return false;
+    if (news === answer) return sinceMs > atMs;
+    const isRepeated = atMs > answer.atMs + REPEAT_MS;
+    return sinceMs > answer.atMs + (isRepeated ? -TIME_TOLERANCE_MS : TIME_TOLERANCE_MS);
+  });
+
+/** Returns the failure of the witness that takes the cache down over the other IP family. */
+function failureOverBoth(failures: readonly Observation[], facts: Facts): Observation | undefined {
+  const other = failures.length === 0 ? null : facts.otherFamily();
+  if (other === null) return undefined;
+  const { row, by } = decide({ ...other, otherFamily: () => null });
+  return row === 'down' ? failures.find(({ observer }) => observer === by?.observer) : undefined;
+}
 
 /** Returns true if a failure comes from a witness, and no monitor has reached the cache since it began. */
 function counts({ observer, sinceMs, atMs }: Observation, facts: Facts): boolean {

@@ -154,6 +154,16 @@ describe("when a group's monitors die", () => {
     }
   });
 
+  it('its dead caches go down, although the others have only ever reached them over IPv4', () => {
+    const cdn = cdnOf({ families: ['ipv4', 'ipv6'] });
+    cdn.pathOf = ({ group }, { site }, family) => (group === site || family === 'ipv4' ? 'open' : 'silent');
+    kill(started(cdn), 'a');
+    assertDown(cdn.run(60_000), []);
+    for (const cache of cdn.caches) if (cache.cachegroup === 'a1') cache.state = 'silent';
+    // Only every other poll uses IPv4.
+    assertDown(cdn.run(9000 + cdn.rules.intervalMs), A_CACHES);
+  });
+
   it('the others take over its caches after the failover time', () => {
     const cdn = started(cdnOf());
     forbidDown(cdn);
