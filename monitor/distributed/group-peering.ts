@@ -45,9 +45,6 @@ export interface GroupPeeringOptions {
   readonly onFault: (error: unknown) => void;
 }
 
-/** A request may take this much longer than the one before, and still gets all changes in between. */
-const CHANGES_MARGIN_MS = 1500;
-
 /** Polls members of the other groups, and keeps what each group reports. */
 export class GroupPeering {
   readonly states: PeerStates<GroupName>;
@@ -59,10 +56,10 @@ export class GroupPeering {
   readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
   readonly #contacts = new Map<MonitorName, PeerContact>();
   readonly #reports: ReportClient;
-  /** The start of each member's last report on the monotonic clock, and the groups that it was asked to relay. */
+  /** The cursor of each member's last report, and the groups that it was asked to relay. */
   readonly #fetched = new Map<
     MonitorName,
-    { readonly sentMs: number; readonly relay: readonly GroupName[] }
+    { readonly cursor: number; readonly relay: readonly GroupName[] }
   >();
   #unpolled = new Set<GroupName>();
   #own: AssignedGroup | null = null;
@@ -191,11 +188,9 @@ export class GroupPeering {
     const relay = this.#unheardGroups();
     const last = this.#fetched.get(name);
     const isWhole = !isEarly || last === undefined || relay.some((one) => !last.relay.includes(one));
-    const sinceMs = monotonicNow() - (last?.sentMs ?? Number.NEGATIVE_INFINITY);
-    const changesMs = Math.round(Math.min(sinceMs + roundTripMs + CHANGES_MARGIN_MS, 4 * this.#intervalMs));
-    const request = verdicts.request(group, { isWhole, changesMs, relay });
+    const request = verdicts.request(group, { isWhole, cursor: last?.cursor ?? 0, relay });
     const outcome = await fetch(request);
-    if (outcome.kind === 'report') this.#fetched.set(name, { sentMs: outcome.sentMs, relay });
+    if (outcome.kind === 'report') this.#fetched.set(name, { cursor: outcome.report.cursor, relay });
     else if (outcome.isUnknownRoute) this.#fetched.delete(name);
     return outcome;
   }

@@ -172,7 +172,15 @@ describe('a member that lacks the route for reports', () => {
     const { clock, fetchReport, results, poller } = await pollOlder(t, false);
     await until('it has answered', () => results.length > 0);
     assert.equal(results[0]?.outcome.kind, 'answer');
-    const report = { version: 1, cdn: 'cdn', timeMs: 0, monitors: [], verdicts: [], caches: [] } as const;
+    const report = {
+      version: 1,
+      cdn: 'cdn',
+      timeMs: 0,
+      cursor: 0,
+      monitors: [],
+      verdicts: [],
+      caches: [],
+    } as const;
     fetchReport.mock.mockImplementation(async () => ({
       kind: 'report',
       report,

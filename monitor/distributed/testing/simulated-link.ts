@@ -16,7 +16,7 @@ export class SimulatedLink {
   readonly #cdn: World;
   readonly #from: WorldMonitor;
   readonly #rotation: MemberRotation;
-  readonly #last = new Map<string, { readonly sentMs: number; readonly relay: readonly string[] }>();
+  readonly #last = new Map<string, { readonly cursor: number; readonly relay: readonly string[] }>();
   #earlyMs = 0;
   #isWaiting = false;
   #announcer: string | null = null;
@@ -61,11 +61,7 @@ export class SimulatedLink {
     const relay = from.unheardGroups();
     const last = this.#last.get(member);
     const isWhole = !isEarly || last === undefined || relay.some((group) => !last.relay.includes(group));
-    const changesMs = Math.min(
-      sentMs - (last?.sentMs ?? 0) + roundTripMs + 1500,
-      4 * cdn.rules.peerIntervalMs,
-    );
-    const request = from.verdicts.request(this.group, { isWhole, changesMs, relay });
+    const request = from.verdicts.request(this.group, { isWhole, cursor: last?.cursor ?? 0, relay });
     const fail = (afterMs: number): void => from.after(afterMs, () => this.#failed(member, isEarly));
     from.after(roundTripMs / 2, () => {
       const to = cdn.monitors.find(({ name }) => name === member);
@@ -75,7 +71,7 @@ export class SimulatedLink {
       const raw = this.group === from.group ? to.raw() : null;
       return from.after(roundTripMs / 2 + Math.round(10 * cdn.random()), () => {
         this.#rotation.succeeded(member);
-        this.#last.set(member, { sentMs, relay });
+        this.#last.set(member, { cursor: report.cursor, relay });
         this.isFailing = false;
         from.receive(this.group, report, sentMs);
         if (this.group === from.group) from.memberPolled(to.name, raw ?? 'starting');

@@ -198,7 +198,7 @@ export class CdnVerdicts implements PollReview {
   }
 
   /** Returns the request for the report of a monitor of `group`. */
-  request(group: GroupName, wanted: Pick<ReportRequest, 'isWhole' | 'changesMs' | 'relay'>): ReportRequest {
+  request(group: GroupName, wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay'>): ReportRequest {
     const nowMs = this.#options.now();
     const peerIntervalMs = this.#config?.peerIntervalMs ?? 0;
     const isDeaf = nowMs - this.network.lastAskedMs(group) > 2 * peerIntervalMs;
@@ -221,7 +221,9 @@ export class CdnVerdicts implements PollReview {
     if (relay.length > 0 || checks.length > 0) this.#relaysUntilMs = nowMs + 2 * lifetimeMs;
     if (this.#requests.receive(checks, lifetimeMs, nowMs)) pollMonitors();
     const snapshot = this.statuses.newerThan(snapshotDate, wallNow());
-    const rows = writeReport(this.#knowledge, request, nowMs, wallNow());
+    // Older changes have expired, or are in the whole reports.
+    const cursor = Math.max(request.cursor, nowMs - 4 * config.peerIntervalMs);
+    const rows = writeReport(this.#knowledge, { ...request, cursor }, nowMs, wallNow());
     return { version: 1, cdn: config.cdn, ...rows, ...(snapshot === null ? {} : { snapshot }) };
   }
 

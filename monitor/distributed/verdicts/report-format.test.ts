@@ -7,7 +7,7 @@ const monitor = ['apac', 'apac-0', false, false, 0, null, [['ipv4 cg-1', 10, nul
 const observation = [0, 0, 0, 10, null, -10, -10];
 const cache = ['edge-1', 'ipv4', [observation]];
 const report = {
-  ...{ version: 1, cdn: 'cdn-1', timeMs: 1000, monitors: [monitor], caches: [cache] },
+  ...{ version: 1, cdn: 'cdn-1', timeMs: 1000, cursor: 1000, monitors: [monitor], caches: [cache] },
   verdicts: [[true, true, false, 'REPORTED - available']],
   snapshot: { date: 5, statuses: [['REPORTED', ['edge-1']]] },
 };
@@ -81,7 +81,7 @@ describe('a request for a report', () => {
     ['a numeric group', { group: 1 }],
     ['a null monitor', { monitor: null }],
     ['a string for a boolean', { isWhole: 'true' }],
-    ['a negative duration', { changesMs: -1 }],
+    ['a fractional cursor', { cursor: 1.5 }],
     ['a bad group to relay', { relay: ['apac', 1] }],
     ['a fractional date', { snapshotDate: 0.5 }],
     ['one bad check', { checks: [check, check.with(1, 'ipv5')] }],

@@ -20,8 +20,8 @@ export interface ReportRequest {
   readonly monitor: string;
   /** False for an early poll, which needs only the changes. */
   readonly isWhole: boolean;
-  /** The report includes the changes of any group within this time. */
-  readonly changesMs: number;
+  /** The report includes the changes of any group since then. It is the previous report's `cursor`, or 0. */
+  readonly cursor: number;
   /** The groups that the asking monitor cannot poll. A whole report includes their observations. */
   readonly relay: readonly string[];
   /** The date of its snapshot. The report includes the statuses of a newer one. */
@@ -34,6 +34,8 @@ export interface Report {
   readonly cdn: string;
   /** The sender's wall clock. The times in rows are relative to it, which makes them short. */
   readonly timeMs: number;
+  /** The sender's monotonic clock, for the next request. */
+  readonly cursor: number;
   /** The sender is the first. */
   readonly monitors: readonly MonitorRow[];
   readonly verdicts: readonly VerdictRow[];
@@ -135,6 +137,7 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
   return checked(value, {
     cdn: text,
     timeMs: integer,
+    cursor: integer,
     monitors: (list) => listOf(monitorRow)(list) && indexOf(list)(0),
     verdicts: listOf(row(flag, flag, flag, text)),
     caches: listOf(row(text, family, listOf(observation))),
@@ -144,7 +147,8 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
 
 /** A request without parameters gets the group's own observations. */
 const DEFAULT_REQUEST: ReportRequest = {
-  ...{ group: '', monitor: '', isWhole: true, changesMs: 0, relay: [], checks: [] },
+  ...{ group: '', monitor: '', isWhole: true, relay: [], checks: [] },
+  cursor: Number.MAX_SAFE_INTEGER,
   snapshotDate: Number.MAX_SAFE_INTEGER,
 };
 
@@ -162,7 +166,7 @@ export function readReportRequest(json = '{}'): ReportRequest {
         group: text,
         monitor: text,
         isWhole: flag,
-        changesMs: age,
+        cursor: integer,
         relay: listOf(text),
         snapshotDate: integer,
       },

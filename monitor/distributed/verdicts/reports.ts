@@ -30,13 +30,13 @@ export function writeReport(
   request: ReportRequest,
   nowMs: number,
   timeMs: number,
-): Pick<Report, 'timeMs' | 'monitors' | 'verdicts' | 'caches'> {
+): Pick<Report, 'timeMs' | 'cursor' | 'monitors' | 'verdicts' | 'caches'> {
   const monitors = [self, ...observers.heardSince(nowMs - FORGET_MS).filter((one) => one !== self)];
   const indexes = new Map(monitors.map((monitor, index) => [monitor, index]));
   const isAsking = ({ group, name }: Observer): boolean =>
     group === request.group && name === request.monitor;
   const groups = new Set<string>(request.isWhole ? [self.group, ...request.relay] : []);
-  const changesMs = nowMs - request.changesMs;
+  const changesMs = request.cursor;
   const asked = new Set(request.checks.map(([cache]) => cache));
   const ageOf = (ms: number): number => Math.max(0, Math.round(nowMs - ms));
   const ageOrNull = (ms: number | null): number | null => (ms === null || ms === NEVER ? null : ageOf(ms));
@@ -90,7 +90,7 @@ export function writeReport(
     });
     return [group, name, isOlder, isStarting, ageOf(heardMs), ageOrNull(respondedMs), paths];
   };
-  return { timeMs, monitors: monitors.map(monitorRow), verdicts, caches: rows };
+  return { timeMs, cursor: Math.floor(nowMs), monitors: monitors.map(monitorRow), verdicts, caches: rows };
 }
 
 const flagsOf = ({ result, isScheduled, isConfirmed }: Observation): number =>

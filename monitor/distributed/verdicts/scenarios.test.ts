@@ -12,7 +12,7 @@ const WHOLE_REPORT = {
   group: '',
   monitor: '',
   isWhole: true,
-  changesMs: 0,
+  cursor: Number.MAX_SAFE_INTEGER,
   relay: [],
   snapshotDate: 0,
   checks: [],

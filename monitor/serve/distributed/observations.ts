@@ -4,6 +4,9 @@ import { badRequest, json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { ServedGroups } from '../served.ts';
 
+/** Most early reports are smaller. They fit into a few packets, and compressing them only costs time. */
+const MIN_GZIP_BYTES = 8192;
+
 /** Serves `/api/observations`: what this monitor and those that it hears have seen (docs/distributed.md). */
 export function observationsReply(query: Query, groups: Pick<ServedGroups, 'report'> | null): Reply {
   if (groups === null) return textError(404, 'this monitor is not in distributed mode');
@@ -14,7 +17,7 @@ export function observationsReply(query: Query, groups: Pick<ServedGroups, 'repo
     return badRequest(`the parameter request cannot be read: ${messageOf(error)}`);
   }
   const report = groups.report(request);
-  return report === null
-    ? textError(503, 'this monitor has no snapshot or no assignment yet')
-    : json(JSON.stringify(report));
+  if (report === null) return textError(503, 'this monitor has no snapshot or no assignment yet');
+  const body = JSON.stringify(report);
+  return body.length < MIN_GZIP_BYTES ? { ...json(body), isPlain: true } : json(body);
 }
