@@ -27,6 +27,8 @@ export interface OwnPollsOptions {
 interface Failures {
   /** The time at which the first one was overdue. */
   readonly sinceMs: number;
+  /** True if the path to the cachegroup was lost at the latest failure. */
+  isPathLost: boolean;
   /** The number of failed polls that are needed. A check that has kept a cache up may have lost a packet. */
   readonly needed: number;
   count: number;
@@ -111,6 +113,8 @@ export class OwnPolls {
     const { cache, path } = address;
     const startMs = nowMs - durationMs;
     const failures = this.#failuresOf(address, startMs);
+    const wasConfirmed = failures.isConfirmed;
+    failures.isPathLost = observers.hasLost(self(), path);
     failures.count++;
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
@@ -134,8 +138,10 @@ export class OwnPolls {
       (one) =>
         cache.families.includes(one.family) && !this.#failures.has(one) && one.own?.result !== 'unhealthy',
     );
+    const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
     if (failures.count === 1 && other !== undefined) pollAgain(other);
     else if (isUrgent) pollAgain(address);
+    else if (failures.isConfirmed && !wasConfirmed && unsure !== undefined) pollAgain(unsure);
     return failures;
   }
 
@@ -167,16 +173,21 @@ export class OwnPolls {
     return failures.isConfirmed;
   }
 
-  /** Continues the failures of an address, unless this monitor has not polled it for a while. */
+  /** Continues the failures of an address, unless this monitor has not polled it for a while, or its path is back. */
   #failuresOf(address: Address, startMs: number): Failures {
-    const { now, intervalMs } = this.#options;
+    const { now, intervalMs, observers, self } = this.#options;
     const known = this.#failures.get(address);
     const maxGapMs = (address.cache.addresses.length + 0.5) * intervalMs();
-    if (known !== undefined && startMs - known.latestMs < maxGapMs) return known;
+    // The answers that others got while the path was lost must not refute the failures after its return.
+    const isPathBack =
+      known?.isPathLost === true &&
+      address.answeredMs > known.sinceMs &&
+      !observers.hasLost(self(), address.path);
+    if (known !== undefined && startMs - known.latestMs < maxGapMs && !isPathBack) return known;
     const { own } = address;
     const needed = own?.result === 'healthy' && !own.isScheduled && startMs - own.atMs < maxGapMs ? 2 : 1;
     const times = { sinceMs: now(), retriedMs: NEVER, attemptMs: NEVER, latestMs: now() };
-    const failures = { ...times, needed, count: 0, isConfirmed: false };
+    const failures = { ...times, needed, count: 0, isConfirmed: false, isPathLost: false };
     this.#failures.set(address, failures);
     return failures;
   }

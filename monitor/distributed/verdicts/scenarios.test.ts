@@ -8,6 +8,9 @@ import { FLAGS } from './report-format.ts';
 
 const A_CACHES = ['a1-0', 'a1-1'];
 
+/** These cover a poll interval. */
+const DELAYS_MS = Array.from({ length: 12 }, (_, step) => 250 * step);
+
 const WHOLE_REPORT = {
   group: '',
   monitor: '',
@@ -101,6 +104,19 @@ describe("when the owner's path to a cachegroup is lost", () => {
     });
   }
 
+  it('only the cache that has died unseen goes down when the path returns', () => {
+    for (const delayMs of DELAYS_MS) {
+      const cdn = started(cdnOf({ groups: { a: { members: 1, cachegroups: { a1: 4, a2: 1 } }, b: GROUPS.b } }));
+      cdn.onVerdict = (_, cache, isAvailable) => assert.ok(isAvailable || cache === 'a1-0', cache);
+      cutOwnersPath(cdn);
+      kill(cdn.run(10_000), 'b');
+      for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
+      assertDown(cdn.run(30_000 + delayMs), []);
+      cdn.pathOf = () => 'open';
+      assertDown(cdn.run(9000), ['a1-0']);
+    }
+  });
+
   it('none of 1,000 caches goes down', () => {
     const cdn = started(
       cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups: { a1: 1000, a2: 1 } } } }),
@@ -110,9 +126,6 @@ describe("when the owner's path to a cachegroup is lost", () => {
     assertDown(cdn.run(25_000), []);
   });
 });
-
-/** These cover a poll interval. */
-const DELAYS_MS = Array.from({ length: 12 }, (_, step) => 250 * step);
 
 describe('with two IP families, and a monitor that has just died and sends no checks', () => {
   function dualStack(delayMs: number): SimulatedCdn {
