@@ -106,7 +106,9 @@ describe("when the owner's path to a cachegroup is lost", () => {
 
   it('only the cache that has died unseen goes down when the path returns', () => {
     for (const delayMs of DELAYS_MS) {
-      const cdn = started(cdnOf({ groups: { a: { members: 1, cachegroups: { a1: 4, a2: 1 } }, b: GROUPS.b } }));
+      const cdn = started(
+        cdnOf({ groups: { a: { members: 1, cachegroups: { a1: 4, a2: 1 } }, b: GROUPS.b } }),
+      );
       cdn.onVerdict = (_, cache, isAvailable) => assert.ok(isAvailable || cache === 'a1-0', cache);
       cutOwnersPath(cdn);
       kill(cdn.run(10_000), 'b');
