@@ -19,6 +19,7 @@ import { run } from './host-command.ts';
 import { apiServer, type NodePlace, network, nodes } from './layout.ts';
 import type { Machine } from './machine.ts';
 import type { NodeCredentials } from './node-machine.ts';
+import { matchPodPriority } from './testing/cpu-scheduling.ts';
 
 const etcdClient = 'http://127.0.0.1:2379';
 const etcdPeer = 'http://127.0.0.1:2380';
@@ -65,7 +66,9 @@ export class ControlMachine {
   }
 
   start(program: ControlProgram): void {
-    this.machine.start(program, this.#tools[program], this.#argumentsOf(program));
+    const pid = this.machine.start(program, this.#tools[program], this.#argumentsOf(program));
+    // If busy pods starve these two, the operator loses its Lease.
+    if (pid !== undefined && (program === 'etcd' || program === 'kube-apiserver')) matchPodPriority(pid);
   }
 
   #argumentsOf(program: ControlProgram): readonly string[] {

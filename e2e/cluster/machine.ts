@@ -63,11 +63,12 @@ export class Machine {
     return path.join(this.#folder, `${program}.log`);
   }
 
-  /** Starts a program in the background. */
-  start(program: string, command: string, args: readonly string[]): void {
+  /** Starts a program in the background. Returns its PID, if it has one. */
+  start(program: string, command: string, args: readonly string[]): number | undefined {
     const log = this.logOf(program);
     const died = ['setpriv', '--pdeathsig', 'KILL'];
-    this.#launch(`${this.name}/${program}`, log, ['nsenter', ...this.#inside(), ...died, command, ...args]);
+    const line = ['nsenter', ...this.#inside(), ...died, command, ...args];
+    return this.#launch(`${this.name}/${program}`, log, line);
   }
 
   /** Sends SIGTERM to a program, and SIGKILL if it has not ended after `graceMs`. */
@@ -116,7 +117,7 @@ export class Machine {
     return first;
   }
 
-  #launch(key: string, logFile: string, [command = '', ...args]: readonly string[]): void {
+  #launch(key: string, logFile: string, [command = '', ...args]: readonly string[]): number | undefined {
     const log = fs.openSync(logFile, 'a');
     // Detached, so that the program can outlive this process.
     const child = spawn(command, args, { stdio: ['ignore', log, log], detached: true });
@@ -124,6 +125,7 @@ export class Machine {
     child.on('error', (error) => fs.appendFileSync(logFile, `could not be started: ${error.message}\n`));
     child.unref();
     if (child.pid !== undefined) this.#processes.record(key, child.pid);
+    return child.pid;
   }
 }
 
