@@ -132,7 +132,7 @@ class Promises {
           this.#pollers
             .get(cache.name)
             ?.some((one) => one.isAlive && one.group === cache.site && heard.includes(one)) ?? false;
-        if (status !== 'REPORTED') this.#expect(monitor, cache, status === 'ONLINE', 'status');
+        if (status !== 'REPORTED') this.#checkStatus(monitor, cache, status);
         else if (hasPoller || hasFailedOver) this.#checkHealth(monitor, cache, heard);
         else isComplete = false;
       }
@@ -140,6 +140,13 @@ class Promises {
     if (isComplete)
       this.#pollers = new Map(caches.map(({ name }) => [name, alive.filter((one) => one.polls(name))]));
     return isComplete;
+  }
+
+  #checkStatus(monitor: SimulatedMonitor, cache: SimulatedCache, status: string): void {
+    this.#expect(monitor, cache, status === 'ONLINE', 'status');
+    const text = statusText(monitor.states.get(cache.name)?.verdict);
+    if (status !== 'ONLINE' && text.startsWith('REPORTED'))
+      this.#broken(monitor, cache.name, `does not show the status ${status}`);
   }
 
   #checkHealth(monitor: SimulatedMonitor, cache: SimulatedCache, heard: readonly SimulatedMonitor[]): void {

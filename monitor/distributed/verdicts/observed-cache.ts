@@ -34,7 +34,7 @@ export class Address {
   decision = NO_STATE;
   /** The observation behind the last state. It stays when it expires. */
   last: Observation | null = null;
-  /** The time of the last answer that any monitor got. */
+  /** The time of the last answer that any monitor got, except for older monitors, which repeat old verdicts. */
   answeredMs = NEVER;
   /** The start of the wait for other monitors' polls, or null if nothing is in doubt. */
   doubtMs: number | null = null;
@@ -94,9 +94,13 @@ export class Address {
 
   /** Checks cover both IP families. So a wait for the other family also counts, if this one has been silent since. */
   startDoubt(waitMs: number, nowMs: number): void {
+    const answeredMs = Math.max(
+      this.answeredMs,
+      ...this.observations.filter(isAnswer).map(({ atMs }) => atMs),
+    );
     const running = this.cache.addresses.find(
       ({ needsChecks, doubtMs, deadlineMs }) =>
-        needsChecks && nowMs < deadlineMs && this.answeredMs < (doubtMs ?? NEVER),
+        needsChecks && nowMs < deadlineMs && answeredMs < (doubtMs ?? NEVER),
     );
     this.doubtMs = running?.doubtMs ?? nowMs;
     this.deadlineMs = running?.deadlineMs ?? nowMs + waitMs;

@@ -36,7 +36,6 @@ export function writeReport(
   const isAsking = ({ group, name }: Observer): boolean =>
     group === request.group && name === request.monitor;
   const groups = new Set<string>(request.isWhole ? [self.group, ...request.relay] : []);
-  const changesMs = request.cursor;
   const asked = new Set(request.checks.map(([cache]) => cache));
   const ageOf = (ms: number): number => Math.max(0, Math.round(nowMs - ms));
   const ageOrNull = (ms: number | null): number | null => (ms === null || ms === NEVER ? null : ageOf(ms));
@@ -62,13 +61,13 @@ export function writeReport(
   const changedPaths = new Set<string>();
   for (const { name, addresses } of caches.all) {
     for (const address of addresses) {
-      const isChanged = address.changedMs >= changesMs || (asked.size > 0 && asked.has(name));
+      const isChanged = address.changedMs >= request.cursor || (asked.size > 0 && asked.has(name));
       if (!isChanged && !request.isWhole) continue;
       const sent: ObservationRow[] = [];
       for (const one of address.observations) {
         // A failure must not travel without the answers of the other monitors that poll the cache.
         const isNews =
-          isChanged && (one.isScheduled || one.result !== 'failed' || one.changedMs >= changesMs);
+          isChanged && (one.isScheduled || one.result !== 'failed' || one.changedMs >= request.cursor);
         if ((isNews || groups.has(one.observer.group)) && !isAsking(one.observer)) sent.push(rowOf(one, 0));
       }
       const { row, by } = address.decision;

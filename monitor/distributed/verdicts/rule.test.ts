@@ -325,3 +325,29 @@ describe('the published status', () => {
     assert.equal(cacheVerdict([]).verdict.isAvailable, false);
   });
 });
+
+describe('the wait for checks over the second IP family', () => {
+  function deadlineAfter(answer: Observation): number {
+    const addresses: Address[] = [];
+    const state = { monitored: monitoredCache() } as CacheState;
+    const cache = {
+      ...{ name: state.monitored.name, cachegroup: cachegroupName('a1'), state, addresses },
+      ...{ timeoutMs: 2000, families: [] },
+    };
+    const [ipv4, ipv6] = [new Address(cache, 'ipv4', 0), new Address(cache, 'ipv6', 0)];
+    addresses.push(ipv4, ipv6);
+    ipv4.startDoubt(3000, NOW);
+    ipv4.needsChecks = true;
+    ipv6.add(answer, a0.group, answer.atMs);
+    ipv6.startDoubt(3000, NOW + 2000);
+    return ipv6.deadlineMs - NOW;
+  }
+
+  it('ends with that of the first, if the cache has been silent since that began', () =>
+    assert.equal(deadlineAfter(LAST), 3000));
+
+  for (const isOlder of [false, true]) {
+    it(`is a whole one after an answer to ${isOlder ? 'an older' : 'a current'} monitor`, () =>
+      assert.equal(deadlineAfter(check({ ...b0, isOlder }, 'healthy', { atMs: NOW + 300 })), 5000));
+  }
+});

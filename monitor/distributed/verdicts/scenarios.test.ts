@@ -119,6 +119,14 @@ describe("when the owner's path to a cachegroup is lost", () => {
     }
   });
 
+  it('a cache that only the owner fails to reach stays up when the group that reached it dies', () => {
+    const cdn = started(cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b } }));
+    forbidDown(cdn);
+    cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-0' ? 'silent' : 'open');
+    kill(cdn.run(10_000), 'b');
+    assertDown(cdn.run(60_000), []);
+  });
+
   it('none of 1,000 caches goes down', () => {
     const cdn = started(
       cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups: { a1: 1000, a2: 1 } } } }),
@@ -237,6 +245,24 @@ describe('a monitor that starts beside a dead group serves within 20 s', () => {
       assertDown(cdn, ['a1-1']);
     });
   }
+});
+
+it('an early report has each change once, and nothing else', () => {
+  const cdn = started(cdnOf()).run(20_000);
+  let cursor = cdn.clock.nowMs;
+  const changedCaches = (): readonly string[] | undefined => {
+    const report = cdn.monitors[0]?.verdicts.report({ ...WHOLE_REPORT, isWhole: false, cursor });
+    cursor = (report?.cursor ?? 0) + 1;
+    return report?.caches.map(([name]) => name);
+  };
+  changedCaches();
+  cdn.run(3000);
+  assert.deepEqual(changedCaches(), []);
+  for (const cache of cdn.caches.slice(0, 1)) cache.state = 'overloaded';
+  cdn.run(9000);
+  assert.deepEqual(changedCaches(), ['a1-0']);
+  cdn.run(3000);
+  assert.deepEqual(changedCaches(), []);
 });
 
 describe('unreachableCachegroups', () => {

@@ -29,6 +29,13 @@ describe('/api/observations', () => {
     });
   }
 
+  it('compresses only large reports', () => {
+    const report = verdictsOf('apac').verdicts.report(readReportRequest());
+    const isPlain = (cdn: string) =>
+      observationsReply(parseQuery(''), { report: () => report && { ...report, cdn } }).isPlain === true;
+    assert.deepEqual([isPlain('cdn'), isPlain('cdn'.repeat(3000))], [true, false]);
+  });
+
   it('answers with the report for the request', (t) => {
     const { verdicts } = verdictsOf('apac');
     const report = t.mock.method(verdicts, 'report');
