@@ -1,5 +1,5 @@
-import { promisify } from 'node:util';
-import { gunzip } from 'node:zlib';
+import { finished } from 'node:stream/promises';
+import { gunzipSync } from 'node:zlib';
 import { Deadline, HttpClient } from '../../common/http/client.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { reasonOf, Unreadable } from '../parse/unreadable.ts';
@@ -51,7 +51,6 @@ export class ReportClient {
     timeoutMs: number,
   ): Promise<ReportOutcome> {
     const deadline = new Deadline(() => new DeadlineError());
-    const signal = AbortSignal.any([deadline.signal, AbortSignal.timeout(MAX_TRANSFER_MS)]);
     const url = new URL(reportPath(request), monitorUrl);
     const sentMs = monotonicNow();
     let arrivedMs: number | null = null;
@@ -61,18 +60,19 @@ export class ReportClient {
         headers: this.#headers,
         // The test for the route may meet a proxy's error page, and its connection must not be used again.
         keepAlive: request.monitor !== undefined,
-        signal,
+        signal: deadline.signal,
       });
       arrivedMs = monotonicNow();
       const chunks: Buffer[] = [];
       deadline.start(timeoutMs);
-      for await (const chunk of body) {
+      body.on('data', (chunk: Buffer) => {
         chunks.push(chunk);
-        deadline.start(timeoutMs);
-      }
+        if (monotonicNow() - sentMs < MAX_TRANSFER_MS) deadline.start(timeoutMs);
+      });
+      await finished(body);
       const bytes = Buffer.concat(chunks);
       const isGzipped = headers['content-encoding'] === 'gzip';
-      const plain = isGzipped ? await promisify(gunzip)(bytes, { maxOutputLength: MAX_BYTES }) : bytes;
+      const plain = isGzipped ? gunzipSync(bytes, { maxOutputLength: MAX_BYTES }) : bytes;
       const report = parseReport(plain.toString());
       if (report.cdn !== cdn) throw new Error(`it monitors CDN "${report.cdn}", not "${cdn}"`);
       return { kind: 'report', report, isWhole: request.isWhole !== false, sentMs, arrivedMs };
