@@ -120,6 +120,18 @@ describe('a threshold on queryTime', () => {
     assert.deepEqual(thresholdsWith(assigned({ groups })), { ...all, far: 'loadavg' });
   });
 
+  it('is dropped for the caches whose polls count as far', () => {
+    const { targets, caches } = planWith(assigned({ groups: [emea, amer] }), { snapshot: limited });
+    assert.deepEqual(
+      targets.filter(({ isFar }) => isFar).map(({ cache }) => cache),
+      ['far'],
+    );
+    assert.deepEqual(
+      caches.health.monitoredCaches.filter(({ isFar }) => isFar).map(({ name }) => name),
+      ['far'],
+    );
+  });
+
   it('stays in legacy mode', () => assert.deepEqual(thresholdsWith(null), all));
 
   it("stays on a developer's monitor", () => {

@@ -3,12 +3,7 @@ import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
-import {
-  type AssignmentState,
-  type GroupPlan,
-  planGroups,
-  withoutFarQueryTimes,
-} from './distributed/group-plan.ts';
+import { type AssignmentState, type GroupPlan, markFarCaches, planGroups } from './distributed/group-plan.ts';
 import { planVerdicts, type VerdictsPlan } from './distributed/verdicts-plan.ts';
 import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
 import type { PeeringConfig } from './pipeline/peering.ts';
@@ -63,12 +58,13 @@ export function planMonitoring(input: PlanInput): Plan {
   const { peers, warnings: peerWarnings } = groups ?? planPeers(monitoring, self);
   const isDistributed = groups !== null && settings.developerCaches.length === 0;
   const monitoredCaches = isDistributed
-    ? withoutFarQueryTimes(health.monitoredCaches, groups.assignment.document)
+    ? markFarCaches(health.monitoredCaches, groups.assignment.document)
     : health.monitoredCaches;
+  const far = new Set(monitoredCaches.filter(({ isFar }) => isFar).map(({ name }) => name));
   return {
     snapshot,
     caches: { ...caches, health: { ...health, monitoredCaches } },
-    targets,
+    targets: targets.map((target) => (far.has(target.cache) ? { ...target, isFar: true } : target)),
     peers: {
       targets: peers,
       options: peerOptions,

@@ -73,6 +73,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     limitMs: FAILOVER_MS + DETECTION_LIMIT_MS,
     inject: (stage) => stage.powerOff(at('c')),
   },
+  'dead-monitors': {
+    situation: "two sites' monitors die, and the third polls all caches",
+    inject: async (stage) => stage.kill(outside('c', monitors)),
+  },
   'firewalls-dead-caches': {
     situation: "regional firewalls; a region's caches die",
     hasFirewalls: true,

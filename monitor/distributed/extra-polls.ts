@@ -155,6 +155,8 @@ export class ExtraPolls {
         ...{ url, userAgent, secureContext, fqdn: target.fqdn, authorization: target.authorization },
         accept: settings.httpPollingFormat,
         timeoutMs: target.timeoutMs,
+        // An older monitor does not wait longer for its opinion.
+        isFar: purpose !== 'opinion' && monitored.isFar,
         maxBodyBytes: settings.maxBodyBytes,
         keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
         idleMs: KEPT_MS,

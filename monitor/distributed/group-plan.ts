@@ -139,10 +139,10 @@ function assignmentWarnings(
 }
 
 /**
- * Drops the thresholds on `queryTime` for caches of other groups, including those that this group has only taken
- * over. From far away, the duration of a poll shows the distance and not the cache's health.
+ * Marks the caches of other groups as far, including those that this group has only taken over. They lose their
+ * thresholds on `queryTime`, because the duration of a poll shows the distance and not the cache's health.
  */
-export function withoutFarQueryTimes(
+export function markFarCaches(
   caches: readonly MonitoredCache[],
   { group, groups, failovers }: AssignmentDocument,
 ): readonly MonitoredCache[] {
@@ -152,9 +152,7 @@ export function withoutFarQueryTimes(
   const shared = new Map<readonly Threshold[], readonly Threshold[]>();
   return caches.map((cache) => {
     const { server, computedThresholds: all } = cache;
-    const near = getOrCreate(shared, all, () => all.filter(({ stat }) => stat !== 'queryTime'));
-    return far.has(server.cachegroup) && near.length < all.length
-      ? { ...cache, computedThresholds: near }
-      : cache;
+    const kept = getOrCreate(shared, all, () => all.filter(({ stat }) => stat !== 'queryTime'));
+    return far.has(server.cachegroup) ? { ...cache, computedThresholds: kept, isFar: true } : cache;
   });
 }

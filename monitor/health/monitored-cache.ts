@@ -23,6 +23,8 @@ export interface MonitoredCache extends HealthRules {
   /** The number of polls that interface rates are averaged over. */
   readonly historyPolls: number;
   readonly deliveryServices: readonly DeliveryServiceId[];
+  /** Set if the cache belongs to another group, so that polls may cross a long and lossy link. */
+  readonly isFar?: true;
 }
 
 /** Looks up the settings of `server`. A `historyPolls` of 0 means the profile's `history.count`. */

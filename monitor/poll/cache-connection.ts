@@ -28,6 +28,8 @@ export interface ConnectionOptions {
   readonly userAgent: string;
   /** Covers connecting, headers and body together. */
   readonly timeoutMs: number;
+  /** True if the timeout grows with the round trip and the size of the body. */
+  readonly isFar?: boolean | undefined;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
   readonly keepAlive: boolean;
@@ -68,6 +70,7 @@ const TCP_KEEP_ALIVE_MS = 60_000;
 export class CacheConnection implements ExchangeConnection {
   readonly url: string;
   readonly maxBodyBytes: number;
+  readonly isFar: boolean;
   readonly timers: Timers;
   readonly budget: BodyBudget;
   readonly #options: ConnectionOptions;
@@ -96,6 +99,7 @@ export class CacheConnection implements ExchangeConnection {
     this.url = options.url;
     this.#options = options;
     this.maxBodyBytes = options.maxBodyBytes;
+    this.isFar = options.isFar ?? false;
     this.timers = options.timers ?? systemTimers;
     this.budget = options.budget ?? cacheBodies;
     this.#request = requestOf(options);

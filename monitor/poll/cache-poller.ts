@@ -221,6 +221,7 @@ export class CachePoller {
       accept: options.accept,
       userAgent: this.#options.userAgent,
       timeoutMs: target.timeoutMs,
+      isFar: target.isFar,
       maxBodyBytes: options.maxBodyBytes,
       keepAlive: keepsConnections(target, options),
       idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),

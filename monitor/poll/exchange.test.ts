@@ -18,7 +18,7 @@ import {
 } from '../testing/fetching.ts';
 import { freePort, httpServer, onRequest, tcpServer } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
-import type { FetchOutcome } from './exchange.ts';
+import { Exchange, type FetchOutcome } from './exchange.ts';
 import type { FailureClass } from './fetch-failure.ts';
 
 describe('a poll succeeds', () => {
@@ -304,6 +304,39 @@ describe('a deadline that expires during an event loop stall', () => {
       assert.equal(failed(outcomes[0] ?? assert.fail()).class, 'timeout');
     }
   });
+});
+
+describe('the deadline of a poll that has got a part of its body', () => {
+  const rows = [
+    ['stays for a near cache', false, 300, 40_960, 2000],
+    ['grows by a round trip per 4 KB for a far cache', true, 300, 40_960, 5000],
+    ['hardly grows if the round trip is short', true, 2, 40_960, 2020],
+    ['grows by one round trip for a few bytes', true, 300, 10, 2300],
+    ['grows to at most five timeouts', true, 1000, 40_960, 10_000],
+  ] as const;
+  for (const [name, isFar, roundTripMs, bytes, deadlineMs] of rows) {
+    it(name, async (t) => {
+      const timers = new ManualTimers();
+      const onBody = t.mock.method(Exchange.prototype, 'onBody');
+      const outcomes: FetchOutcome[] = [];
+      const { port } = await tcpServer(t, (socket) =>
+        onRequest(socket, () => {
+          timers.pass(roundTripMs);
+          socket.write(head(LIMIT) + 'x'.repeat(bytes));
+        }),
+      );
+      connectTo(t, `http://127.0.0.1:${port}/`, { timeoutMs: 2000, isFar, timers }).fetch((outcome) =>
+        outcomes.push(outcome),
+      );
+      const received = (): number =>
+        onBody.mock.calls.reduce((sum, { arguments: [, start, end] }) => sum + end - start, 0);
+      await until('the part', () => received() === bytes);
+      timers.pass(deadlineMs - roundTripMs - 1);
+      assert.equal(outcomes.length, 0);
+      timers.pass(1);
+      assert.equal(failed(outcomes[0] ?? assert.fail()).class, 'timeout');
+    });
+  }
 });
 
 describe('the budget of all bodies', () => {

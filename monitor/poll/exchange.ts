@@ -40,6 +40,8 @@ export interface ExchangeConnection {
   readonly url: string;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
+  /** True if the timeout grows while the body arrives. */
+  readonly isFar: boolean;
   readonly timers: Timers;
   readonly budget: BodyBudget;
   /** Sends the request, and passes the response to the exchange. */
@@ -57,6 +59,12 @@ export interface ExchangeConnection {
 /** The page of an error or a redirect is read up to this size. */
 const MAX_ERROR_PAGE_BYTES = 65_536;
 
+/** A far cache gets one more round trip for this many bytes of its body. At 3 % loss, TCP carries twice as many. */
+const BYTES_PER_ROUND_TRIP = 4096;
+
+/** The poll of a far cache ends after this many timeouts at the latest. */
+export const MAX_FAR_TIMEOUTS = 5;
+
 /**
  * One request and its response, including redirects. Whatever the server does, an exchange ends by its
  * deadline, holds at most `maxBodyBytes`, and calls `done` once; later events are ignored.
@@ -67,9 +75,13 @@ export class Exchange implements ResponseHandler, BodyHolder {
   #connection: ExchangeConnection;
   readonly #timeoutMs: number;
   #deadline: object;
-  /** The deadline, on the clock of the timers. */
-  readonly #dueMs: number;
-  #isExtended = false;
+  /** The start and the deadline, on the clock of the timers. */
+  readonly #startMs: number;
+  #dueMs: number;
+  #hasStalled = false;
+  /** The time of the request on the same clock, and the time from then until the response headers. */
+  #requestMs = 0;
+  #roundTripMs = 0;
   #done: ((outcome: FetchOutcome) => void) | null;
   #sentMs = 0;
   #retriedMs: number | undefined;
@@ -88,7 +100,8 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#timeoutMs = timeoutMs;
     this.#done = done;
     this.#body = new ReceivedBody(connection.maxBodyBytes, connection.budget, this);
-    this.#dueMs = connection.timers.now() + timeoutMs;
+    this.#startMs = connection.timers.now();
+    this.#dueMs = this.#startMs + timeoutMs;
     this.#deadline = connection.timers.set(() => this.#expire(), timeoutMs);
   }
 
@@ -112,9 +125,11 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   onSent(): void {
     this.#sentMs = monotonicNow();
+    this.#requestMs = this.#first.timers.now();
   }
 
   onHead({ status, length, contentType, contentEncoding, location, date }: Readonly<ResponseHead>): void {
+    this.#roundTripMs = this.#first.timers.now() - this.#requestMs;
     this.#dateMs = dateMsOf(date);
     this.#status = status;
     this.#contentType = contentType;
@@ -184,14 +199,29 @@ export class Exchange implements ResponseHandler, BodyHolder {
    */
   #expire(): void {
     const { timers } = this.#connection;
-    const lateMs = timers.now() - this.#dueMs;
-    if (lateMs > MIN_STALL_MS && !this.#isExtended) {
-      this.#isExtended = true;
-      this.#deadline = timers.set(() => this.#expire(), Math.min(lateMs, this.#timeoutMs));
+    const nowMs = timers.now();
+    const lateMs = nowMs - this.#dueMs;
+    const allowedMs = this.#allowedMs();
+    let moreMs = allowedMs > this.#timeoutMs ? this.#startMs + allowedMs - nowMs : 0;
+    if (moreMs <= 0 && lateMs > MIN_STALL_MS && !this.#hasStalled) {
+      this.#hasStalled = true;
+      moreMs = Math.min(lateMs, this.#timeoutMs);
+    }
+    if (moreMs > 0) {
+      this.#dueMs = nowMs + moreMs;
+      this.#deadline = timers.set(() => this.#expire(), moreMs);
       return;
     }
     this.#connection.destroySocket();
-    this.onError(new DeadlineError(`no complete answer within ${this.#timeoutMs} ms`));
+    this.onError(new DeadlineError(`no complete answer within ${allowedMs} ms`));
+  }
+
+  /** A body from far away takes several round trips, and more if packets are lost. */
+  #allowedMs(): number {
+    if (!this.#first.isFar) return this.#timeoutMs;
+    const roundTrips = Math.ceil(this.#body.bytes.length / BYTES_PER_ROUND_TRIP);
+    const transferMs = Math.round(roundTrips * this.#roundTripMs);
+    return Math.min(this.#timeoutMs + transferMs, MAX_FAR_TIMEOUTS * this.#timeoutMs);
   }
 
   #succeed(): void {

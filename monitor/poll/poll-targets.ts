@@ -22,6 +22,8 @@ export interface PollTarget {
   readonly format: string;
   /** Covers the whole poll, from connecting to the last byte. */
   readonly timeoutMs: number;
+  /** As in `MonitoredCache`. */
+  readonly isFar?: true;
   readonly probes: readonly Probe[];
 }
 
@@ -76,6 +78,7 @@ export const sameTarget = (a: PollTarget, b: PollTarget): boolean =>
     a.authorization === b.authorization &&
     a.format === b.format &&
     a.timeoutMs === b.timeoutMs &&
+    a.isFar === b.isFar &&
     a.probes.length === b.probes.length &&
     a.probes.every((probe, index) => sameProbe(probe, b.probes[index])));
 

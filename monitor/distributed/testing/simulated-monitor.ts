@@ -27,6 +27,7 @@ import { DOWN } from '../../health/verdict.ts';
 import { CombinedStates } from '../../peers/combined-states.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import { PEERS, PeerStates } from '../../peers/peer-states.ts';
+import { markFarCaches } from '../group-plan.ts';
 import { CacheOwnership } from '../ownership/cache-ownership.ts';
 import { CdnVerdicts, TICK_MS } from '../verdicts/cdn-verdicts.ts';
 import type { SendPoll } from '../verdicts/probes.ts';
@@ -140,7 +141,8 @@ export class SimulatedMonitor implements WorldMonitor {
       crConfig: { stats: { date: own.date } },
       monitoring: { caches: new Map(servers.map((one) => [one.name, one])) },
     };
-    const monitoredCaches = [
+    const document = { ...assignment, group: this.group };
+    const all = [
       ...this.verdicts.statuses.apply(snapshot as unknown as Snapshot).monitoring.caches.values(),
     ].map((server) =>
       monitoredCache({
@@ -150,12 +152,10 @@ export class SimulatedMonitor implements WorldMonitor {
         hasIpv6: families.includes('ipv6'),
       }),
     );
+    const monitoredCaches = markFarCaches(all, document);
     const times = { startTimeoutMs: 4 * rules.intervalMs, handoverTimeoutMs: 30_000 };
     this.#gate.update();
-    this.ownership.configure(
-      { ...rules, ...times, assignment: { ...assignment, group: this.group }, monitoredCaches },
-      clock.nowMs,
-    );
+    this.ownership.configure({ ...rules, ...times, assignment: document, monitoredCaches }, clock.nowMs);
     this.states.apply(
       configOf(monitoredCaches, { polledElsewhere: this.ownership.polledElsewhere }),
       clock.nowMs,

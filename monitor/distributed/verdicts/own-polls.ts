@@ -29,7 +29,7 @@ interface Failures {
   readonly sinceMs: number;
   /** True if the path to the cachegroup was lost at the latest failure. */
   isPathLost: boolean;
-  /** The number of failed polls that are needed. A check that has kept a cache up may have lost a packet. */
+  /** The number of failed polls that are needed. One from far away may only have lost its packets. */
   readonly needed: number;
   count: number;
   /** The start of the latest retry. */
@@ -184,8 +184,7 @@ export class OwnPolls {
       address.answeredMs > known.sinceMs &&
       !observers.hasLost(self(), address.path);
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isPathBack) return known;
-    const { own } = address;
-    const needed = own?.result === 'healthy' && !own.isScheduled && startMs - own.atMs < maxGapMs ? 2 : 1;
+    const needed = address.cache.state.monitored.isFar ? 2 : 1;
     const times = { sinceMs: now(), retriedMs: NEVER, attemptMs: NEVER, latestMs: now() };
     const failures = { ...times, needed, count: 0, isConfirmed: false, isPathLost: false };
     this.#failures.set(address, failures);

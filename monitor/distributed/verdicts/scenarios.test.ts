@@ -137,6 +137,36 @@ describe("when the owner's path to a cachegroup is lost", () => {
   });
 });
 
+describe('a poll from far away that loses its packets takes no cache down', () => {
+  const groups = { a: { members: 1, cachegroups: { a1: 4, a2: 1 } }, b: GROUPS.b };
+
+  /** Silences the next requests of group b to `a1-0`. */
+  function loseRequests(cdn: SimulatedCdn, count: number): void {
+    const { pathOf } = cdn;
+    let lost = 0;
+    cdn.pathOf = (from, to, family) =>
+      from.group === 'b' && to.name === 'a1-0' && lost++ < count ? 'silent' : pathOf(from, to, family);
+    forbidDown(cdn);
+    assertDown(cdn.run(9000), []);
+    assert.ok(lost > count);
+  }
+
+  it("if it is the first check after the owner's path is lost", () => {
+    for (const delayMs of DELAYS_MS) {
+      const cdn = started(cdnOf({ groups, roundTripMs: 400 })).run(delayMs);
+      cutOwnersPath(cdn);
+      // A request and its retry make one poll.
+      loseRequests(cdn, 2);
+    }
+  });
+
+  it('if the only other group has taken the cache over', () => {
+    const cdn = started(cdnOf({ groups }));
+    kill(cdn, 'a');
+    loseRequests(cdn.run(30_000), 2);
+  });
+});
+
 describe('with two IP families, and a monitor that has just died and sends no checks', () => {
   function dualStack(delayMs: number): SimulatedCdn {
     const cdn = started(cdnOf({ families: ['ipv4', 'ipv6'] })).run(delayMs);

@@ -1,4 +1,5 @@
 import type { HealthProtocol } from '../../config/settings.ts';
+import { MAX_FAR_TIMEOUTS } from '../../poll/exchange.ts';
 
 /** The settings and intervals that verdicts between groups depend on. */
 export interface VerdictRules {
@@ -35,7 +36,11 @@ export const waitMs = (
   timeoutMs: number,
   roundTripMs: number,
   probeMs: number,
-): number => timeoutMs / 2 + rules.secondOpinionMs + ROUND_TRIPS * roundTripMs + Math.min(probeMs, timeoutMs);
+): number =>
+  timeoutMs / 2 +
+  rules.secondOpinionMs +
+  ROUND_TRIPS * roundTripMs +
+  Math.min(probeMs, MAX_FAR_TIMEOUTS * timeoutMs);
 
 /** Returns how long a cache may go without a report before others check it. */
 export function patienceMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, wasReported: boolean): number {
