@@ -38,6 +38,8 @@ interface Failures {
   attemptMs: number;
   /** The time of the latest retry or failure. */
   latestMs: number;
+  /** True if the network worked shortly before that request. */
+  hadNetwork: boolean;
   isConfirmed: boolean;
 }
 
@@ -47,7 +49,8 @@ const URGENT_FAILURES = 2;
 /**
  * Turns this monitor's polls into observations. A failure is confirmed if the monitor's network worked after the
  * cache fell silent, and a request that was sent no earlier failed too. So neither the start nor the end of an
- * outage confirms one.
+ * outage confirms one. After an outage the network must also work after that request, because it may have
+ * returned only for a moment.
  */
 export class OwnPolls {
   readonly #options: OwnPollsOptions;
@@ -120,7 +123,8 @@ export class OwnPolls {
     failures.latestMs = nowMs;
     if (response !== 'none') failures.isConfirmed = true;
     const isUrgent = !this.#confirm(address, failures, nowMs) && failures.count <= URGENT_FAILURES;
-    if (isUrgent) this.#unconfirmed.add(address);
+    const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
+    if (needsProof) this.#unconfirmed.add(address);
     else this.#unconfirmed.delete(address);
 
     const known = self().paths.get(path);
@@ -132,7 +136,7 @@ export class OwnPolls {
 
     // This failure may confirm an earlier one over the other IP family.
     for (const one of cache.addresses) if (one !== address) this.#confirmLater(one, nowMs);
-    if (isUrgent) testNetwork(address);
+    if (needsProof) testNetwork(address);
     // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
     const other = cache.addresses.find(
       (one) =>
@@ -169,7 +173,10 @@ export class OwnPolls {
       ...both.filter(({ count }) => count <= URGENT_FAILURES).map((one) => one.sinceMs),
     );
     const fromMs = Math.max(sinceMs - networkToleranceMs(timeoutMs), attemptMs - timeoutMs - intervalMs());
-    failures.isConfirmed = network.worked(cachegroup, fromMs, attemptMs, nowMs);
+    failures.hadNetwork = network.worked(cachegroup, fromMs, attemptMs, nowMs);
+    failures.isConfirmed =
+      failures.hadNetwork &&
+      (failures.count <= URGENT_FAILURES || network.worked(cachegroup, attemptMs, nowMs, nowMs));
     return failures.isConfirmed;
   }
 
@@ -186,7 +193,7 @@ export class OwnPolls {
     if (known !== undefined && startMs - known.latestMs < maxGapMs && !isPathBack) return known;
     const needed = address.cache.state.monitored.isFar ? 2 : 1;
     const times = { sinceMs: now(), retriedMs: NEVER, attemptMs: NEVER, latestMs: now() };
-    const failures = { ...times, needed, count: 0, isConfirmed: false, isPathLost: false };
+    const failures = { ...times, needed, count: 0, hadNetwork: false, isConfirmed: false, isPathLost: false };
     this.#failures.set(address, failures);
     return failures;
   }

@@ -167,6 +167,25 @@ describe('a poll from far away that loses its packets takes no cache down', () =
   });
 });
 
+it('a group whose uplink returns for only a second takes no cache down', () => {
+  for (const delayMs of DELAYS_MS) {
+    const cdn = started(cdnOf());
+    const setUplink = (isUp: boolean): void => {
+      cdn.canConnect = (from, to) => isUp || (from.group === 'a') === (to.group === 'a');
+      cdn.pathOf = ({ group }, { site }) => (isUp || (group === 'a') === (site === 'a') ? 'open' : 'silent');
+    };
+    // To the other groups, the site looks dead.
+    cdn.onVerdict = ({ group }, cache, isAvailable) =>
+      assert.ok(isAvailable || group !== 'a' || cache.startsWith('a'), `${cache} after ${delayMs} ms`);
+    setUplink(false);
+    cdn.run(30_000 + delayMs);
+    setUplink(true);
+    cdn.run(1000);
+    setUplink(false);
+    cdn.run(20_000);
+  }
+});
+
 describe('with two IP families, and a monitor that has just died and sends no checks', () => {
   function dualStack(delayMs: number): SimulatedCdn {
     const cdn = started(cdnOf({ families: ['ipv4', 'ipv6'] })).run(delayMs);
