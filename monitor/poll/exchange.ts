@@ -9,6 +9,7 @@ import {
   fetchFailure,
   ResponseError,
 } from './fetch-failure.ts';
+import { MAX_FAR_TIMEOUTS } from './poll-targets.ts';
 import { ReceivedBody } from './received-body.ts';
 import type { ResponseHandler, ResponseHead } from './response-parser.ts';
 
@@ -61,9 +62,6 @@ const MAX_ERROR_PAGE_BYTES = 65_536;
 
 /** A far cache gets one more round trip for this many bytes of its body. At 3 % loss, TCP carries twice as many. */
 const BYTES_PER_ROUND_TRIP = 4096;
-
-/** The poll of a far cache ends after this many timeouts at the latest. */
-export const MAX_FAR_TIMEOUTS = 5;
 
 /**
  * One request and its response, including redirects. Whatever the server does, an exchange ends by its

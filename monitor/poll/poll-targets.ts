@@ -38,6 +38,9 @@ export interface TargetPlan {
 const DEFAULT_TIMEOUT_MS = 2000;
 const MAX_TIMEOUT_MS = 600_000;
 
+/** The poll of a far cache ends after this many timeouts at the latest. */
+export const MAX_FAR_TIMEOUTS = 5;
+
 /**
  * Plans which caches to poll under `config`, and how.
  * @param statuses plans only caches with these statuses; defaults to the statuses that are polled

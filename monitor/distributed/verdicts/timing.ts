@@ -1,5 +1,5 @@
 import type { HealthProtocol } from '../../config/settings.ts';
-import { MAX_FAR_TIMEOUTS } from '../../poll/exchange.ts';
+import { MAX_FAR_TIMEOUTS } from '../../poll/poll-targets.ts';
 
 /** The settings and intervals that verdicts between groups depend on. */
 export interface VerdictRules {
