@@ -5,6 +5,7 @@ import { until } from '../../common/testing/waiting.ts';
 import { CacheFarm } from '../../sim/cache-farm.ts';
 import type { CacheState } from '../../sim/simulated-cache.ts';
 import type { MonitorSettings } from '../config/settings.ts';
+import { CacheConnection } from '../poll/cache-connection.ts';
 import { secondOpinionReply } from '../serve/distributed/second-opinion.ts';
 import { parseQuery } from '../serve/http/url.ts';
 import {
@@ -35,7 +36,7 @@ async function extraPollsOf(t: TestContext, state: Partial<CacheState> = {}) {
   return { farm, ...extraPollsAt(t, port) };
 }
 
-function extraPollsAt(t: TestContext, port: number, connectionTimeoutMs = LONG_MS) {
+function extraPollsAt(t: TestContext, port: number, connectionTimeoutMs = LONG_MS, isFar = false) {
   const parts = {
     caches: [cacheServer(edge1, { port, interfaces: [networkInterface([`${ADDRESS}/32`])] })],
     profiles: [
@@ -54,7 +55,10 @@ function extraPollsAt(t: TestContext, port: number, connectionTimeoutMs = LONG_M
     userAgent: 'traffic_monitor/1.2.3',
     cutOffReason: () => network.cutOffReason,
     onFault: (error) => assert.fail(String(error)),
-    cacheNamed: (cache) => states.get(cache)?.monitored,
+    cacheNamed: (cache) => {
+      const monitored = states.get(cache)?.monitored;
+      return monitored && isFar ? { ...monitored, isFar } : monitored;
+    },
   });
   t.after(() => extraPolls.stop());
   const apply = (changes: Partial<MonitorSettings> = {}): void =>
@@ -211,6 +215,26 @@ describe('a check or a probe', { concurrency: true }, () => {
     extraPolls.stop();
     assert.equal(await running, null);
   });
+});
+
+describe('the longer timeout for large answers', () => {
+  for (const [name, isFar, expected] of [
+    ['applies to checks and probes of a far cache, but not to a second opinion', true, [true, true, false]],
+    ['never applies to a near cache', false, [false, false, false]],
+  ] as const) {
+    it(name, async (t) => {
+      const fetch = t.mock.method(CacheConnection.prototype, 'fetch');
+      const { port } = await httpServer(t, (_request, response) => response.end('{}'));
+      const { extraPolls, send } = extraPollsAt(t, port, LONG_MS, isFar);
+      await send();
+      await send({ isProbe: true });
+      await extraPolls.poll(edge1, 'ipv4', LONG_MS);
+      assert.deepEqual(
+        fetch.mock.calls.map((call) => (call.this as CacheConnection).isFar),
+        expected,
+      );
+    });
+  }
 });
 
 describe('/api/second-opinion', () => {

@@ -7,6 +7,7 @@ import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { httpServer, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
+import { CacheConnection } from './cache-connection.ts';
 import { CachePoller, type PollOptions, type PollResult } from './cache-poller.ts';
 import { PollCounters } from './poll-counters.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
@@ -332,5 +333,20 @@ describe('the ticks of a poller', () => {
     requests[2]?.destroy();
     await until('the next missed ticks are reported', () => ticks.missedTicks.failing > 0);
     assert.deepEqual([ticks.missedTicks.slow, ticks.missedTicks.failing], [3, 2]);
+  });
+});
+
+describe('the longer timeout for large answers', () => {
+  it('applies while a cache is far', async (t) => {
+    const fetch = t.mock.method(CacheConnection.prototype, 'fetch');
+    const probes = [at(await okServer(t))];
+    const { poller, more } = pollerOf(t);
+    const used: boolean[] = [];
+    for (const changes of [{}, { isFar: true } as const, {}]) {
+      poller.apply([target('edge-1', probes, changes)], pollOptions());
+      await more(1);
+      used.push(((fetch.mock.calls.at(-1) ?? assert.fail()).this as CacheConnection).isFar);
+    }
+    assert.deepEqual(used, [false, true, false]);
   });
 });
