@@ -55,7 +55,8 @@ const URGENT_FAILURES = 2;
 export class OwnPolls {
   readonly #options: OwnPollsOptions;
   readonly #failures = new WeakMap<Address, Failures>();
-  readonly #unconfirmed = new Set<Address>();
+  /** The failures that wait for proof that the network works, with the end of the wait. */
+  readonly #unconfirmed = new Map<Address, number>();
   #isAlone = false;
 
   constructor(options: OwnPollsOptions) {
@@ -100,9 +101,8 @@ export class OwnPolls {
 
   /** Confirms the failures whose proof has arrived since they ended. */
   tick(doubts: Iterable<Address>, nowMs: number): void {
-    for (const address of this.#unconfirmed) {
-      const latestMs = this.#failures.get(address)?.latestMs ?? NEVER;
-      if (nowMs - latestMs > address.cache.timeoutMs) this.#unconfirmed.delete(address);
+    for (const [address, untilMs] of this.#unconfirmed) {
+      if (nowMs > untilMs) this.#unconfirmed.delete(address);
       else this.#confirmLater(address, nowMs);
     }
     // A monitor that has just lost its only neighbour needs less proof.
@@ -124,7 +124,7 @@ export class OwnPolls {
     if (response !== 'none') failures.isConfirmed = true;
     const isUrgent = !this.#confirm(address, failures, nowMs) && failures.count <= URGENT_FAILURES;
     const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
-    if (needsProof) this.#unconfirmed.add(address);
+    if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);
     else this.#unconfirmed.delete(address);
 
     const known = self().paths.get(path);
@@ -153,9 +153,15 @@ export class OwnPolls {
     const { own } = address;
     const failures = this.#failures.get(address);
     if (own?.result !== 'failed' || failures?.isConfirmed !== false) return;
-    if (!this.#confirm(address, failures, nowMs)) return;
-    this.#unconfirmed.delete(address);
-    this.#publish(address, { ...own, isConfirmed: true });
+    const { hadNetwork } = failures;
+    if (this.#confirm(address, failures, nowMs)) {
+      this.#unconfirmed.delete(address);
+      this.#publish(address, { ...own, isConfirmed: true });
+    } else if (failures.hadNetwork && !hadNetwork) {
+      // Only the proof for the time after the request is missing now.
+      this.#unconfirmed.set(address, nowMs + address.cache.timeoutMs);
+      this.#options.testNetwork(address);
+    }
   }
 
   #confirm(address: Address, failures: Failures, nowMs: number): boolean {

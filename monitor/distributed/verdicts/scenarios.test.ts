@@ -186,6 +186,15 @@ it('a group whose uplink returns for only a second takes no cache down', () => {
   }
 });
 
+it("a cachegroup that refuses connections is down within 9 s if the only other group's monitors die with it", () => {
+  for (const delayMs of DELAYS_MS) {
+    const cdn = started(cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b } })).run(delayMs);
+    for (const cache of cdn.caches) if (cache.site === 'b') cache.state = 'refusing';
+    kill(cdn, 'a');
+    assertDown(cdn.run(9000), ['b1-0', 'b1-1']);
+  }
+});
+
 describe('with two IP families, and a monitor that has just died and sends no checks', () => {
   function dualStack(delayMs: number): SimulatedCdn {
     const cdn = started(cdnOf({ families: ['ipv4', 'ipv6'] })).run(delayMs);
