@@ -70,7 +70,7 @@ const MAX_CHECKS = 400;
 /** Connects the parts of this folder. It does no I/O, so the simulation runs it as it is. */
 export class CdnVerdicts implements PollReview {
   readonly statuses = new NewestStatuses();
-  readonly network = new OwnNetwork();
+  readonly network = new OwnNetwork((beganByMs) => this.#caches.awaitsChecks(beganByMs));
   readonly #options: CdnVerdictsOptions;
   readonly #observers = new Observers();
   readonly #caches: ObservedCaches;

@@ -4,7 +4,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import { checkPoll, DOWN } from '../../health/verdict.ts';
-import { isAnswer, type Observation, type Observer } from './observation.ts';
+import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
 import { Address, type CachePolling, type ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
@@ -148,6 +148,13 @@ export class ObservedCaches {
       addresses.push(address);
     }
     return cache;
+  }
+
+  /** Returns true if a wait for checks that began by this time still keeps a last state. */
+  awaitsChecks(beganByMs: number): boolean {
+    return [...this.doubts].some(
+      ({ decision, doubtMs }) => decision.row === 'waiting' && (doubtMs ?? NEVER) <= beganByMs,
+    );
   }
 
   #expire(address: Address, rules: VerdictRules, nowMs: number): void {

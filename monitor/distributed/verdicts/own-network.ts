@@ -49,6 +49,12 @@ export class OwnNetwork {
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
   #catchUpUntilMs = NEVER;
+  readonly #awaitsChecks: (beganByMs: number) => boolean;
+
+  /** @param awaitsChecks returns true if a wait for checks that began by this time still keeps a last state */
+  constructor(awaitsChecks: (beganByMs: number) => boolean) {
+    this.#awaitsChecks = awaitsChecks;
+  }
 
   configure(rules: VerdictRules, otherGroups: number, usesNetwork: boolean, nowMs: number): void {
     // A silence that was normal so far must not count under a shorter limit.
@@ -130,7 +136,10 @@ export class OwnNetwork {
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
   cutOffReason(nowMs: number): string | null {
-    const isCatchingUp = nowMs < this.#catchUpUntilMs;
+    const untilMs = this.#catchUpUntilMs;
+    // A last state may be from before the outage.
+    const isCatchingUp = nowMs < untilMs || (untilMs > NEVER && this.#awaitsChecks(untilMs));
+    if (!isCatchingUp) this.#catchUpUntilMs = NEVER;
     return (
       this.#silenceReason(nowMs) ??
       (isCatchingUp ? 'this monitor was cut off and has not yet asked all caches and groups again' : null)

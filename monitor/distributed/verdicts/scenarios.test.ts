@@ -186,6 +186,25 @@ it('a group whose uplink returns for only a second takes no cache down', () => {
   }
 });
 
+it('a monitor that was cut off finishes its checks before it serves a cache that has died since', () => {
+  for (const delayMs of DELAYS_MS) {
+    const cdn = started(cdnOf({ intervalMs: 2000, peerIntervalMs: 2000, groupFailoverMs: 60_000 }));
+    const setNetwork = (isUp: boolean): void => {
+      cdn.canConnect = (from, to) => isUp || (from.group === 'a') === (to.group === 'a');
+      cdn.pathOf = ({ group }) => (isUp || group !== 'a' ? 'open' : 'silent');
+    };
+    setNetwork(false);
+    for (const cache of cdn.caches) if (cache.name === 'b1-0') cache.state = 'silent';
+    cdn.run(20_000 + delayMs);
+    setNetwork(true);
+    for (let ms = 0; ms < 9000; ms += 100) {
+      for (const monitor of cdn.run(100).alive)
+        assert.ok(!monitor.answers || !monitor.isAvailable(cacheName('b1-0')), `${monitor.name} at ${ms} ms`);
+    }
+    assertDown(cdn, ['b1-0']);
+  }
+});
+
 it("a cachegroup that refuses connections is down within 9 s if the only other group's monitors die with it", () => {
   for (const delayMs of DELAYS_MS) {
     const cdn = started(cdnOf({ groups: { a: GROUPS.a, b: GROUPS.b } })).run(delayMs);
