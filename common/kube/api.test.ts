@@ -175,6 +175,7 @@ describe('an API server that fails', () => {
       { kind: 'status', code: 429, reason: 'TooManyRequests', retryAfter: '100' },
       /: 429 TooManyRequests injected fault$/,
     ],
+    [{ kind: 'status', code: 429, reason: 'TooManyRequests' }, /: 429 TooManyRequests injected fault$/],
   ];
   for (const [fault, message] of refusals) {
     test(`that answers ${JSON.stringify(fault)} gets no retry`, async (t) => {
@@ -201,6 +202,14 @@ describe('an API server that fails', () => {
       assert.deepEqual([pauses, server.requests.length], [[7000, 7000], 3]);
     });
   }
+
+  test('that refuses an eviction gets no retry, even with Retry-After', async (t) => {
+    const { api, server } = await fakeApi(t);
+    server.fault = () => ({ kind: 'status', code: 429, retryAfter: '1' });
+    const pods = { apiVersion: 'v1', kind: 'Pod', plural: 'pods', scope: 'namespaced' } as const;
+    await assert.rejects(api.evict(pods, AT), /429/);
+    assert.equal(server.requests.length, 1);
+  });
 
   test('or a proxy that repeats the request is quoted without the token', async (t) => {
     const { server } = await fakeApi(t);

@@ -29,6 +29,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
   /** Overrides the deadline of the KubeApi. */
   readonly deadlineMs?: number;
+  /** Fails instead of waiting for a Retry-After. */
+  readonly noRetry?: boolean;
 }
 
 export interface ListOptions extends CallOptions {
@@ -153,7 +155,7 @@ export class KubeApi {
     await this.#write('DELETE', objectPath(resource, at), { type: 'application/json', text }, options);
   }
 
-  /** Evicts a pod, if its disruption budget allows it. */
+  /** Evicts a pod, if its disruption budget allows it. A refusal is not retried: it can last for hours. */
   async evict(
     pods: ResourceKind<KubeObject>,
     at: ObjectName,
@@ -165,7 +167,8 @@ export class KubeApi {
       metadata: at,
       ...(preconditions === undefined ? {} : { deleteOptions: { preconditions } }),
     });
-    await this.#write('POST', objectPath(pods, at, 'eviction'), { type: 'application/json', text }, options);
+    const body = { type: 'application/json', text };
+    await this.#write('POST', objectPath(pods, at, 'eviction'), body, { ...options, noRetry: true });
   }
 
   /** Streams changes. The caller has to read the stream to its end, or abort the signal. */
@@ -208,6 +211,7 @@ export class KubeApi {
         signal: deadline.signal,
         ...(body === undefined ? {} : { contentType: body.type, body: body.text }),
       };
+      if (options.noRetry === true) return await this.#send(request, exchange);
       return await this.#sendWithRetries(request, exchange, endMs);
     } finally {
       deadline.release();

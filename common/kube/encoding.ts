@@ -74,11 +74,7 @@ export function toApiError(
   const seconds = retryAfter === undefined ? Number.NaN : Number(retryAfter);
   // Retry-After: 0 would cause a busy loop.
   const retryAfterMs = seconds >= 0 ? Math.max(1, seconds) * 1000 : null;
-  return new ApiError(
-    request,
-    { ...statusOf(text, clean), code },
-    code === 429 ? (retryAfterMs ?? 1000) : retryAfterMs,
-  );
+  return new ApiError(request, { ...statusOf(text, clean), code }, retryAfterMs);
 }
 
 function statusOf(text: string, clean: (text: string) => string): { reason: string; message: string } {

@@ -24,10 +24,7 @@ const CONFLICT_MS = 200;
 /** The interval for checking a waiting group. Each of its changes triggers a check too. */
 const WAIT_MS = 2000;
 
-/**
- * An aborted eviction can use up the disruption budget for two minutes, so a slow API server gets time. The
- * timeout is below its `Retry-After` of 10 s, so the retry is left to the next check.
- */
+/** An aborted eviction can use up the disruption budget for two minutes, so a slow API server gets time. */
 const EVICTION_TIMEOUT_MS = 8000;
 
 /** A status update waits this long for more changes. */
