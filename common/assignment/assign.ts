@@ -2,17 +2,20 @@ import type { CachegroupName, GroupName } from '../ids.ts';
 import { byByteOrder } from '../strings.ts';
 import { type CachegroupPlace, distanceKm, inByteOrder, placeAt } from './closest.ts';
 import type { AssignableGroup, Plan, PlanInput, PlanProblem, Strategy } from './plan.ts';
-import { type Owners, shareByBuckets, shareByDistance, shareByHash } from './strategies.ts';
+import { type Owners, shareByBuckets, shareByDistance, shareByHash, shareByNearest } from './strategies.ts';
+
+const STRATEGIES = { nearest: shareByNearest, closest: shareByDistance, buckets: shareByBuckets };
 
 /**
  * Plans which group polls which cachegroup in one CDN. A group gets the cachegroups that it claims, and the
- * strategy distributes the rest evenly. An inactive group remains the home of its cachegroups while others
+ * strategy distributes the rest. An inactive group remains the home of its cachegroups while others
  * take them over. Every cachegroup gets an owner, or a problem that explains why not.
  *
- * Given a previous plan, little moves. With `n` cachegroups that are neither claimed nor excluded, adding a
- * group moves at most ceil(n / groups); removing or deactivating a group moves only its own; removing a
- * cachegroup moves at most one; adding one moves none. To give a group a fresh share, for example after it
- * has moved, plan without it first, then plan with it and pass the homes of the first plan.
+ * `nearest` ignores the previous plan. With the other strategies, little moves. With `n` cachegroups that are
+ * neither claimed nor excluded, adding a group moves at most ceil(n / groups); removing or deactivating a
+ * group moves only its own; removing a cachegroup moves at most one; adding one moves none. To give a group a
+ * fresh share, for example after it has moved, plan without it first, then plan with it and pass the homes of
+ * the first plan.
  */
 export function assign(input: PlanInput): Plan {
   const groups = inByteOrder(input.groups);
@@ -21,8 +24,7 @@ export function assign(input: PlanInput): Plan {
   if (first === undefined) return withoutGroups(cachegroups.length);
   const previous = input.previous ?? { homes: new Map(), owners: new Map() };
   const { claimed, problems } = resolveClaims(groups, cachegroups);
-  const share = first.strategy === 'buckets' ? shareByBuckets : shareByDistance;
-  const shared = share({
+  const shared = STRATEGIES[first.strategy]({
     groups,
     cachegroups: cachegroups.filter(({ name }) => !claimed.has(name)),
     others: claimed,
@@ -163,18 +165,23 @@ export interface FailoverInput {
 }
 
 /**
- * Returns a backup group for each cachegroup of an inactive group. With `closest`, the three closest active
- * groups share them; with `buckets`, all active groups do. If these exclude or cannot reach a cachegroup, any
- * other active group may get it. Cachegroups that no group may poll are left out.
+ * Returns a backup group for each cachegroup of an inactive group. With `nearest`, each goes to its nearest
+ * active group. With `closest`, the three closest active groups share them; with `buckets`, all active groups
+ * do. If these exclude or cannot reach a cachegroup, any other active group may get it. Cachegroups that no
+ * group may poll are left out.
  */
 function planFailovers(input: FailoverInput): Owners {
   const { groups, cachegroups, strategy, homes, previousOwners } = input;
   const active = excludingUnreachable(groups.filter((group) => group.onDuty));
+  const orphansByHome = Map.groupBy(cachegroups, ({ name }) => homes.get(name));
+  if (strategy === 'nearest') {
+    const orphans = groups.flatMap(({ name, onDuty }) => (onDuty ? [] : (orphansByHome.get(name) ?? [])));
+    return shareByNearest({ groups: active, cachegroups: orphans });
+  }
   // Failovers are rebalanced only when a group joins or returns, so that a changed path moves nothing else.
   const busy = new Set(previousOwners.values());
   const withHomes = new Set(homes.values());
   const hasJoined = active.some(({ name }) => withHomes.has(name) && !busy.has(name));
-  const orphansByHome = Map.groupBy(cachegroups, ({ name }) => homes.get(name));
   const backups = new Map<CachegroupName, GroupName>();
   const evenly = strategy === 'buckets' ? shareByHash : shareByDistance;
   // With `closest`, only failover load counts, because the groups' own cachegroups are already balanced.

@@ -56,6 +56,18 @@ export function distancesKm(
   });
 }
 
+/** Returns the cachegroup that is farthest from a group, in whole km, or null if there is no cachegroup. */
+export function farthestFrom(
+  group: Coordinates,
+  cachegroups: readonly CachegroupPlace[],
+): { readonly name: CachegroupName; readonly km: number } | null {
+  const from = placeAt(group);
+  const [farthest = null] = inByteOrder(cachegroups)
+    .map(({ name, coordinates }) => ({ name, km: Math.round(distanceKm(from, placeAt(coordinates))) }))
+    .sort((a, b) => b.km - a.km);
+  return farthest;
+}
+
 /** Sorts by name. If names are duplicated, the last entry wins. */
 export function inByteOrder<Named extends { readonly name: string }>(all: readonly Named[]): Named[] {
   const byName = new Map(all.map((one) => [one.name, one]));

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import type { CachegroupName } from '../ids.ts';
 import { assign } from './assign.ts';
+import { inByteOrder } from './closest.ts';
 import type { AssignableGroup, Plan } from './plan.ts';
 import { anyInputs, group, names, place } from './testing/plan-inputs.ts';
 
@@ -48,7 +49,7 @@ describe('a failover with blocked paths', () => {
     assert.equal(ofA.filter(({ standIn }) => standIn === 'c').length, 3);
   });
 
-  it('moves a cachegroup exactly when its backup group cannot reach it and another can', () => {
+  it('moves a cachegroup exactly when its backup group cannot reach it and another can, unless the strategy is nearest', async () => {
     const cases = anyInputs.chain((input) => {
       const some = fc.subarray(input.cachegroups.map(({ name }) => name));
       const paths = fc.tuple(
@@ -58,8 +59,9 @@ describe('a failover with blocked paths', () => {
     });
     const reaches = ({ onDuty, excludes, unreachable = [] }: AssignableGroup, name: CachegroupName) =>
       onDuty && !excludes.includes(name) && !unreachable.includes(name);
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([input, first, groups]) => {
+        fc.pre(inByteOrder(groups)[0]?.strategy !== 'nearest');
         const before = assign({ ...input, groups: first });
         const after = assign({ ...input, groups, previous: before });
         assert.deepEqual(after.homes, before.homes);

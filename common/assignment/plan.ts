@@ -43,9 +43,10 @@ export function plannedIn(
 }
 
 /**
- * The way unclaimed cachegroups are distributed: to the closest group, or evenly by a hash of their names.
+ * The way unclaimed cachegroups are distributed. `nearest`: each to its nearest group. `closest`: in equal
+ * shares, picked by distance. `buckets`: in equal shares, by a hash of their names.
  */
-export type Strategy = 'closest' | 'buckets';
+export type Strategy = 'nearest' | 'closest' | 'buckets';
 
 /** A monitor group as input to the plan. */
 export interface AssignableGroup extends GroupPlace {

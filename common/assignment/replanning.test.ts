@@ -8,17 +8,17 @@ import type { Plan, PlanInput } from './plan.ts';
 import {
   assignable,
   countsOf,
+  evenStrategies,
   group,
   moved,
   plainInputs,
-  strategies,
   worldOf,
 } from './testing/plan-inputs.ts';
 
 const sizes = fc.integer({ min: 1, max: 12 });
 
 describe('a new plan moves no more than an even distribution needs:', () => {
-  for (const strategy of strategies) {
+  for (const strategy of evenStrategies) {
     const inputs = plainInputs.map((input) => ({
       ...input,
       groups: input.groups.map((one) => ({ ...one, strategy })),
@@ -97,7 +97,7 @@ describe('a new plan moves no more than an even distribution needs:', () => {
       },
     );
     await fc.assert(
-      fc.property(changes, fc.constantFrom(...strategies), (steps, strategy) => {
+      fc.property(changes, fc.constantFrom(...evenStrategies), (steps, strategy) => {
         let previous: Plan | null = null;
         for (const { groups, cachegroups, down } of steps) {
           const world = worldOf(groups, cachegroups);
@@ -124,7 +124,7 @@ describe('a new plan moves no more than an even distribution needs:', () => {
 });
 
 describe('5,000 cachegroups and 200 groups', () => {
-  for (const strategy of strategies) {
+  for (const strategy of evenStrategies) {
     it(`are planned with ${strategy}, the first time and again`, () => {
       const world = worldOf(200, 5000);
       const groups = world.groups.map((one) => assignable(one, { strategy }));

@@ -18,8 +18,26 @@ export interface SharedPool {
 }
 
 /**
- * Gives each group the cachegroups closest to it. Without previous owners, the result equals the Go
- * monitor's. Cachegroups that every group excludes are left out.
+ * Gives each cachegroup to the nearest group that does not exclude it, whatever the load and the previous
+ * owners. Groups at the same distance split their cachegroups by a hash.
+ */
+export function shareByNearest({ groups, cachegroups }: Pick<SharedPool, 'groups' | 'cachegroups'>): Owners {
+  const distances = distancesKm(groups, cachegroups);
+  forbidExcluded(distances, groups, cachegroups);
+  const owners = new Map<CachegroupName, GroupName>();
+  for (const [item, { name }] of cachegroups.entries()) {
+    const kms = distances.map((ofGroup) => ofGroup[item] ?? Infinity);
+    const least = Math.min(...kms);
+    const rank = (group: AssignableGroup): number => stableHash(`${group.name}/${name}`);
+    const [owner] = groups.filter((_, index) => kms[index] === least).sort((a, b) => rank(a) - rank(b));
+    if (owner !== undefined && least < Infinity) owners.set(name, owner.name);
+  }
+  return owners;
+}
+
+/**
+ * Gives the groups equal shares, which they pick by distance. Without previous owners, the result equals the
+ * Go monitor's. Cachegroups that every group excludes are left out.
  */
 export function shareByDistance(pool: SharedPool): Owners {
   return shareSingly(pool, distancesKm(pool.groups, pool.cachegroups));

@@ -23,7 +23,9 @@ export const cachegroupPlaces: fc.Arbitrary<CachegroupPlace[]> = fc.uniqueArray(
   { maxLength: 60, selector: (cachegroup) => cachegroup.name },
 );
 
-export const strategies: readonly Strategy[] = ['closest', 'buckets'];
+/** The strategies that give equal shares and start from the previous plan. */
+export const evenStrategies: readonly Strategy[] = ['closest', 'buckets'];
+export const strategies: readonly Strategy[] = [...evenStrategies, 'nearest'];
 
 export const names = (...all: string[]): CachegroupName[] => all.map(cachegroupName);
 
@@ -48,7 +50,11 @@ export function assignable(place: GroupPlace, changes: Partial<AssignableGroup> 
 
 /** Groups that only differ by name and place. */
 export const plainInputs: fc.Arbitrary<PlanInput> = fc
-  .record({ groups: groupPlaces, cachegroups: cachegroupPlaces, strategy: fc.constantFrom(...strategies) })
+  .record({
+    groups: groupPlaces,
+    cachegroups: cachegroupPlaces,
+    strategy: fc.constantFrom(...evenStrategies),
+  })
   .filter(({ groups }) => groups.length > 0)
   .map(({ groups, cachegroups, strategy }) => ({
     groups: groups.map((place) => assignable(place, { strategy })),
