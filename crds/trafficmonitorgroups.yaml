@@ -3,6 +3,9 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
+  annotations:
+    trafficcontrol.cdn/spec-hash: a72c102590cefc2c
+    helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
   scope: Namespaced
@@ -80,6 +83,15 @@ spec:
           jsonPath: .spec.paused
           description: reconciliation is paused
           priority: 1
+        - name: Up-to-date
+          type: integer
+          jsonPath: .status.updatedReplicas
+          description: pods that do not have to be replaced
+        - name: Farthest-km
+          type: integer
+          jsonPath: .status.farthestCachegroup.km
+          description: distance to the farthest cachegroup that the group polls
+          priority: 1
       selectableFields:
         - jsonPath: .spec.cdn
       subresources:
@@ -120,8 +132,8 @@ spec:
                   type: string
                   minLength: 1
                   description: >-
-                    The group polls the cachegroups nearest this cachegroup. To place pods, use
-                    podTemplate.spec.nodeSelector.
+                    The cachegroup whose coordinates are the group's position, for strategy. To place pods,
+                    use podTemplate.spec.nodeSelector.
                   maxLength: 128
                 replicas:
                   type: integer
@@ -144,9 +156,12 @@ spec:
                   enum:
                     - closest
                     - buckets
+                    - nearest
                   description: >-
-                    Assign unclaimed cachegroups by distance, or evenly by name hash. The first group by name
-                    decides for the CDN.
+                    How unclaimed cachegroups are assigned. nearest: each to its nearest group, so shares may
+                    be unequal. closest: equal shares, picked by distance, so a group may poll another
+                    continent. buckets: equal shares, by name hash. The first group by name decides for the
+                    CDN.
                   default: closest
                 cacheGroups:
                   type: array
@@ -157,7 +172,7 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 128
-                  description: Cachegroups always polled; they count toward the group's share.
+                  description: Cachegroups always polled. With equal shares, they count toward the group's share.
                 exclude:
                   type: array
                   x-kubernetes-list-type: set
@@ -391,7 +406,9 @@ spec:
                           - type: integer
                           - type: string
                         x-kubernetes-int-or-string: true
-                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-validations:
+                          - rule: type(self) in [int] || isQuantity(self)
+                            message: must be a quantity such as 500m, 2 or 512Mi, without a space
                     limits:
                       type: object
                       description: Resource limits.
@@ -401,7 +418,9 @@ spec:
                           - type: integer
                           - type: string
                         x-kubernetes-int-or-string: true
-                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-validations:
+                          - rule: type(self) in [int] || isQuantity(self)
+                            message: must be a quantity such as 500m, 2 or 512Mi, without a space
                   x-kubernetes-map-type: atomic
                   description: >-
                     CPU and memory per monitor. CPU limits delay polls; limit memory to at least twice normal
@@ -478,8 +497,12 @@ spec:
                       maxItems: 256
                       items:
                         type: string
+                        minLength: 1
+                        description: An address range.
                         maxLength: 49
-                        pattern: ^[0-9A-Fa-f.:]+/[0-9]{1,3}$
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[0-9A-Fa-f.:]+/[0-9]{1,3}$')
+                            message: must be an address range such as 192.0.2.0/24
                     externalTrafficPolicy:
                       type: string
                       enum:
@@ -521,6 +544,14 @@ spec:
                   type: boolean
                   description: Allow ingress only to the HTTP port.
                   default: false
+                progressDeadlineSeconds:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Time that a rollout may go without progress before the group is Stalled and Degraded. The
+                    operator keeps trying. Default: 600.
+                  minimum: 5
+                  maximum: 86400
                 paused:
                   type: boolean
                   description: Defer all changes to the group. Monitors keep running.
@@ -529,6 +560,8 @@ spec:
               x-kubernetes-validations:
                 - rule: self.strategy != 'closest' || has(self.location)
                   message: 'strategy closest needs location: a cachegroup with the position of the group'
+                - rule: self.strategy != 'nearest' || has(self.location)
+                  message: 'strategy nearest needs location: a cachegroup with the position of the group'
                 - rule: type(self.redundancy) == string || self.redundancy <= self.replicas
                   message: redundancy may not be more than replicas
                 - rule: '!self.cacheGroups.exists(name, name in self.exclude)'
@@ -547,7 +580,10 @@ spec:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: Generation described.
+                  description: Generation described; 0 until an operator reports.
+                operatorSettingsHash:
+                  type: string
+                  description: SETTINGS_HASH of the operator that wrote this status.
                 replicas:
                   type: integer
                   format: int64
@@ -556,6 +592,14 @@ spec:
                   type: integer
                   format: int64
                   description: Ready monitors.
+                updatedReplicas:
+                  type: integer
+                  format: int64
+                  description: Pods that do not have to be replaced.
+                lastProgressTime:
+                  type: string
+                  format: date-time
+                  description: When the last rollout began or made progress.
                 selector:
                   type: string
                   description: Pod selector, for scaling.
@@ -579,6 +623,20 @@ spec:
                     type: string
                     description: Name of a cachegroup.
                   description: Cachegroups polled.
+                farthestCachegroup:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      description: Cachegroup name.
+                    km:
+                      type: integer
+                      format: int64
+                      description: Great-circle distance. Missing coordinates count as 0,0.
+                  description: The polled cachegroup that is farthest from location.
+                  required:
+                    - name
+                    - km
                 handovers:
                   type: array
                   items:
@@ -665,8 +723,8 @@ spec:
                       type:
                         type: string
                         description: >-
-                          Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete or
-                          FailoverPathsOpen.
+                          Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete,
+                          FailoverPathsOpen, Ready, Reconciling or Stalled.
                       status:
                         type: string
                         enum:
@@ -701,6 +759,8 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
               description: The state of the group, written by the operator.
+              default:
+                observedGeneration: 0
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: >-

@@ -11,7 +11,7 @@ import { ClusterCache, MANAGED_SELECTOR } from './cluster-cache.ts';
 import { Controllers, type Queues } from './controllers.ts';
 import { EventRecorder } from './kube/events.ts';
 import { Informers } from './kube/informers.ts';
-import { PODS } from './kube/kinds.ts';
+import { controllerOf, PODS } from './kube/kinds.ts';
 import { type ElectionTiming, LeaderElection, serviceAccountOwner } from './kube/leader-election.ts';
 import type { OperatorLog } from './log.ts';
 import { Applier } from './reconcile/applier.ts';
@@ -137,6 +137,7 @@ export class Operator {
       },
       log,
       onMarked: () => this.#groupMetrics.markedDead(),
+      onAnswer: (member) => this.#updateStatus(parseMemberName(member).group),
       nowMs: () => performance.now(),
       wallMs: () => Date.now(),
     });
@@ -213,6 +214,7 @@ export class Operator {
       }),
       events: this.#events,
       liveness: this.#liveness,
+      answers: (member) => this.#deadMonitors.answers(member),
       metrics: this.#groupMetrics,
       log,
       firstSeen: this.#firstSeen,
@@ -229,7 +231,7 @@ export class Operator {
     if (change.type === 'modified' && hasSameIntent(change.previous, object)) {
       // Only the status has changed. The operator writes it itself, so a full reconcile would loop forever.
       // It is still checked, in case another client wrote it.
-      if (this.#manages(object.spec.cdn)) this.#controllers?.context.statusQueue.add(this.#keyOf(name));
+      this.#updateStatus(name);
       return;
     }
     if (change.type === 'deleted') {
@@ -260,6 +262,7 @@ export class Operator {
       this.#onApplied(LEASES.kind, { type, object });
       return;
     }
+    if (this.#isOfFormerGroup(object)) return;
     const nowMs = performance.now();
     const before = this.#liveness.of(name)?.report ?? null;
     const report = decodeLeaseReport(object);
@@ -303,6 +306,13 @@ export class Operator {
     return isOwner && ordinal < (resource?.spec.replicas ?? 0);
   }
 
+  /** Returns true for the Lease of a deleted group, if a new group has its name. */
+  #isOfFormerGroup({ metadata }: Stored<Lease>): boolean {
+    const current = this.#cluster.groups.get(this.#keyOf(parseMemberName(metadata.name).group));
+    const owner = controllerOf({ metadata });
+    return current !== undefined && owner !== undefined && owner.uid !== current.metadata.uid;
+  }
+
   #forget(member: string): void {
     this.#liveness.forget(member);
     this.#live.delete(member);
@@ -328,6 +338,12 @@ export class Operator {
 
   #enqueue(group: string, cdn: string): void {
     if (this.#manages(cdn)) this.#controllers?.enqueue(this.#keyOf(group), cdnName(cdn));
+    // Its CDN may have no operator at all.
+    else this.#updateStatus(group);
+  }
+
+  #updateStatus(group: string): void {
+    this.#controllers?.context.statusQueue.add(this.#keyOf(group));
   }
 
   #manages(cdn: string): boolean {

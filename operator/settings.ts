@@ -76,6 +76,7 @@ export const VARIABLES = {
     Type.Array(Type.Unknown()),
   ),
   LISTEN: Type.Refine(text(':8081', LISTEN_RULE), (address) => listenAddress(address) !== undefined),
+  SETTINGS_HASH: optional,
   LOG_LEVEL: choice('info', ['error', 'warning', 'info', 'debug']),
 };
 
@@ -132,6 +133,8 @@ export function readSettings(environment: Environment) {
     networkPolicySources: read('NETWORK_POLICY_SOURCES'),
     listen: parseListenAddress(read('LISTEN')),
     logLevel: read('LOG_LEVEL'),
+    /** Identifies these settings in the status of groups. */
+    hash: read('SETTINGS_HASH'),
   } as const;
 }
 

@@ -18,6 +18,7 @@ export const debianPackages: readonly DebianPackage[] = [
   { name: 'prometheus', neededBy: 'e2e/rules: promtool, which tests the alert rules' },
   { name: 'curl', neededBy: 'e2e/chart: commands from the docs' },
   { name: 'jq', neededBy: 'e2e/chart: commands from the docs' },
+  { name: 'lua5.1', neededBy: 'e2e/chart: the health check for Argo CD' },
   { name: 'rpm', neededBy: 'e2e/packages: builds the .rpm, and installs it' },
   { name: 'systemd', neededBy: 'e2e/packages: init of a test server' },
   { name: 'containerd', neededBy: 'e2e/cluster: runs the containers of nodes' },

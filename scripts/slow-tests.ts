@@ -10,8 +10,8 @@ export const slowFiles: readonly string[] = [
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
   // Slow tests of rarer cases.
   'e2e/api/kube-watch.itest.ts',
-  'e2e/api/operator-{cdns,killed,outage,single-monitors}.itest.ts',
-  'e2e/chart/{scraping,uninstall}.itest.ts',
+  'e2e/api/operator-{cdns,killed,outage,recreation,single-monitors}.itest.ts',
+  'e2e/chart/{administrator,rollout,scraping,uninstall}.itest.ts',
   'e2e/monitor/neighbours.itest.ts',
   'e2e/rules/prometheus.itest.ts',
   'e2e/ui/{demo,outage,small-screens}.itest.ts',
@@ -20,6 +20,15 @@ export const slowFiles: readonly string[] = [
 
 /** Single tests, by file: patterns for `--test-skip-pattern`. */
 export const slowTitles: Readonly<Record<string, readonly string[]>> = {
+  'e2e/api/operator-rollout.itest.ts': [
+    'refused evictions in four groups',
+    'their ServiceAccount is recreated',
+  ],
+  'e2e/chart/kubectl.itest.ts': [
+    'the errors of Helm lead from there',
+    'the uninstall leaves nothing',
+    'an upgrade does not delete the CRD',
+  ],
   'e2e/chart/release.itest.ts': [
     'a field of a group can become empty',
     'the values of another CDN are refused',

@@ -175,6 +175,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
         observedGeneration: 1,
         replicas: 3,
         readyReplicas: 2,
+        updatedReplicas: 1,
         revision: 12,
         appliedMembers: '2/3',
         cachegroupCount: 1,
@@ -199,9 +200,10 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
       'DEGRADED',
       'REASON',
       'AGE',
+      'UP-TO-DATE',
     ]);
     const cells = row.trim().split(/\s+/);
-    assert.deepEqual(cells.slice(0, -1), [
+    assert.deepEqual(cells.toSpliced(-2, 1), [
       'shown',
       'cdn1',
       'cg-london',
@@ -212,6 +214,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
       'True',
       'True',
       'MemberDown',
+      '1',
     ]);
     assert.match(await plane.kubectl('get', 'trafficcontrol', '-n', namespace), /shown/);
   });

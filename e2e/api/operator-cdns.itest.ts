@@ -96,7 +96,7 @@ describeOnGround('two operators with a CDN each in one namespace', (at) => {
     assert.equal(await ofSoftware.metric('tm_operator_groups', software.cdn), 1);
   });
 
-  test('without its operator a CDN does not change, even if its resources do; the other operator ignores it', async () => {
+  test('without its operator a CDN does not change, even if its resources do; the other operator only reports new groups', async () => {
     const { plane, ground } = at();
     await ofSoftware.stop();
     const before = await objectsOf(software.cdn);
@@ -113,7 +113,8 @@ describeOnGround('two operators with a CDN each in one namespace', (at) => {
     await ground.untilSettled('emea');
     await ground.members.untilRenewed(2);
     assert.deepEqual(await objectsOf(software.cdn), before);
-    assert.equal((await ground.group('more-downloads'))?.['status'], undefined);
+    await ground.untilReason('more-downloads', 'Stalled', 'NoOperator');
+    assert.notEqual((await ground.condition('downloads', 'Stalled'))?.reason, 'NoOperator');
   });
 
   test('its operator applies the changes when it is back, and does not touch the other CDN', async () => {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { load } from 'js-yaml';
 import { decodeAssignment } from '../../common/assignment/decode-document.ts';
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import type { KnownCondition } from '../../operator/reconcile/conditions.ts';
 import { operatorRules } from '../../operator/resources/operator-rules.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../../sim/world.ts';
@@ -192,6 +193,18 @@ export class OperatorGround {
     });
   }
 
+  /** Waits until the groups are ready with their current spec. That needs kubelets. */
+  untilReady(...names: readonly string[]): Promise<void> {
+    return this.plane.until(`${names.join(', ')} to be ready`, async () => {
+      for (const name of names) {
+        const generation = (await this.group(name))?.metadata['generation'];
+        const ready = await this.condition(name, 'Ready');
+        if (ready?.status !== 'True' || ready.observedGeneration !== generation) return false;
+      }
+      return true;
+    });
+  }
+
   /** Waits until a condition of a group has this reason, and returns its message. */
   async untilReason(name: string, type: string, reason: string, limitMs?: number): Promise<string> {
     let message = '';
@@ -215,13 +228,8 @@ export class OperatorGround {
   }
 
   /** One condition of a group, or null if it does not exist. */
-  async condition(
-    name: string,
-    type: string,
-  ): Promise<{ status: string; reason: string; message: string } | null> {
-    const status = (await this.group(name))?.['status'] as
-      | { conditions?: { type: string; status: string; reason: string; message: string }[] }
-      | undefined;
+  async condition(name: string, type: string): Promise<KnownCondition | null> {
+    const status = (await this.group(name))?.['status'] as { conditions?: KnownCondition[] } | undefined;
     return status?.conditions?.find((condition) => condition.type === type) ?? null;
   }
 

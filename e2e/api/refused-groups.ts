@@ -34,7 +34,16 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
     { ...minimal, replicas: 2, redundancy: 3 },
     'redundancy may not be more than replicas',
   ],
-  ['an unknown strategy', { ...minimal, strategy: 'nearest' }, 'supported values: "closest", "buckets"'],
+  [
+    'no location with strategy nearest',
+    { cdn: 'cdn1', strategy: 'nearest' },
+    'strategy nearest needs location',
+  ],
+  [
+    'an unknown strategy',
+    { ...minimal, strategy: 'near' },
+    'supported values: "closest", "buckets", "nearest"',
+  ],
   [
     'a cachegroup claimed and excluded',
     { ...minimal, cacheGroups: ['a', 'b'], exclude: ['b'] },
@@ -156,7 +165,7 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
   [
     'memory in words',
     { ...minimal, resources: { limits: { memory: 'plenty' } } },
-    'spec.resources.limits.memory',
+    'must be a quantity such as 500m, 2 or 512Mi',
   ],
   [
     'a label that the operator needs',
@@ -181,7 +190,7 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
   [
     'an address that is no range',
     { ...minimal, service: { type: 'LoadBalancer', loadBalancerSourceRanges: ['192.0.2.1'] } },
-    'spec.service.loadBalancerSourceRanges[0] in body should match',
+    'must be an address range such as 192.0.2.0/24',
   ],
   ['a word for a flag', { ...minimal, paused: 'yes' }, 'spec.paused in body must be of type boolean'],
 ];

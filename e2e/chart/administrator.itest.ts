@@ -6,7 +6,6 @@ import { readProjectFile } from '../../scripts/project-files.ts';
 import { codeIn } from '../documents/markdown.ts';
 import { commandsOf } from '../documents/runners.ts';
 import { DocumentGround, whyNoDocumentGround } from './document-ground.ts';
-import type { ReleaseOperators } from './release-operators.ts';
 
 const missing = whyNoDocumentGround();
 if (missing !== null) console.log(`SKIPPED: a release with the Roles of an administrator: ${missing}`);
@@ -18,7 +17,6 @@ const upgrade = `helm upgrade my-cdn helm/traffic-monitor --namespace ${namespac
 
 describe('a release whose Roles an administrator has created', { skip: missing ?? false }, () => {
   let ground: DocumentGround;
-  let operators: ReleaseOperators;
 
   /** Runs the commands of a step in the page. */
   const runStep = async (step: string): Promise<void> => {
@@ -31,7 +29,7 @@ describe('a release whose Roles an administrator has created', { skip: missing ?
 
   before(async () => {
     ground = await DocumentGround.open();
-    operators = ground.attend(namespace);
+    ground.attend(namespace);
   });
 
   after(() => ground?.close());
@@ -52,7 +50,6 @@ describe('a release whose Roles an administrator has created', { skip: missing ?
       await ground.run(`helm get manifest my-cdn --namespace ${namespace}`),
       /^kind: (ClusterRole|Role|CustomResource|ValidatingAdmission)/m,
     );
-    await operators.start('my-cdn');
     await runStep('5.');
   });
 

@@ -7,6 +7,7 @@ import { closeServer } from '../../sim/listening.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
 import { buildWorld } from '../../sim/world.ts';
 import { ControlPlane } from '../api/control-plane.ts';
+import { SimulatedKubelets } from '../api/simulated-kubelets.ts';
 import { SimulatedMembers } from '../api/simulated-members.ts';
 import { runCommands, type Shell } from '../documents/shell.ts';
 import { programSets } from '../tools/programs.ts';
@@ -20,7 +21,7 @@ const root = path.join(import.meta.dirname, '../..');
  * The parts of the project that commands need. Commands run in a separate folder, so that they leave no files
  * in the project.
  */
-const linked = 'helm crds monitor common node_modules package.json package-lock.json scripts'.split(' ');
+const linked = 'helm monitor common node_modules package.json package-lock.json scripts'.split(' ');
 
 /** The reason why the commands in the docs cannot be tested here, or null. */
 export const whyNoDocumentGround = (): string | null => whyMissing(needed);
@@ -45,7 +46,17 @@ async function startMonitor(crConfig: unknown): Promise<{ server: http.Server; u
 }
 
 /** Names in the documents, and the names here that replace them. */
-type Names = readonly (readonly [written: string, here: string])[];
+export type Names = readonly (readonly [written: string, here: string])[];
+
+export const withNames = (text: string, names: Names): string =>
+  names.reduce((all, [written, here]) => all.replaceAll(written, here), text);
+
+/** Copies `crds/` into a folder, and edits the samples as their reader would. */
+export function copyManifests(folder: string, names: Names): void {
+  fs.cpSync(path.join(root, 'crds'), path.join(folder, 'crds'), { recursive: true });
+  for (const file of fs.globSync(path.join(folder, 'crds/samples/*')))
+    fs.writeFileSync(file, withNames(fs.readFileSync(file, 'utf8'), names));
+}
 
 /**
  * The environment of a person who follows the documents: a cluster, but without nodes, a Traffic Ops, and two
@@ -56,6 +67,7 @@ export class DocumentGround {
   readonly shell: Shell;
   readonly #monitorUrl: string;
   readonly #names: Names;
+  readonly #pods: ReleasePods[] = [];
   readonly #closing: (() => Promise<unknown>)[];
 
   private constructor(
@@ -99,6 +111,7 @@ export class DocumentGround {
       ['http://OLD', theirs.url],
     ];
     const shell = shellWith(tools, plane.kubeconfigFile('admin'));
+    copyManifests(shell.folder, names);
     return new DocumentGround(plane, shell, ours.url, names, [
       () => trafficOps.close(),
       () => Promise.all([ours.server, theirs.server].map(closeServer)),
@@ -109,28 +122,36 @@ export class DocumentGround {
 
   /** Replaces names in the text of a document by the names here. */
   here(text: string): string {
-    return this.#names.reduce((all, [written, here]) => all.replaceAll(written, here), text);
+    return withNames(text, this.#names);
   }
 
   /** Runs a block of commands; only names are replaced. @returns its output */
   run(commands: string): Promise<string> {
-    return runCommands(this.here(commands), this.shell);
+    return runCommands(this.here(commands), this.shell).catch((error: Error) => {
+      const lastLogs = this.#pods.map(({ logs }) => [...logs.values()].at(-1) ?? '');
+      error.message += `\nThe last log of a hook:\n${lastLogs.join('')}`;
+      throw error;
+    });
   }
 
-  /** Replaces the nodes for the releases in a namespace. @returns an object that runs their operators */
-  attend(namespace: string): ReleaseOperators {
+  /** Replaces the nodes of a namespace: runs its Jobs and operators, and simulates its monitors. */
+  attend(namespace: string): ReleasePods {
     const pods = new ReleasePods(this.plane, namespace);
     pods.replaced.set('ROUTER_URL', `${this.#monitorUrl}/publish/CrStates`);
     pods.start();
+    this.#pods.push(pods);
     const members = new SimulatedMembers(this.plane.admin, namespace);
     members.start();
     const operators = new ReleaseOperators(this.plane, namespace, pods);
+    operators.follow();
+    const kubelets = new SimulatedKubelets(this.plane, namespace);
     this.#closing.unshift(
+      () => kubelets.stop(),
       () => operators.close(),
       () => members.stop(),
       () => pods.stop(),
     );
-    return operators;
+    return pods;
   }
 
   async close(): Promise<void> {
@@ -139,7 +160,7 @@ export class DocumentGround {
 }
 
 /** A shell in a folder that looks like a clone of this project. */
-function shellWith(tools: Tools<'helm' | 'kubectl'>, kubeconfig: string): Shell {
+export function shellWith(tools: Tools<'helm' | 'kubectl'>, kubeconfig: string): Shell {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-documents-'));
   for (const name of linked) fs.symlinkSync(path.join(root, name), path.join(folder, name));
   const bin = path.join(folder, 'bin');

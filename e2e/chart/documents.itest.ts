@@ -4,7 +4,6 @@ import type { ControlPlane } from '../api/control-plane.ts';
 import type { DocumentCommand } from '../documents/document-commands.ts';
 import { commandsOf } from '../documents/runners.ts';
 import { DocumentGround, whyNoDocumentGround } from './document-ground.ts';
-import type { ReleaseOperators } from './release-operators.ts';
 
 const missing = whyNoDocumentGround();
 if (missing !== null) console.log(`SKIPPED: commands of the documents: ${missing}`);
@@ -17,11 +16,13 @@ const blocks = [...commands.filter((block) => !isLast(block)), ...commands.filte
 
 describe('the commands in the documents work', { skip: missing ?? false }, () => {
   let ground: DocumentGround;
-  let operators: ReleaseOperators;
 
   before(async () => {
     ground = await DocumentGround.open();
-    operators = ground.attend(namespace);
+    ground.attend(namespace);
+    await ground.run(
+      'kubectl create namespace argocd; kubectl create configmap argocd-cm --namespace argocd',
+    );
   });
 
   after(() => ground?.close());
@@ -29,7 +30,6 @@ describe('the commands in the documents work', { skip: missing ?? false }, () =>
   for (const { document, title, text } of blocks) {
     test(`${document}: ${title}: ${text.split('\n')[0]}`, async () => {
       const printed = await ground.run(text);
-      if (text.startsWith('helm install')) await operators.start('my-cdn');
       if (text.startsWith('kubectl auth can-i')) assertNarrow(printed);
       if (title.endsWith('Check the monitors')) await assertPlaced(ground.plane);
     });

@@ -321,7 +321,8 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
       const found = (await objectsOf({ ...minimal, crds })).find(({ kind }) =>
         kind.startsWith('CustomResource'),
       );
-      return found === undefined ? null : (found.metadata.annotations ?? {});
+      const { 'trafficcontrol.cdn/spec-hash': _, ...annotations } = found?.metadata.annotations ?? {};
+      return found === undefined ? null : annotations;
     };
     assert.deepEqual(await annotationsWith({}), {
       'helm.sh/resource-policy': 'keep',

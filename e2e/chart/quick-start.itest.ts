@@ -31,13 +31,12 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
   after(() => ground?.close());
 
   test('with the README', async () => {
-    const operators = ground.attend('default');
+    ground.attend('default');
     for (const { text } of blocks.filter(({ document }) => document === 'README.md')) {
       const printed = await ground.run(text);
       assert.match(printed, /^first /m, 'one line a group');
       notes = notesIn(printed);
     }
-    await operators.start('my-cdn');
   });
 
   test('and with the notes of helm install', async () => {
@@ -66,6 +65,9 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
     );
     fs.writeFileSync(path.join(ground.shell.folder, 'my-cdn.yaml'), ground.here(values?.text ?? ''));
     ground.attend('traffic-control');
+    await ground.run(`kubectl create namespace traffic-control
+      kubectl create secret generic traffic-ops --namespace traffic-control \\
+        --from-literal=username=USER --from-literal=password=PASSWORD`);
     for (const { text } of blocks.filter(({ document }) => document === chartPage)) await ground.run(text);
   });
 });

@@ -41,14 +41,18 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       /groups\.a has no location: set it/,
     ],
     ['a web UI without a scheme', { ...minimal, metrics: { webUiUrl: 'tm.example.net' } }, /webUiUrl/],
-    ['a CDN that cannot be one', { cdn: 'a b' }, /\/cdn/],
+    ['a CDN that cannot be one', { cdn: 'a b' }, /cdn is "a b": it must be the name of a CDN/],
     ['a value that does not exist', { ...minimal, trafficops: {} }, /trafficops/],
     ['a slip within', { ...minimal, operator: { replica: 3 } }, /replica/],
     ['an unknown field of a group', { ...minimal, groups: { a: { replcas: 3 } } }, /replcas/],
     ['an unknown field within', { ...minimal, groups: { a: { service: { typ: 'x' } } } }, /typ/],
     ['the CDN in a group', { ...minimal, groups: { a: { cdn: 'other' } } }, /cdn/],
     ['too many replicas', { ...minimal, groups: { a: { replicas: 65 } } }, /replicas/],
-    ['a group with a bad name', { ...minimal, groups: { A_b: {} } }, /A_b/],
+    [
+      'a group with a bad name',
+      { ...minimal, groups: { A_b: {} } },
+      /a name in groups is "A_b": it must have only lower-case/,
+    ],
     ['an unknown field of the defaults', { ...minimal, groupDefaults: { x: 1 } }, /x/],
     ['an unknown type of Service', { ...minimal, routerService: { type: 'Ingress' } }, /type/],
     ['an unusable node port', { ...minimal, routerService: { nodePort: 30_080 } }, /nodePort/],
@@ -83,11 +87,34 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     ],
   ];
   const written: readonly (readonly [what: string, values: Values, message: RegExp])[] = [
-    ['a quantity that is none', { operator: { resources: { limits: { cpu: '50x' } } } }, /limits\/cpu.*50x/],
+    [
+      'a quantity that is none',
+      { operator: { resources: { limits: { cpu: '50x' } } } },
+      /operator\.resources\.limits\.cpu is "50x": it must be a quantity such as 500m/,
+    ],
     [
       'a quantity with a space',
       { hooks: { resources: { requests: { memory: '1 Gi' } } } },
-      /requests\/memory/,
+      /hooks\.resources\.requests\.memory is "1 Gi": it must be a quantity/,
+    ],
+    [
+      'a wrong quantity of a group',
+      { groups: { a: { location, resources: { limits: { memory: '2GB' } } } } },
+      /groups\.a\.resources\.limits\.memory is "2GB": it must be a quantity/,
+    ],
+    [
+      'a wrong quantity of a container',
+      {
+        groupDefaults: {
+          podTemplate: { spec: { containers: [{ resources: { limits: { cpu: '1 core' } } }] } },
+        },
+      },
+      /groupDefaults\.podTemplate\.spec\.containers\[0\]\.resources\.limits\.cpu is "1 core": it must be a quantity/,
+    ],
+    [
+      'a URL with a password, which is not shown',
+      { trafficOps: { url: 'https://me:secret@to.example.net' } },
+      /trafficOps\.url is "https:\/\/…@to\.example\.net": it must be an http or https URL without user/,
     ],
     ['a number as a label', { operator: { podLabels: { team: 7 } } }, /podLabels\/team.*want string/],
     [
@@ -117,7 +144,11 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       { commonLabels: { 'app.kubernetes.io/name': 'a' } },
       /commonLabels cannot set app\.kubernetes\.io\/name/,
     ],
-    ['a common label that Kubernetes would refuse', { commonLabels: { team: 'a b' } }, /commonLabels\/team/],
+    [
+      'a common label that Kubernetes would refuse',
+      { commonLabels: { team: 'a b' } },
+      /commonLabels\.team is "a b": it must be a label value/,
+    ],
     [
       'a timeout that is longer than the interval',
       { metrics: { podMonitor: { enabled: true, interval: '5s', scrapeTimeout: '5001ms' } } },

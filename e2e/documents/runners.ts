@@ -32,6 +32,7 @@ const selections = {
     documents: ['docs/install.md'],
     programs: /^helm template /,
   },
+  'e2e/chart/kubectl.itest.ts': { form: 'block', documents: ['docs/kubectl.md'], programs: /^/ },
   'e2e/chart/quick-start.itest.ts': {
     form: 'block',
     documents: ['README.md', 'helm/traffic-monitor/README.md'],

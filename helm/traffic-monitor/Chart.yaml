@@ -30,6 +30,7 @@ annotations:
         name: emea
       spec:
         cdn: my-cdn
+        strategy: nearest
         location: cg-london
         replicas: 3
   artifacthub.io/changes: |

@@ -28,7 +28,7 @@ trafficOps:
 # -- Default spec for all groups (docs/trafficmonitorgroup-fields.md). A group unsets a default with `null`.
 groupDefaults: {}
 
-# -- Name → spec, e.g. `emea: {location: cg-london, replicas: 3}`.
+# -- Name → spec, e.g. `emea: {strategy: nearest, location: cg-london}`.
 groups: {}
 
 image:
@@ -56,7 +56,7 @@ nameOverride: ""
 fullnameOverride: ""
 
 crds:
-  # -- Install the CRD; only one release per cluster may.
+  # -- Install the CRD, unless it was applied from `crds/`; only one release per cluster may.
   enabled: true
   # -- Keep the CRD on uninstall. Deleting it can delete every group in the cluster.
   keep: true
@@ -212,10 +212,16 @@ hooks:
     limits:
       memory: 256Mi
 
+wait:
+  # -- Install and upgrade wait until the CDN's groups are `Ready`, and otherwise fail with the cause.
+  enabled: false
+  # -- Its timeout. Keep it below Helm's `--timeout` (5 minutes), which shows no cause.
+  seconds: 240
+
 tests:
-  # -- `helm test` requests CrStates.
+  # -- `helm test` checks that no rollout is stuck, and requests CrStates.
   enabled: true
-  # -- Its timeout.
+  # -- Time that a rollout may go without progress, and the timeout for CrStates.
   seconds: 60
 
 # -- Extra objects, as YAML or strings; may contain templates.

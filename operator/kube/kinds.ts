@@ -45,7 +45,7 @@ export const PODS: ResourceKind<PodObject> = {
 
 /** The fields of a pod that the operator reads. */
 export interface PodObject extends KubeObject {
-  readonly spec?: { readonly nodeName?: string };
+  readonly spec?: { readonly nodeName?: string; readonly serviceAccountName?: string };
   readonly status?: {
     readonly podIP?: string;
     readonly phase?: string;
@@ -58,8 +58,13 @@ export interface PodObject extends KubeObject {
 export interface ContainerStatus {
   readonly ready?: boolean;
   readonly image?: string;
-  readonly state?: { readonly waiting?: { readonly reason?: string; readonly message?: string } };
-  readonly lastState?: { readonly terminated?: { readonly exitCode?: number; readonly message?: string } };
+  readonly state?: ContainerState;
+  readonly lastState?: ContainerState;
+}
+
+interface ContainerState {
+  readonly waiting?: { readonly reason?: string; readonly message?: string };
+  readonly terminated?: { readonly exitCode?: number; readonly message?: string };
 }
 
 export interface PodCondition {
@@ -68,6 +73,10 @@ export interface PodCondition {
   readonly reason?: string;
   readonly message?: string;
 }
+
+/** Returns the reference to the owner that manages an object. */
+export const controllerOf = ({ metadata }: KubeObject) =>
+  metadata?.ownerReferences?.find(({ controller }) => controller === true);
 
 export function isReady({ status }: PodObject): boolean {
   return status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false;

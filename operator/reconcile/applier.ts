@@ -10,10 +10,11 @@ import {
 } from '../../common/kube/objects.ts';
 import type { Store } from '../../common/kube/store.ts';
 import { messageOf } from '../../common/log.ts';
-import { findAppliedKind } from '../kube/kinds.ts';
+import { controllerOf, findAppliedKind } from '../kube/kinds.ts';
 import { isApplied } from '../resources/applied.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
-import { TerminalError, WaitError } from './controller.ts';
+import { TerminalError } from './controller.ts';
+import { asLeftover } from './leftovers.ts';
 
 /** Hash of the applied manifest. It reveals that a field was removed from the manifest. */
 const HASH_ANNOTATION = 'trafficcontrol.cdn/applied-hash';
@@ -207,15 +208,11 @@ const isSeenAs = ({ before, after }: Applied, live: Stored<KubeObject> | undefin
 
 /** Objects that the operator did not create are never changed, whatever their name. */
 function refuseForeign(id: string, live: Stored<KubeObject>, desired: KubeObject): void {
-  const controller = live.metadata.ownerReferences?.find((owner) => owner.controller === true);
-  const ours = desired.metadata?.ownerReferences ?? [];
+  const leftover = asLeftover(live, desired);
+  if (leftover !== null) throw leftover;
+  const controller = controllerOf(live);
   if (controller !== undefined) {
-    if (ours.some(({ uid }) => uid === controller.uid)) return;
-    if (ours.some(({ kind, name }) => kind === controller.kind && name === controller.name))
-      throw new WaitError(
-        'Starting',
-        `${id} belongs to a deleted group with the same name: waiting until Kubernetes has removed it`,
-      );
+    if (desired.metadata?.ownerReferences?.some(({ uid }) => uid === controller.uid)) return;
     throw new Error(`${id} belongs to ${controller.kind} ${controller.name}; rename one of them`);
   }
   if (live.metadata.labels?.['app.kubernetes.io/managed-by'] === FIELD_MANAGER) return;

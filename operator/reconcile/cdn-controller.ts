@@ -16,11 +16,11 @@ import { keepCdnObjects, type WriteFailure } from './cdn-objects.ts';
 import type { Outcome } from './controller.ts';
 import { buildMembers, groupLife, unreachableCachegroups, type Watching } from './group-members.ts';
 import { cdnKey, listGroups, listReports, type OperatorContext } from './operator-context.ts';
-import { byAge, chooseTrafficOps, type ResolvedGroup } from './resolve-group.ts';
+import { byAge, chooseTrafficOps, type ResolvedGroup, specVersion } from './resolve-group.ts';
 import { monitorsNow, runningPods } from './running-pods.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { StoredDocuments } from './stored-documents.ts';
-import { allowedAccess, trafficOpsConnection } from './traffic-ops-access.ts';
+import { allowedAccess, checkSecretAllows, trafficOpsConnection } from './traffic-ops-access.ts';
 
 /** The leader's state for one CDN. */
 export interface CdnView {
@@ -28,6 +28,8 @@ export interface CdnView {
   readonly keeper: SnapshotKeeper;
   /** Null until the first plan. */
   plan: CdnPlan | null;
+  /** The `specVersion` of each group at the last planning run. */
+  plannedSpecs: ReadonlySet<string>;
   /** The duration of the last planning run. */
   planMs: number;
   /** The error from writing the CDN's objects, or null if they are written. */
@@ -101,6 +103,7 @@ export class CdnController {
       this.#context.metrics.planned(cdn, view.plan);
       logPlan(this.#logOf(cdn), before, view.plan);
     }
+    view.plannedSpecs = new Set(groups.map(specVersion));
     this.#enqueueGroups(view, groups);
     this.#context.cdnObjectsQueue.add(cdn);
     const wakeAtMs = view.plan?.wakeAtMs ?? null;
@@ -204,7 +207,15 @@ export class CdnController {
       onStatus: (status) => this.#context.metrics.trafficOps(cdn, status),
     });
     const plan = known?.plan ?? null;
-    const view: CdnView = { access, keeper, plan, planMs: 0, writeFailure: null, queuedFor: new Map() };
+    const view: CdnView = {
+      access,
+      keeper,
+      plan,
+      plannedSpecs: new Set(),
+      planMs: 0,
+      writeFailure: null,
+      queuedFor: new Map(),
+    };
     this.#views.set(cdn, view);
     keeper.start();
     return view;
@@ -212,13 +223,18 @@ export class CdnController {
 
   /** Connects with the credentials of the oldest group whose Secret can be used. */
   async #connect(cdn: CdnName, url: string, signal: AbortSignal): Promise<Connection> {
-    const accesses = byAge(listGroups(this.#context, cdn))
-      .flatMap(({ plan }) => allowedAccess(this.#context, plan) ?? [])
-      .filter((access) => access.url === url);
+    const plans = byAge(listGroups(this.#context, cdn)).map(({ plan }) => plan);
+    const allowed = plans.flatMap((plan) => allowedAccess(this.#context, plan) ?? []);
+    // The Secrets of a CDN's first groups may not have been checked yet.
+    const isChecked = allowed.length > 0;
+    const accesses = (isChecked ? allowed : plans.map(({ trafficOps }) => trafficOps)).filter(
+      (access) => access.url === url,
+    );
     const different = new Map(accesses.map((access) => [JSON.stringify(access), access]));
     const problems: unknown[] = [];
     for (const access of different.values()) {
       try {
+        if (!isChecked) await checkSecretAllows(this.#context, access, signal);
         return await trafficOpsConnection(this.#context, access, signal);
       } catch (error) {
         signal.throwIfAborted();
@@ -240,18 +256,21 @@ export class CdnController {
   }
 
   /** Queues the groups for which something has changed. */
-  #enqueueGroups({ plan, keeper, writeFailure, queuedFor }: CdnView, groups: readonly ResolvedGroup[]): void {
+  #enqueueGroups(view: CdnView, groups: readonly ResolvedGroup[]): void {
+    const { plan, keeper, writeFailure, queuedFor, plannedSpecs } = view;
     const common = JSON.stringify([plan?.revision, keeper.factsRevision, writeFailure]);
     const targets = findTakeoverTargets(plan);
-    for (const { plan: group } of groups) {
+    for (const resolved of groups) {
+      const { plan: group } = resolved;
       const own = JSON.stringify([
+        plannedSpecs.has(specVersion(resolved)),
         // A resumed group needs the document that the others already have.
         plan?.documents.get(group.name)?.revision,
         plan?.inactiveGroups.has(group.name),
         plan?.withoutBackup.get(group.name),
         plan === null ? [] : selectProblems(group.name, plan.plan.problems),
       ]);
-      const now = `${group.uid} ${common} ${own}`;
+      const now = `${specVersion(resolved)} ${common} ${own}`;
       if (queuedFor.get(group.name) === now) continue;
       queuedFor.set(group.name, now);
       const key = `${group.namespace}/${group.name}`;

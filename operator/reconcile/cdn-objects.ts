@@ -18,7 +18,7 @@ import {
   SNAPSHOT_PIECES,
   snapshotConfigMaps,
 } from '../resources/snapshot-config-maps.ts';
-import { runSteps, TerminalError } from './controller.ts';
+import { CONFLICT_MS, runSteps, TerminalError } from './controller.ts';
 import { cdnKey, listGroups, type OperatorContext } from './operator-context.ts';
 import type { ResolvedGroup } from './resolve-group.ts';
 import { monitorsNow, runningPods, type StatefulSetFacts } from './running-pods.ts';
@@ -26,9 +26,6 @@ import type { GzippedSnapshot } from './snapshot-keeper.ts';
 
 /** Limits the owners of a shared object. Otherwise each new or deleted group would rewrite it. */
 const MAX_OWNERS = 3;
-
-/** The pause before a retry after a conflict. */
-const CONFLICT_MS = 200;
 
 /** A failure to write the objects of a CDN. */
 export interface WriteFailure {

@@ -9,12 +9,19 @@ const good: Findings = {
   TrafficOpsReachable: { status: 'True', reason: 'Answers', message: '' },
   CoverageComplete: { status: 'True', reason: 'AllAssigned', message: '' },
   FailoverPathsOpen: { status: 'True', reason: 'NoneBlocked', message: '' },
+  Ready: { status: 'True', reason: 'UpToDate', message: '' },
+  Reconciling: { status: 'False', reason: 'Settled', message: '' },
+  Stalled: { status: 'False', reason: 'AsExpected', message: '' },
 };
 const bad: Findings = {
   ...good,
   Available: { status: 'False', reason: 'NoMonitorReady', message: '0 of 2' },
+  Ready: { status: 'False', reason: 'MonitorsNotReady', message: '' },
 };
 const first = updateConditions([], good, { generation: 1, nowMs: Date.UTC(2026, 0, 1) });
+
+const announced = (before: readonly Condition[], findings: Findings) =>
+  transitions(before, updateConditions(before, findings, { generation: 1, nowMs: 0 }));
 
 test('conditions always have the same order', () => {
   const shuffled = [...first].reverse();
@@ -26,6 +33,9 @@ test('conditions always have the same order', () => {
     'TrafficOpsReachable',
     'CoverageComplete',
     'FailoverPathsOpen',
+    'Ready',
+    'Reconciling',
+    'Stalled',
   ]);
 });
 
@@ -48,21 +58,21 @@ test('a status that changes gets the current time', () => {
 });
 
 test('for a new group only bad conditions cause events, not good or unknown ones', () => {
-  assert.deepEqual(transitions([], good), []);
+  assert.deepEqual(announced([], good), []);
   const unknown = { status: 'Unknown', reason: 'NotHeardYet', message: '' } as const;
-  assert.deepEqual(transitions([], { ...good, TrafficOpsReachable: unknown }), []);
+  assert.deepEqual(announced([], { ...good, TrafficOpsReachable: unknown }), []);
   const away = { status: 'False', reason: 'Unreachable', message: '' } as const;
   assert.deepEqual(
-    transitions([], { ...good, TrafficOpsReachable: away }).map(({ type }) => type),
+    announced([], { ...good, TrafficOpsReachable: away }).map(({ type }) => type),
     ['TrafficOpsReachable'],
   );
 });
 
 test('a new group that is not available yet causes no event: it is starting', () =>
-  assert.deepEqual(transitions([], bad), []));
+  assert.deepEqual(announced([], bad), []));
 
 test('a new status or reason causes an event, a new message does not', () => {
-  const reasons = (findings: Findings) => transitions(first, findings).map(({ finding }) => finding.reason);
+  const reasons = (findings: Findings) => announced(first, findings).map(({ reason }) => reason);
   assert.deepEqual(reasons(bad), ['NoMonitorReady']);
   assert.deepEqual(reasons({ ...good, Available: { ...good.Available, reason: 'SomeReady' } }), [
     'SomeReady',

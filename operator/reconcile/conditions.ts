@@ -6,6 +6,9 @@ export const CONDITION_TYPES = [
   'TrafficOpsReachable',
   'CoverageComplete',
   'FailoverPathsOpen',
+  'Ready',
+  'Reconciling',
+  'Stalled',
 ] as const;
 
 export type ConditionType = (typeof CONDITION_TYPES)[number];
@@ -20,6 +23,12 @@ export interface Finding {
   readonly message: string;
 }
 
+export const finding = (status: ConditionStatus, reason: string, message: string): Finding => ({
+  status,
+  reason,
+  message,
+});
+
 export type Findings = Readonly<Record<ConditionType, Finding>>;
 
 /** A condition as the status has it. */
@@ -33,48 +42,51 @@ export interface Condition extends Finding {
 /** A condition read from a status, which another operator version may have written. */
 export type KnownCondition = Omit<Condition, 'type'> & { readonly type: string };
 
-/** A change that is worth an event. */
-export interface Transition {
-  readonly type: ConditionType;
-  readonly finding: Finding;
-}
+/** Formats a time for the status: RFC 3339, in whole seconds. */
+export const statusTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d{3}Z$/, 'Z');
 
 /** The conditions after `findings`: a status that did not change keeps the time of its last change. */
 export function updateConditions(
   before: readonly KnownCondition[],
-  findings: Findings,
+  findings: Partial<Findings>,
   { generation, nowMs }: { readonly generation: number; readonly nowMs: number },
 ): Condition[] {
-  const now = new Date(nowMs).toISOString().replace(/\.\d{3}Z$/, 'Z');
-  return CONDITION_TYPES.map((type) => {
+  return CONDITION_TYPES.flatMap((type) => {
     const known = before.find((condition) => condition.type === type);
-    const finding = findings[type];
-    return {
-      type,
-      ...finding,
-      observedGeneration: generation,
-      lastTransitionTime: known?.status === finding.status ? known.lastTransitionTime : now,
-    };
+    const found = findings[type];
+    if (found === undefined) return [];
+    const lastTransitionTime = known?.status === found.status ? known.lastTransitionTime : statusTime(nowMs);
+    return [{ type, ...found, observedGeneration: generation, lastTransitionTime }];
   });
 }
+
+/** These repeat what the other conditions report. */
+const SUMMARIES: ReadonlySet<ConditionType> = new Set(['Ready', 'Reconciling']);
 
 /**
- * Conditions whose status or reason has changed. The first state of a condition counts only if it is bad. For
- * `Available` it never counts: a new group is not available yet. If it stays so, other conditions say why.
+ * Returns the conditions that are worth an event, because their status or reason has changed. The first state
+ * of a condition counts only if it is bad. For `Available` it never counts: a new group is not available yet.
+ * If it stays so, other conditions say why.
  */
-export function transitions(before: readonly KnownCondition[], findings: Findings): Transition[] {
-  return CONDITION_TYPES.flatMap((type) => {
-    const finding = findings[type];
-    const known = before.find((condition) => condition.type === type);
-    const hasChanged =
-      known === undefined
-        ? type !== 'Available' && finding.status !== 'Unknown' && !isGood(type, finding)
-        : known.status !== finding.status || known.reason !== finding.reason;
-    return hasChanged ? [{ type, finding }] : [];
+export function transitions(before: readonly KnownCondition[], now: readonly Condition[]): Condition[] {
+  return now.filter((condition) => {
+    const { type, status, reason } = condition;
+    if (SUMMARIES.has(type)) return false;
+    const known = before.find((one) => one.type === type);
+    return known === undefined
+      ? type !== 'Available' && status !== 'Unknown' && !isGood(condition)
+      : known.status !== status || known.reason !== reason;
   });
 }
 
-/** Returns true for the healthy status: false for `Progressing` and `Degraded`, true for the others. */
-export function isGood(type: ConditionType, { status }: Finding): boolean {
-  return status === (type === 'Progressing' || type === 'Degraded' ? 'False' : 'True');
+const GOOD_IF_FALSE: ReadonlySet<ConditionType> = new Set([
+  'Progressing',
+  'Degraded',
+  'Reconciling',
+  'Stalled',
+]);
+
+/** Returns true for the status that a healthy group at rest has. */
+export function isGood({ type, status }: Condition): boolean {
+  return status === (GOOD_IF_FALSE.has(type) ? 'False' : 'True');
 }

@@ -35,6 +35,12 @@ export class WaitError extends Error {
   }
 }
 
+/** The API server refuses an eviction, and not just because a disruption budget is used up for now. */
+export class EvictionRefusedError extends WaitError {}
+
+/** The pause after a conflict, for the watch to report the newer version. */
+export const CONFLICT_MS = 200;
+
 export type ReconcileResult = 'success' | 'requeue_after' | 'error';
 
 /** Collects metrics. */

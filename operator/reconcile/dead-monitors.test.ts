@@ -93,6 +93,7 @@ async function looked(
         liveness.observe(name, { ...report, renewTime: `t${nowMs}` }, nowMs);
     }
   }
+  const answering: string[] = [];
   const deadMonitors = new DeadMonitors({
     api,
     liveness,
@@ -100,6 +101,7 @@ async function looked(
     cdnOf: (member) => cdnName(apart ? member : 'cdn1'),
     log: Object.assign(log, { of: () => log, about: () => log }) as unknown as OperatorLog,
     onMarked: () => void marked++,
+    onAnswer: (member) => void answering.push(member),
     nowMs: () => atMs,
     wallMs: () => Date.UTC(2026, 0, 1),
   });
@@ -108,7 +110,7 @@ async function looked(
   deadMonitors.check();
   await deadMonitors.settled();
   const patches = server.requests.filter(({ method }) => method === 'PATCH');
-  return { marked, patches, log };
+  return { marked, patches, log, answering: answering.filter((member) => deadMonitors.answers(member)) };
 }
 
 test('a pod whose monitor is dead and silent is marked not ready, so that routers ask others', async (t) => {
@@ -145,8 +147,8 @@ test('a monitor that still answers is not marked: only its Lease is in trouble',
     server.listen(8080, SOMEWHERE, resolve);
   });
   t.after(() => server.close());
-  const { marked } = await looked(t, { dead: ['tm-emea-1'], podIP: SOMEWHERE });
-  assert.equal(marked, 0);
+  const { marked, answering } = await looked(t, { dead: ['tm-emea-1'], podIP: SOMEWHERE });
+  assert.deepEqual([marked, answering], [0, ['tm-emea-1']]);
 });
 
 test('a monitor that accepts no connection counts as dead long before the connection would time out', async (t) => {

@@ -7,6 +7,7 @@ import { isReady, PODS, type PodObject } from '../kube/kinds.ts';
 import type { OperatorLog } from '../log.ts';
 import { HTTP_PORT } from '../resources/monitor-files.ts';
 import { FIELD_MANAGER } from '../resources/names.ts';
+import { statusTime } from './conditions.ts';
 import type { Liveness } from './liveness.ts';
 
 const PROBE_TIMEOUT_MS = 1500;
@@ -23,6 +24,8 @@ export interface DeadMonitorsOptions {
   readonly cdnOf: (member: string) => CdnName | null;
   readonly log: OperatorLog;
   readonly onMarked: () => void;
+  /** Called when the result of `answers` has changed for a silent member. */
+  readonly onAnswer: (member: string) => void;
   /** Monotonic time. */
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */
@@ -44,6 +47,8 @@ export class DeadMonitors {
   readonly #logThrottle = new LogThrottle();
   /** Suspect → when to check it again; infinite while a check is running. */
   readonly #nextMs = new Map<string, number>();
+  /** Suspects that were ready at their last check. */
+  readonly #answering = new Set<string>();
   readonly #checks = new Set<Promise<void>>();
 
   constructor(options: DeadMonitorsOptions) {
@@ -54,9 +59,16 @@ export class DeadMonitors {
   check(): void {
     const { liveness, nowMs } = this.#options;
     for (const member of liveness.members) {
-      if (!liveness.isSuspect(member, nowMs())) this.#nextMs.delete(member);
-      else if (nowMs() >= (this.#nextMs.get(member) ?? 0)) this.#begin(member);
+      if (!liveness.isSuspect(member, nowMs())) {
+        this.#nextMs.delete(member);
+        this.#answering.delete(member);
+      } else if (nowMs() >= (this.#nextMs.get(member) ?? 0)) this.#begin(member);
     }
+  }
+
+  /** Returns true if a monitor is ready although it does not renew its Lease. */
+  answers(member: string): boolean {
+    return this.#answering.has(member);
   }
 
   async stop(): Promise<void> {
@@ -80,9 +92,10 @@ export class DeadMonitors {
 
   async #unreadyIfDead(member: string): Promise<void> {
     const pod = this.#options.podOf(member);
-    if (pod === undefined || !isReady(pod)) return;
-    if (await answers(pod.status?.podIP, this.#stop.signal)) return;
-    if (!this.#isAnotherRenewing(member)) return;
+    const isInService = pod !== undefined && isReady(pod);
+    const isAnswering = isInService && (await answers(pod.status?.podIP, this.#stop.signal));
+    this.#recordAnswer(member, isAnswering);
+    if (!isInService || isAnswering || !this.#isAnotherRenewing(member)) return;
     try {
       await this.#markUnready(pod);
     } catch (error) {
@@ -94,6 +107,13 @@ export class DeadMonitors {
         `does not answer, but could not be marked not ready: ${message}; retrying; Kubernetes will notice it later`,
       );
     }
+  }
+
+  #recordAnswer(member: string, isAnswering: boolean): void {
+    if (isAnswering === this.#answering.has(member)) return;
+    if (isAnswering) this.#answering.add(member);
+    else this.#answering.delete(member);
+    this.#options.onAnswer(member);
   }
 
   /** If no other monitor of the CDN renews its Lease, the operator is probably cut off. */
@@ -108,7 +128,6 @@ export class DeadMonitors {
   async #markUnready(pod: Stored<PodObject>): Promise<void> {
     const { api, wallMs, onMarked } = this.#options;
     const { name, namespace = '', resourceVersion } = pod.metadata;
-    const now = new Date(wallMs()).toISOString().replace(/\.\d{3}Z$/, 'Z');
     const conditions = (pod.status?.conditions ?? []).map((condition) =>
       condition.type === 'Ready'
         ? {
@@ -116,7 +135,7 @@ export class DeadMonitors {
             status: 'False',
             reason: 'MonitorDead',
             message: 'its Lease is stale and it does not answer',
-            lastTransitionTime: now,
+            lastTransitionTime: statusTime(wallMs()),
           }
         : condition,
     );

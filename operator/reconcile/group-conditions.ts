@@ -4,34 +4,18 @@ import {
   leavesUnassigned,
   type PlanProblem,
 } from '../../common/assignment/plan.ts';
-import type { Finding, Findings } from './conditions.ts';
-
-/** The last known state of one member. */
-export interface MemberFacts {
-  readonly name: string;
-  readonly live: boolean;
-  /** The result of its `/readyz`. */
-  readonly ready: boolean;
-  /** A short reason from the monitor or, if that is not live, from Kubernetes. May be empty. */
-  readonly notReadyReason: string;
-  /** The monitor's problem with Traffic Ops, or empty if it reports none. */
-  readonly trafficOpsProblem: string;
-  /** 0 if it has applied none. */
-  readonly appliedRevision: number;
-  /** It is not live, and that is normal: it starts, or is being replaced. */
-  readonly starting: boolean;
-}
+import { type Finding, type Findings, finding } from './conditions.ts';
+import type { MemberFacts } from './member-facts.ts';
+import { type RolloutFacts, rolloutConditions } from './rollout-conditions.ts';
 
 /** Something that has to happen before the operator can continue. */
 export type Wait = Pick<Finding, 'reason' | 'message'>;
 
 /** All input for the conditions of a group. */
-export interface ConditionFacts {
-  readonly paused: boolean;
+export interface ConditionFacts extends RolloutFacts {
   readonly leaving: boolean;
   /** Kubernetes deletes its monitors before others poll for them. */
   readonly foregroundDeleted: boolean;
-  readonly members: readonly MemberFacts[];
   /** The revision of its assignment document, or 0 if it has none yet. */
   readonly revision: number;
   /** The revision is so new that monitors may not have had time to apply it. */
@@ -81,10 +65,11 @@ const MAX_LISTED_CACHEGROUPS = 20;
 
 /** Makes the conditions of a group from facts alone. docs/conditions.md explains the reasons. */
 export function buildConditions(facts: ConditionFacts): Findings {
+  const basis = { Progressing: progressing(facts), Degraded: degraded(facts) };
   return {
     Available: available(facts),
-    Progressing: progressing(facts),
-    Degraded: degraded(facts),
+    ...basis,
+    ...rolloutConditions(facts, basis),
     TrafficOpsReachable: trafficOpsReachable(facts),
     CoverageComplete: coverageComplete(facts),
     FailoverPathsOpen: failoverPathsOpen(facts),
@@ -92,7 +77,7 @@ export function buildConditions(facts: ConditionFacts): Findings {
 }
 
 function available({ members, trafficOps }: ConditionFacts): Finding {
-  const ready = members.filter((member) => member.live && member.ready).length;
+  const ready = members.filter((member) => member.ready).length;
   const message = `${ready} of ${members.length} monitors are ready`;
   if (ready === members.length) return finding('True', 'MonitorsReady', message);
   if (ready > 0) return finding('True', 'SomeMonitorsReady', `${message}; the others: ${names(members)}`);
@@ -157,8 +142,13 @@ function degraded(facts: ConditionFacts): Finding {
     );
   }
   if (applyError !== null) return finding('True', 'ApplyFailed', applyError);
-  const silent = members.filter(({ live }) => !live);
-  const down = silent.filter(({ starting }) => !starting);
+  const silent = members.filter(({ live, blocker }) => !live || blocker !== null);
+  const { acceptedAt, reachable, url, problem } = facts.trafficOps;
+  if (silent.length === members.length && acceptedAt === null && reachable !== null && problem !== null) {
+    const cause = `no monitor can start: the operator has no snapshot of the CDN from ${url}: ${problem}`;
+    return finding('True', 'NoSnapshot', `${cause}; check spec.cdn, the URL and Secret ${facts.secret}`);
+  }
+  const down = silent.filter(({ starting, blocker }) => !starting || blocker !== null);
   if (inactive && silent.length < members.length) {
     return finding(
       'True',
@@ -264,12 +254,6 @@ function failoverPathsOpen(facts: ConditionFacts): Finding {
   );
 }
 
-const finding = (status: Finding['status'], reason: string, message: string): Finding => ({
-  status,
-  reason,
-  message,
-});
-
 function listProblems(problems: readonly PlanProblem[]): string {
   const lines = problems.slice(0, MAX_LISTED_PROBLEMS).map(describeProblem);
   const more = problems.length - lines.length;
@@ -279,9 +263,10 @@ function listProblems(problems: readonly PlanProblem[]): string {
 /** Lists the members that are not ready, each with the reason. */
 function names(members: readonly MemberFacts[]): string {
   return members
-    .filter(({ live, ready }) => !live || !ready)
-    .map(({ name, live, notReadyReason: why }) => {
-      if (live) return `${name} (not ready: ${why === '' ? 'GET /readyz shows the reason' : why})`;
+    .filter(({ ready }) => !ready)
+    .map(({ name, live, blocker, notReadyReason: why }) => {
+      if (live && blocker === null)
+        return `${name} (not ready: ${why === '' ? 'GET /readyz shows the reason' : why})`;
       return `${name} (no Lease renewal${why === '' ? '' : `: ${why}`})`;
     })
     .join(', ');

@@ -18,6 +18,7 @@ import type { CdnController } from './cdn-controller.ts';
 import { FINALIZER } from './finalizer.ts';
 import { GroupController } from './group-controller.ts';
 import type { OperatorContext } from './operator-context.ts';
+import { resolveGroup } from './resolve-group.ts';
 import { groupsOnFake } from './testing/groups-on-fake.ts';
 import type { PodState } from './testing/pods-of-group.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -82,7 +83,9 @@ async function deletingGroups(t: TestContext, names: readonly string[], deleted:
   );
   const written = () =>
     server.requests.filter(({ method }) => method === 'PATCH').map(({ path }) => path.split('/').at(-1));
-  const errorOf = (name: string) => controller.errorOf(`${NAMESPACE}/${name}`);
+  const errorOf = (name: string) =>
+    controller.resultOf(resolveGroup(groups.get(`${NAMESPACE}/${name}`) ?? assert.fail(name), settings))
+      ?.error ?? null;
   return { server, finalize, owners, written, errorOf };
 }
 
@@ -169,7 +172,7 @@ test('a disruption budget delays the replacement, which is no error', async (t) 
       ? { kind: 'status', code: 429, reason: 'TooManyRequests', message: "it would violate the pod's budget" }
       : null;
   await reconcile('a');
-  assert.match(waitOf('a') ?? '', /^cannot evict pod tm-a-1 yet: .*budget$/);
+  assert.match(waitOf('a') ?? '', /^cannot evict pod tm-a-1 yet, so it keeps running; .*budget$/);
   server.fault = () => null;
   await reconcile('a');
   assert.equal(waitOf('a'), 'its pods are being replaced one by one');

@@ -1,6 +1,5 @@
-import type { CdnName } from '../../common/ids.ts';
 import { ApiError, isConflict, isForbidden, isNotFound } from '../../common/kube/api-error.ts';
-import { type KubeObject, keyOf, type Stored } from '../../common/kube/objects.ts';
+import { type KubeObject, keyOf, LEASES, type Stored } from '../../common/kube/objects.ts';
 import { messageOf } from '../../common/log.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { APPLIED_KINDS, GROUPS, PODS, type PodObject } from '../kube/kinds.ts';
@@ -10,16 +9,21 @@ import { groupManifests } from '../resources/manifests.ts';
 import { memberName } from '../resources/names.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
 import { keepSharedObjects } from './cdn-objects.ts';
-import { type Outcome, runSteps, TerminalError, WaitError } from './controller.ts';
+import {
+  CONFLICT_MS,
+  EvictionRefusedError,
+  type Outcome,
+  runSteps,
+  TerminalError,
+  WaitError,
+} from './controller.ts';
 import { FINALIZER, setFinalizer, unsetFinalizer } from './finalizer.ts';
+import { findLeftover, refuseLeaseOfFormerPod } from './leftovers.ts';
 import { listGroups, type OperatorContext, queueStatusUpdate } from './operator-context.ts';
 import { type OtherGroup, PodReplacement, type RunningGroup } from './pod-replacement.ts';
-import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
-import { monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
+import { type ResolvedGroup, resolveGroup, specVersion } from './resolve-group.ts';
+import { hasStaleToken, monitorsNow, runningPods, surplusWaitsFor } from './running-pods.ts';
 import { allowedAccess, checkSecretAllows, oldOpsCfg } from './traffic-ops-access.ts';
-
-/** The pause after a conflict, for the watch to report the newer version. */
-const CONFLICT_MS = 200;
 
 /** The interval for checking a waiting group. Each of its changes triggers a check too. */
 const WAIT_MS = 2000;
@@ -30,6 +34,22 @@ const EVICTION_TIMEOUT_MS = 8000;
 /** A status update waits this long for more changes. */
 const STATUS_BATCH_MS = 300;
 
+/** The result of writing the objects of a group. */
+export interface ApplyResult {
+  /** The `specVersion` that was written. */
+  readonly version: string;
+  /** Human-readable, or null if nothing failed. */
+  readonly error: string | null;
+  /** What the changes are waiting for, or null. */
+  readonly wait: WaitError | null;
+}
+
+/** The cache does not have the StatefulSet that was just written. */
+class UnseenWrite extends Error {}
+
+/** Returns true if a step only has to be repeated when the watch has reported a newer version. */
+const isBehind = (error: unknown): boolean => isConflict(error) || error instanceof UnseenWrite;
+
 /**
  * Writes the objects of each group from its resource and the plan of its CDN, and deletes those that are no
  * longer needed. A deleted group stays until other groups poll its cachegroups.
@@ -37,23 +57,18 @@ const STATUS_BATCH_MS = 300;
 export class GroupController {
   readonly #context: OperatorContext;
   readonly #cdns: CdnController;
-  readonly #errors = new Map<string, string>();
   readonly #replacement = new PodReplacement();
-  readonly #waits = new Map<string, WaitError>();
+  readonly #results = new Map<string, ApplyResult>();
 
   constructor(context: OperatorContext, cdns: CdnController) {
     this.#context = context;
     this.#cdns = cdns;
   }
 
-  /** Returns the error from applying the objects of the group `namespace/name`, or null. */
-  errorOf(key: string): string | null {
-    return this.#errors.get(key) ?? null;
-  }
-
-  /** Returns what the changes of the group `namespace/name` are waiting for, or null. */
-  waitOf(key: string): WaitError | null {
-    return this.#waits.get(key) ?? null;
+  /** Returns null until the cache shows the objects for the current spec of the group, or they have failed. */
+  resultOf(group: ResolvedGroup): ApplyResult | null {
+    const result = this.#results.get(keyOf({ metadata: group.plan }));
+    return result?.version === specVersion(group) ? result : null;
   }
 
   async reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -61,8 +76,7 @@ export class GroupController {
     if (namespaceDeletion.isDeleting) return {};
     const resource = cluster.groups.get(key);
     if (resource === undefined) {
-      this.#errors.delete(key);
-      this.#waits.delete(key);
+      this.#results.delete(key);
       statusQueue.add(key);
       return {};
     }
@@ -70,42 +84,55 @@ export class GroupController {
     const view = this.#cdns.viewOf(group.plan.cdn);
     if (view === null) return {};
     if (group.state === 'leaving' && this.#mayRemove(group, view)) {
-      return this.#removeFinalizer(resource, group.plan.cdn, signal);
+      return this.#removeFinalizer(resource, group, signal);
     }
     const isLeftAlone = group.state === 'paused' || group.isForegroundDeleted;
-    const failures = isLeftAlone ? [] : await this.#applyAll(resource, group, view, signal);
-    const [wait] = failures.filter((error) => error instanceof WaitError);
-    if (wait === undefined) this.#waits.delete(key);
-    else this.#waits.set(key, wait);
-    // A conflict is not an error: the watch will soon report the newer version.
-    const errors = failures.filter((error) => !isConflict(error) && !(error instanceof WaitError));
-    if (errors.length === 0) this.#errors.delete(key);
-    else this.#errors.set(key, errors.map(messageOf).join('; '));
-    queueStatusUpdate(this.#context, key, STATUS_BATCH_MS);
+    const failures = isLeftAlone
+      ? []
+      : await this.#applyAll(resource, group, view, signal).catch((error: unknown) => [error]);
+    const wait = failures.find((error) => error instanceof WaitError) ?? null;
+    const errors = failures.filter((error) => !isBehind(error) && !(error instanceof WaitError));
+    // The writes for a group that has just been deleted fail in many ways.
+    if (errors.some(isNotFound) && (await this.#isGone(resource, signal))) return {};
+    const error = errors.length === 0 ? null : errors.map(messageOf).join('; ');
+    if (error !== null || !failures.some(isBehind)) this.#report(group, { error, wait });
     // Check this often: the retries below get rare if another object keeps failing.
-    if (wait !== undefined) this.#context.groupQueue.addAfter(key, WAIT_MS);
+    if (wait !== null) this.#context.groupQueue.addAfter(key, WAIT_MS);
     if (errors.length > 0) throw toError(errors);
-    if (failures.some(isConflict)) return { requeueAfterMs: CONFLICT_MS };
+    if (failures.some(isBehind)) return { requeueAfterMs: CONFLICT_MS };
     // Other groups decide when a deleted group may go, but their changes do not start this reconcile.
     return group.state === 'leaving' ? { requeueAfterMs: WAIT_MS } : {};
   }
 
+  #report(group: ResolvedGroup, result: Omit<ApplyResult, 'version'>): void {
+    const key = keyOf({ metadata: group.plan });
+    this.#results.set(key, { ...result, version: specVersion(group) });
+    queueStatusUpdate(this.#context, key, STATUS_BATCH_MS);
+  }
+
+  /** Asks the API server, because the cache may still have the group. */
+  async #isGone({ metadata }: Stored<TrafficMonitorGroup>, signal: AbortSignal): Promise<boolean> {
+    return this.#context.api
+      .get(GROUPS, metadata, { signal })
+      .then((found) => found.metadata.uid !== metadata.uid, isNotFound);
+  }
+
   async #removeFinalizer(
     resource: Stored<TrafficMonitorGroup>,
-    cdn: CdnName,
+    group: ResolvedGroup,
     signal: AbortSignal,
   ): Promise<Outcome> {
     try {
-      await keepSharedObjects(this.#context, cdn, signal);
+      await keepSharedObjects(this.#context, group.plan.cdn, signal);
       await unsetFinalizer(this.#context.api, resource, signal);
+      // Another finalizer may keep the group.
+      this.#report(group, { error: null, wait: null });
       return {};
     } catch (error) {
       // The object has changed or is gone, and the watch will report that soon.
       if (isConflict(error) || isNotFound(error)) return { requeueAfterMs: CONFLICT_MS };
       signal.throwIfAborted();
-      const key = keyOf(resource);
-      this.#errors.set(key, messageOf(error));
-      queueStatusUpdate(this.#context, key, STATUS_BATCH_MS);
+      this.#report(group, { error: messageOf(error), wait: null });
       throw error;
     }
   }
@@ -130,7 +157,7 @@ export class GroupController {
     view: CdnView,
     signal: AbortSignal,
   ): Promise<readonly unknown[]> {
-    const { api, applier, cluster } = this.#context;
+    const { api, cluster } = this.#context;
     const wanted = group.plan.trafficOps;
     const allowed = allowedAccess(this.#context, group.plan);
     const refusals =
@@ -148,17 +175,20 @@ export class GroupController {
       oldOpsCfg(cluster, plan),
     );
     const hasFinalizer = resource.metadata.finalizers?.includes(FINALIZER) === true;
+    const leftover = findLeftover(cluster, manifests);
     const failures = await runSteps(signal, [
       ...(group.state === 'normal' && !hasFinalizer ? [() => setFinalizer(api, resource, signal)] : []),
-      ...manifests.map(
-        (manifest) => () =>
-          manifest.kind === 'StatefulSet'
-            ? this.#applyPods(plan, manifest, signal)
-            : applier.apply(manifest, signal),
-      ),
+      ...(leftover === null ? manifests : []).map((manifest) => () => this.#apply(plan, manifest, signal)),
       () => this.#removeSurplus(group, manifests, signal),
     ]);
-    return [...refusals, ...failures];
+    return [...refusals, ...failures, ...(leftover === null ? [] : [leftover])];
+  }
+
+  async #apply(plan: GroupPlan, manifest: KubeObject, signal: AbortSignal): Promise<void> {
+    const { applier, cluster } = this.#context;
+    if (manifest.kind === 'StatefulSet') return this.#applyPods(plan, manifest, signal);
+    if (manifest.kind === LEASES.kind) refuseLeaseOfFormerPod(cluster, plan, manifest);
+    await applier.apply(manifest, signal);
   }
 
   /** @throws {WaitError} while pods still have to be replaced or removed */
@@ -167,24 +197,28 @@ export class GroupController {
     const running = runningPods(cluster, plan);
     const monitors = monitorsNow(plan.replicas, running);
     // The other changes come first: surplus monitors are needed while the others are replaced.
-    const isNew = await applier.apply(withReplicas(manifest, monitors), signal);
-    const until =
-      monitors === plan.replicas
-        ? null
-        : isNew
-          ? 'Kubernetes has seen the change'
-          : surplusWaitsFor(plan.replicas, running);
-    if (monitors !== plan.replicas && until === null) await applier.apply(manifest, signal);
-    else if (!isNew) await this.#replacePods(plan, signal);
+    if (await applier.apply(withReplicas(manifest, monitors), signal)) throw new UnseenWrite();
+    const until = monitors === plan.replicas ? null : surplusWaitsFor(plan.replicas, running);
+    if (monitors !== plan.replicas && until === null) {
+      await applier.apply(manifest, signal);
+      throw new UnseenWrite();
+    }
+    await this.#replacePods(plan, signal);
     if (until !== null)
       throw new WaitError('RollingOut', `the group keeps ${monitors} monitors until ${until}`);
   }
 
   /** @throws {WaitError} while outdated pods are left */
   async #replacePods(plan: GroupPlan, signal: AbortSignal): Promise<void> {
-    const step = this.#replacement.next(this.#runningOf(plan));
+    const running = this.#runningOf(plan);
+    const step = this.#replacement.next(running);
     if (step === null) return;
-    for (const pod of step.evict) await this.#evict(pod, signal);
+    for (const pod of step.evict) {
+      const why = hasStaleToken(pod, running)
+        ? 'its ServiceAccount was recreated'
+        : 'its template has changed';
+      await this.#evict(pod, why, signal);
+    }
     throw new WaitError(
       'RollingOut',
       step.until === null
@@ -194,7 +228,7 @@ export class GroupController {
   }
 
   /** Ends a pod as a drain does: disruption budgets prevent that both end pods of a group at the same time. */
-  async #evict(pod: Stored<PodObject>, signal: AbortSignal): Promise<void> {
+  async #evict(pod: Stored<PodObject>, why: string, signal: AbortSignal): Promise<void> {
     const { api, log } = this.#context;
     const { name, namespace = '', uid } = pod.metadata;
     this.#replacement.evicting(pod);
@@ -204,7 +238,7 @@ export class GroupController {
         { name, namespace },
         { preconditions: { uid }, signal, deadlineMs: EVICTION_TIMEOUT_MS },
       );
-      log.about(PODS.kind, `${namespace}/${name}`).info('replaced, because its template has changed');
+      log.about(PODS.kind, `${namespace}/${name}`).info(`replaced, because ${why}`);
     } catch (error) {
       // It is gone already, and the watch will report that.
       if (isNotFound(error) || isConflict(error)) return;
@@ -213,9 +247,9 @@ export class GroupController {
         throw new Error(
           `the operator may not replace pods, so they stay as they are: add the permission to create pods/eviction to its Role (${messageOf(error)})`,
         );
-      if (error instanceof ApiError)
-        throw new WaitError('RollingOut', `cannot evict pod ${name} yet: ${messageOf(error)}`);
-      throw error;
+      if (!(error instanceof ApiError)) throw error;
+      const message = `cannot evict pod ${name} yet, so it keeps running; check the disruption budgets that select it: ${messageOf(error)}`;
+      throw new (error.code === 429 ? WaitError : EvictionRefusedError)('RollingOut', message);
     }
   }
 

@@ -24,6 +24,8 @@ export interface OperatorContext {
   readonly applier: Applier;
   readonly events: EventRecorder;
   readonly liveness: Liveness;
+  /** Returns true if a monitor is ready although it does not renew its Lease. */
+  readonly answers: (member: string) => boolean;
   readonly metrics: GroupMetrics;
   readonly log: OperatorLog;
   /** Keys: names of CDNs. */

@@ -53,7 +53,7 @@ export class PodReplacement {
     const { live, pods, replicas } = group;
     const set = live as StatefulSetFacts | undefined;
     if (set === undefined || !isObserved(set)) return null;
-    const outdated = pods.filter((pod) => !this.#isGoing(pod) && isOutdated(pod, set));
+    const outdated = pods.filter((pod) => !this.#isGoing(pod) && isOutdated(pod, group));
     const useless = outdated.filter((pod) => !isUseful(pod));
     if (useless.length > 0) return { evict: useless, until: null };
     const staying = outdated.filter(({ metadata }) => parseMemberName(metadata.name).ordinal < replicas);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContainerStatus, PodObject } from '../kube/kinds.ts';
-import { podProblem, shortened } from './pod-trouble.ts';
+import { blockerOf, podProblem, shortened } from './pod-trouble.ts';
 
 const waiting = (reason: string, more: ContainerStatus = {}, message = ''): PodObject => ({
   status: { containerStatuses: [{ state: { waiting: { reason, message } }, ...more }] },
@@ -39,4 +39,27 @@ test('a text of Kubernetes has no times and IDs, which change with each try, and
     'sandbox "…" at …: no network',
   );
   assert.equal(shortened('x'.repeat(1000)).length, 301);
+});
+
+test('a container that has failed twice is in a crash loop, also before it waits', () => {
+  const failed = { terminated: { exitCode: 1, message: 'no url' } };
+  const problemOf = (container: ContainerStatus) =>
+    podProblem({ status: { containerStatuses: [container] } });
+  assert.equal(problemOf({ state: failed, lastState: failed }), 'CrashLoopBackOff: no url');
+  assert.equal(problemOf({ state: failed }), null);
+  assert.equal(problemOf({ state: { terminated: { exitCode: 0 } }, lastState: failed }), null);
+});
+
+test('only lasting causes block a pod', () => {
+  const creating = waiting('ContainerCreating');
+  const mount = 'MountVolume.SetUp failed for volume "traffic-ops" : ';
+  assert.equal(blockerOf(undefined, 'exceeded quota'), 'error');
+  assert.equal(blockerOf(undefined, null), null);
+  assert.equal(blockerOf(waiting('ErrImagePull'), null), 'error');
+  assert.equal(blockerOf({ ...waiting('ErrImagePull'), metadata: { deletionTimestamp: 'now' } }, null), null);
+  assert.equal(blockerOf({ status: { conditions: [unplaced] } }, null), 'no-node');
+  assert.equal(blockerOf(creating, `${mount}secret "x" not found`), 'error');
+  assert.equal(blockerOf(creating, `${mount}references non-existent secret key: password`), 'error');
+  assert.equal(blockerOf(creating, `${mount}failed to sync secret cache: timed out`), null);
+  assert.equal(blockerOf(creating, '0/3 nodes are available'), null);
 });

@@ -5,13 +5,18 @@ import type { ContainerStatus, PodObject } from '../kube/kinds.ts';
 import type { GroupPlan } from '../resources/group-plan.ts';
 import { groupObjectName } from '../resources/names.ts';
 import type { OperatorContext } from './operator-context.ts';
-import { isRollingOut, type RunningPods, type StatefulSetFacts } from './running-pods.ts';
+import { isRollingOut, type RunningPods } from './running-pods.ts';
 
-/** The diagnosis for a monitor that does not renew its Lease. */
-export interface Silence {
+/** What keeps a pod from starting. `no-node` may pass by itself, when an autoscaler adds a node. */
+export type Blocker = 'error' | 'no-node';
+
+/** The diagnosis for a monitor that is not ready. */
+export interface Diagnosis {
   /** Null if unknown. */
   readonly cause: string | null;
-  /** It is normal, because the monitor is starting. */
+  /** Null unless the cause is known to keep the pod from starting. */
+  readonly blocker: Blocker | null;
+  /** The monitor is new or being replaced, so that it may be silent. */
   readonly isStarting: boolean;
   /** The ms until this may change even without events, or null. */
   readonly requeueAfterMs: number | null;
@@ -20,52 +25,69 @@ export interface Silence {
 /** A starting monitor may be silent this long before it counts as down. */
 const STARTING_MS = 120_000;
 
-/** A pod that has not started after this time has a problem, which may show only in events. */
-const STUCK_MS = 5000;
+/** A pod that has not been created or started after this time has a problem, which may show only in events. */
+const STUCK_MS = 3000;
 
 /** The interval for checking the events of such a pod. */
-const RECHECK_MS = 30_000;
+const RECHECK_MS = 10_000;
 
-/** Finds out why a monitor does not renew its Lease, and whether that is normal. */
-export async function explainSilence(
+/** A volume lacks a Secret, a ConfigMap or a key. Other warnings occur during healthy starts too. */
+const MISSING_VOLUME_SOURCE = /^MountVolume\.SetUp failed .*(not found|non-existent)/;
+
+/**
+ * Finds out why a monitor is not ready, and whether that is normal.
+ *
+ * @param member its name, and the time for which its StatefulSet has had no pod for it
+ */
+export async function diagnose(
   context: Pick<OperatorContext, 'liveness' | 'nowMs' | 'wallMs' | 'cluster' | 'statusApi'>,
   { name: group, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
-  member: string,
-  { live: set, pods }: RunningPods,
+  { name: member, missingMs }: { readonly name: string; readonly missingMs: number },
+  running: RunningPods,
   signal: AbortSignal,
-): Promise<Silence> {
+): Promise<Diagnosis> {
   const { liveness, nowMs, wallMs, cluster, statusApi } = context;
   const ageMs = ({ creationTimestamp = '' }: ObjectMeta = {}): number =>
     wallMs() - (Date.parse(creationTimestamp) || wallMs());
-  const pod = pods.find(({ metadata }) => metadata.name === member);
+  const pod = running.pods.find(({ metadata }) => metadata.name === member);
   const life = liveness.of(member);
   const lease = cluster.storeOf(LEASES.kind).get(`${namespace}/${member}`);
   const silentMs = life === null ? ageMs(lease?.metadata) : nowMs() - life.seenMs;
   const isNew =
     life === null ||
-    isRollingOut(set as StatefulSetFacts | undefined, pods) ||
+    isRollingOut(running) ||
     // Its pod is younger than the last renewal.
     (pod !== undefined && ageMs(pod.metadata) < silentMs);
   const startingMs = isNew ? STARTING_MS - silentMs : 0;
   const problem = pod === undefined ? null : podProblem(pod);
   const unstarted =
-    problem === null && (pod?.status?.phase ?? 'Pending') === 'Pending' ? (pod ?? set) : undefined;
-  const isStuck = unstarted !== undefined && ageMs(unstarted.metadata) >= STUCK_MS;
-  const warning = isStuck ? await lastWarning(statusApi, unstarted, signal) : null;
+    problem === null && (pod?.status?.phase ?? 'Pending') === 'Pending' ? (pod ?? running.live) : undefined;
+  const untilStuckMs = STUCK_MS - (pod === undefined ? missingMs : ageMs(pod.metadata));
+  const warning =
+    unstarted !== undefined && untilStuckMs <= 0 ? await lastWarning(statusApi, unstarted, signal) : null;
   const missing =
     pod === undefined ? `there is no pod, see kubectl describe statefulset ${groupObjectName(group)}` : null;
   const times = [
     ...(startingMs > 0 ? [startingMs] : []),
-    ...(unstarted === undefined ? [] : [isStuck ? RECHECK_MS : STUCK_MS]),
+    ...(unstarted === undefined ? [] : [untilStuckMs > 0 ? untilStuckMs : RECHECK_MS]),
   ];
   return {
     cause: problem ?? (warning === null ? missing : shortened(warning)),
+    blocker: blockerOf(pod, warning),
     isStarting: startingMs > 0,
     requeueAfterMs: times.length === 0 ? null : Math.min(...times),
   };
 }
 
-const PULLING: ReadonlySet<string | undefined> = new Set([
+/** @param warning the last warning about the pod or, if there is no pod, about its StatefulSet */
+export function blockerOf(pod: PodObject | undefined, warning: string | null): Blocker | null {
+  if (pod === undefined) return warning === null ? null : 'error';
+  if (pod.metadata?.deletionTimestamp !== undefined) return null;
+  if (unschedulable(pod) !== undefined) return 'no-node';
+  return podProblem(pod) !== null || MISSING_VOLUME_SOURCE.test(warning ?? '') ? 'error' : null;
+}
+
+const PULLING: ReadonlySet<string> = new Set([
   'ErrImagePull',
   'ImagePullBackOff',
   'InvalidImageName',
@@ -73,7 +95,7 @@ const PULLING: ReadonlySet<string | undefined> = new Set([
 ]);
 
 /** Reasons of a waiting container that do not go away by themselves, or not soon. */
-const STUCK: ReadonlySet<string | undefined> = new Set([
+const STUCK: ReadonlySet<string> = new Set([
   ...PULLING,
   'CreateContainerConfigError',
   'CreateContainerError',
@@ -84,21 +106,27 @@ const STUCK: ReadonlySet<string | undefined> = new Set([
 /** A cause is at most this long in a condition. */
 const MAX_CHARACTERS = 300;
 
+const unschedulable = ({ status }: PodObject) =>
+  status?.conditions?.find(({ type, reason }) => type === 'PodScheduled' && reason === 'Unschedulable');
+
 /** Returns Kubernetes' reason why a pod cannot start, or null if it gives none. */
-export function podProblem({ status }: PodObject): string | null {
-  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
-  const unplaced = conditions.find(
-    ({ type, reason }) => type === 'PodScheduled' && reason === 'Unschedulable',
-  );
+export function podProblem(pod: PodObject): string | null {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const unplaced = unschedulable(pod);
   if (unplaced !== undefined) return withDetail('Unschedulable', unplaced.message);
-  const stuck = [...initContainerStatuses, ...containerStatuses].find(({ state }) =>
-    STUCK.has(state?.waiting?.reason),
-  );
+  const stuck = [...initContainerStatuses, ...containerStatuses].find((one) => STUCK.has(stuckReason(one)));
   return stuck === undefined ? null : containerProblem(stuck);
 }
 
-function containerProblem({ image, state, lastState }: ContainerStatus): string {
-  const { reason = '', message } = state?.waiting ?? {};
+/** A container in a crash loop shows as terminated for much of the time between its starts. */
+function stuckReason({ state, lastState }: ContainerStatus): string {
+  const hasFailedTwice = [state, lastState].every((one) => (one?.terminated?.exitCode ?? 0) !== 0);
+  return hasFailedTwice ? 'CrashLoopBackOff' : (state?.waiting?.reason ?? '');
+}
+
+function containerProblem(container: ContainerStatus): string {
+  const { image, state, lastState } = container;
+  const reason = stuckReason(container);
   // The reason alternates between two words while Kubernetes tries again.
   if (PULLING.has(reason)) return withDetail(reason.replace('ErrImagePull', 'ImagePullBackOff'), image);
   // A waiting container's message only has the changing backoff time. The last log line is more useful.
@@ -106,7 +134,7 @@ function containerProblem({ image, state, lastState }: ContainerStatus): string 
   const lastLine = log?.trimEnd().split('\n').at(-1);
   if (reason === 'CrashLoopBackOff')
     return withDetail(reason, lastLine ?? (exitCode === undefined ? undefined : `exit status ${exitCode}`));
-  return withDetail(reason, message);
+  return withDetail(reason, state?.waiting?.message);
 }
 
 const withDetail = (reason: string, detail = ''): string =>

@@ -18,10 +18,14 @@ export interface ResolvedGroup {
   readonly wasOnDuty: boolean;
   /** The cachegroup where it is located, or null if the spec names none. */
   readonly location: CachegroupName | null;
+  readonly generation: number;
+  readonly progressDeadlineMs: number;
   readonly assignment: Pick<GroupFacts, 'strategy' | 'claims' | 'excludes' | 'redundancy' | 'times'>;
 }
 
 const SECOND_MS = 1000;
+/** The same default as that of a Deployment. */
+const PROGRESS_DEADLINE_SECONDS = 600;
 
 /** Maps each field of the spec to the `GroupPlan`, from which `operator/resources` builds the objects. */
 export function resolveGroup(
@@ -80,6 +84,8 @@ export function resolveGroup(
     wasOnDuty: status?.onDuty ?? true,
     createdAt: metadata.creationTimestamp ?? '',
     location: spec.location ?? null,
+    generation: metadata.generation ?? 0,
+    progressDeadlineMs: (spec.progressDeadlineSeconds ?? PROGRESS_DEADLINE_SECONDS) * SECOND_MS,
     assignment: {
       strategy: spec.strategy,
       claims: spec.cacheGroups,
@@ -107,6 +113,9 @@ export function chooseTrafficOps(
   const allowed = byAge(groups).map(({ plan }) => allowedOf(plan));
   return allowed.find((access) => access !== null) ?? groups[0].plan.trafficOps;
 }
+
+/** Identifies the spec of a group: it differs after a change, and for a new group of the same name. */
+export const specVersion = ({ plan, generation }: ResolvedGroup): string => `${plan.uid} ${generation}`;
 
 /** The oldest group first. */
 export function byAge(groups: readonly ResolvedGroup[]): readonly ResolvedGroup[] {

@@ -1,25 +1,34 @@
 import assert from 'node:assert/strict';
 import { describe, it, test } from 'node:test';
-import type { Stored } from '../../common/kube/objects.ts';
-import type { PodObject } from '../kube/kinds.ts';
-import { isRollingOut, monitorsNow, type StatefulSetFacts, surplusWaitsFor } from './running-pods.ts';
+import { countUpToDate, isRollingOut, monitorsNow, surplusWaitsFor } from './running-pods.ts';
 import { podsOfGroup } from './testing/pods-of-group.ts';
 
-const set: StatefulSetFacts = {
-  metadata: { generation: 2 },
-  spec: { replicas: 2 },
-  status: { observedGeneration: 2, updateRevision: 'new' },
-};
-const podsOf = (...revisions: readonly string[]): Stored<PodObject>[] =>
-  revisions.map((revision) => ({
-    metadata: { name: 'a', uid: 'a', resourceVersion: '1', labels: { 'controller-revision-hash': revision } },
-  }));
-
 test('pods are being replaced while one is outdated, or while Kubernetes has not seen the change', () => {
-  assert.equal(isRollingOut(set, podsOf('new', 'new')), false);
-  assert.equal(isRollingOut(set, podsOf('old', 'new')), true);
-  assert.equal(isRollingOut({ ...set, metadata: { generation: 3 } }, podsOf('new', 'new')), true);
-  assert.equal(isRollingOut(undefined, []), false, 'there is no StatefulSet');
+  assert.equal(isRollingOut(podsOfGroup('a', ['ready', 'starting'])), false);
+  assert.equal(isRollingOut(podsOfGroup('a', ['old', 'ready'])), true);
+  assert.equal(isRollingOut(podsOfGroup('a', ['ready', 'ready'], { isSeen: false })), true);
+  assert.equal(isRollingOut({ live: undefined, pods: [] }), false, 'there is no StatefulSet');
+});
+
+test('a pod is up to date unless it is old or being deleted', () => {
+  const running = podsOfGroup('a', ['ready', 'starting', 'old, ready', 'ending, ready', 'missing']);
+  assert.equal(countUpToDate(running), 2);
+});
+
+test('a pod is outdated if it is older than the ServiceAccount that it uses', () => {
+  const { live, pods } = podsOfGroup('a', ['ready']);
+  const at = (second: number) => ({ creationTimestamp: `2026-01-01T00:00:0${second}Z` });
+  const account = { metadata: { name: 'tm-a', uid: 'a', resourceVersion: '1', ...at(1) } };
+  const upToDate = (second: number, serviceAccountName: string): number =>
+    countUpToDate({
+      live,
+      account,
+      pods: pods.map(({ metadata }) => ({
+        metadata: { ...metadata, ...at(second) },
+        spec: { serviceAccountName },
+      })),
+    });
+  assert.deepEqual([upToDate(0, 'tm-a'), upToDate(1, 'tm-a'), upToDate(0, 'own')], [0, 1, 1]);
 });
 
 describe('a group that is scaled from two monitors to one', () => {

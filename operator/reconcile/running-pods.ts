@@ -10,16 +10,20 @@ export interface RunningPods {
   readonly live: Stored<KubeObject> | undefined;
   /** The pods that exist, by ordinal. */
   readonly pods: readonly Stored<PodObject>[];
+  /** The group's ServiceAccount, if it exists. */
+  readonly account?: Stored<KubeObject> | undefined;
 }
 
 export function runningPods(
   cluster: Pick<ClusterCache, 'storeOf' | 'pods'>,
   { name, namespace }: Pick<GroupPlan, 'name' | 'namespace'>,
 ): RunningPods {
-  const live = cluster.storeOf('StatefulSet').get(`${namespace}/${groupObjectName(name)}`);
+  const key = `${namespace}/${groupObjectName(name)}`;
+  const live = cluster.storeOf('StatefulSet').get(key);
   const replicas = (live as StatefulSetFacts | undefined)?.spec?.replicas ?? 0;
   return {
     live,
+    account: cluster.storeOf('ServiceAccount').get(key),
     pods: Array.from({ length: replicas }, (_, ordinal) =>
       cluster.pods.get(`${namespace}/${memberName(name, ordinal)}`),
     ).filter((pod) => pod !== undefined),
@@ -33,7 +37,6 @@ export interface StatefulSetFacts {
   readonly status?: {
     readonly observedGeneration?: number;
     readonly replicas?: number;
-    readonly readyReplicas?: number;
     readonly availableReplicas?: number;
     readonly updateRevision?: string;
   };
@@ -45,14 +48,30 @@ export interface StatefulSetFacts {
 export const isObserved = ({ metadata, status }: StatefulSetFacts): boolean =>
   (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0);
 
-/** Returns true if a pod was created from an earlier template. */
-export const isOutdated = ({ metadata }: Stored<PodObject>, { status }: StatefulSetFacts): boolean =>
-  metadata.labels?.['controller-revision-hash'] !== status?.updateRevision;
+/** Returns true if a pod has to be replaced: its template has changed, or its token has become invalid. */
+export const isOutdated = (pod: Stored<PodObject>, running: RunningPods): boolean =>
+  pod.metadata.labels?.['controller-revision-hash'] !==
+    (running.live as StatefulSetFacts | undefined)?.status?.updateRevision || hasStaleToken(pod, running);
+
+/**
+ * Returns true if a pod is older than its ServiceAccount. Its token names the deleted account, so the API
+ * server returns 401 until the kubelet renews the token, which can take most of an hour.
+ */
+export function hasStaleToken({ metadata, spec }: Stored<PodObject>, { account }: RunningPods): boolean {
+  if (account === undefined || spec?.serviceAccountName !== account.metadata.name) return false;
+  return Date.parse(metadata.creationTimestamp ?? '') < Date.parse(account.metadata.creationTimestamp ?? '');
+}
 
 /** Returns true if pods still have to be replaced after a change. */
-export function isRollingOut(set: StatefulSetFacts | undefined, pods: readonly Stored<PodObject>[]): boolean {
-  return set !== undefined && (!isObserved(set) || pods.some((pod) => isOutdated(pod, set)));
+export function isRollingOut(running: RunningPods): boolean {
+  const { live, pods } = running;
+  return live !== undefined && (!isObserved(live) || pods.some((pod) => isOutdated(pod, running)));
 }
+
+/** Returns the number of pods that do not have to be replaced. */
+export const countUpToDate = (running: RunningPods): number =>
+  running.pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !isOutdated(pod, running))
+    .length;
 
 /**
  * Returns the current number of monitors of a group whose spec asks for `replicas`. Surplus monitors count
@@ -67,14 +86,15 @@ export function monitorsNow(replicas: number, { live, pods }: RunningPods): numb
  * Returns a phrase for what must happen before surplus monitors are removed, or null. Kubernetes removes them
  * all together, so the remaining ones must be serving and up to date.
  */
-export function surplusWaitsFor(replicas: number, { live, pods }: RunningPods): string | null {
+export function surplusWaitsFor(replicas: number, running: RunningPods): string | null {
+  const { live, pods } = running;
   const isStaying = ({ metadata }: Stored<PodObject>): boolean =>
     parseMemberName(metadata.name).ordinal < replicas;
   const staying = pods.filter(isStaying);
   // The surplus monitors do not serve, and may be what the others are waiting for.
   if (staying.some(isServing) && !pods.some((pod) => isServing(pod) && !isStaying(pod))) return null;
   const set = (live ?? {}) as StatefulSetFacts;
-  if (!isObserved(set) || staying.some((pod) => isOutdated(pod, set)))
+  if (!isObserved(set) || staying.some((pod) => isOutdated(pod, running)))
     return 'the remaining monitors are replaced';
   return staying.some(isServing) ? null : 'one of the remaining monitors is ready';
 }
@@ -82,5 +102,5 @@ export function surplusWaitsFor(replicas: number, { live, pods }: RunningPods): 
 const replicasOf = (set: StatefulSetFacts): number => set.spec?.replicas ?? 0;
 
 /** A pod that is being deleted is still ready for a while, but does not count. */
-const isServing = (pod: Stored<PodObject>): boolean =>
+export const isServing = (pod: Stored<PodObject>): boolean =>
   pod.metadata.deletionTimestamp === undefined && isReady(pod);

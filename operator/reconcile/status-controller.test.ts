@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
-import { GroupController } from './group-controller.ts';
 import { StatusController } from './status-controller.ts';
 import { cdnOnFake } from './testing/cdn-on-fake.ts';
 import { pathOf } from './testing/groups-on-fake.ts';
@@ -10,14 +9,16 @@ import { pathOf } from './testing/groups-on-fake.ts';
 async function reporting(t: TestContext) {
   const ground = await cdnOnFake(t);
   const { server, context, cdns } = ground;
-  const controller = new StatusController(context, cdns, new GroupController(context, cdns));
+  const groups = { resultOf: () => ({ version: '', error: null, wait: null }) };
+  const controller = new StatusController(context, cdns, groups);
+  const reconcile = (name: string) => controller.reconcile(`cdn/${name}`, t.signal);
   /** Returns the status on the API server. The watch never reports it. */
   const report = async (name: string) => {
-    await controller.reconcile(`cdn/${name}`, t.signal);
+    await reconcile(name);
     return (server.objects.get(pathOf(GROUPS), name) as TrafficMonitorGroup).status ?? assert.fail(name);
   };
   const writes = (): number => server.requests.filter(({ path }) => path.endsWith('/status')).length;
-  return { ...ground, report, writes };
+  return { ...ground, reconcile, report, writes };
 }
 
 test('the status of a healthy group has its cachegroups and members', async (t) => {
@@ -57,4 +58,27 @@ test('a failover shows in the status of both groups, and in an event', async (t)
     [true, ['cg-a', 'cg-b'], failovers],
   );
   assert.match(events.join('\n'), /^Available is False/m);
+});
+
+test('a changed spec is not reported until it is planned', async (t) => {
+  const { want, context, cdns, reconcile, report, writes } = await reporting(t);
+  await report('a');
+  const group = context.cluster.groups.get('cdn/a') ?? assert.fail();
+  want('a', group.spec);
+  const changed = context.cluster.groups.get('cdn/a') ?? assert.fail();
+  Object.assign(changed.metadata, { generation: 9 });
+  await reconcile('a');
+  assert.equal(writes(), 1);
+  await cdns.reconcile(group.spec.cdn);
+  assert.equal((await report('a')).observedGeneration, 9);
+});
+
+test('the status of a deleted group is no error, and does not reach a new group of its name', async (t) => {
+  const { server, reconcile, events } = await reporting(t);
+  server.objects.remove(pathOf(GROUPS), 'a');
+  await reconcile('a');
+  server.objects.put(pathOf(GROUPS), { metadata: { name: 'a', namespace: 'cdn' } });
+  await reconcile('a');
+  assert.equal((server.objects.get(pathOf(GROUPS), 'a') as TrafficMonitorGroup).status, undefined);
+  assert.deepEqual(events, []);
 });

@@ -1,73 +1,41 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { AssignmentDocument, Failover, Handover } from '../../common/assignment/document.ts';
+import { farthestFrom } from '../../common/assignment/closest.ts';
+import type { Failover, Handover } from '../../common/assignment/document.ts';
 import { type CachegroupName, monitorName } from '../../common/ids.ts';
-import type { Stored } from '../../common/kube/objects.ts';
+import { isConflict, isNotFound } from '../../common/kube/api-error.ts';
+import { keyOf, type Stored } from '../../common/kube/objects.ts';
 import type {
   MemberStatus,
   TrafficMonitorGroup,
   TrafficMonitorGroupStatus,
 } from '../api/v1alpha1/trafficmonitorgroup.ts';
-import { GROUPS } from '../kube/kinds.ts';
 import { type CdnPlan, selectProblems } from '../planning/cdn-plan.ts';
-import { FIELD_MANAGER, groupSelector, memberName } from '../resources/names.ts';
+import { groupSelector } from '../resources/names.ts';
 import type { CdnController, CdnView } from './cdn-controller.ts';
-import { type Findings, isGood, type KnownCondition, transitions, updateConditions } from './conditions.ts';
-import type { Outcome } from './controller.ts';
-import { buildConditions, type ConditionFacts, type MemberFacts, type Wait } from './group-conditions.ts';
-import type { GroupController } from './group-controller.ts';
+import { type KnownCondition, statusTime, updateConditions } from './conditions.ts';
+import { CONFLICT_MS, EvictionRefusedError, type Outcome } from './controller.ts';
+import { buildConditions, type ConditionFacts } from './group-conditions.ts';
+import type { ApplyResult, GroupController } from './group-controller.ts';
+import { type MemberFacts, MemberInspector } from './member-facts.ts';
 import type { OperatorContext } from './operator-context.ts';
-import { explainSilence } from './pod-trouble.ts';
-import { type ResolvedGroup, resolveGroup } from './resolve-group.ts';
+import { type ResolvedGroup, resolveGroup, specVersion } from './resolve-group.ts';
+import { idleLimitMs, isUnfinished, lastProgressMs } from './rollout-conditions.ts';
 import {
+  countUpToDate,
   isRollingOut,
-  monitorsNow,
   type RunningPods,
   runningPods,
   type StatefulSetFacts,
 } from './running-pods.ts';
+import { StatusWriter } from './status-writer.ts';
+import { isUnreported, UNMANAGED_MS, unmanagedConditions } from './unmanaged-groups.ts';
 
-/** Writes the status of each group. Separate from `GroupController`, so that monitors never wait for it. */
-export class StatusController {
-  readonly #context: OperatorContext;
-  readonly #cdns: CdnController;
-  readonly #groups: GroupController;
-  readonly #writer: GroupStatusWriter;
-
-  constructor(context: OperatorContext, cdns: CdnController, groups: GroupController) {
-    this.#context = context;
-    this.#cdns = cdns;
-    this.#groups = groups;
-    this.#writer = new GroupStatusWriter(context);
-  }
-
-  async reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const { cluster, settings, metrics } = this.#context;
-    const resource = cluster.groups.get(key);
-    if (resource === undefined) {
-      metrics.groupGone(key);
-      this.#writer.forget(key);
-      return {};
-    }
-    const group = resolveGroup(resource, settings);
-    const view = this.#cdns.viewOf(group.plan.cdn);
-    if (view === null) return {};
-    const known = this.#cdns.documents.of(group.plan, view.plan?.documents.get(group.plan.name));
-    const writeFailure = this.#groups.errorOf(key) ?? view.writeFailure?.problem ?? null;
-    const inputs = { view, writeFailure, wait: this.#groups.waitOf(key), stored: known };
-    const wakeMs = await this.#writer.write(resource, group, inputs, signal);
-    return wakeMs === null ? {} : { requeueAfterMs: wakeMs };
-  }
-}
-
-/** Input for a group's status that is not in the watched objects. */
+/** All input for the status of a group. */
 interface StatusInputs {
+  readonly group: ResolvedGroup;
   readonly view: CdnView;
-  /** The error from applying the objects, or null. */
-  readonly writeFailure: string | null;
-  /** The reason why a change is not complete yet, or null. */
-  readonly wait: Wait | null;
-  /** The document that the group's monitors can read. */
-  readonly stored: AssignmentDocument | null;
+  readonly result: ApplyResult;
+  readonly running: RunningPods;
+  readonly members: readonly MemberFacts[];
 }
 
 /**
@@ -81,117 +49,143 @@ const UNCONFIRMED_RECHECK_MS = 1000;
 const APPLYING_MS = 5000;
 const APPLYING_GROUP_MS = 50;
 
-/** Reports the state of each group: status, conditions, events, metrics. Writes only changes. */
-class GroupStatusWriter {
+/**
+ * Reports the state of each group in its status and in metrics. Separate from `GroupController`, so that
+ * monitors never wait for it.
+ */
+export class StatusController {
   readonly #context: OperatorContext;
-  /** Key → the last written status and the version before it. Counts until the watch reports the write. */
-  readonly #written = new Map<
-    string,
-    { readonly baseVersion: string; readonly status: TrafficMonitorGroupStatus }
-  >();
+  readonly #cdns: CdnController;
+  readonly #groups: Pick<GroupController, 'resultOf'>;
+  readonly #members: MemberInspector;
+  readonly #writer: StatusWriter;
 
-  constructor(context: OperatorContext) {
+  constructor(context: OperatorContext, cdns: CdnController, groups: Pick<GroupController, 'resultOf'>) {
     this.#context = context;
+    this.#cdns = cdns;
+    this.#groups = groups;
+    this.#members = new MemberInspector(context);
+    this.#writer = new StatusWriter(context);
   }
 
-  /** @param key `namespace/name` of a group that is gone */
-  forget(key: string): void {
-    this.#written.delete(key);
-  }
-
-  /** Returns the ms until the status must be recomputed even without events, or null. */
-  async write(
-    resource: Stored<TrafficMonitorGroup>,
-    group: ResolvedGroup,
-    inputs: StatusInputs,
-    signal: AbortSignal,
-  ): Promise<number | null> {
-    const { statusApi, metrics, wallMs, nowMs, liveness } = this.#context;
-    const { name, namespace = '', generation = 0, resourceVersion } = resource.metadata;
-    const key = `${namespace}/${name}`;
-    const { view } = inputs;
-    const written = this.#written.get(key);
-    const current = written?.baseVersion === resourceVersion ? written.status : resource.status;
-    const before = current?.conditions ?? [];
-    const running = runningPods(this.#context.cluster, group.plan);
-    const set = (running.live ?? {}) as StatefulSetFacts;
-    const members = await this.#collectMembers(group, running, signal);
-    // A new operator counts all members as live at first, so the old status is more accurate.
-    if (before.length > 0 && members.some(({ name }) => liveness.isUnconfirmed(name, nowMs())))
-      return UNCONFIRMED_RECHECK_MS;
-    const facts = this.#factsOf(group, inputs, running, members, before);
-    const findings = buildConditions(facts);
-    const cachegroups = cachegroupsOf(group, view);
-    const status: TrafficMonitorGroupStatus = {
-      observedGeneration: generation,
-      replicas: set.status?.replicas ?? 0,
-      readyReplicas: set.status?.readyReplicas ?? 0,
-      selector: selectorText(groupSelector(group.plan.cdn, group.plan.name)),
-      revision: facts.revision,
-      appliedMembers: `${appliedCount(facts)}/${facts.members.length}`,
-      onDuty: !facts.inactive,
-      cachegroupCount: cachegroups.length,
-      cachegroups,
-      handovers: handoversOf(group, view),
-      failovers: failoversOf(group, view),
-      members: this.#memberStatuses(namespace, members),
-      conditions: updateConditions(before, findings, { generation, nowMs: wallMs() }),
-    };
-    metrics.group(key, name, {
-      cdn: group.plan.cdn,
-      cachegroups: cachegroups.length,
-      members: facts.members.length,
-      live: facts.members.filter(({ live }) => live).length,
-      ready: facts.members.filter(({ live, ready }) => live && ready).length,
-      applied: appliedCount(facts),
-      conditions: findings,
-    });
-    const wakeMs = earliest([
-      ...members.map(({ requeueAfterMs }) => requeueAfterMs),
-      applyingMs(facts, view, this.#context),
-    ]);
-    if (isDeepStrictEqual(status, current)) return wakeMs;
-    await statusApi.mergePatch(
-      GROUPS,
-      { name, namespace },
-      { status },
-      { subresource: 'status', fieldManager: FIELD_MANAGER, signal },
-    );
-    this.#written.set(key, { baseVersion: resourceVersion, status });
-    this.#announce(resource, before, findings);
-    return wakeMs;
-  }
-
-  #announce(
-    resource: Stored<TrafficMonitorGroup>,
-    before: Parameters<typeof transitions>[0],
-    findings: Findings,
-  ): void {
-    const { name, namespace = '', uid } = resource.metadata;
-    const subject = { apiVersion: GROUPS.apiVersion, kind: GROUPS.kind, name, namespace, uid };
-    const log = this.#context.log.about(GROUPS.kind, `${namespace}/${name}`);
-    for (const { type, finding } of transitions(before, findings)) {
-      const good = isGood(type, finding) || type === 'Progressing';
-      const text = `${type} is ${finding.status}, ${finding.reason}: ${finding.message}`;
-      if (good) log.info(text);
-      else log.warning(text);
-      this.#context.events.record(subject, {
-        type: good ? 'Normal' : 'Warning',
-        reason: finding.reason,
-        action: `Observe${type}`,
-        note: text,
-      });
+  async reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const { cluster, settings, metrics } = this.#context;
+    const resource = cluster.groups.get(key);
+    if (resource === undefined) {
+      metrics.groupGone(key);
+      this.#members.forget(key);
+      this.#writer.forget(key);
+      return {};
+    }
+    try {
+      const wakeMs =
+        settings.cdn === null || settings.cdn === resource.spec.cdn
+          ? await this.#report(resource, signal)
+          : await this.#reportUnmanaged(resource, settings.cdn, signal);
+      return wakeMs === null ? {} : { requeueAfterMs: wakeMs };
+    } catch (error) {
+      // The group has changed or is gone, and the watch will report that soon.
+      if (isConflict(error) || isNotFound(error)) return { requeueAfterMs: CONFLICT_MS };
+      throw error;
     }
   }
 
+  /** Returns the ms until the group must be checked again, or null. */
+  async #reportUnmanaged(
+    resource: Stored<TrafficMonitorGroup>,
+    managedCdn: string,
+    signal: AbortSignal,
+  ): Promise<number | null> {
+    const { firstSeen, nowMs, wallMs } = this.#context;
+    if (!isUnreported(resource)) return null;
+    const { uid, generation = 0 } = resource.metadata;
+    const leftMs = firstSeen.of(uid, nowMs()) + UNMANAGED_MS - nowMs();
+    if (leftMs > 0) return Math.ceil(leftMs);
+    const before = this.#writer.current(resource).conditions ?? [];
+    const findings = unmanagedConditions(resource, managedCdn);
+    const conditions = updateConditions(before, findings, { generation, nowMs: wallMs() });
+    await this.#writer.write(resource, { observedGeneration: generation, conditions }, signal);
+    return null;
+  }
+
+  /** Returns the ms until the status must be recomputed even without events, or null. */
+  async #report(resource: Stored<TrafficMonitorGroup>, signal: AbortSignal): Promise<number | null> {
+    const { cluster, settings, metrics, liveness, nowMs, wallMs } = this.#context;
+    const group = resolveGroup(resource, settings);
+    const view = this.#cdns.viewOf(group.plan.cdn);
+    const result = this.#groups.resultOf(group);
+    // Until a change is planned and written, the old monitors would look up to date. Both steps queue the group.
+    if (view === null || result === null || !view.plannedSpecs.has(specVersion(group))) return null;
+    const current = this.#writer.current(resource);
+    const before = current.conditions ?? [];
+    const running = runningPods(cluster, group.plan);
+    const members = await this.#members.inspect(group, running, signal);
+    // A new operator counts all members as live at first, so the old status is more accurate.
+    if (before.length > 0 && members.some(({ name }) => liveness.isUnconfirmed(name, nowMs())))
+      return UNCONFIRMED_RECHECK_MS;
+    const inputs = { group, view, result, running, members };
+    const fields = this.#fieldsOf(inputs);
+    const progressMs = lastProgressMs(current, fields) ?? wallMs();
+    const facts = this.#factsOf(inputs, before, wallMs() - progressMs);
+    const findings = buildConditions(facts);
+    const conditions = updateConditions(before, findings, { generation: group.generation, nowMs: wallMs() });
+    const lastProgressTime = isUnfinished({ conditions }) ? statusTime(progressMs) : current.lastProgressTime;
+    metrics.group(keyOf(resource), group.plan.name, {
+      cdn: group.plan.cdn,
+      cachegroups: fields.cachegroupCount,
+      members: members.length,
+      live: members.filter(({ live }) => live).length,
+      ready: members.filter(({ ready }) => ready).length,
+      applied: appliedCount(members, facts.revision),
+      updated: fields.updatedReplicas,
+      conditions: findings,
+    });
+    const progress = lastProgressTime === undefined ? {} : { lastProgressTime };
+    await this.#writer.write(resource, { ...fields, ...progress, conditions }, signal);
+    return earliest([
+      ...members.map(({ requeueAfterMs }) => requeueAfterMs),
+      applyingMs(facts, view, this.#context),
+      findings.Reconciling.status === 'True' ? idleLimitMs(facts) - facts.idleMs : null,
+    ]);
+  }
+
+  /** The status without the conditions. */
+  #fieldsOf({ group, view, running, members }: StatusInputs) {
+    const { hash } = this.#context.settings;
+    const { plan } = group;
+    const revision = this.#revisionOf(group, view);
+    const cachegroups = cachegroupsOf(group, view);
+    return {
+      observedGeneration: group.generation,
+      ...(hash === null ? {} : { operatorSettingsHash: hash }),
+      replicas: (running.live as StatefulSetFacts | undefined)?.status?.replicas ?? 0,
+      readyReplicas: members.filter(({ ready, isPodReady }) => ready && isPodReady).length,
+      updatedReplicas: countUpToDate(running),
+      selector: selectorText(groupSelector(plan.cdn, plan.name)),
+      revision,
+      appliedMembers: `${appliedCount(members, revision)}/${members.length}`,
+      onDuty: !isInactive(group, view),
+      cachegroupCount: cachegroups.length,
+      cachegroups,
+      ...farthestOf(group, view, cachegroups),
+      handovers: handoversOf(group, view),
+      failovers: failoversOf(group, view),
+      members: this.#memberStatuses(plan.namespace, members),
+    } satisfies TrafficMonitorGroupStatus;
+  }
+
+  /** A paused group keeps an older revision on purpose. */
+  #revisionOf({ plan, state }: ResolvedGroup, { plan: cdnPlan }: CdnView): number {
+    if (state !== 'paused') return cdnPlan?.revision ?? 0;
+    return this.#cdns.documents.of(plan, cdnPlan?.documents.get(plan.name))?.revision ?? 0;
+  }
+
   #factsOf(
-    group: ResolvedGroup,
-    { view, writeFailure, wait, stored }: StatusInputs,
-    { live, pods }: RunningPods,
-    members: readonly MemberFacts[],
+    { group, view, result, running, members }: StatusInputs,
     before: readonly KnownCondition[],
+    idleMs: number,
   ): ConditionFacts {
-    const { plan, state, isForegroundDeleted } = group;
+    const { plan, state, isForegroundDeleted, progressDeadlineMs } = group;
     const { plan: cdnPlan, keeper } = view;
     const { nowMs } = this.#context;
     return {
@@ -199,15 +193,17 @@ class GroupStatusWriter {
       leaving: state === 'leaving',
       foregroundDeleted: isForegroundDeleted,
       members,
-      // A paused group keeps an older revision on purpose.
-      revision: (state === 'paused' ? stored?.revision : cdnPlan?.revision) ?? 0,
+      revision: this.#revisionOf(group, view),
       revisionIsNew: cdnPlan !== null && nowMs() < appliedByMs(cdnPlan),
-      rollingOut: isRollingOut(live as StatefulSetFacts | undefined, pods),
-      wait,
+      rollingOut: isRollingOut(running),
+      wait: result.wait,
+      idleMs,
+      progressDeadlineMs,
+      isEvictionRefused: result.wait instanceof EvictionRefusedError,
       handovers: handoversOf(group, view).length,
-      inactive: cdnPlan?.inactiveGroups.has(plan.name) ?? false,
+      inactive: isInactive(group, view),
       failoverCount: failoversOf(group, view).filter(({ standIn }) => standIn === plan.name).length,
-      applyError: writeFailure,
+      applyError: result.error ?? view.writeFailure?.problem ?? null,
       trafficOps: keeper.facts,
       secret: `${plan.namespace}/${plan.trafficOps.secretName}`,
       lastTrafficOpsCondition: before.find(({ type }) => type === 'TrafficOpsReachable') ?? null,
@@ -216,34 +212,6 @@ class GroupStatusWriter {
       withoutBackup: cdnPlan?.withoutBackup.get(plan.name) ?? [],
       lastPathsCondition: before.find(({ type }) => type === 'FailoverPathsOpen') ?? null,
     };
-  }
-
-  async #collectMembers(
-    { plan, state }: ResolvedGroup,
-    running: RunningPods,
-    signal: AbortSignal,
-  ): Promise<(MemberFacts & { requeueAfterMs: number | null })[]> {
-    const { liveness, nowMs } = this.#context;
-    const set = running.live as StatefulSetFacts | undefined;
-    // A new number of replicas does not count during a pause.
-    const length = (state === 'paused' ? set?.spec?.replicas : null) ?? monitorsNow(plan.replicas, running);
-    const members = Array.from({ length }, async (_, ordinal) => {
-      const name = memberName(plan.name, ordinal);
-      const report = liveness.of(name)?.report;
-      const live = liveness.isLive(name, nowMs());
-      const silence = live ? null : await explainSilence(this.#context, plan, name, running, signal);
-      return {
-        name,
-        live,
-        ready: report?.ready ?? false,
-        notReadyReason: (live ? report?.notReadyReason : silence?.cause) ?? '',
-        trafficOpsProblem: report?.trafficOpsProblem ?? '',
-        appliedRevision: report?.appliedRevision ?? 0,
-        starting: silence?.isStarting ?? false,
-        requeueAfterMs: silence?.requeueAfterMs ?? null,
-      };
-    });
-    return Promise.all(members);
   }
 
   #memberStatuses(namespace: string, members: readonly MemberFacts[]): MemberStatus[] {
@@ -255,13 +223,29 @@ class GroupStatusWriter {
         name: monitorName(name),
         ...(node === undefined ? {} : { node }),
         live,
-        ready: live && ready,
+        ready,
         ...(report === undefined
           ? {}
           : { appliedRevision, polledRevision: report.polledRevision, unpolledCachegroups: report.unpolled }),
       };
     });
   }
+}
+
+const isInactive = ({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): boolean =>
+  cdnPlan?.inactiveGroups.has(plan.name) ?? false;
+
+/** The field is left out if the group has no known position or no cachegroups. */
+function farthestOf(
+  { location }: ResolvedGroup,
+  { keeper }: CdnView,
+  cachegroups: readonly CachegroupName[],
+): Pick<TrafficMonitorGroupStatus, 'farthestCachegroup'> {
+  const known = keeper.snapshot?.monitoring.cachegroups;
+  const position = location === null ? undefined : known?.get(location);
+  const places = cachegroups.map((name) => ({ name, coordinates: known?.get(name) ?? null }));
+  const farthest = position === undefined ? null : farthestFrom(position, places);
+  return farthest === null ? {} : { farthestCachegroup: farthest };
 }
 
 function cachegroupsOf({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): CachegroupName[] {
@@ -284,7 +268,7 @@ function failoversOf({ plan }: ResolvedGroup, { plan: cdnPlan }: CdnView): Failo
   return failovers.filter(({ home, standIn }) => home === plan.name || standIn === plan.name);
 }
 
-const appliedCount = ({ members, revision }: ConditionFacts): number =>
+const appliedCount = (members: readonly MemberFacts[], revision: number): number =>
   members.filter(({ appliedRevision }) => revision > 0 && appliedRevision === revision).length;
 
 /** The monotonic time by which all monitors should have applied the revision. */

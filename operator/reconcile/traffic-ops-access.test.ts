@@ -32,7 +32,9 @@ interface Written {
 
 /** The objects of groups that run, as the operator has written them, and then changed. */
 function running(plans: readonly GroupPlan[], change = (_: Written): void => {}): ClusterCache {
-  const stores = new Map(['StatefulSet', 'ConfigMap'].map((kind) => [kind, new Store<KubeObject>()]));
+  const stores = new Map(
+    ['StatefulSet', 'ConfigMap', 'ServiceAccount'].map((kind) => [kind, new Store<KubeObject>()]),
+  );
   for (const manifest of plans.flatMap((plan) => [groupConfigMap(plan, null), statefulSet(plan)])) {
     const object = structuredClone(manifest);
     Object.assign(object.metadata ?? {}, { resourceVersion: '1' });

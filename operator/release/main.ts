@@ -1,7 +1,7 @@
 /**
  * The program in the Helm hooks of the chart: `apply` creates and changes the groups of a release,
- * `uninstall` deletes them, `check` tests the Service of the routers. Exit status 1: it failed. 2: it failed,
- * and a retry would fail too.
+ * `wait` waits for them, `uninstall` deletes them, `check` tests the rollout and the Service of the routers.
+ * Exit status 1: it failed. 2: it failed, and a retry would fail too.
  */
 import { readFileSync } from 'node:fs';
 import { KubeApi } from '../../common/kube/api.ts';
@@ -13,10 +13,11 @@ import { findCluster } from '../kube/kube-config.ts';
 import { readVariable } from '../settings.ts';
 import { decodeGroups } from './desired-groups.ts';
 import { RefusedError, ReleaseGroups, type ReleaseGroupsOptions } from './release-groups.ts';
+import { checkRollout, waitForGroups } from './rollout.ts';
 import { checkRouterService } from './router-check.ts';
 import { uninstall } from './uninstall.ts';
 
-const usageOf = (command: string): string => `usage: ${command} apply|remove|check|uninstall`;
+const usageOf = (command: string): string => `usage: ${command} apply|remove|check|uninstall|wait`;
 
 const RELEASE: Program = {
   command: 'traffic-monitor-release',
@@ -26,9 +27,10 @@ const RELEASE: Program = {
 Runs in the Helm hooks of the chart, which set its environment variables.
 
   apply           create and change the groups of the release
-  uninstall       delete them, unless the release is still installed
+  wait            wait until the groups of its CDN are ready
+  uninstall       delete the release's groups, unless the release is still installed
   remove          delete them without that check; for earlier charts
-  check           test the Service of the routers
+  check           test that no rollout is stuck, and the Service of the routers
   --help, -h      show this text
   --version       show the version
 
@@ -62,17 +64,27 @@ async function main(args: readonly string[]): Promise<void> {
       );
     case 'remove':
       return withRelease((release) => new ReleaseGroups(release).remove());
+    case 'wait':
+      return withRelease((release) => waitForGroups({ ...release, settingsHash: required('SETTINGS_HASH') }));
     case 'check':
-      return log(
-        await checkRouterService({
-          url: required('ROUTER_URL'),
-          deadlineMs: deadlineMs(),
-          clock: monotonicClock,
-        }),
-      );
+      return check();
     default:
       throw new Error(usageOf(startedAs(RELEASE)));
   }
+}
+
+async function check(): Promise<void> {
+  // Earlier charts set no hash, and give this pod no token. A release without the Service sets no URL.
+  const settingsHash = readVariable(process.env, 'SETTINGS_HASH');
+  if (settingsHash !== null) await withRelease((release) => checkRollout({ ...release, settingsHash }));
+  if (settingsHash !== null && process.env['ROUTER_URL'] === undefined) return;
+  log(
+    await checkRouterService({
+      url: required('ROUTER_URL'),
+      deadlineMs: deadlineMs(),
+      clock: monotonicClock,
+    }),
+  );
 }
 
 async function withRelease(work: (release: ReleaseGroupsOptions) => Promise<void>): Promise<void> {

@@ -164,7 +164,7 @@ export class ReleaseGroups {
     if (foreign.length === 0) return;
     const { namespace, release } = this.#options;
     throw new RefusedError(
-      `no group was changed, because these groups do not belong to release ${release}: ${namesOf(foreign)}. Choose other names, or add them to the release: kubectl label tmg -n ${namespace} ${foreign[0]?.metadata.name} ${RELEASE_LABEL}=${release} --overwrite`,
+      `no group was changed, because these groups do not belong to release ${release}: ${namesOf(foreign)}. Choose other names, or add them to the release: kubectl label tmg -n ${namespace} ${foreign.map(({ metadata }) => metadata.name).join(' ')} ${RELEASE_LABEL}=${release} --overwrite`,
     );
   }
 

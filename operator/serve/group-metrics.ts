@@ -13,6 +13,8 @@ export interface GroupValues {
   readonly ready: number;
   /** Members that have applied the current revision. */
   readonly applied: number;
+  /** Pods that do not have to be replaced. */
+  readonly updated: number;
   readonly conditions: Findings;
 }
 
@@ -31,7 +33,7 @@ const CDN_GAUGES = {
 
 type CdnGauge = keyof typeof CDN_GAUGES;
 
-const STATES = ['desired', 'live', 'ready', 'applied'] as const;
+const STATES = ['desired', 'live', 'ready', 'applied', 'updated'] as const;
 const STATUSES = ['True', 'False', 'Unknown'] as const;
 
 /** Metrics of CDNs and groups: docs/metrics.md. Only the leader has values. */
@@ -61,7 +63,7 @@ export class GroupMetrics {
     });
     this.#monitors = new Gauge({
       name: 'tm_operator_group_monitors',
-      help: 'Monitors of a group: desired, live, ready, and those that have applied the current assignment.',
+      help: 'Monitors of a group: desired, live, ready, applied (has the current assignment) and updated (its pod is up to date).',
       labelNames: ['cdn', 'group', 'state'],
       registers,
     });
@@ -115,6 +117,7 @@ export class GroupMetrics {
       live: values.live,
       ready: values.ready,
       applied: values.applied,
+      updated: values.updated,
     };
     for (const state of STATES) this.#monitors.set({ ...labels, state }, counts[state]);
     for (const type of CONDITION_TYPES) {

@@ -1,7 +1,7 @@
 import { dump } from 'js-yaml';
 import { operatorRules } from '../../operator/resources/operator-rules.ts';
 import { readProjectFile } from '../project-files.ts';
-import { valuesSchema } from './values-schema.ts';
+import { valueFormats, valuesSchema } from './values-schema.ts';
 import { readValues, valuesTable } from './values-table.ts';
 
 const chart = 'helm/traffic-monitor';
@@ -12,6 +12,7 @@ export function chartFiles(definition: string): readonly (readonly [file: string
     [`${chart}/files/trafficmonitorgroups.yaml`, definition],
     [`${chart}/files/operator-rules.yaml`, operatorRole()],
     [`${chart}/files/default-values.json`, defaultValues()],
+    [`${chart}/files/value-formats.json`, `${JSON.stringify(valueFormats(), null, 2)}\n`],
     [`${chart}/values.schema.json`, `${JSON.stringify(valuesSchema(), null, 2)}\n`],
     [`${chart}/README.md`, withTable(readProjectFile(`${chart}/README.md`))],
   ];

@@ -1,3 +1,6 @@
+import { QUANTITY_RULE } from '../../operator/api/v1alpha1/pod-schema.ts';
+import { formed } from './value-formats.ts';
+
 type Schema = Readonly<Record<string, unknown>>;
 
 const text = { type: 'string' };
@@ -5,13 +8,15 @@ const text = { type: 'string' };
 const textOrNull = { type: ['string', 'null'] };
 const list = (items: Schema): Schema => ({ type: 'array', items });
 
+export const quantity = formed(
+  '^[+-]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$',
+  QUANTITY_RULE.message,
+);
+
 /** With null, the chart leaves the field out. */
 const quantities = {
   type: ['object', 'null'],
-  additionalProperties: {
-    type: ['number', 'string', 'null'],
-    pattern: '^[+-]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$',
-  },
+  additionalProperties: { ...quantity, type: ['number', 'string', 'null'] },
 };
 
 /** `resources` of a container. */

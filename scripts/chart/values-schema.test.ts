@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ajv } from 'ajv';
-import { valuesSchema } from './values-schema.ts';
+import type { Form } from '../../operator/api/v1alpha1/schema-kinds.ts';
+import { valueFormats, valuesSchema } from './values-schema.ts';
 
 const validate = new Ajv({ strictTypes: false }).compile(valuesSchema());
 const isTaken = (more: object): boolean => validate({ cdn: 'my-cdn', ...more });
@@ -16,7 +17,7 @@ test('a group may set a default of all groups to null, at any depth', () => {
   };
   assert.ok(isTaken({ groups: { emea } }), JSON.stringify(validate.errors));
   assert.ok(!isTaken({ groupDefaults: emea }), 'there is nothing to leave out');
-  assert.ok(!isTaken({ groups: { emea: { resources: { limits: { memory: '2 GB' } } } } }));
+  assert.ok(!isTaken({ groups: { emea: { resources: { limits: { memory: true } } } } }));
 });
 
 test('a group may be left blank', () => {
@@ -30,23 +31,19 @@ test('quantities may be null', () => {
   assert.ok(isTaken({ operator: { resources }, hooks: { resources } }), JSON.stringify(validate.errors));
 });
 
-test('common labels have names and values that Kubernetes accepts', () => {
-  const accepted = {
-    team: 'cdn',
-    'example.net/cost-center': '4_7.a',
-    'a.b': '',
-    [`x/${'a'.repeat(63)}`]: 'b',
-  };
-  assert.ok(isTaken({ commonLabels: accepted }), JSON.stringify(validate.errors));
-  const names = ['a b', '', '-a', 'a-', 'a/b/c', '/a', 'a/', 'A.net/a', 'a..b/c', 'a'.repeat(64)];
-  for (const name of names) assert.ok(!isTaken({ commonLabels: { [name]: 'a' } }), name);
-  for (const value of ['a b', '-a', 'a'.repeat(64), 7])
-    assert.ok(!isTaken({ commonLabels: { team: value } }), `${value}`);
+test('the schema has no pattern, whose error would be a regular expression', () => {
+  assert.doesNotMatch(JSON.stringify(valuesSchema()), /"(pattern|form)":/);
 });
 
-test('the ID of the user is one that Kubernetes accepts', () => {
-  assert.ok(isTaken({ runAsUser: 2_147_483_647 }));
-  assert.ok(isTaken({ runAsUser: null }));
-  assert.ok(!isTaken({ runAsUser: 3_000_000_000 }));
-  assert.ok(!isTaken({ runAsUser: 0 }));
+test('common labels have names and values that Kubernetes accepts', () => {
+  const { commonLabels } = valueFormats()['properties'] as { commonLabels: Record<string, { form: Form }> };
+  const isName = (name: string) => new RegExp(commonLabels['propertyNames']?.form.pattern ?? '').test(name);
+  const isValue = (value: string) =>
+    new RegExp(commonLabels['additionalProperties']?.form.pattern ?? '').test(value);
+  for (const name of ['team', 'example.net/cost-center', 'a.b', `x/${'a'.repeat(63)}`])
+    assert.ok(isName(name), name);
+  for (const name of ['a b', '', '-a', 'a-', 'a/b/c', '/a', 'a/', 'A.net/a', 'a..b/c', 'a'.repeat(64)])
+    assert.ok(!isName(name), name);
+  assert.deepEqual(['cdn', '4_7.a', '', 'a b', '-a'].filter(isValue), ['cdn', '4_7.a', '']);
+  for (const value of ['a'.repeat(64), 7]) assert.ok(!isTaken({ commonLabels: { team: value } }), `${value}`);
 });

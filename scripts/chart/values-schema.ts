@@ -1,6 +1,8 @@
-import { openApi } from '../../operator/api/v1alpha1/schema-kinds.ts';
+import { QUANTITY_RULE } from '../../operator/api/v1alpha1/pod-schema.ts';
+import { type Form, HTTP_URL, openApi, type Rule } from '../../operator/api/v1alpha1/schema-kinds.ts';
 import { specSchema } from '../../operator/api/v1alpha1/spec-schema.ts';
-import { podSpec, resources, toleration, variable } from './pod-values.ts';
+import { podSpec, quantity, resources, toleration, variable } from './pod-values.ts';
+import { formed, onlyForms, withoutForms } from './value-formats.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
 
@@ -14,13 +16,22 @@ const anything = { type: 'object' };
 /** May have a DNS name and a slash before it. */
 const labelName = {
   maxLength: 317,
-  pattern:
+  ...formed(
     '^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$',
+    'must be a label name such as team or example.net/team',
+  ),
 };
 const labelValue = {
-  type: 'string',
   maxLength: 63,
-  pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$',
+  ...formed(
+    '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$',
+    'must be a label value: letters and digits, with -, _ and . between them',
+  ),
+};
+const orEmpty = ({ pattern, message }: Form): Schema => formed(`^$|${pattern}`, message);
+const DURATION: Form = {
+  pattern: '^[0-9]+(ms|s|m)$',
+  message: 'must be a duration such as 500ms, 15s or 1m',
 };
 const list = (items: Schema): Schema => ({ type: 'array', items });
 
@@ -35,8 +46,8 @@ const exactly = (properties: Schema, more: Schema = {}): Schema => ({
 const monitoring = exactly({
   enabled: flag,
   labels: texts,
-  interval: { type: 'string', pattern: '^[0-9]+(ms|s|m)$' },
-  scrapeTimeout: { type: 'string', pattern: '^([0-9]+(ms|s|m))?$' },
+  interval: formed(DURATION.pattern, DURATION.message),
+  scrapeTimeout: orEmpty(DURATION),
   relabelings: list(anything),
   metricRelabelings: list(anything),
 });
@@ -46,7 +57,7 @@ const selector = exactly({ matchLabels: texts, matchExpressions: list(anything) 
 const peer = exactly(
   {
     ipBlock: exactly(
-      { cidr: { type: 'string', pattern: '/[0-9]+$' }, except: list(text) },
+      { cidr: formed('/[0-9]+$', 'must be an address range such as 192.0.2.0/24'), except: list(text) },
       { required: ['cidr'] },
     ),
     namespaceSelector: selector,
@@ -67,7 +78,12 @@ const onlyWith = (types: readonly string[], fields: readonly string[]): Schema =
 });
 
 /** The schema of the chart's values: `values.schema.json`. */
-export function valuesSchema(): Schema {
+export const valuesSchema = (): Schema => withoutForms(schemaWithForms()) as Schema;
+
+/** The formats of the chart's strings: `files/value-formats.json`. */
+export const valueFormats = (): Schema => onlyForms(schemaWithForms()) ?? {};
+
+function schemaWithForms(): Schema {
   const { cdn, ...groupSpec } = groupFields() as Readonly<Record<string, Schema>>;
   const group = exactly(groupSpec);
   const service = groupSpec['service'] ?? {};
@@ -78,30 +94,41 @@ export function valuesSchema(): Schema {
     title: 'Values of the chart traffic-monitor',
     ...exactly({
       // Empty by default: "helm lint" accepts that, and the templates ask for a name.
-      cdn: { ...cdn, minLength: 0, pattern: `^$|${cdn?.['pattern']}` },
+      cdn: { ...cdn, minLength: 0, ...orEmpty(cdn?.['form'] as Form) },
       trafficOps: exactly({
-        url: { type: 'string', pattern: '^(https?://[^\\s/?#@]+(/[^\\s?#]*)?)?$' },
+        url: orEmpty(HTTP_URL),
         existingSecret: text,
         username: text,
         password: text,
         insecure: flag,
         ca: text,
         existingCaConfigMap: text,
-        otherSecrets: list({ type: 'string', pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$' }),
+        otherSecrets: list(
+          formed(
+            '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$',
+            'must be the name of a Secret: lower-case letters, digits, - and .',
+          ),
+        ),
         shrinkHoldSeconds: whole(0),
         maxMebibytes: whole(1),
       }),
       groupDefaults: group,
       groups: {
         type: 'object',
-        propertyNames: { pattern: '^[a-z]([-a-z0-9]*[a-z0-9])?$', maxLength: 40 },
+        propertyNames: {
+          maxLength: 40,
+          ...formed(
+            '^[a-z]([-a-z0-9]*[a-z0-9])?$',
+            'must have only lower-case letters, digits and -, and begin with a letter',
+          ),
+        },
         // Null, as in `emea:`, is a group with only the defaults.
         additionalProperties: { ...exactly(orNull(groupSpec)), type: ['object', 'null'] },
       },
       image: exactly({
         repository: { type: 'string', minLength: 1 },
         tag: text,
-        digest: { type: 'string', pattern: '^(sha256:[0-9a-f]{64})?$' },
+        digest: formed('^(sha256:[0-9a-f]{64})?$', 'must be sha256: and 64 hexadecimal digits'),
         pullPolicy: oneOf('Always', 'IfNotPresent', 'Never'),
       }),
       imagePullSecrets: list({ anyOf: [text, exactly({ name: text }, { required: ['name'] })] }),
@@ -145,7 +172,10 @@ export function valuesSchema(): Schema {
       networkPolicy: exactly({ enabled: flag, monitorSources: list(peer), operatorSources: list(peer) }),
       metrics: exactly({
         // It becomes part of JSON strings and of templates for Prometheus: no quotes, and no braces except in {cdn}.
-        webUiUrl: { type: 'string', pattern: '^(https?://([-A-Za-z0-9._~:/%+=,;\\[\\]]|[{]cdn[}])+)?$' },
+        webUiUrl: formed(
+          '^(https?://([-A-Za-z0-9._~:/%+=,;\\[\\]]|[{]cdn[}])+)?$',
+          'must be an http or https URL without user, query, fragment or quotes; it may contain {cdn}',
+        ),
         serviceMonitor: monitoring,
         podMonitor: monitoring,
         prometheusRule: exactly({
@@ -167,6 +197,7 @@ export function valuesSchema(): Schema {
         resources,
       }),
       extraObjects: list({ type: ['object', 'string'] }),
+      wait: exactly({ enabled: flag, seconds: whole(1) }),
       tests: exactly({ enabled: flag, seconds: whole(1) }),
       // Helm passes this to a subchart.
       global: anything,
@@ -223,17 +254,18 @@ function strict(schema: unknown): unknown {
   // Go's JSON schema library does not know this format.
   if (plain['format'] === 'int32') delete plain['format'];
   const form = formOf(known['x-kubernetes-validations']);
-  if (form !== null) plain['pattern'] = form;
+  if (form !== undefined) plain['form'] = form;
   if (known['x-kubernetes-int-or-string'] === true && plain['anyOf'] === undefined)
     plain['type'] = ['integer', 'string'];
   return plain;
 }
 
-/** The pattern in a rule like `self.matches(r'…')`. */
-function formOf(rules: unknown): string | null {
-  for (const { rule } of (rules ?? []) as readonly { readonly rule: string }[]) {
+/** The form that a rule checks: a quantity, or the pattern in `self.matches(r'…')`. */
+function formOf(rules: unknown): unknown {
+  for (const { rule, message } of (rules ?? []) as readonly Rule[]) {
+    if (rule === QUANTITY_RULE.rule) return quantity['form'];
     const [, pattern] = /^self\.matches\(r'(.*)'\)$/.exec(rule) ?? [];
-    if (pattern !== undefined) return pattern;
+    if (pattern !== undefined) return { pattern, message };
   }
-  return null;
+  return undefined;
 }

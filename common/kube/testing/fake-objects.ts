@@ -91,9 +91,8 @@ export class FakeObjects {
       return { code: 200, object: { kind: 'Status', status: 'Success' } };
     }
     if (method === 'PUT') return this.#replace(collection, old, JSON.parse(body) as KubeObject);
-    if (method === 'PATCH') {
-      return { code: 200, object: this.put(collection, merged(old, JSON.parse(body)) as KubeObject) };
-    }
+    if (method === 'PATCH')
+      return this.#replace(collection, old, merged(old, JSON.parse(body)) as KubeObject);
     return refusal(405, 'MethodNotAllowed');
   }
 

@@ -114,6 +114,34 @@ tests:
               web_ui: "#groups"
       - { eval_time: 25m, alertname: TrafficMonitorGroupDegraded, exp_alerts: [] }
 
+  - name: a rollout is stuck, which fires one alert, then it goes on
+    interval: 1m
+    input_series:
+      - series: tm_operator_group_condition{cdn="cdn1", group="emea", type="Progressing", status="True"}
+        values: "0 1x40"
+      - series: tm_operator_group_condition{cdn="cdn1", group="emea", type="Stalled", status="True"}
+        values: "0x9 1x20 0x10"
+      - series: tm_operator_group_condition{cdn="cdn1", group="emea", type="Degraded", status="True"}
+        values: "0x9 1x20 0x10"
+      # It has a mistake in its spec, but no rollout.
+      - series: tm_operator_group_condition{cdn="cdn1", group="apac", type="Stalled", status="True"}
+        values: "1x40"
+      - series: tm_operator_group_condition{cdn="cdn1", group="apac", type="Progressing", status="True"}
+        values: "0x40"
+    alert_rule_test:
+      - { eval_time: 11m, alertname: TrafficMonitorRolloutStuck, exp_alerts: [] }
+      - eval_time: 13m
+        alertname: TrafficMonitorRolloutStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, cdn: cdn1, group: emea }
+            exp_annotations:
+              summary: The rollout of group emea of CDN cdn1 is stuck.
+              description: "The condition Stalled of the TrafficMonitorGroup says why: kubectl describe tmg emea"
+              runbook: docs/runbooks/TrafficMonitorRolloutStuck.md
+              web_ui: "#groups"
+      - { eval_time: 28m, alertname: TrafficMonitorGroupDegraded, exp_alerts: [] }
+      - { eval_time: 35m, alertname: TrafficMonitorRolloutStuck, exp_alerts: [] }
+
   - name: all monitors of a group are gone, which fires one alert
     interval: 1m
     input_series:

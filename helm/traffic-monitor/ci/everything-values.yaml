@@ -12,6 +12,7 @@ groupDefaults:
   statPolling: true
   resources:
     requests: { cpu: 500m, memory: 512Mi }
+wait: { enabled: true, seconds: 600 }
 groups:
   emea:
     location: cg-london

@@ -4,4 +4,5 @@ trafficOps:
   existingSecret: traffic-ops
 groups:
   all:
+    strategy: nearest
     location: cg-london

@@ -80,12 +80,16 @@ groups:
           runbook: docs/runbooks/TrafficMonitorAssignmentNotApplied.md
           web_ui: "#groups"
 
-      # If monitors are down, TrafficMonitorGroupShortOfMonitors fires instead.
+      # If monitors are down, TrafficMonitorGroupShortOfMonitors fires instead. A stuck rollout has its own alert too.
       - alert: TrafficMonitorGroupDegraded
         expr: |
           max by (namespace, cdn, group) (tm_operator_group_condition{type="Degraded", status="True"}) == 1
             unless max by (namespace, cdn, group) (tm_operator_group_monitors{state="desired"})
               - max by (namespace, cdn, group) (tm_operator_group_monitors{state="live"}) > 0
+            unless (
+              max by (namespace, cdn, group) (tm_operator_group_condition{type="Stalled", status="True"}) == 1
+                and max by (namespace, cdn, group) (tm_operator_group_condition{type="Progressing", status="True"}) == 1
+            )
         for: 10m
         labels:
           severity: warning
@@ -93,6 +97,19 @@ groups:
           summary: Group {{ $labels.group }} of CDN {{ $labels.cdn }} is degraded.
           description: "The condition Degraded of the TrafficMonitorGroup says why: kubectl describe tmg {{ $labels.group }}"
           runbook: docs/runbooks/TrafficMonitorGroupDegraded.md
+          web_ui: "#groups"
+
+      - alert: TrafficMonitorRolloutStuck
+        expr: |
+          max by (namespace, cdn, group) (tm_operator_group_condition{type="Stalled", status="True"}) == 1
+            and max by (namespace, cdn, group) (tm_operator_group_condition{type="Progressing", status="True"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The rollout of group {{ $labels.group }} of CDN {{ $labels.cdn }} is stuck.
+          description: "The condition Stalled of the TrafficMonitorGroup says why: kubectl describe tmg {{ $labels.group }}"
+          runbook: docs/runbooks/TrafficMonitorRolloutStuck.md
           web_ui: "#groups"
 
       # No monitor can reach a group without a live monitor, and other alerts report that group.

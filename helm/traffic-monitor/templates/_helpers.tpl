@@ -14,6 +14,8 @@
 {{- end -}}
 {{- if kindIs "invalid" (index $section (last $keys)) -}}{{- $_ := set $section (last $keys) $default -}}{{- end -}}
 {{- end -}}
+{{- $formats := .Files.Get "files/value-formats.json" | fromJson -}}
+{{- include "tm.checkFormats" (dict "path" "" "value" .Values "schema" $formats) -}}
 {{- range $name, $_ := .Values.commonLabels -}}
 {{- if regexMatch "^(app[.]kubernetes[.]io|helm[.]sh|trafficcontrol[.]cdn)/" $name -}}
 {{- fail (printf "commonLabels cannot set %s, because chart and operator set the labels with this prefix: remove it" $name) -}}
@@ -106,7 +108,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end -}}
 
-{{/* Service account of the Job that applies the groups. */}}
+{{/* Service account of the Jobs that apply and wait for the groups, and of the test. */}}
 {{- define "tm.groupsAccount" -}}
 {{- if .Values.serviceAccount.create -}}
 {{ include "tm.fullname" . }}-groups
@@ -135,7 +137,7 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 The lookup is empty in `helm template`: kubectl would grant the right permanently, and Argo CD never deletes CRDs.
 */}}
 {{- define "tm.jobDeletesCrd" -}}
-{{- if and .Values.crds.enabled (not .Values.crds.keep) .Values.rbac.create -}}
+{{- if and (not .Values.crds.keep) .Values.rbac.create (include "tm.ownsCrd" .) -}}
 {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace "" -}}true{{- end -}}
 {{- end -}}
 {{- end -}}
@@ -252,11 +254,21 @@ imagePullSecrets:
 {{- $pairs | uniq | join " " -}}
 {{- end -}}
 
-{{/* A pod of a Job or test that runs operator/release/. Argument: root, command, env (list), account (or none). */}}
+{{/* The environment that all commands of operator/release/ need, as a JSON list. Argument: root, seconds. */}}
+{{- define "tm.releaseEnv" -}}
+{{- list
+  (dict "name" "NAMESPACE" "value" .root.Release.Namespace)
+  (dict "name" "RELEASE" "value" .root.Release.Name)
+  (dict "name" "CDN" "value" .root.Values.cdn)
+  (dict "name" "COMMON_LABELS" "value" (toJson .root.Values.commonLabels))
+  (dict "name" "DEADLINE_SECONDS" "value" (toString .seconds)) | toJson -}}
+{{- end -}}
+
+{{/* A pod of a Job or test that runs operator/release/. Argument: root, command, env (list), account. */}}
 {{- define "tm.releasePod" -}}
 restartPolicy: Never
-serviceAccountName: {{ .account | default "default" | quote }}
-automountServiceAccountToken: {{ ne (.account | default "") "" }}
+serviceAccountName: {{ .account | quote }}
+automountServiceAccountToken: true
 enableServiceLinks: false
 securityContext:
   {{- include "tm.podSecurity" .root | nindent 2 }}

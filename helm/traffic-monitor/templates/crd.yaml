@@ -1,6 +1,7 @@
 {{- include "tm.prepareValues" . }}
-{{- if .Values.crds.enabled }}
+{{- if include "tm.ownsCrd" . }}
 {{- $crd := .Files.Get "files/trafficmonitorgroups.yaml" | fromYaml }}
+{{- $_ := unset $crd.metadata.annotations "helm.sh/resource-policy" }}
 {{- $metadata := dict "labels" (include "tm.labels" . | fromYaml) }}
 {{- if or .Values.crds.keep (include "tm.jobDeletesCrd" .) }}
 {{- /* Argo CD ignores Helm's annotation when it prunes. */}}
@@ -46,7 +47,9 @@ subjects:
     name: {{ include "tm.uninstallAccount" . | quote }}
     namespace: {{ .Release.Namespace | quote }}
 {{- end }}
-{{- if and .Values.rbac.create .Values.rbac.aggregateClusterRoles }}
+{{- end }}
+{{- if and .Values.crds.enabled .Values.rbac.create .Values.rbac.aggregateClusterRoles }}
+{{- if not (include "tm.isOfManifest" (list "rbac.authorization.k8s.io/v1" "ClusterRole" "" "trafficmonitorgroups-view")) }}
 ---
 # Kubernetes adds the rules to its own ClusterRoles.
 apiVersion: rbac.authorization.k8s.io/v1

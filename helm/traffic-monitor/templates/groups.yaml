@@ -19,7 +19,7 @@ data:
 {{- fail (printf "groups.%s has no URL of Traffic Ops: set trafficOps.url, or trafficOps.url of this group" $name) -}}
 {{- end -}}
 {{- if not (or $merged.location (eq "buckets" ($merged.strategy | default "closest"))) -}}
-{{- fail (printf "groups.%s has no location: set it to a cachegroup in Traffic Ops, and the group polls the cachegroups closest to it" $name) -}}
+{{- fail (printf "groups.%s has no location: set it to the cachegroup in Traffic Ops that is nearest to the group" $name) -}}
 {{- end -}}
 {{- $groups = append $groups (dict "name" $name "spec" $merged) -}}
 {{- end -}}

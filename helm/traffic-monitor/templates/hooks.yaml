@@ -1,12 +1,16 @@
 {{- include "tm.prepareValues" . }}
-{{- /* Either Job may run at any time: kubectl ignores hook annotations, and a pod can start after Helm gave up. */}}
+{{- /* Each Job may run at any time: kubectl ignores hook annotations, and a pod can start after Helm gave up. */}}
 {{- $apply := dict "command" "apply" "hooks" "post-install,post-upgrade,post-rollback"
   "seconds" .Values.hooks.applySeconds "account" (include "tm.groupsAccount" .)
   "env" (dict "name" "GROUPS_FILE" "value" "/etc/groups-of-release/groups.json") }}
 {{- $uninstall := dict "command" "uninstall" "hooks" "post-delete"
   "seconds" .Values.hooks.removeSeconds "account" (include "tm.uninstallAccount" .)
   "env" (dict "name" "DELETE_CRD" "value" (include "tm.jobDeletesCrd" . | default "false")) }}
-{{- range $job := list $apply $uninstall }}
+{{- /* Not a hook of rollbacks: they must not fail or wait, and must leave the failed Job with its log. */}}
+{{- $wait := dict "command" "wait" "hooks" "post-install,post-upgrade" "weight" "1"
+  "seconds" .Values.wait.seconds "account" (include "tm.groupsAccount" .)
+  "env" (dict "name" "SETTINGS_HASH" "value" (include "tm.settingsHash" .)) }}
+{{- range $job := concat (list $apply $uninstall) (ternary (list $wait) (list) .Values.wait.enabled) }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -16,11 +20,15 @@ metadata:
     {{- include "tm.labels" $ | nindent 4 }}
   annotations:
     helm.sh/hook: {{ $job.hooks }}
+    {{- with $job.weight }}
+    helm.sh/hook-weight: {{ quote . }}
+    {{- end }}
+    helm.sh/hook-output-log-policy: hook-failed
     # A failed Job stays with its log, even after an uninstall.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 2
-  # Status 2: the API server has refused the groups, and would refuse them again.
+  # Status 2: the groups were refused or did not get ready, and a retry would not help.
   podFailurePolicy:
     rules:
       - action: FailJob
@@ -42,13 +50,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- $env := list
-        (dict "name" "NAMESPACE" "value" $.Release.Namespace)
-        (dict "name" "RELEASE" "value" $.Release.Name)
-        (dict "name" "CDN" "value" $.Values.cdn)
-        (dict "name" "COMMON_LABELS" "value" (toJson $.Values.commonLabels))
-        (dict "name" "DEADLINE_SECONDS" "value" (toString $job.seconds))
-        $job.env }}
+      {{- $env := append (include "tm.releaseEnv" (dict "root" $ "seconds" $job.seconds) | fromJsonArray) $job.env }}
       {{- $pod := dict "root" $ "command" $job.command "account" $job.account "env" $env "mountGroups" (eq $job.command "apply") }}
       {{- include "tm.releasePod" $pod | nindent 6 }}
 {{- end }}

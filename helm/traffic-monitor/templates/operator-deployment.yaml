@@ -1,4 +1,5 @@
 {{- include "tm.prepareValues" . }}
+{{- include "tm.refuseSecondOperator" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -71,63 +72,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [operator/main.ts]
           env:
-            - name: NAMESPACE
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.namespace
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            # The service account owns the Lease of the leader, so both are deleted together.
-            - name: SERVICE_ACCOUNT
-              valueFrom:
-                fieldRef:
-                  fieldPath: spec.serviceAccountName
-            - name: CDN
-              value: {{ .Values.cdn | quote }}
-            # Operators of the first releases use this Lease. They keep leading until the upgrade stops them.
-            - name: FORMER_LEASE_NAME
-              value: {{ include "tm.operator" . }}
-            - name: MONITOR_IMAGE
-              value: {{ include "tm.image" . }}
-            - name: MONITOR_IMAGE_PULL_POLICY
-              value: {{ .Values.image.pullPolicy }}
-            - name: MONITOR_IMAGE_PULL_SECRETS
-              value: {{ include "tm.pullSecretNames" . | quote }}
-            - name: MONITOR_RUN_AS_USER
-              value: {{ ternary "none" (int64 .Values.runAsUser) (kindIs "invalid" .Values.runAsUser) | quote }}
-            - name: COMMON_LABELS
-              value: {{ toJson .Values.commonLabels | quote }}
-            - name: TRAFFIC_OPS_URL
-              value: {{ .Values.trafficOps.url | quote }}
-            - name: TRAFFIC_OPS_SECRET
-              value: {{ include "tm.trafficOpsSecret" . | quote }}
-            - name: TRAFFIC_OPS_INSECURE
-              value: {{ .Values.trafficOps.insecure | quote }}
-            - name: TRAFFIC_OPS_CA_CONFIG_MAP
-              value: {{ include "tm.caConfigMap" . | quote }}
-            - name: TRAFFIC_OPS_SECRET_URLS
-              value: {{ include "tm.secretUrls" . | quote }}
-            - name: SNAPSHOT_SHRINK_HOLD_SECONDS
-              value: {{ .Values.trafficOps.shrinkHoldSeconds | quote }}
-            - name: TRAFFIC_OPS_MAX_MEBIBYTES
-              value: {{ .Values.trafficOps.maxMebibytes | quote }}
-            - name: ROUTER_SERVICE
-              value: {{ ternary (omit .Values.routerService "enabled") nil .Values.routerService.enabled | toJson | quote }}
-            - name: NETWORK_POLICY
-              value: {{ .Values.networkPolicy.enabled | quote }}
-            {{- with .Values.networkPolicy.monitorSources }}
-            - name: NETWORK_POLICY_SOURCES
-              value: {{ toJson . | quote }}
-            {{- end }}
-            - name: LISTEN
-              value: ":8081"
-            - name: LOG_LEVEL
-              value: {{ .Values.operator.logLevel }}
-            {{- with .Values.operator.extraEnv }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            - name: SETTINGS_HASH
+              value: {{ include "tm.settingsHash" . | quote }}
+            {{- include "tm.operator.env" . | nindent 12 }}
           ports:
             - name: metrics
               containerPort: 8081
@@ -157,3 +104,66 @@ spec:
       volumes:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- /* The operator writes it into the status of groups, so that a Job can tell old reports from new ones. */}}
+{{- define "tm.settingsHash" -}}
+{{- include "tm.operator.env" . | sha256sum | trunc 16 -}}
+{{- end -}}
+{{- define "tm.operator.env" -}}
+- name: NAMESPACE
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.namespace
+- name: POD_NAME
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.name
+# The service account owns the Lease of the leader, so both are deleted together.
+- name: SERVICE_ACCOUNT
+  valueFrom:
+    fieldRef:
+      fieldPath: spec.serviceAccountName
+- name: CDN
+  value: {{ .Values.cdn | quote }}
+# Operators of the first releases use this Lease. They keep leading until the upgrade stops them.
+- name: FORMER_LEASE_NAME
+  value: {{ include "tm.operator" . }}
+- name: MONITOR_IMAGE
+  value: {{ include "tm.image" . }}
+- name: MONITOR_IMAGE_PULL_POLICY
+  value: {{ .Values.image.pullPolicy }}
+- name: MONITOR_IMAGE_PULL_SECRETS
+  value: {{ include "tm.pullSecretNames" . | quote }}
+- name: MONITOR_RUN_AS_USER
+  value: {{ ternary "none" (int64 .Values.runAsUser) (kindIs "invalid" .Values.runAsUser) | quote }}
+- name: COMMON_LABELS
+  value: {{ toJson .Values.commonLabels | quote }}
+- name: TRAFFIC_OPS_URL
+  value: {{ .Values.trafficOps.url | quote }}
+- name: TRAFFIC_OPS_SECRET
+  value: {{ include "tm.trafficOpsSecret" . | quote }}
+- name: TRAFFIC_OPS_INSECURE
+  value: {{ .Values.trafficOps.insecure | quote }}
+- name: TRAFFIC_OPS_CA_CONFIG_MAP
+  value: {{ include "tm.caConfigMap" . | quote }}
+- name: TRAFFIC_OPS_SECRET_URLS
+  value: {{ include "tm.secretUrls" . | quote }}
+- name: SNAPSHOT_SHRINK_HOLD_SECONDS
+  value: {{ .Values.trafficOps.shrinkHoldSeconds | quote }}
+- name: TRAFFIC_OPS_MAX_MEBIBYTES
+  value: {{ .Values.trafficOps.maxMebibytes | quote }}
+- name: ROUTER_SERVICE
+  value: {{ ternary (omit .Values.routerService "enabled") nil .Values.routerService.enabled | toJson | quote }}
+- name: NETWORK_POLICY
+  value: {{ .Values.networkPolicy.enabled | quote }}
+{{- with .Values.networkPolicy.monitorSources }}
+- name: NETWORK_POLICY_SOURCES
+  value: {{ toJson . | quote }}
+{{- end }}
+- name: LISTEN
+  value: ":8081"
+- name: LOG_LEVEL
+  value: {{ .Values.operator.logLevel }}
+{{- with .Values.operator.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}

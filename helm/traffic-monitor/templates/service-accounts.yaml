@@ -13,7 +13,7 @@ metadata:
 # The pod template of the operator asks for the token.
 automountServiceAccountToken: false
 ---
-# The account of the Job that applies the groups.
+# The account of the Jobs that apply and wait for the groups, and of the test.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

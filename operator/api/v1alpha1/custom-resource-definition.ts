@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { openApi, type Rule } from './schema-kinds.ts';
 import { specSchema } from './spec-schema.ts';
 import { statusSchema } from './status-schema.ts';
@@ -10,7 +11,7 @@ const PLURAL = 'trafficmonitorgroups';
 
 const status = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
 
-/** The columns of `kubectl get tmg`. Those with priority 1 need `-o wide`. */
+/** The columns of `kubectl get tmg`. Those with priority 1 need `-o wide`. New ones go last, for scripts. */
 const columns = [
   { name: 'CDN', type: 'string', jsonPath: '.spec.cdn', description: 'CDN that is polled' },
   { name: 'Location', type: 'string', jsonPath: '.spec.location', description: 'position of the group' },
@@ -70,6 +71,19 @@ const columns = [
     description: 'reconciliation is paused',
     priority: 1,
   },
+  {
+    name: 'Up-to-date',
+    type: 'integer',
+    jsonPath: '.status.updatedReplicas',
+    description: 'pods that do not have to be replaced',
+  },
+  {
+    name: 'Farthest-km',
+    type: 'integer',
+    jsonPath: '.status.farthestCachegroup.km',
+    description: 'distance to the farthest cachegroup that the group polls',
+    priority: 1,
+  },
 ];
 
 const rules: readonly Rule[] = [
@@ -82,54 +96,65 @@ const rules: readonly Rule[] = [
 
 /** The CustomResourceDefinition of groups of monitors: `crds/trafficmonitorgroups.yaml`. */
 export function customResourceDefinition() {
+  const spec = definitionSpec();
+  const annotations = {
+    // The chart compares this, to find out whether a CRD that kubectl has applied equals its own.
+    [`${API_GROUP}/spec-hash`]: createHash('sha256').update(JSON.stringify(spec)).digest('hex').slice(0, 16),
+    // After `kubectl replace`, a release no longer renders its CRD, and Helm would delete it with all groups.
+    'helm.sh/resource-policy': 'keep',
+  };
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${PLURAL}.${API_GROUP}` },
-    spec: {
-      group: API_GROUP,
-      scope: 'Namespaced',
-      names: {
-        plural: PLURAL,
-        singular: KIND.toLowerCase(),
-        kind: KIND,
-        listKind: `${KIND}List`,
-        shortNames: ['tmg'],
-        categories: ['trafficcontrol'],
-      },
-      versions: [
-        {
-          name: API_VERSION,
-          served: true,
-          storage: true,
-          additionalPrinterColumns: columns,
-          selectableFields: [{ jsonPath: '.spec.cdn' }],
-          subresources: {
-            status: {},
-            scale: {
-              specReplicasPath: '.spec.replicas',
-              statusReplicasPath: '.status.replicas',
-              labelSelectorPath: '.status.selector',
-            },
-          },
-          schema: {
-            openAPIV3Schema: {
-              type: 'object',
-              description:
-                'A group of Traffic Monitors that polls its share of the caches of a CDN. Groups of one CDN share its cachegroups.',
-              required: ['spec'],
-              properties: {
-                apiVersion: { type: 'string' },
-                kind: { type: 'string' },
-                metadata: { type: 'object' },
-                spec: openApi(specSchema),
-                status: openApi(statusSchema),
-              },
-              'x-kubernetes-validations': rules,
-            },
+    metadata: { name: `${PLURAL}.${API_GROUP}`, annotations },
+    spec,
+  };
+}
+
+function definitionSpec() {
+  return {
+    group: API_GROUP,
+    scope: 'Namespaced',
+    names: {
+      plural: PLURAL,
+      singular: KIND.toLowerCase(),
+      kind: KIND,
+      listKind: `${KIND}List`,
+      shortNames: ['tmg'],
+      categories: ['trafficcontrol'],
+    },
+    versions: [
+      {
+        name: API_VERSION,
+        served: true,
+        storage: true,
+        additionalPrinterColumns: columns,
+        selectableFields: [{ jsonPath: '.spec.cdn' }],
+        subresources: {
+          status: {},
+          scale: {
+            specReplicasPath: '.spec.replicas',
+            statusReplicasPath: '.status.replicas',
+            labelSelectorPath: '.status.selector',
           },
         },
-      ],
-    },
+        schema: {
+          openAPIV3Schema: {
+            type: 'object',
+            description:
+              'A group of Traffic Monitors that polls its share of the caches of a CDN. Groups of one CDN share its cachegroups.',
+            required: ['spec'],
+            properties: {
+              apiVersion: { type: 'string' },
+              kind: { type: 'string' },
+              metadata: { type: 'object' },
+              spec: openApi(specSchema),
+              status: openApi(statusSchema),
+            },
+            'x-kubernetes-validations': rules,
+          },
+        },
+      },
+    ],
   };
 }

@@ -1,10 +1,16 @@
 import type { V1PodSpec } from '@kubernetes/client-node';
 import Type from 'typebox';
 import type { Wire } from '../../kube/wire.ts';
-import { anything, fields, oneOf, text, texts, whole } from './schema-kinds.ts';
+import { anything, fields, oneOf, type Rule, text, texts, whole } from './schema-kinds.ts';
 
 /** Quantities by the name of their resource, e.g. `memory`: `512Mi`. */
 export type Quantities = Readonly<Record<string, string | number>>;
+
+export const QUANTITY_RULE: Rule = {
+  // With `== int`, the API server's estimate of the cost is above its limit.
+  rule: 'type(self) in [int] || isQuantity(self)',
+  message: 'must be a quantity such as 500m, 2 or 512Mi, without a space',
+};
 
 function quantities(description: string) {
   return Type.Unsafe<Quantities>({
@@ -14,8 +20,7 @@ function quantities(description: string) {
     additionalProperties: {
       anyOf: [{ type: 'integer' }, { type: 'string' }],
       'x-kubernetes-int-or-string': true,
-      pattern:
-        '^(\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\\+|-)?(([0-9]+(\\.[0-9]*)?)|(\\.[0-9]+))))?$',
+      'x-kubernetes-validations': [QUANTITY_RULE],
     },
   });
 }
@@ -89,7 +94,14 @@ export const serviceSchema = fields(
     ),
     loadBalancerSourceRanges: Type.Optional(
       listOf(
-        { type: 'string', maxLength: 49, pattern: '^[0-9A-Fa-f.:]+/[0-9]{1,3}$' },
+        text({
+          description: 'An address range.',
+          maxLength: 49,
+          form: {
+            pattern: '^[0-9A-Fa-f.:]+/[0-9]{1,3}$',
+            message: 'must be an address range such as 192.0.2.0/24',
+          },
+        }),
         256,
         'Allowed client CIDRs. Default: all.',
       ),

@@ -107,7 +107,7 @@ export function anything<Kind>(description: string) {
 
 interface GroupOptions extends Described {
   /** If the object is missing, the API server adds it, with the defaults of its fields. */
-  readonly default?: Readonly<Record<string, never>>;
+  readonly default?: Readonly<Record<string, unknown>>;
   /** Server-side apply replaces the object as a whole and does not merge its fields. */
   readonly 'x-kubernetes-map-type'?: 'atomic';
 }

@@ -26,7 +26,7 @@ const assignment = {
   location: Type.Optional(
     text<CachegroupName>({
       description:
-        'The group polls the cachegroups nearest this cachegroup. To place pods, use podTemplate.spec.nodeSelector.',
+        "The cachegroup whose coordinates are the group's position, for strategy. To place pods, use podTemplate.spec.nodeSelector.",
       maxLength: MAX_NAME,
     }),
   ),
@@ -48,13 +48,13 @@ const assignment = {
       },
     ],
   }),
-  strategy: oneOf(['closest', 'buckets'], {
+  strategy: oneOf(['closest', 'buckets', 'nearest'], {
     description:
-      'Assign unclaimed cachegroups by distance, or evenly by name hash. The first group by name decides for the CDN.',
+      'How unclaimed cachegroups are assigned. nearest: each to its nearest group, so shares may be unequal. closest: equal shares, picked by distance, so a group may poll another continent. buckets: equal shares, by name hash. The first group by name decides for the CDN.',
     default: 'closest',
   }),
   cacheGroups: names<CachegroupName>({
-    description: "Cachegroups always polled; they count toward the group's share.",
+    description: "Cachegroups always polled. With equal shares, they count toward the group's share.",
     maxItems: MAX_NAMED,
   }),
   exclude: names<CachegroupName>({
@@ -202,6 +202,14 @@ const running = {
     description: 'Allow ingress only to the HTTP port.',
     default: false,
   }),
+  progressDeadlineSeconds: Type.Optional(
+    whole({
+      description:
+        'Time that a rollout may go without progress before the group is Stalled and Degraded. The operator keeps trying. Default: 600.',
+      minimum: 5,
+      maximum: 86_400,
+    }),
+  ),
   paused: flag({
     description: 'Defer all changes to the group. Monitors keep running.',
     default: false,
@@ -212,6 +220,10 @@ const rules: readonly Rule[] = [
   {
     rule: "self.strategy != 'closest' || has(self.location)",
     message: 'strategy closest needs location: a cachegroup with the position of the group',
+  },
+  {
+    rule: "self.strategy != 'nearest' || has(self.location)",
+    message: 'strategy nearest needs location: a cachegroup with the position of the group',
   },
   {
     rule: 'type(self.redundancy) == string || self.redundancy <= self.replicas',

@@ -7,23 +7,22 @@ const stringField = <Kind extends string = string>(description: string) =>
 
 const booleanField = (description: string) => Type.Unsafe<boolean>({ type: 'boolean', description });
 
+const timeField = (description: string) =>
+  Type.Unsafe<string>({ type: 'string', format: 'date-time', description });
+
 const listOf = <Item extends Type.TSchema>(item: Item, description: string) =>
   Type.Array(item, { description });
 
 const conditionSchema = fields(
   {
     type: stringField(
-      'Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete or FailoverPathsOpen.',
+      'Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete, FailoverPathsOpen, Ready, Reconciling or Stalled.',
     ),
     status: oneOf(['True', 'False', 'Unknown'], { description: 'Condition status.' }),
     reason: stringField('Machine-readable cause.'),
     message: stringField('Cause and remedy.'),
     observedGeneration: count('Generation described.'),
-    lastTransitionTime: Type.Unsafe<string>({
-      type: 'string',
-      format: 'date-time',
-      description: 'Last status change.',
-    }),
+    lastTransitionTime: timeField('Last status change.'),
   },
   { description: 'One aspect of the state of the group.' },
 );
@@ -59,12 +58,23 @@ const failoverSchema = fields(
   { description: 'One cachegroup of a group that is down.' },
 );
 
+const farthestSchema = fields(
+  {
+    name: stringField<CachegroupName>('Cachegroup name.'),
+    km: count('Great-circle distance. Missing coordinates count as 0,0.'),
+  },
+  { description: 'The polled cachegroup that is farthest from location.' },
+);
+
 /** Everything is optional, because a new group has no status yet. */
 export const statusSchema = fields(
   {
-    observedGeneration: Type.Optional(count('Generation described.')),
+    observedGeneration: Type.Optional(count('Generation described; 0 until an operator reports.')),
+    operatorSettingsHash: Type.Optional(stringField('SETTINGS_HASH of the operator that wrote this status.')),
     replicas: Type.Optional(count('Existing pods.')),
     readyReplicas: Type.Optional(count('Ready monitors.')),
+    updatedReplicas: Type.Optional(count('Pods that do not have to be replaced.')),
+    lastProgressTime: Type.Optional(timeField('When the last rollout began or made progress.')),
     selector: Type.Optional(stringField('Pod selector, for scaling.')),
     revision: Type.Optional(count('Desired assignment revision.')),
     appliedMembers: Type.Optional(stringField('Monitors using that revision, e.g. 2/2.')),
@@ -73,6 +83,7 @@ export const statusSchema = fields(
     cachegroups: Type.Optional(
       listOf(stringField<CachegroupName>('Name of a cachegroup.'), 'Cachegroups polled.'),
     ),
+    farthestCachegroup: Type.Optional(farthestSchema),
     handovers: Type.Optional(listOf(handoverSchema, 'Handovers in progress.')),
     failovers: Type.Optional(listOf(failoverSchema, 'Cachegroups polled for or by other groups.')),
     members: Type.Optional(
@@ -90,5 +101,6 @@ export const statusSchema = fields(
       }),
     ),
   },
-  { description: 'The state of the group, written by the operator.' },
+  // Without an observed generation, kstatus would count a new group as ready.
+  { description: 'The state of the group, written by the operator.', default: { observedGeneration: 0 } },
 );

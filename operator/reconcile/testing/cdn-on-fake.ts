@@ -51,6 +51,7 @@ export async function cdnOnFake(t: TestContext) {
     nowMs: () => nowMs,
     wallMs: () => nowMs,
     firstSeen: new FirstSeen(),
+    answers: () => false,
     cdnQueue: { addAfter: ignore },
     cdnObjectsQueue: { add: ignore },
     groupQueue: { add: (key: string) => queued.push(key), addFirst: (key: string) => queued.unshift(key) },
@@ -83,5 +84,5 @@ export async function cdnOnFake(t: TestContext) {
     return plan() !== null && cdns.viewOf(plainSpec.cdn)?.keeper.facts.reachable === false;
   });
   await pass(3, GROUP_NAMES);
-  return { server, context, cdns, plan, pass, queued, events };
+  return { server, want, context, cdns, plan, pass, queued, events };
 }

@@ -20,6 +20,7 @@ import { FINALIZER } from '../finalizer.ts';
 import { GroupController } from '../group-controller.ts';
 import { Liveness } from '../liveness.ts';
 import type { OperatorContext } from '../operator-context.ts';
+import { resolveGroup } from '../resolve-group.ts';
 import { WorkQueue } from '../work-queue.ts';
 import { type PodState, podsOfGroup } from './pods-of-group.ts';
 
@@ -80,6 +81,8 @@ export async function groupsOnFake(t: TestContext) {
     context as unknown as OperatorContext,
     { viewOf: () => ({ plan: null }), documents: { of: () => document } } as unknown as CdnController,
   );
+  const resultOf = (group: string) =>
+    controller.resultOf(resolveGroup(groups.get(`${NAMESPACE}/${group}`) ?? assert.fail(group), settings));
   let version = 0;
   const SETS = findAppliedKind({ kind: 'StatefulSet' });
   const setOf = (group: string) =>
@@ -89,8 +92,9 @@ export async function groupsOnFake(t: TestContext) {
     context,
     storeOf,
     reconcile: (group: string) => controller.reconcile(`${NAMESPACE}/${group}`, AbortSignal.timeout(20_000)),
+    resultOf,
     /** Returns the message that says what a group is waiting for. */
-    waitOf: (group: string) => controller.waitOf(`${NAMESPACE}/${group}`)?.message ?? null,
+    waitOf: (group: string) => resultOf(group)?.wait?.message ?? null,
     want(name: string, spec: Partial<TrafficMonitorGroupSpec>) {
       const metadata = { name, namespace: NAMESPACE, finalizers: [FINALIZER] };
       const group = server.objects.put(pathOf(GROUPS), { metadata });

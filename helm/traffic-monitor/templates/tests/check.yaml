@@ -1,5 +1,5 @@
 {{- include "tm.prepareValues" . }}
-{{- if and .Values.tests.enabled .Values.routerService.enabled }}
+{{- if .Values.tests.enabled }}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -12,11 +12,15 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
     helm.sh/hook: test
+    helm.sh/hook-output-log-policy: hook-failed
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
+  {{- $env := include "tm.releaseEnv" (dict "root" $ "seconds" .Values.tests.seconds) | fromJsonArray }}
+  {{- $env = append $env (dict "name" "SETTINGS_HASH" "value" (include "tm.settingsHash" .)) }}
+  {{- if .Values.routerService.enabled }}
   {{- $url := printf "http://%s.%s.svc/publish/CrStates" (include "tm.routerService" .) .Release.Namespace }}
-  {{- $env := list
-    (dict "name" "ROUTER_URL" "value" $url)
-    (dict "name" "DEADLINE_SECONDS" "value" (toString .Values.tests.seconds)) }}
-  {{- include "tm.releasePod" (dict "root" $ "command" "check" "env" $env) | nindent 2 }}
+  {{- $env = append $env (dict "name" "ROUTER_URL" "value" $url) }}
+  {{- end }}
+  {{- $pod := dict "root" $ "command" "check" "account" (include "tm.groupsAccount" .) "env" $env }}
+  {{- include "tm.releasePod" $pod | nindent 2 }}
 {{- end }}

@@ -1,0 +1,1224 @@
+# Made from helm/traffic-monitor by "npm run generate": change it there. See docs/kubectl.md.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: traffic-control
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: trafficmonitorgroups.trafficcontrol.cdn
+  annotations:
+    trafficcontrol.cdn/spec-hash: a72c102590cefc2c
+    helm.sh/resource-policy: keep
+spec:
+  group: trafficcontrol.cdn
+  scope: Namespaced
+  names:
+    plural: trafficmonitorgroups
+    singular: trafficmonitorgroup
+    kind: TrafficMonitorGroup
+    listKind: TrafficMonitorGroupList
+    shortNames:
+      - tmg
+    categories:
+      - trafficcontrol
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: CDN
+          type: string
+          jsonPath: .spec.cdn
+          description: CDN that is polled
+        - name: Location
+          type: string
+          jsonPath: .spec.location
+          description: position of the group
+        - name: Desired
+          type: integer
+          jsonPath: .spec.replicas
+          description: desired number of monitors
+        - name: Ready
+          type: integer
+          jsonPath: .status.readyReplicas
+          description: ready monitors
+        - name: Cachegroups
+          type: integer
+          jsonPath: .status.cachegroupCount
+          description: cachegroups that the group polls
+        - name: Applied
+          type: string
+          jsonPath: .status.appliedMembers
+          description: monitors that use the newest assignment
+        - name: Available
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Available")].status
+          description: at least one monitor is ready
+        - name: Degraded
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Degraded")].status
+          description: something is wrong
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Degraded")].reason
+          description: what is wrong
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+          description: time since creation
+        - name: Revision
+          type: integer
+          jsonPath: .status.revision
+          description: revision of the assignment
+          priority: 1
+        - name: Coverage
+          type: string
+          jsonPath: .status.conditions[?(@.type=="CoverageComplete")].status
+          description: every cachegroup of the CDN is polled
+          priority: 1
+        - name: TrafficOps
+          type: string
+          jsonPath: .status.conditions[?(@.type=="TrafficOpsReachable")].status
+          description: Traffic Ops answers
+          priority: 1
+        - name: Paused
+          type: boolean
+          jsonPath: .spec.paused
+          description: reconciliation is paused
+          priority: 1
+        - name: Up-to-date
+          type: integer
+          jsonPath: .status.updatedReplicas
+          description: pods that do not have to be replaced
+        - name: Farthest-km
+          type: integer
+          jsonPath: .status.farthestCachegroup.km
+          description: distance to the farthest cachegroup that the group polls
+          priority: 1
+      selectableFields:
+        - jsonPath: .spec.cdn
+      subresources:
+        status: {}
+        scale:
+          specReplicasPath: .spec.replicas
+          statusReplicasPath: .status.replicas
+          labelSelectorPath: .status.selector
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: >-
+            A group of Traffic Monitors that polls its share of the caches of a CDN. Groups of one CDN share
+            its cachegroups.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                cdn:
+                  type: string
+                  minLength: 1
+                  description: CDN name in Traffic Ops. Immutable.
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                      message: 'must be the name of a CDN: letters, digits, -, _ and .'
+                    - rule: self == oldSelf
+                      message: 'cdn cannot be changed: create a group for the other CDN, then delete this one'
+                location:
+                  type: string
+                  minLength: 1
+                  description: >-
+                    The cachegroup whose coordinates are the group's position, for strategy. To place pods,
+                    use podTemplate.spec.nodeSelector.
+                  maxLength: 128
+                replicas:
+                  type: integer
+                  format: int32
+                  description: Number of monitors. To stop polling, delete the group.
+                  minimum: 1
+                  maximum: 64
+                  default: 2
+                redundancy:
+                  x-kubernetes-int-or-string: true
+                  description: >-
+                    Monitors that poll each cache. With a number N, more replicas add capacity, and N-1 may
+                    fail.
+                  default: All
+                  x-kubernetes-validations:
+                    - rule: 'type(self) == int ? self >= 1 : self == ''All'''
+                      message: redundancy must be All or a whole number from 1 up
+                strategy:
+                  type: string
+                  enum:
+                    - closest
+                    - buckets
+                    - nearest
+                  description: >-
+                    How unclaimed cachegroups are assigned. nearest: each to its nearest group, so shares may
+                    be unequal. closest: equal shares, picked by distance, so a group may poll another
+                    continent. buckets: equal shares, by name hash. The first group by name decides for the
+                    CDN.
+                  default: closest
+                cacheGroups:
+                  type: array
+                  x-kubernetes-list-type: set
+                  maxItems: 500
+                  default: []
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 128
+                  description: Cachegroups always polled. With equal shares, they count toward the group's share.
+                exclude:
+                  type: array
+                  x-kubernetes-list-type: set
+                  maxItems: 500
+                  default: []
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 128
+                  description: Cachegroups never polled.
+                failoverAfterSeconds:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Time without any Lease renewal before other groups take over. New groups get 30 s more,
+                    unless no pod can start.
+                  minimum: 10
+                  maximum: 3600
+                  default: 10
+                failbackAfterSeconds:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Time a recovered group must be live to regain its cachegroups, unless no other group can
+                    poll them.
+                  minimum: 0
+                  maximum: 86400
+                  default: 60
+                handoverTimeoutSeconds:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Longest time that the old owner keeps polling a cachegroup while this group is live and
+                    taking it over.
+                  minimum: 5
+                  maximum: 3600
+                  default: 60
+                trafficOps:
+                  type: object
+                  properties:
+                    url:
+                      type: string
+                      minLength: 1
+                      description: 'Default: the operator''s URL.'
+                      maxLength: 1024
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
+                          message: must be an http or https URL without user, query or fragment
+                    secretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          description: Secret name.
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: 'must be the name of a Secret: lower-case letters, digits, - and .'
+                      description: >-
+                        Secret in this namespace with username and password. Unless the chart defines this
+                        group, its key url must list the URL.
+                      required:
+                        - name
+                    caConfigMapRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          description: ConfigMap name.
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: 'must be the name of a ConfigMap: lower-case letters, digits, - and .'
+                        key:
+                          type: string
+                          minLength: 1
+                          description: Key with PEM certificates.
+                          maxLength: 253
+                          default: ca.crt
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[-._a-zA-Z0-9]+$')
+                              message: must be a key of a ConfigMap
+                      description: ConfigMap in this namespace with CAs to trust instead of the defaults.
+                      required:
+                        - name
+                    insecure:
+                      type: boolean
+                      description: Skip certificate verification.
+                      default: false
+                  description: Overrides the operator's Traffic Ops.
+                  x-kubernetes-validations:
+                    - rule: '!has(self.url) || has(self.secretRef)'
+                      message: >-
+                        url needs secretRef: the credentials of the operator are not sent to another Traffic
+                        Ops
+                    - rule: '!(self.insecure && has(self.caConfigMapRef))'
+                      message: >-
+                        insecure and caConfigMapRef exclude each other: with insecure no certificate is
+                        checked
+                    - rule: >-
+                        !has(self.url) || self.url.startsWith('https:') || !(self.insecure ||
+                        has(self.caConfigMapRef))
+                      message: 'insecure and caConfigMapRef need an https url: with http there is no certificate'
+                pollingProtocol:
+                  type: string
+                  enum:
+                    - both
+                    - ipv4only
+                    - ipv6only
+                    - ipv4forboth
+                    - ipv6forboth
+                  description: >-
+                    IP family for polls; both alternates. With ipv4only, routers return no IPv6 addresses.
+                    ipv4forboth applies the IPv4 result to IPv6, for clusters without IPv6. Likewise for ipv6.
+                  default: both
+                statPolling:
+                  type: boolean
+                  description: Also poll statistics. Required to enforce delivery service limits.
+                  default: false
+                healthProtocol:
+                  type: string
+                  enum:
+                    - optimistic
+                    - pessimistic
+                  description: A cache is up if any monitor (optimistic) or every monitor (pessimistic) sees it up.
+                  default: optimistic
+                peerOptimisticQuorumMin:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Peers in its group that a monitor must reach to answer routers; ignored below 3 replicas.
+                    At replicas-1, any restart makes the whole group return 503.
+                  minimum: 0
+                  maximum: 63
+                  default: 0
+                bandwidthHistoryPolls:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Polls over which bandwidth is averaged. Fewer detect overload sooner, but bursts can take
+                    caches down. Default: the profile's `history.count`.
+                  minimum: 1
+                  maximum: 1000
+                healthFlushIntervalMs:
+                  type: integer
+                  format: int32
+                  description: Maximum delay until a health result is served.
+                  minimum: 1
+                  maximum: 60000
+                  default: 200
+                statFlushIntervalMs:
+                  type: integer
+                  format: int32
+                  description: Maximum delay until statistics are served.
+                  minimum: 0
+                  maximum: 60000
+                statBufferIntervalMs:
+                  type: integer
+                  format: int32
+                  description: Added to statFlushIntervalMs. Raise it if many clients request large statistics.
+                  minimum: 0
+                  maximum: 60000
+                httpTimeoutMs:
+                  type: integer
+                  format: int32
+                  description: 'Timeout for requests between monitors. Default: 2000.'
+                  minimum: 100
+                  maximum: 60000
+                groupFailoverMs:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Time before monitors take over an unreachable group's caches without the operator.
+                    Default: 60000. Set 0 (never) if they are too small for the whole CDN.
+                  minimum: 0
+                  maximum: 3600000
+                secondOpinionMs:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Time for other groups to poll an unreachable cache, which stays available while any sees
+                    it healthy. Default: 1000. Disabled by 0 or healthProtocol pessimistic.
+                  minimum: 0
+                  maximum: 60000
+                statsdAddress:
+                  type: string
+                  minLength: 1
+                  description: Send all metrics to this host:port over UDP, with DogStatsD tags.
+                  maxLength: 262
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^(\[[0-9A-Fa-f:.]+\]|[0-9A-Za-z_]([-0-9A-Za-z_.]*[0-9A-Za-z_.])?):[0-9]{1,5}$')
+                      message: must be host:port; an IPv6 address in brackets
+                alertmanagerUrl:
+                  type: string
+                  minLength: 1
+                  description: Alertmanager URL for the web UI's silence links. Only browsers connect to it.
+                  maxLength: 1024
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
+                      message: must be an http or https URL without user, query or fragment
+                metricsPerCache:
+                  type: boolean
+                  description: Also export metrics per cache.
+                  default: false
+                image:
+                  type: string
+                  minLength: 1
+                  description: 'Default: the operator''s image.'
+                  maxLength: 1024
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^\S+$')
+                      message: must be the name of an image, without spaces
+                imagePullPolicy:
+                  type: string
+                  enum:
+                    - Always
+                    - IfNotPresent
+                    - Never
+                  description: Image pull policy.
+                resources:
+                  type: object
+                  properties:
+                    requests:
+                      type: object
+                      description: Resource requests.
+                      maxProperties: 16
+                      additionalProperties:
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                          - rule: type(self) in [int] || isQuantity(self)
+                            message: must be a quantity such as 500m, 2 or 512Mi, without a space
+                    limits:
+                      type: object
+                      description: Resource limits.
+                      maxProperties: 16
+                      additionalProperties:
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                          - rule: type(self) in [int] || isQuantity(self)
+                            message: must be a quantity such as 500m, 2 or 512Mi, without a space
+                  x-kubernetes-map-type: atomic
+                  description: >-
+                    CPU and memory per monitor. CPU limits delay polls; limit memory to at least twice normal
+                    usage.
+                podTemplate:
+                  type: object
+                  properties:
+                    metadata:
+                      type: object
+                      properties:
+                        labels:
+                          type: object
+                          description: Extra labels.
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 4096
+                        annotations:
+                          type: object
+                          description: Extra annotations.
+                          maxProperties: 64
+                          additionalProperties:
+                            type: string
+                            maxLength: 4096
+                      description: Extra pod metadata.
+                    spec:
+                      type: object
+                      description: >-
+                        Strategic merge patch; containers, volumes and env merge by name. The container is
+                        named monitor. Supports "$patch: delete" and "$patch: replace". Null removes a field
+                        only with server-side apply.
+                      x-kubernetes-preserve-unknown-fields: true
+                  description: Pod overrides.
+                  x-kubernetes-validations:
+                    - rule: >-
+                        !has(self.metadata) || !has(self.metadata.labels) ||
+                        !self.metadata.labels.exists(name, name.startsWith('trafficcontrol.cdn/') ||
+                        name.startsWith('app.kubernetes.io/'))
+                      message: >-
+                        podTemplate.metadata.labels may not set trafficcontrol.cdn/ or app.kubernetes.io/
+                        labels: the operator finds its pods by them
+                service:
+                  type: object
+                  properties:
+                    type:
+                      type: string
+                      enum:
+                        - ClusterIP
+                        - NodePort
+                        - LoadBalancer
+                      description: External clients need NodePort or LoadBalancer.
+                      default: ClusterIP
+                    annotations:
+                      type: object
+                      description: Service annotations.
+                      maxProperties: 64
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                    nodePort:
+                      type: integer
+                      format: int32
+                      description: 'Default: chosen by Kubernetes.'
+                      minimum: 1
+                      maximum: 65535
+                    loadBalancerClass:
+                      type: string
+                      minLength: 1
+                      description: To change it, delete the Service; it is recreated with a new address.
+                      maxLength: 317
+                    loadBalancerSourceRanges:
+                      type: array
+                      description: 'Allowed client CIDRs. Default: all.'
+                      maxItems: 256
+                      items:
+                        type: string
+                        minLength: 1
+                        description: An address range.
+                        maxLength: 49
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[0-9A-Fa-f.:]+/[0-9]{1,3}$')
+                            message: must be an address range such as 192.0.2.0/24
+                    externalTrafficPolicy:
+                      type: string
+                      enum:
+                        - Cluster
+                        - Local
+                      description: Local preserves client addresses and uses only nodes with monitors.
+                    ipFamilyPolicy:
+                      type: string
+                      enum:
+                        - SingleStack
+                        - PreferDualStack
+                        - RequireDualStack
+                      description: One IP family or both.
+                    ipFamilies:
+                      type: array
+                      description: IPv4, IPv6 or both. To change the first, delete the Service.
+                      maxItems: 2
+                      items:
+                        type: string
+                        enum:
+                          - IPv4
+                          - IPv6
+                  description: The Service for this group's ready monitors.
+                  default: {}
+                  x-kubernetes-validations:
+                    - rule: self.type != 'ClusterIP' || !has(self.nodePort) && !has(self.externalTrafficPolicy)
+                      message: nodePort and externalTrafficPolicy need type NodePort or LoadBalancer
+                    - rule: >-
+                        self.type == 'LoadBalancer' || !has(self.loadBalancerClass) &&
+                        !has(self.loadBalancerSourceRanges)
+                      message: loadBalancerClass and loadBalancerSourceRanges need type LoadBalancer
+                podDisruptionBudget:
+                  type: boolean
+                  description: >-
+                    Let drains evict one monitor at a time. Disable if you have your own budget: two budgets
+                    block all evictions.
+                  default: true
+                networkPolicy:
+                  type: boolean
+                  description: Allow ingress only to the HTTP port.
+                  default: false
+                progressDeadlineSeconds:
+                  type: integer
+                  format: int32
+                  description: >-
+                    Time that a rollout may go without progress before the group is Stalled and Degraded. The
+                    operator keeps trying. Default: 600.
+                  minimum: 5
+                  maximum: 86400
+                paused:
+                  type: boolean
+                  description: Defer all changes to the group. Monitors keep running.
+                  default: false
+              description: The desired state of the group.
+              x-kubernetes-validations:
+                - rule: self.strategy != 'closest' || has(self.location)
+                  message: 'strategy closest needs location: a cachegroup with the position of the group'
+                - rule: self.strategy != 'nearest' || has(self.location)
+                  message: 'strategy nearest needs location: a cachegroup with the position of the group'
+                - rule: type(self.redundancy) == string || self.redundancy <= self.replicas
+                  message: redundancy may not be more than replicas
+                - rule: '!self.cacheGroups.exists(name, name in self.exclude)'
+                  message: cacheGroups and exclude may not name the same cachegroup
+                - rule: self.peerOptimisticQuorumMin < self.replicas
+                  message: 'peerOptimisticQuorumMin must be less than replicas: a monitor does not count itself'
+                - rule: self.statPolling || !has(self.statFlushIntervalMs)
+                  message: statFlushIntervalMs needs statPolling
+                - rule: self.statPolling || !has(self.statBufferIntervalMs)
+                  message: statBufferIntervalMs needs statPolling
+              required:
+                - cdn
+            status:
+              type: object
+              properties:
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: Generation described; 0 until an operator reports.
+                operatorSettingsHash:
+                  type: string
+                  description: SETTINGS_HASH of the operator that wrote this status.
+                replicas:
+                  type: integer
+                  format: int64
+                  description: Existing pods.
+                readyReplicas:
+                  type: integer
+                  format: int64
+                  description: Ready monitors.
+                updatedReplicas:
+                  type: integer
+                  format: int64
+                  description: Pods that do not have to be replaced.
+                lastProgressTime:
+                  type: string
+                  format: date-time
+                  description: When the last rollout began or made progress.
+                selector:
+                  type: string
+                  description: Pod selector, for scaling.
+                revision:
+                  type: integer
+                  format: int64
+                  description: Desired assignment revision.
+                appliedMembers:
+                  type: string
+                  description: Monitors using that revision, e.g. 2/2.
+                onDuty:
+                  type: boolean
+                  description: False while other groups poll its cachegroups.
+                cachegroupCount:
+                  type: integer
+                  format: int64
+                  description: Number of cachegroups polled.
+                cachegroups:
+                  type: array
+                  items:
+                    type: string
+                    description: Name of a cachegroup.
+                  description: Cachegroups polled.
+                farthestCachegroup:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      description: Cachegroup name.
+                    km:
+                      type: integer
+                      format: int64
+                      description: Great-circle distance. Missing coordinates count as 0,0.
+                  description: The polled cachegroup that is farthest from location.
+                  required:
+                    - name
+                    - km
+                handovers:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      cachegroup:
+                        type: string
+                        description: Cachegroup name.
+                      from:
+                        type: string
+                        description: Old owner, still polling.
+                      to:
+                        type: string
+                        description: New owner.
+                    description: One handover that has not ended.
+                    required:
+                      - cachegroup
+                      - from
+                      - to
+                  description: Handovers in progress.
+                failovers:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      cachegroup:
+                        type: string
+                        description: Cachegroup name.
+                      home:
+                        type: string
+                        description: Group that is down.
+                      standIn:
+                        type: string
+                        description: Group polling instead.
+                    description: One cachegroup of a group that is down.
+                    required:
+                      - cachegroup
+                      - home
+                      - standIn
+                  description: Cachegroups polled for or by other groups.
+                members:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        description: Pod name.
+                      ready:
+                        type: boolean
+                        description: It has a verdict on every cache and answers routers.
+                      live:
+                        type: boolean
+                        description: It renews its Lease.
+                      node:
+                        type: string
+                        description: Node name.
+                      appliedRevision:
+                        type: integer
+                        format: int64
+                        description: Revision in use.
+                      polledRevision:
+                        type: integer
+                        format: int64
+                        description: Highest revision fully polled.
+                      unpolledCachegroups:
+                        type: integer
+                        format: int64
+                        description: Cachegroups not fully polled yet.
+                    description: One monitor.
+                    required:
+                      - name
+                      - ready
+                      - live
+                  description: Its monitors.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type:
+                        type: string
+                        description: >-
+                          Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete,
+                          FailoverPathsOpen, Ready, Reconciling or Stalled.
+                      status:
+                        type: string
+                        enum:
+                          - 'True'
+                          - 'False'
+                          - Unknown
+                        description: Condition status.
+                      reason:
+                        type: string
+                        description: Machine-readable cause.
+                      message:
+                        type: string
+                        description: Cause and remedy.
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        description: Generation described.
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        description: Last status change.
+                    description: One aspect of the state of the group.
+                    required:
+                      - type
+                      - status
+                      - reason
+                      - message
+                      - observedGeneration
+                      - lastTransitionTime
+                  description: Conditions of the group.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+              description: The state of the group, written by the operator.
+              default:
+                observedGeneration: 0
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() <= 40 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
+              message: >-
+                the name of a group must have 40 characters at most, letters, digits and -, and begin with a
+                letter: pods and Services are named after it
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: traffic-monitor-operator
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+  namespace: traffic-control
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: traffic-monitor-operator
+      app.kubernetes.io/instance: traffic-monitor
+      app.kubernetes.io/component: operator
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: traffic-monitor-operator
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+  namespace: traffic-control
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: trafficmonitorgroups-view
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+    rbac.authorization.k8s.io/aggregate-to-view: 'true'
+rules:
+  - apiGroups:
+      - trafficcontrol.cdn
+    resources:
+      - trafficmonitorgroups
+      - trafficmonitorgroups/scale
+      - trafficmonitorgroups/status
+    verbs:
+      - get
+      - list
+      - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: trafficmonitorgroups-edit
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
+    rbac.authorization.k8s.io/aggregate-to-admin: 'true'
+rules:
+  - apiGroups:
+      - trafficcontrol.cdn
+    resources:
+      - trafficmonitorgroups
+      - trafficmonitorgroups/scale
+    verbs:
+      - create
+      - delete
+      - deletecollection
+      - patch
+      - update
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: traffic-monitor-operator
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+  namespace: traffic-control
+rules:
+  - apiGroups:
+      - trafficcontrol.cdn
+    resources:
+      - trafficmonitorgroups
+    verbs:
+      - get
+      - list
+      - watch
+      - update
+      - patch
+  - apiGroups:
+      - trafficcontrol.cdn
+    resources:
+      - trafficmonitorgroups/status
+      - trafficmonitorgroups/finalizers
+    verbs:
+      - get
+      - update
+      - patch
+  - apiGroups:
+      - ''
+    resources:
+      - configmaps
+      - services
+      - serviceaccounts
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+  - apiGroups:
+      - ''
+    resourceNames:
+      - traffic-ops
+    resources:
+      - secrets
+    verbs:
+      - get
+  - apiGroups:
+      - ''
+    resources:
+      - pods
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ''
+    resources:
+      - pods/status
+    verbs:
+      - patch
+  - apiGroups:
+      - ''
+    resources:
+      - pods/eviction
+    verbs:
+      - create
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+  - apiGroups:
+      - policy
+    resources:
+      - poddisruptionbudgets
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+  - apiGroups:
+      - networking.k8s.io
+    resources:
+      - networkpolicies
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - roles
+      - rolebindings
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+  - apiGroups:
+      - events.k8s.io
+    resources:
+      - events
+    verbs:
+      - list
+      - create
+      - patch
+  - apiGroups:
+      - ''
+    resources:
+      - namespaces
+    verbs:
+      - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: traffic-monitor-operator
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+  namespace: traffic-control
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: traffic-monitor-operator
+subjects:
+  - kind: ServiceAccount
+    name: traffic-monitor-operator
+    namespace: traffic-control
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: traffic-monitor-operator
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/component: operator
+  namespace: traffic-control
+spec:
+  replicas: 2
+  revisionHistoryLimit: 3
+  strategy:
+    rollingUpdate:
+      maxUnavailable: 0
+      maxSurge: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: traffic-monitor-operator
+      app.kubernetes.io/instance: traffic-monitor
+      app.kubernetes.io/component: operator
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: operator
+        app.kubernetes.io/instance: traffic-monitor
+        app.kubernetes.io/name: traffic-monitor-operator
+    spec:
+      serviceAccountName: traffic-monitor-operator
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: traffic-monitor-operator
+                    app.kubernetes.io/instance: traffic-monitor
+                    app.kubernetes.io/component: operator
+            - weight: 50
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: traffic-monitor-operator
+                    app.kubernetes.io/instance: traffic-monitor
+                    app.kubernetes.io/component: operator
+      containers:
+        - name: operator
+          image: traffic-monitor-operator:0.1.0
+          imagePullPolicy: IfNotPresent
+          args:
+            - operator/main.ts
+          env:
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: SERVICE_ACCOUNT
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.serviceAccountName
+            - name: MONITOR_IMAGE
+              value: traffic-monitor-operator:0.1.0
+            - name: MONITOR_IMAGE_PULL_POLICY
+              value: IfNotPresent
+            - name: MONITOR_IMAGE_PULL_SECRETS
+              value: ''
+            - name: MONITOR_RUN_AS_USER
+              value: '65532'
+            - name: COMMON_LABELS
+              value: '{}'
+            - name: TRAFFIC_OPS_URL
+              value: ''
+            - name: TRAFFIC_OPS_SECRET
+              value: traffic-ops
+            - name: TRAFFIC_OPS_INSECURE
+              value: 'false'
+            - name: TRAFFIC_OPS_CA_CONFIG_MAP
+              value: ''
+            - name: TRAFFIC_OPS_SECRET_URLS
+              value: ''
+            - name: SNAPSHOT_SHRINK_HOLD_SECONDS
+              value: '300'
+            - name: TRAFFIC_OPS_MAX_MEBIBYTES
+              value: '128'
+            - name: ROUTER_SERVICE
+              value: '{"annotations":{},"type":"ClusterIP"}'
+            - name: NETWORK_POLICY
+              value: 'false'
+            - name: LISTEN
+              value: :8081
+            - name: LOG_LEVEL
+              value: info
+          ports:
+            - name: metrics
+              containerPort: 8081
+              protocol: TCP
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: metrics
+            periodSeconds: 5
+            timeoutSeconds: 3
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: metrics
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 50m
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: traffic-control.traffic-monitor.pod-fields
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - trafficcontrol.cdn
+        apiVersions:
+          - v1alpha1
+        resources:
+          - trafficmonitorgroups
+        operations:
+          - CREATE
+          - UPDATE
+  variables:
+    - name: mayRunPods
+      expression: authorizer.group('apps').resource('statefulsets').namespace(request.namespace).check('create').allowed()
+  validations:
+    - expression: >-
+        !has(object.spec.image) || (request.operation == 'UPDATE' && has(oldObject.spec.image) &&
+        object.spec.image == oldObject.spec.image) || variables.mayRunPods
+      message: >-
+        only users who may create StatefulSets in this namespace can set image: leave it unchanged, or ask for
+        that right
+      reason: Forbidden
+    - expression: >-
+        !has(object.spec.podTemplate) || (request.operation == 'UPDATE' && has(oldObject.spec.podTemplate) &&
+        object.spec.podTemplate == oldObject.spec.podTemplate) || variables.mayRunPods
+      message: >-
+        only users who may create StatefulSets in this namespace can set podTemplate: leave it unchanged, or
+        ask for that right
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: traffic-control.traffic-monitor.pod-fields
+  labels:
+    app.kubernetes.io/instance: traffic-monitor
+    app.kubernetes.io/managed-by: kubectl
+    app.kubernetes.io/name: traffic-monitor-operator
+    app.kubernetes.io/part-of: traffic-control
+    app.kubernetes.io/version: 0.1.0
+spec:
+  policyName: traffic-control.traffic-monitor.pod-fields
+  validationActions:
+    - Deny
+  matchResources:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: traffic-control
