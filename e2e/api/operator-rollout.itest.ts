@@ -121,6 +121,11 @@ describeOnGround('the status of a rollout', (at) => {
       );
 
     const [refusalsBefore = 0, reconcilesBefore = 0] = await counts();
+    await plane.until('more refusals', async () => ((await counts())[0] ?? 0) >= refusalsBefore + 32);
+    const [refusals = 0, reconciles = 0] = await counts();
+    // Each reconcile tries once. The margin is for those that run while the metrics are read.
+    assert.ok(refusals - refusalsBefore <= reconciles - reconcilesBefore + 8, `${refusals} in ${reconciles}`);
+
     const moved =
       (await ground.assignment('a'))?.groups.find(({ name }) => name === 'b')?.cachegroups[0] ?? '';
     const startMs = performance.now();
@@ -130,10 +135,6 @@ describeOnGround('the status of a rollout', (at) => {
       async () => (await ground.owners('a')).get(moved)?.includes('a') === true,
     );
     reportTime('a new assignment beside four blocked rollouts', performance.now() - startMs);
-    await plane.until('more refusals', async () => ((await counts())[0] ?? 0) >= refusalsBefore + 24);
-    const [refusals = 0, reconciles = 0] = await counts();
-    // Four reconciles may be running.
-    assert.ok(refusals - refusalsBefore <= reconciles - reconcilesBefore + 8, `${refusals} in ${reconciles}`);
 
     await removeBudget();
     for (const name of others) await ground.deleteGroup(name);

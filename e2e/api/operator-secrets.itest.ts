@@ -17,9 +17,9 @@ describeOnGround('a user who may create groups, but not read Secrets,', (at) => 
   let url = '';
   let creator: Rest;
   const groups = () => at().ground.path('trafficcontrol.cdn/v1alpha1', 'trafficmonitorgroups');
-  const create = (name: string, trafficOps: GroupSpec) => {
+  const create = (name: string, trafficOps: GroupSpec, cdn: string = at().ground.world.cdn) => {
     const { world } = at().ground;
-    const spec = { cdn: world.cdn, location: world.cachegroups[0]?.cachegroup, trafficOps };
+    const spec = { cdn, location: world.cachegroups[0]?.cachegroup, trafficOps };
     const type = { apiVersion: 'trafficcontrol.cdn/v1alpha1', kind: 'TrafficMonitorGroup' };
     return creator.create(groups(), { ...type, metadata: { name }, spec });
   };
@@ -63,6 +63,16 @@ describeOnGround('a user who may create groups, but not read Secrets,', (at) => 
     assert.match(message, /credentials in Secret traffic-ops may not be sent to http:.* key "url"/);
     assert.deepEqual(await podsOf('aaa'), []);
     assert.deepEqual(requests, []);
+  });
+
+  test('cannot do that with the first group of another CDN either', async () => {
+    const { plane, ground } = at();
+    await create('first', { url, secretRef: { name: 'traffic-ops' } }, 'other-cdn');
+    const message = await ground.untilReason('first', 'TrafficOpsReachable', 'Unreachable');
+    assert.deepEqual(requests, []);
+    assert.match(message, /credentials in Secret traffic-ops may not be sent to/);
+    await ground.deleteGroup('first');
+    await plane.until('the end of the group', async () => (await ground.group('first')) === null);
   });
 
   test('does not disturb the other groups of the CDN, although their group is the first by name', async () => {

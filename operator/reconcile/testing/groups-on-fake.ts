@@ -92,7 +92,6 @@ export async function groupsOnFake(t: TestContext) {
     context,
     storeOf,
     reconcile: (group: string) => controller.reconcile(`${NAMESPACE}/${group}`, AbortSignal.timeout(20_000)),
-    resultOf,
     /** Returns the message that says what a group is waiting for. */
     waitOf: (group: string) => resultOf(group)?.wait?.message ?? null,
     want(name: string, spec: Partial<TrafficMonitorGroupSpec>) {
