@@ -155,6 +155,19 @@ describe(title, { skip: skipIfExternal(title) || (missing ?? false) }, () => {
     });
   });
 
+  test('this machine reaches a Service even if it sent a request before the Service existed', async () => {
+    // Kubernetes gives out the lowest addresses last, so this one is free.
+    const clusterIP = '198.19.0.11';
+    assert.equal(await ask(`http://${clusterIP}/`), null);
+    await cluster.admin.create(`/api/v1/namespaces/${namespace}/services`, {
+      metadata: { name: 'late' },
+      spec: { clusterIP, selector: labels, ports: [{ port: 80, targetPort: 8080 }] },
+    });
+    // Less than the 300 s for which a host follows an ICMP redirect.
+    const timeoutMs = 60_000;
+    await cluster.until('the Service', async () => (await ask(`http://${clusterIP}/`)) !== null, timeoutMs);
+  });
+
   test('a pod reaches this machine, pods of other nodes, and Services by name', async () => {
     const server = http.createServer((_request, response) => response.end('from the machine'));
     await new Promise<void>((resolve) => server.listen(0, cluster.hostAddress, resolve));

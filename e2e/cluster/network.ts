@@ -49,13 +49,14 @@ export async function routeServices({ address }: NodePlace): Promise<void> {
   await run('ip', 'route', 'replace', network.services, 'via', address);
 }
 
-/**
- * Enables forwarding, and drops conntrack entries of unanswered connections after 2 s. The tests reuse source
- * ports within the default two minutes, and a stale entry would send them to a deleted pod.
- */
 const settings = [
   'set -e',
   'echo 1 > /proc/sys/net/ipv4/ip_forward',
+  // Until kube-proxy knows a Service, a node would redirect its clients to the default route. The host would
+  // follow that redirect for 300 s.
+  'for link in all eth0; do echo 0 > /proc/sys/net/ipv4/conf/$link/send_redirects; done',
+  // The tests reuse source ports within the two minutes for which conntrack keeps an unanswered connection.
+  // Such an entry would send them to a deleted pod.
   'unanswered=/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_syn_sent',
   'if [ -e "$unanswered" ]; then echo 2 > "$unanswered"; fi',
 ];

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../common/log.ts';
 
 const checkIntervalMs = 100;
 
 /**
  * Waits until `check` returns true; an error counts as false. After the timeout it throws an error with the
- * text of `hint`.
+ * text of `hint` and of the last error.
  */
 export async function untilHolds(
   what: string,
@@ -13,14 +14,14 @@ export async function untilHolds(
   hint: () => Promise<string>,
 ): Promise<void> {
   const end = performance.now() + timeoutMs;
-  let last: unknown = null;
+  let last = '';
   while (performance.now() < end) {
     try {
       if (await check()) return;
     } catch (error) {
-      last = error;
+      last = ` (last error: ${messageOf(error)})`;
     }
     await sleep(checkIntervalMs);
   }
-  throw new Error(`waited ${timeoutMs / 1000} s for ${what}; ${await hint()}`, { cause: last });
+  throw new Error(`waited ${timeoutMs / 1000} s for ${what}${last}; ${await hint()}`);
 }
