@@ -171,6 +171,13 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     await helm.run(['lint', '--strict', chartFolder]);
   });
 
+  test('fail helm lint when a string has the wrong format', async () => {
+    await assert.rejects(
+      helm.run(['lint', chartFolder], { ...minimal, cdn: 'a b' }),
+      /it must be the name of a CDN.*1 chart\(s\) failed/s,
+    );
+  });
+
   test('have their defaults if they are null', async () => {
     const own = { cdn: 'my-cdn', trafficOps: { url: trafficOps.url }, groups: { a: { location } } };
     const defaults = (await render(own)).split('\n');

@@ -3,7 +3,10 @@
 {{- if kindIs "string" .value -}}
 {{- if and .schema.form (not (regexMatch .schema.form.pattern .value)) -}}
 {{- $shown := regexReplaceAll "//[^/]*@" .value "//…@" -}}
-{{- fail (printf "%s is %q: it %s" .path $shown .schema.form.message) -}}
+{{- $sentence := printf "%s is %q: it %s" .path $shown .schema.form.message -}}
+{{- fail $sentence -}}
+{{- /* helm lint only logs a "fail" and goes on. A template that does not exist stops it. */ -}}
+{{- include $sentence . -}}
 {{- end -}}
 {{- else if and (kindIs "slice" .value) .schema.items -}}
 {{- range $index, $item := .value -}}
