@@ -1,7 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../common/log.ts';
 
-const checkIntervalMs = 100;
+/**
+ * The pause between two checks grows with the wait, which therefore ends at most 5 % late. Ten checks a second
+ * through a whole rollout would take the CPU that the starting monitors need.
+ */
+const pauseAfter = (waitedMs: number): number => Math.min(1000, Math.max(100, waitedMs / 20));
 
 /**
  * Waits until `check` returns true; an error counts as false. After the timeout it throws an error with the
@@ -13,15 +17,15 @@ export async function untilHolds(
   timeoutMs: number,
   hint: () => Promise<string>,
 ): Promise<void> {
-  const end = performance.now() + timeoutMs;
+  const startMs = performance.now();
   let last = '';
-  while (performance.now() < end) {
+  while (performance.now() - startMs < timeoutMs) {
     try {
       if (await check()) return;
     } catch (error) {
       last = ` (last error: ${messageOf(error)})`;
     }
-    await sleep(checkIntervalMs);
+    await sleep(pauseAfter(performance.now() - startMs));
   }
   throw new Error(`waited ${timeoutMs / 1000} s for ${what}${last}; ${await hint()}`);
 }
