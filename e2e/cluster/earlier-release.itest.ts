@@ -22,6 +22,11 @@ if (missing !== null) console.log(`SKIPPED: an upgrade from an earlier release: 
 const earlierImage = 'localhost/traffic-monitor-operator:earlier';
 const groups = { amer: 'new-york', apac: 'tokyo', emea: 'london' };
 const timeoutMs = 300_000;
+/**
+ * All monitors exchange each change of a cache. At five changes a second, six monitors and the cluster need more
+ * than two cores while three monitors start, and requests time out for lack of CPU.
+ */
+const faultEveryMs = 1000;
 
 describe('an upgrade from an earlier release', { skip: missing ?? false, timeout: 1_800_000 }, () => {
   let earlier: EarlierRelease;
@@ -80,7 +85,7 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     await run(earlierImage, 'install', 'tm', earlier.chart);
     const ask = await cluster.reachService(routerServiceName(cdnName(cdn.world.cdn)), 80);
     assert.ok(ask !== null);
-    failing = watchFailingCaches(cdn, ask);
+    failing = watchFailingCaches(cdn, ask, faultEveryMs);
   });
 
   after(async () => {
@@ -94,10 +99,11 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
   /** Runs a step and returns the objects that it recreated or deleted. */
   const watched = async (what: string, step: () => Promise<void>): Promise<readonly string[]> => {
     const before = await objectsWithIds(cluster);
-    failing.view.begin();
     await step();
-    const now = await objectsWithIds(cluster);
     const { samples, refusals, falseDownExamples, longestGapMs } = failing.view.observations();
+    // Requests between two steps count for the next one.
+    failing.view.begin();
+    const now = await objectsWithIds(cluster);
     console.log(`${what}: ${samples} requests, longest gap ${longestGapMs.toFixed(0)} ms`);
     assert.deepEqual([refusals, falseDownExamples], [[], []]);
     return [...before].filter(([name, uid]) => now.get(name) !== uid).map(([name]) => name);
@@ -116,6 +122,10 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
 
   test('can be rolled back and repeated without affecting routers', async () => {
     await watched('rollback', () => run(earlierImage, 'rollback', 'tm', '1'));
-    await watched('upgrade', upgrade);
+    await watched('upgrade', async () => {
+      await upgrade();
+      // Waits for the open requests, so that they count too.
+      await failing.view.stop();
+    });
   });
 });

@@ -13,8 +13,8 @@ export interface FailingCaches {
   restore(): Promise<void>;
 }
 
-/** Starts breaking caches and sampling CrStates through `ask`. */
-export function watchFailingCaches(cdn: SimulatedCdn, ask: HttpGet): FailingCaches {
+/** Starts sampling CrStates through `ask`, and breaks or restores a cache every `faultEveryMs`. */
+export function watchFailingCaches(cdn: SimulatedCdn, ask: HttpGet, faultEveryMs?: number): FailingCaches {
   const truth = new CacheFaults(cdn);
   const caches = cdn.world.caches.map(({ name }) => name);
   const view = new RouterView({
@@ -26,7 +26,7 @@ export function watchFailingCaches(cdn: SimulatedCdn, ask: HttpGet): FailingCach
   });
   view.start();
   let isOver = false;
-  const breaking = cycleFaults(truth, caches, () => isOver);
+  const breaking = cycleFaults(truth, caches, () => isOver, faultEveryMs);
   return {
     view,
     restore() {
