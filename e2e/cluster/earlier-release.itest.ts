@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { cdnName } from '../../common/ids.ts';
+import { isFullRun } from '../../common/testing/full-run.ts';
 import { routerServiceName } from '../../operator/resources/names.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder, type Values } from '../chart/helm.ts';
@@ -26,7 +27,7 @@ const timeoutMs = 300_000;
  * All monitors exchange each change of a cache. At five changes a second, six monitors and the cluster need more
  * than two cores while three monitors start, and requests time out for lack of CPU.
  */
-const faultEveryMs = 1000;
+const faultEveryMs = isFullRun ? 200 : 1000;
 
 describe('an upgrade from an earlier release', { skip: missing ?? false, timeout: 1_800_000 }, () => {
   let earlier: EarlierRelease;
