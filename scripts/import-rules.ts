@@ -40,6 +40,7 @@ const pureFolders: readonly string[] = [
   'monitor/stats',
   'monitor/history',
   'common/assignment',
+  'common/sites',
   'operator/planning',
   'operator/resources',
 ];

@@ -15,8 +15,11 @@ export const MONITOR_PARAMETERS = [
   'peer.polling.keepalive',
 ] as const;
 
-/** Prefix of the monitor parameters that list cachegroups. A monitor group's name follows. */
+/** Prefix of the monitor parameters that list cachegroups. The name of a monitor group or a site follows. */
 export const CACHEGROUPS_PREFIX = 'distributed_polling.cachegroups.';
+
+/** Prefix of the monitor parameters that list a site's URLs. The site's name follows. */
+export const SITE_PREFIX = 'distributed_polling.site.';
 
 /** Prefix of threshold parameters. A statistic's name follows. */
 export const THRESHOLD_PREFIX = 'health.threshold.';

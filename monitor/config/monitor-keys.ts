@@ -1,6 +1,8 @@
 import path from 'node:path';
+import { LISTEN_RULE, listenAddress } from '../../common/listen-address.ts';
 import { MAX_RESPONSE_BYTES } from '../../common/traffic-ops/response-body.ts';
 import { SHRINK_HOLD_MS } from '../../common/traffic-ops/shrink-guard.ts';
+import { typedNames } from '../../common/typed-names.ts';
 import {
   MONITOR_RULE,
   monitorAddress,
@@ -22,7 +24,6 @@ import {
   string,
 } from './key-kinds.ts';
 import type { MonitorAddress, StatsdAddress } from './settings.ts';
-import { typedNames } from './typed-names.ts';
 
 /** The config file in the Go monitor's package has this value, so it does not mean that a user chose it. */
 const GO_STATIC_DIR = '/opt/traffic_monitor/static';
@@ -172,6 +173,34 @@ export const MONITOR_KEYS = {
   }),
   short_hostname_override: string('', {
     meaning: "This monitor's name in Traffic Ops. Empty means the hostname up to the first dot.",
+  }),
+  site: optionalString({
+    meaning:
+      "This monitor's [site](sites.md), named after a cachegroup. Turns on distributed mode, and needs the three `site_…_file` keys.",
+    isNew: true,
+  }),
+  site_ca_file: optionalString({
+    type: 'path',
+    meaning: 'The only authorities trusted between sites (PEM). All three files are reloaded within seconds.',
+    isNew: true,
+  }),
+  site_cert_file: optionalString({
+    type: 'path',
+    meaning: "This site's certificate, as server and as client, with any intermediate ones (PEM).",
+    isNew: true,
+  }),
+  site_failover_ms: milliseconds(15_000, {
+    meaning:
+      'If there is no news of another site for this long, the nearest site polls its caches until it returns. 0 disables this.',
+    isNew: true,
+  }),
+  site_key_file: optionalString({ type: 'path', meaning: 'The key of `site_cert_file` (PEM).', isNew: true }),
+  site_listener: parsedString(':8443', ':8443', {
+    type: 'listen address',
+    rule: LISTEN_RULE,
+    as: (value) => (listenAddress(value) ? value : undefined),
+    meaning: 'The port for other sites. It is opened only with `site`.',
+    isNew: true,
   }),
   snapshot_seed_dir: optionalString({
     type: 'path',

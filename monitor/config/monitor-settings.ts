@@ -1,6 +1,6 @@
 import { MONITOR_KEYS } from './monitor-keys.ts';
 import { type Parsed, readKeys, SettingsError, type ValuesOf } from './read-keys.ts';
-import type { MonitorSettings } from './settings.ts';
+import type { MonitorSettings, SiteSettings } from './settings.ts';
 
 /**
  * Parses `traffic_monitor.cfg`. `file` is only used in messages.
@@ -16,6 +16,7 @@ export function parseMonitorSettings(text: string, file: string): Parsed<Monitor
   // Otherwise a developer who forgets the caches polls the whole CDN.
   if (values.developer_monitor !== null && values.developer_caches.length === 0)
     problems.push('"developer_monitor" needs "developer_caches": set both or neither');
+  problems.push(...siteProblems(values));
   if (problems.length > 0) throw new SettingsError(file, problems);
   return Object.freeze({ ...settingsOf(values), ...warnings });
 }
@@ -24,6 +25,30 @@ type MonitorValues = ValuesOf<typeof MONITOR_KEYS>;
 
 const hasAssignmentDocument = ({ assignment_file, assignment_config_map }: MonitorValues): boolean =>
   assignment_file !== null || assignment_config_map !== null;
+
+const SITE_FILES = ['site_cert_file', 'site_key_file', 'site_ca_file'] as const;
+
+function siteProblems(values: MonitorValues): readonly string[] {
+  if (values.site === null) return [];
+  if (values.developer_caches.length > 0)
+    return ['"developer_caches" cannot be used with "site": remove one of them'];
+  const absent = SITE_FILES.filter((key) => values[key] === null).map((key) => `"${key}"`);
+  return absent.length === 0
+    ? []
+    : [`"site" needs ${absent.join(' and ')}: sites talk to each other only over mutual TLS`];
+}
+
+const siteOf = (values: MonitorValues): SiteSettings | null =>
+  values.site === null
+    ? null
+    : {
+        name: values.site.trim(),
+        listener: values.site_listener,
+        certFile: values.site_cert_file ?? '',
+        keyFile: values.site_key_file ?? '',
+        caFile: values.site_ca_file ?? '',
+        failoverMs: values.site_failover_ms,
+      };
 
 const settingsOf = (values: MonitorValues): MonitorSettings => ({
   alertmanagerUrl: values.alertmanager_url,
@@ -38,7 +63,10 @@ const settingsOf = (values: MonitorValues): MonitorSettings => ({
   developerCaches: values.developer_caches,
   developerMonitor: values.developer_monitor,
   distributedPolling:
-    values.distributed_polling || hasAssignmentDocument(values) || values.developer_caches.length > 0,
+    values.distributed_polling ||
+    hasAssignmentDocument(values) ||
+    values.site !== null ||
+    values.developer_caches.length > 0,
   groupFailoverMs: values.group_failover_ms,
   handoverTimeoutMs: values.handover_timeout_ms,
   statPolling: values.stat_polling,
@@ -64,6 +92,7 @@ const settingsOf = (values: MonitorValues): MonitorSettings => ({
   serveWriteTimeoutMs: values.serve_write_timeout_ms,
   serviceAccountDir: values.service_account_dir,
   shortHostnameOverride: values.short_hostname_override,
+  site: siteOf(values),
   snapshotSeedDir: values.snapshot_seed_dir,
   snapshotShrinkHoldMs: values.snapshot_shrink_hold_ms,
   staticFileDir: values.static_file_dir,

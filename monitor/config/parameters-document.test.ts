@@ -7,6 +7,7 @@ import {
   CACHEGROUPS_PREFIX,
   MONITOR_PARAMETERS,
   type ParameterValue,
+  SITE_PREFIX,
   THRESHOLD_PREFIX,
 } from '../../common/traffic-ops/parameters.ts';
 import { monitoringDocument } from '../../common/traffic-ops/testing/fixtures.ts';
@@ -32,7 +33,10 @@ function rowsOf(title: string): readonly Row[] {
 
 describe('docs/traffic-ops-parameters.md lists exactly', () => {
   const tables: readonly (readonly [what: string, names: readonly string[]])[] = [
-    ['parameters of the monitors', [...MONITOR_PARAMETERS, `${CACHEGROUPS_PREFIX}GROUP`]],
+    [
+      'parameters of the monitors',
+      [...MONITOR_PARAMETERS, `${CACHEGROUPS_PREFIX}GROUP`, `${SITE_PREFIX}NAME`],
+    ],
     ['parameters of the caches', [...CACHE_PARAMETERS, `${THRESHOLD_PREFIX}STATISTIC`]],
     ['computed statistics', COMPUTED_STATS],
   ];

@@ -24,6 +24,18 @@ export interface StatsdAddress {
   readonly port: number;
 }
 
+/** The site that this monitor belongs to. See docs/sites.md. */
+export interface SiteSettings {
+  readonly name: string;
+  /** The address as written in the file, e.g. `:8443`. */
+  readonly listener: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+  readonly caFile: string;
+  /** The time without news after which another site's caches are taken over; 0 disables this. */
+  readonly failoverMs: number;
+}
+
 /** `traffic_monitor.cfg` with defaults applied. monitor-keys.ts describes each key. */
 export interface MonitorSettings {
   readonly assignmentFile: string | null;
@@ -40,7 +52,7 @@ export interface MonitorSettings {
   readonly developerCaches: readonly string[];
   /** The monitor that a developer's monitor queries, or null for those in Traffic Ops. */
   readonly developerMonitor: MonitorAddress | null;
-  /** Also true if an assignment document or `developerCaches` is configured. */
+  /** Also true if an assignment document, `site` or `developerCaches` is configured. */
   readonly distributedPolling: boolean;
   /** The time after which this monitor polls the caches of an unreachable group; 0 disables this. */
   readonly groupFailoverMs: number;
@@ -67,6 +79,7 @@ export interface MonitorSettings {
   readonly serviceAccountDir: string;
   /** Empty means the operating system's short hostname. */
   readonly shortHostnameOverride: string;
+  readonly site: SiteSettings | null;
   /** A directory with a compressed snapshot, used to start without Traffic Ops or backup files. */
   readonly snapshotSeedDir: string | null;
   readonly snapshotShrinkHoldMs: number;
@@ -133,9 +146,11 @@ const isDeveloperMonitor = ({ monitor }: Settings): boolean => monitor.developer
 
 /** Returns a changed key of `traffic_monitor.cfg` that needs a restart, or null. */
 export function keyNeedingRestart(inUse: Settings, wanted: Settings): string | null {
-  const { statPolling, distributedPolling, leaseDurationMs } = inUse.monitor;
+  const { statPolling, distributedPolling, leaseDurationMs, site } = inUse.monitor;
   if (wanted.monitor.statPolling !== statPolling) return 'stat_polling';
   if (isDeveloperMonitor(wanted) !== isDeveloperMonitor(inUse)) return 'developer_caches';
+  if (wanted.monitor.site?.name !== site?.name) return 'site';
+  if (wanted.monitor.site?.listener !== site?.listener) return 'site_listener';
   if (wanted.monitor.distributedPolling !== distributedPolling) return 'distributed_polling';
   if (distributedPolling && wanted.monitor.leaseDurationMs !== leaseDurationMs) return 'lease_duration_ms';
   // The name decides which caches this monitor polls, and whose statistics it collects.

@@ -1,5 +1,6 @@
 import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
+import type { SiteStatus } from '../../common/sites/site-status.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { Settings } from '../config/settings.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
@@ -240,6 +241,10 @@ export class DistributedMode {
     return this.ownership.silentGroups;
   }
 
+  siteStatus(): SiteStatus | null {
+    return null;
+  }
+
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
   get cutOffReason(): string | null {
     return this.verdicts.network.cutOffReason(monotonicNow());
@@ -312,6 +317,7 @@ export class DistributedMode {
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
       unreachable: this.verdicts.unreachableCachegroups(),
+      site: this.siteStatus(),
       notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
     };

@@ -6,6 +6,7 @@ import {
   groupName,
   type MonitorName,
 } from '../../common/ids.ts';
+import type { SiteStatus } from '../../common/sites/site-status.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { PeerStates } from './peer-states.ts';
 
@@ -34,11 +35,15 @@ export interface GroupsView {
   readonly groups: readonly GroupView[];
   readonly handovers: readonly Handover[];
   readonly failovers: readonly Failover[];
+  /** Absent without the key `site`. */
+  readonly site?: SiteStatus;
 }
 
 export interface GroupView {
   readonly name: GroupName;
   readonly own: boolean;
+  /** Set if the group is another site. Its members are then its URLs. */
+  readonly site?: true;
   readonly cachegroups: readonly CachegroupName[];
   readonly members: readonly MemberView[];
   /** True if the group answered the last requests. This monitor's group is always reachable. */

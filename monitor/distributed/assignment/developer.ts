@@ -11,8 +11,8 @@ import {
   parseServerStatus,
   type Snapshot,
 } from '../../../common/traffic-ops/monitoring.ts';
+import { nameFinder } from '../../../common/typed-names.ts';
 import type { MonitorSettings } from '../../config/settings.ts';
-import { nameFinder } from '../../config/typed-names.ts';
 import { COMPUTED_REVISION, type ComputedAssignment } from './from-snapshot.ts';
 
 /** The group names that a developer's monitor shows in routes and events. */

@@ -1,5 +1,6 @@
 import { assignClosest } from '../../../common/assignment/closest.ts';
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
+import { listedCachegroups } from '../../../common/assignment/listed-cachegroups.ts';
 import {
   type CachegroupName,
   type CdnName,
@@ -12,7 +13,6 @@ import { byByteOrder } from '../../../common/strings.ts';
 import { cachegroupPlaces } from '../../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
 import { CACHEGROUPS_PREFIX } from '../../../common/traffic-ops/parameters.ts';
-import { nameFinder, typedNames } from '../../config/typed-names.ts';
 
 /** The snapshot does not list this monitor, so its group is unknown. */
 export class NotInSnapshotError extends Error {
@@ -95,7 +95,7 @@ function cachegroupsOf(
   readonly polled: ReadonlyMap<GroupName, readonly CachegroupName[]>;
   readonly warnings: readonly string[];
 } {
-  const { byGroup, warnings } = listedCachegroups(config, groups);
+  const { byGroup, warnings } = listedCachegroups(config, groups, noGroup);
   const places = cachegroupPlaces(config);
   const placed = new Set(places.map(({ name }) => name));
   const takers = groups.map((group) => ({
@@ -114,58 +114,5 @@ function cachegroupsOf(
   return { polled, warnings };
 }
 
-/** The prefix of all parameters about distributed mode. */
-const PREFIX = 'distributed_polling.';
-
-/** The cachegroups that the parameters of the monitors' profile assign explicitly. */
-export interface ListedCachegroups {
-  /** Groups without a list have no entry. */
-  readonly byGroup: ReadonlyMap<GroupName, ReadonlySet<CachegroupName>>;
-  /** Warnings about names that do not exist. */
-  readonly warnings: readonly string[];
-}
-
-/**
- * Reads the parameters `distributed_polling.cachegroups.GROUP`.
- *
- * @param groups the groups that have monitors
- */
-export function listedCachegroups(
-  { parameters, cachegroups, caches }: Pick<MonitoringConfig, 'parameters' | 'cachegroups' | 'caches'>,
-  groups: Iterable<GroupName>,
-): ListedCachegroups {
-  const findGroup = nameFinder(groups);
-  const findCachegroup = nameFinder([
-    ...cachegroups.keys(),
-    ...[...caches.values()].map(({ cachegroup }) => cachegroup),
-  ]);
-  const byGroup = new Map<GroupName, Set<CachegroupName>>();
-  const warnings: string[] = [];
-  for (const [parameter, value] of parameters) {
-    const lowerCase = parameter.toLowerCase();
-    if (!lowerCase.startsWith(PREFIX)) continue;
-    const isList = lowerCase.startsWith(CACHEGROUPS_PREFIX);
-    const group = isList ? findGroup(parameter.slice(CACHEGROUPS_PREFIX.length).trim()) : null;
-    if (group === null) {
-      warnings.push(noGroup(parameter));
-      continue;
-    }
-    const listed = byGroup.get(group) ?? new Set();
-    const unknown: string[] = [];
-    // Traffic Ops sends a value that has only digits as a number.
-    for (const typed of typedNames(String(value))) {
-      const cachegroup = findCachegroup(typed);
-      if (cachegroup === null) unknown.push(typed);
-      else listed.add(cachegroup);
-    }
-    if (listed.size > 0) byGroup.set(group, listed);
-    if (unknown.length > 0) warnings.push(noCachegroups(parameter, unknown));
-  }
-  return { byGroup, warnings };
-}
-
 const noGroup = (parameter: string): string =>
   `parameter "${parameter}" is ignored: its name has to be ${CACHEGROUPS_PREFIX}GROUP, and GROUP must be a cachegroup that has monitors with the same status as this monitor; the cachegroups that it lists are assigned as if it did not exist; correct its name in Traffic Ops, or the status of the monitors, and take a snapshot`;
-
-const noCachegroups = (parameter: string, names: readonly string[]): string =>
-  `parameter "${parameter}" lists cachegroups that this CDN does not have: ${names.map((name) => `"${name}"`).join(', ')}; they are ignored, the others in the list are used; correct it in Traffic Ops and take a snapshot`;

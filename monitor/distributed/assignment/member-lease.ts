@@ -3,6 +3,7 @@ import type { CallOptions, KubeApi } from '../../../common/kube/api.ts';
 import { AbandonedError, isNotFound } from '../../../common/kube/api-error.ts';
 import { LEASES, type Lease, labelValue, microTime, type ObjectMeta } from '../../../common/kube/objects.ts';
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import type { SiteStatus } from '../../../common/sites/site-status.ts';
 import { type Clock, monotonicClock, systemClock } from '../../../common/time.ts';
 
 export interface MemberLeaseOptions {
@@ -134,6 +135,8 @@ export interface MemberReport {
   readonly unpolled: readonly CachegroupName[];
   /** The cachegroups of any group that this monitor fails to reach while another monitor reaches them. */
   readonly unreachable: readonly CachegroupName[];
+  /** Null or absent without the key `site`. */
+  readonly site?: SiteStatus | null;
   /** The reason why `/readyz` fails, or null if the monitor is ready. */
   readonly notReadyReason: string | null;
   /**
