@@ -114,3 +114,28 @@ it('a lost path is between a group and a cachegroup, and counts once for all mon
     'Which paths are lost?': { '{group="emea",cachegroup="paris",up_from="amer"}': 4 },
   });
 });
+
+it('each site has its own revisions, and a rejected certificate is not shown as a partition', {
+  skip,
+}, (t) => {
+  const at = (site: string, revision: number): Scraped => ({
+    [`tm_site_listed{site="${site}"}`]: Number(site === 'london'),
+    tm_assignment_revision: revision,
+  });
+  const sees = (other: string, reachable: number, rejected: number, disagrees: number): Scraped => {
+    const labels = `{site="london",other_site="${other}"}`;
+    return {
+      [`tm_site_reachable${labels}`]: reachable,
+      [`tm_site_certificate_rejected${labels}`]: rejected,
+      [`tm_site_disagrees${labels}`]: disagrees,
+    };
+  };
+  const others = [sees('a', 1, 0, 0), sees('b', 1, 0, 1), sees('c', 0, 0, 0), sees('d', 0, 1, 0)];
+  const withoutSite = [{ tm_assignment_revision: 20 }, { tm_assignment_revision: 19 }];
+  assertShown(t, [at('london', 9), at('tokyo', 3), at('tokyo', 2), ...withoutSite, ...others], {
+    'Monitors behind': { '{}': 2 },
+    'Do sites reach each other?': Object.fromEntries(
+      [...'abcd'].map((other, state) => [`{site="london",other_site="${other}"}`, state]),
+    ),
+  });
+});

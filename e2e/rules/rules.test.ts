@@ -8,6 +8,7 @@ import {
   MAX_NAMED_SERVICES,
   METRICS,
   metricTable,
+  SITE_METRICS,
 } from '../../monitor/serve/metrics/definitions.ts';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
 import { checkTable } from '../../monitor/serve/testing/checked-table.ts';
@@ -30,6 +31,7 @@ const known = new Set<string>([
   'up',
   'ALERTS',
   ...Object.keys(CACHE_METRICS),
+  ...Object.keys(SITE_METRICS),
   ...Object.keys(COMPARE_METRICS),
 ]);
 
@@ -148,7 +150,7 @@ describe('the target labels of the chart', () => {
 
   it('hide no label of a metric', () => {
     // `tm_monitor_info` has the label cdn itself, with the same value, so it may be hidden.
-    const metrics = Object.entries({ ...METRICS, ...CACHE_METRICS }).filter(
+    const metrics = Object.entries({ ...METRICS, ...SITE_METRICS, ...CACHE_METRICS }).filter(
       ([name]) => name !== 'tm_monitor_info',
     );
     for (const [name, { labels }] of metrics) {

@@ -112,10 +112,12 @@ groups:
           runbook: docs/runbooks/TrafficMonitorRolloutStuck.md
           web_ui: "#groups"
 
-      # No monitor can reach a group without a live monitor, and other alerts report that group.
+      # No monitor can reach a group without a live monitor, and other alerts report that group. Sites have their own.
       - alert: TrafficMonitorGroupUnreachable
         expr: |
-          count by (namespace, cdn, group) (tm_group_reachable == 0) > 0
+          count by (namespace, cdn, group) (
+            tm_group_reachable == 0 unless on (namespace, instance, group) tm_group_is_site
+          ) > 0
             unless max by (namespace, cdn, group) (tm_operator_group_monitors{state="live"}) == 0
         for: 5m
         labels:

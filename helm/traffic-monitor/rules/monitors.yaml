@@ -19,11 +19,16 @@ groups:
           runbook: docs/runbooks/TrafficMonitorsDown.md
 
       # A router asks every 2 s: 43,200 times a day. Fewer than 3,600 requests in a day do not come from routers.
+      # Routers may use a site that this Prometheus does not scrape: then TrafficMonitorSiteNotAsked fires instead.
       - alert: TrafficMonitorsNotAsked
         expr: |
           sum by (namespace, cdn) (rate(tm_requests_total{route="/publish/CrStates"}[5m])) < 0.1
             and sum by (namespace, cdn) (increase(tm_requests_total{route="/publish/CrStates"}[1d])) > 3600
             and max by (namespace, cdn) (tm_ready) == 1
+            unless on (namespace, cdn) (
+              tm_site_silent unless on (namespace, cdn, other_site)
+                label_replace(tm_site_listed, "other_site", "$1", "site", "(.*)")
+            )
         for: 5m
         labels:
           severity: critical

@@ -22,7 +22,7 @@ const histogram = (help: string, ...labels: string[]): DeclaredMetric => ({
   help,
 });
 
-/** All metrics except the per-cache ones. Units are seconds, bytes, and kbps as in Traffic Control. */
+/** The metrics that every monitor declares. Units are seconds, bytes, and kbps as in Traffic Control. */
 export const METRICS = {
   tm_build_info: gauge('Always 1.', 'version', 'revision', 'node'),
   tm_monitor_info: gauge(
@@ -157,6 +157,33 @@ export const METRICS = {
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 
 export type MetricName = keyof typeof METRICS;
+
+const otherSiteGauge = (help: string): DeclaredMetric => gauge(help, 'site', 'other_site');
+
+/** The metrics of a monitor with the key `site`. The label `site` is always its own site. */
+export const SITE_METRICS = {
+  tm_site_listed: gauge('1 if the snapshot lists this site.', 'site'),
+  tm_site_cachegroups_taken_over: gauge('Cachegroups that this site polls in place of other sites.', 'site'),
+  tm_site_certificate_valid: gauge(
+    "0 if this site's certificate has a problem, such as having expired.",
+    'site',
+  ),
+  tm_site_certificate_expiry_timestamp_seconds: gauge(
+    "First expiry in this site's certificate chain, including its CA.",
+    'site',
+  ),
+  tm_site_reachable: otherSiteGauge('1 if the other site responds. Absent until it has been asked.'),
+  tm_site_certificate_rejected: otherSiteGauge(
+    "1 if the network works, but either site rejects the other's certificate.",
+  ),
+  tm_site_silent: otherSiteGauge(
+    '1 if there is no news of the other site, even through a third one, so its cachegroups are taken over.',
+  ),
+  tm_site_disagrees: otherSiteGauge('1 if the other site responds, and splits the CDN differently.'),
+  tm_group_is_site: gauge('1 for each group that is another site. Absent for other groups.', 'group'),
+} as const satisfies Readonly<Record<string, DeclaredMetric>>;
+
+export type SiteMetricName = keyof typeof SITE_METRICS;
 
 const cacheGauge = (help: string): DeclaredMetric => gauge(help, 'cache', 'cachegroup', 'type');
 

@@ -7,7 +7,8 @@ import type { RequestCounters } from '../http/request-counters.ts';
 import type { Served } from '../served.ts';
 import { bandwidthKbps, sharedValues } from '../totals.ts';
 import { isFamilyDown } from './aggregates.ts';
-import { CACHE_METRICS, METRICS } from './definitions.ts';
+import { CACHE_METRICS, METRICS, SITE_METRICS } from './definitions.ts';
+import { siteValues } from './sites.ts';
 import { type CollectedMetric, METRICS_TYPE, type MetricValue, metricsText, withValues } from './text.ts';
 import { cacheValues, type GroupState, type MonitorState, metricValues } from './values.ts';
 
@@ -70,9 +71,11 @@ export class MetricsRegistry {
   #withOwn(processValues: readonly CollectedMetric[]): readonly CollectedMetric[] {
     const state = this.#source.state();
     const values = metricValues(state);
-    const { caches, isAvailable } = state;
+    const { caches, isAvailable, groups } = state;
+    const ofSite = groups?.site && siteValues(groups.site, groups.groups);
     return [
       ...withValues(METRICS, (name) => values[name]),
+      ...(ofSite ? withValues(SITE_METRICS, (name) => ofSite[name]) : []),
       ...processValues,
       ...(this.#source.perCache()
         ? withValues(CACHE_METRICS, (name) => cacheValues(name, caches, isAvailable))
@@ -153,6 +156,7 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
     isRefused: view.refused !== null,
     leaving,
     isCutOff,
+    ...(view.site && { site: view.site }),
   };
 }
 

@@ -1,5 +1,6 @@
 import { cachegroupsWithoutBackup } from '../../../common/assignment/without-backup.ts';
 import type { GroupName } from '../../../common/ids.ts';
+import type { SiteStatus } from '../../../common/sites/site-status.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
@@ -47,6 +48,8 @@ export interface GroupState {
   readonly leaving: number;
   /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
+  /** Absent without the key `site`. */
+  readonly site?: SiteStatus;
 }
 
 /** The state of the monitor at the time of a scrape. */
@@ -94,7 +97,7 @@ export interface MonitorState {
 
 export type MetricValues = Readonly<Record<MetricName, Iterable<MetricValue>>>;
 
-/** Returns the values of all metrics except the per-cache ones. They can be iterated only once. */
+/** Returns the values of all metrics in `METRICS`. They can be iterated only once. */
 export function metricValues(monitor: MonitorState): MetricValues {
   const { groups, identity, peers, polls, snapshot, trafficOps, nowMs } = monitor;
   const others = groups?.groups.filter(({ own }) => !own) ?? [];
@@ -213,8 +216,8 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_group_members_live: (groups?.groups ?? []).flatMap(({ name, members }) =>
       one(members.filter(({ live }) => live).length, { group: name }),
     ),
-    tm_group_stood_in: others.flatMap(({ name }) =>
-      one(groups?.silentGroups.has(name) === true ? 1 : 0, { group: name }),
+    tm_group_stood_in: others.flatMap(({ name, site }) =>
+      site ? [] : one(groups?.silentGroups.has(name) === true ? 1 : 0, { group: name }),
     ),
 
     tm_delivery_services: one(services.sorted.length),
