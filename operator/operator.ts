@@ -21,6 +21,7 @@ import { LeaseProbe } from './reconcile/lease-probe.ts';
 import { decodeLeaseReport } from './reconcile/lease-report.ts';
 import { Liveness } from './reconcile/liveness.ts';
 import { FirstSeen, type OperatorContext } from './reconcile/operator-context.ts';
+import { lastingParts } from './reconcile/site-report.ts';
 import { GROUP_LABEL, parseMemberName } from './resources/names.ts';
 import { GroupMetrics } from './serve/group-metrics.ts';
 import { OperatorMetrics } from './serve/metrics.ts';
@@ -277,6 +278,7 @@ export class Operator {
       before?.notReadyReason !== report?.notReadyReason ||
       before?.trafficOpsProblem !== report?.trafficOpsProblem ||
       !isDeepStrictEqual(before?.unreachable, report?.unreachable) ||
+      !isDeepStrictEqual(lastingParts(before?.site), lastingParts(report?.site)) ||
       (before?.unpolled === 0) !== (report?.unpolled === 0);
     if (hasChanged && this.#manages(cdn)) this.#controllers?.onReport(this.#keyOf(group), cdn);
   }

@@ -21,6 +21,17 @@ test('ROUTER_SERVICE can turn off the Service for routers', () => {
   assert.equal(readSettings({ ...minimal, ROUTER_SERVICE: 'null' }).routerService, null);
 });
 
+test('a site has a load balancer, unless SITE_SERVICE turns it off', () => {
+  const site = { ...minimal, SITE_NAME: 'cg-a', SITE_TLS_SECRET: 'tls' };
+  assert.equal(readSettings(minimal).site, null);
+  assert.deepEqual(readSettings(site).site, {
+    name: 'cg-a',
+    tlsSecret: 'tls',
+    service: { type: 'LoadBalancer' },
+  });
+  assert.equal(readSettings({ ...site, SITE_SERVICE: 'null' }).site?.service, null);
+});
+
 test('MONITOR_RUN_AS_USER can leave the choice to Kubernetes', () => {
   assert.equal(readSettings({ ...minimal, MONITOR_RUN_AS_USER: 'none' }).runAsUser, null);
   assert.equal(readSettings({ ...minimal, MONITOR_RUN_AS_USER: '1000650000' }).runAsUser, 1_000_650_000);
@@ -82,6 +93,8 @@ const refused: readonly [changes: Record<string, string>, reason: RegExp][] = [
   ],
   [{ TRAFFIC_OPS_SECRET_URLS: 'apac' }, /TRAFFIC_OPS_SECRET_URLS has "apac": it has to be SECRET=URL/],
   [{ NETWORK_POLICY_SOURCES: '{}' }, /NETWORK_POLICY_SOURCES is "{}": it has to be a JSON array/],
+  [{ SITE_NAME: 'cg-a' }, /only one of SITE_NAME and SITE_TLS_SECRET is set/],
+  [{ SITE_TLS_SECRET: 'tls' }, /only one of SITE_NAME and SITE_TLS_SECRET is set/],
   [{ LISTEN: '8081' }, /LISTEN is "8081"/],
   [{ LISTEN: ':99999' }, /LISTEN is ":99999"/],
 ];

@@ -34,6 +34,12 @@ function json<Value>(fallback: string, description: string, outline: Type.TSchem
   return Type.Decode(Type.Refine(text(fallback, description), isValid), (value): Value => JSON.parse(value));
 }
 
+const service = json<Partial<ServiceParameters> | null>(
+  '{}',
+  'a JSON object, like spec.service of a TrafficMonitorGroup, or null',
+  Type.Union([Type.Object({}), Type.Null()]),
+);
+
 /** The operator's environment variables; docs/operator.md explains them. An empty one counts as not set. */
 export const VARIABLES = {
   NAMESPACE: required('the namespace to work in'),
@@ -64,11 +70,10 @@ export const VARIABLES = {
   TRAFFIC_OPS_SECRET_URLS: Type.Decode(text(''), parseAllowedUrls),
   SNAPSHOT_SHRINK_HOLD_SECONDS: seconds('300', 0, 999_999),
   TRAFFIC_OPS_MAX_MEBIBYTES: text('128', 'a whole number from 1 to 9999', '^[1-9]\\d{0,3}$'),
-  ROUTER_SERVICE: json<Partial<ServiceParameters> | null>(
-    '{}',
-    'a JSON object, like spec.service of a TrafficMonitorGroup, or null',
-    Type.Union([Type.Object({}), Type.Null()]),
-  ),
+  ROUTER_SERVICE: service,
+  SITE_NAME: Type.Decode(text(''), (value) => value.trim() || null),
+  SITE_TLS_SECRET: optional,
+  SITE_SERVICE: service,
   NETWORK_POLICY: flag,
   NETWORK_POLICY_SOURCES: json<NonNullable<GroupPlan['networkPolicySources']>>(
     '[]',
@@ -98,7 +103,7 @@ export function readVariable<Name extends keyof Variables>(environment: Environm
 export function readSettings(environment: Environment) {
   const read = <Name extends keyof Variables>(name: Name) => readVariable(environment, name);
   const cdn = read('CDN');
-  const service = read('ROUTER_SERVICE');
+  const routerService = read('ROUTER_SERVICE');
   const maxBytes = Number(read('TRAFFIC_OPS_MAX_MEBIBYTES')) * 2 ** 20;
   return {
     namespace: read('NAMESPACE'),
@@ -128,7 +133,8 @@ export function readSettings(environment: Environment) {
     snapshotShrinkHoldMs: read('SNAPSHOT_SHRINK_HOLD_SECONDS'),
     // The default is left out: a new key in the config of monitors would replace all pods.
     ...(maxBytes === MAX_RESPONSE_BYTES ? {} : { trafficOpsMaxBytes: maxBytes }),
-    routerService: service === null ? null : { type: 'ClusterIP' as const, ...service },
+    routerService: routerService === null ? null : { type: 'ClusterIP' as const, ...routerService },
+    site: readSite(environment),
     networkPolicy: read('NETWORK_POLICY'),
     networkPolicySources: read('NETWORK_POLICY_SOURCES'),
     listen: parseListenAddress(read('LISTEN')),
@@ -136,6 +142,18 @@ export function readSettings(environment: Environment) {
     /** Identifies these settings in the status of groups. */
     hash: read('SETTINGS_HASH'),
   } as const;
+}
+
+/** Returns null if these monitors do not share their CDN with other sites. */
+function readSite(environment: Environment) {
+  const name = readVariable(environment, 'SITE_NAME');
+  const tlsSecret = readVariable(environment, 'SITE_TLS_SECRET');
+  const parameters = readVariable(environment, 'SITE_SERVICE');
+  if (name === null && tlsSecret === null) return null;
+  if (name === null || tlsSecret === null)
+    throw new Error('only one of SITE_NAME and SITE_TLS_SECRET is set: set both or neither');
+  const service = parameters === null ? null : { type: 'LoadBalancer' as const, ...parameters };
+  return { name, tlsSecret, service };
 }
 
 /** Anyone who may read ConfigMaps or pods sees the URL, so it must not contain a password. */

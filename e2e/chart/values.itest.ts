@@ -55,6 +55,21 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     ],
     ['an unknown field of the defaults', { ...minimal, groupDefaults: { x: 1 } }, /x/],
     ['an unknown type of Service', { ...minimal, routerService: { type: 'Ingress' } }, /type/],
+    [
+      'a site without a Secret',
+      { ...minimal, site: { name: location } },
+      /site\.name is set, but site\.tlsSecret is not/,
+    ],
+    [
+      'a Secret without a site',
+      { ...minimal, site: { tlsSecret: 'a' } },
+      /site\.tlsSecret is set, but site\.name is not/,
+    ],
+    [
+      'a blank site',
+      { ...minimal, site: { name: ' ', tlsSecret: 'a' } },
+      /site\.name is " ": it must be the name of a cachegroup/,
+    ],
     ['an unusable node port', { ...minimal, routerService: { nodePort: 30_080 } }, /nodePort/],
     [
       'addresses for a load balancer that is none',
@@ -206,6 +221,22 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     const own = { url: 'https://own.example.net', secretRef: { name: 'own' } };
     await render({ cdn: 'my-cdn', groups: { a: { location, trafficOps: own } } });
     await render({ cdn: 'my-cdn', trafficOps: { otherSecrets: ['own'] } });
+  });
+
+  test('give the operator a site only if one is set', async () => {
+    const variablesOf = async (values: Values) =>
+      podsIn(objectsIn(await render({ ...minimal, ...values })))
+        .get('operator')
+        ?.spec?.containers[0]?.env?.filter(({ name }) => name.startsWith('SITE_'))
+        .map(({ value }) => value);
+    const site = { name: location, tlsSecret: 'site-tls' };
+    assert.deepEqual(await variablesOf({}), []);
+    assert.deepEqual(await variablesOf({ site }), [
+      location,
+      'site-tls',
+      '{"annotations":{},"type":"LoadBalancer"}',
+    ]);
+    assert.equal((await variablesOf({ site: { ...site, service: { enabled: false } } }))?.[2], 'null');
   });
 
   test('may have quantities as numbers', async () => {

@@ -110,6 +110,20 @@ routerService:
   # -- Service annotations.
   annotations: {}
 
+site:
+  # -- Shares the CDN with other clusters (docs/sites.md): the cachegroup where this one is. Changes roll the monitors.
+  name: ""
+  # -- Secret with `tls.crt`, `tls.key` and `ca.crt`, for mutual TLS between sites. Required with `name`.
+  tlsSecret: ""
+  # -- The Service for other sites, on port 443. Accepts all fields of a group's `service`.
+  service:
+    # -- If false, other sites need your own Service for the pods' port `site`, with `publishNotReadyAddresses`.
+    enabled: true
+    # -- `ClusterIP`, `NodePort` or `LoadBalancer`, which must pass TCP through.
+    type: LoadBalancer
+    # -- Service annotations.
+    annotations: {}
+
 serviceAccount:
   # -- Create accounts for operator and Jobs.
   create: true
@@ -132,7 +146,7 @@ networkPolicy:
   # -- Allow ingress only to the operator's and monitors' ports.
   enabled: false
   # -- Allowed clients (`from`): routers, Prometheus, Traffic Ops, Traffic Stats. Monitors and operator are implied.
-  # Empty allows all.
+  # Empty allows all. The port for other sites stays open.
   monitorSources: []
   # -- The operator's clients (Prometheus). Empty allows all.
   operatorSources: []

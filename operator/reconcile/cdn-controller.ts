@@ -4,6 +4,7 @@ import type { AssignmentDocument, GroupMember } from '../../common/assignment/do
 import { type CdnName, cdnName, type GroupName } from '../../common/ids.ts';
 import { CONFIG_MAPS } from '../../common/kube/objects.ts';
 import type { Log } from '../../common/log.ts';
+import { type Split, splitAmongSites } from '../../common/sites/split.ts';
 import { namedCachegroupPlaces } from '../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { type Connection, connectionRisk } from '../../common/traffic-ops/session.ts';
@@ -28,6 +29,8 @@ export interface CdnView {
   readonly keeper: SnapshotKeeper;
   /** Null until the first plan. */
   plan: CdnPlan | null;
+  /** How the sites share the CDN. Null without a site, and until the first plan. */
+  split: Split | null;
   /** The `specVersion` of each group at the last planning run. */
   plannedSpecs: ReadonlySet<string>;
   /** The duration of the last planning run. */
@@ -36,6 +39,12 @@ export interface CdnView {
   writeFailure: WriteFailure | null;
   /** Group → the facts that it was last queued for, so that it is queued again only if they change. */
   readonly queuedFor: Map<GroupName, string>;
+}
+
+/** The part of a CDN that this operator plans. */
+interface Share {
+  readonly split: Split | null;
+  readonly places: readonly CachegroupPlace[];
 }
 
 /** Planning waits this long for more changes, or `REST_FACTOR` times as long as the last plan took. */
@@ -54,7 +63,7 @@ export class CdnController {
   readonly #views = new Map<CdnName, CdnView>();
   /** The documents that groups have. */
   readonly documents: StoredDocuments;
-  readonly #places = new WeakMap<MonitoringConfig, CachegroupPlace[]>();
+  readonly #shares = new WeakMap<MonitoringConfig, Share>();
 
   constructor(context: OperatorContext) {
     this.#context = context;
@@ -99,6 +108,7 @@ export class CdnController {
     if (snapshot !== null && planned.some(({ state }) => state !== 'leaving')) {
       const before = view.plan;
       view.plan = planCdn(this.#factsOf(cdn, planned, snapshot.monitoring, nowMs), before?.memory ?? null);
+      view.split = this.#shareOf(snapshot.monitoring).split;
       view.planMs = this.#context.nowMs() - nowMs;
       this.#context.metrics.planned(cdn, view.plan);
       logPlan(this.#logOf(cdn), before, view.plan);
@@ -155,7 +165,7 @@ export class CdnController {
     return {
       cdn,
       groups: facts,
-      cachegroups: this.#placesOf(monitoring),
+      cachegroups: this.#shareOf(monitoring).places,
       documents,
       reportedRevision: Math.max(0, ...reports.map(({ appliedRevision }) => appliedRevision)),
       nowMs,
@@ -176,10 +186,11 @@ export class CdnController {
     };
   }
 
-  #placesOf(monitoring: MonitoringConfig): CachegroupPlace[] {
-    const places = this.#places.get(monitoring) ?? namedCachegroupPlaces(monitoring);
-    this.#places.set(monitoring, places);
-    return places;
+  #shareOf(monitoring: MonitoringConfig): Share {
+    const share =
+      this.#shares.get(monitoring) ?? shareOf(monitoring, this.#context.settings.site?.name ?? null);
+    this.#shares.set(monitoring, share);
+    return share;
   }
 
   /** Starts a new keeper if the access to Traffic Ops has changed. */
@@ -211,6 +222,7 @@ export class CdnController {
       access,
       keeper,
       plan,
+      split: known?.split ?? null,
       plannedSpecs: new Set(),
       planMs: 0,
       writeFailure: null,
@@ -257,8 +269,14 @@ export class CdnController {
 
   /** Queues the groups for which something has changed. */
   #enqueueGroups(view: CdnView, groups: readonly ResolvedGroup[]): void {
-    const { plan, keeper, writeFailure, queuedFor, plannedSpecs } = view;
-    const common = JSON.stringify([plan?.revision, keeper.factsRevision, writeFailure]);
+    const { plan, split, keeper, writeFailure, queuedFor, plannedSpecs } = view;
+    const common = JSON.stringify([
+      plan?.revision,
+      keeper.factsRevision,
+      writeFailure,
+      split?.hash,
+      split?.isListed,
+    ]);
     const targets = findTakeoverTargets(plan);
     for (const resolved of groups) {
       const { plan: group } = resolved;
@@ -278,6 +296,14 @@ export class CdnController {
       else this.#context.groupQueue.add(key);
     }
   }
+}
+
+function shareOf(monitoring: MonitoringConfig, site: string | null): Share {
+  const places = namedCachegroupPlaces(monitoring);
+  if (site === null) return { split: null, places };
+  const split = splitAmongSites(monitoring, site);
+  const own = new Set(split.share);
+  return { split, places: places.filter(({ name }) => own.has(name)) };
 }
 
 /** The targets of failovers and handovers. Their documents are written first. */

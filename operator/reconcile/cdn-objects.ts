@@ -9,10 +9,11 @@ import {
   routerServiceName,
   sharedOwnerReference,
   singleMonitorsBudgetName,
+  siteServiceName,
   snapshotConfigMapName,
 } from '../resources/names.ts';
 import { singleMonitorsBudget } from '../resources/pod-disruption-budget.ts';
-import { routerService } from '../resources/services.ts';
+import { routerService, siteService } from '../resources/services.ts';
 import {
   type CompressedSnapshot,
   SNAPSHOT_PIECES,
@@ -36,7 +37,7 @@ export interface WriteFailure {
 }
 
 /**
- * Writes the objects of a whole CDN: the Service that routers use, the copy of the snapshot, and the
+ * Writes the objects of a whole CDN: the Services for routers and other sites, the copy of the snapshot, and the
  * disruption budget of groups with one monitor.
  */
 export async function keepCdnObjects(
@@ -53,6 +54,7 @@ export async function keepCdnObjects(
     owners: sharedOwners(groups).map(sharedOwnerReference),
   };
   const parameters = settings.routerService;
+  const forSites = settings.site?.service ?? null;
   const single = groups.filter(
     (group) => group.plan.podDisruptionBudget && replicasOf(group, context.cluster) === 1,
   );
@@ -75,6 +77,10 @@ export async function keepCdnObjects(
       parameters === null
         ? remove({ kind: SERVICES, name: routerServiceName(cdn), why: 'it is no longer needed' })
         : applier.apply(routerService({ ...common, parameters }), signal),
+    () =>
+      forSites === null
+        ? remove({ kind: SERVICES, name: siteServiceName(cdn), why: 'it is no longer needed' })
+        : applier.apply(siteService({ ...common, parameters: forSites }), signal),
     () =>
       single.length === 0
         ? remove({
@@ -122,6 +128,7 @@ export async function keepSharedObjects(
   const uids = new Set(staying.map(({ plan }) => plan.uid));
   const names: (readonly [ResourceKind<KubeObject>, string])[] = [
     [SERVICES, routerServiceName(cdn)],
+    [SERVICES, siteServiceName(cdn)],
     [POD_DISRUPTION_BUDGETS, singleMonitorsBudgetName(cdn)],
   ];
   for (let piece = 0; piece < SNAPSHOT_PIECES; piece++)

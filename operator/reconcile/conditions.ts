@@ -6,6 +6,7 @@ export const CONDITION_TYPES = [
   'TrafficOpsReachable',
   'CoverageComplete',
   'FailoverPathsOpen',
+  'SitesReachable',
   'Ready',
   'Reconciling',
   'Stalled',
@@ -29,7 +30,10 @@ export const finding = (status: ConditionStatus, reason: string, message: string
   message,
 });
 
-export type Findings = Readonly<Record<ConditionType, Finding>>;
+/** Only a group of a site has `SitesReachable`. */
+export type Findings = Readonly<
+  Record<Exclude<ConditionType, 'SitesReachable'>, Finding> & { SitesReachable?: Finding }
+>;
 
 /** A condition as the status has it. */
 export interface Condition extends Finding {

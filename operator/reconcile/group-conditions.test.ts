@@ -315,7 +315,7 @@ const cases: readonly [
 
 for (const [what, changes, type, status, reason, message] of cases) {
   test(`${what}: ${type} is ${status}, ${reason}`, () => {
-    const found = buildConditions({ ...well, ...changes })[type];
+    const found = buildConditions({ ...well, ...changes })[type] ?? assert.fail(type);
     assert.deepEqual([found.status, found.reason], [status, reason]);
     assert.match(found.message, message);
   });
@@ -367,6 +367,8 @@ test('docs/conditions.md names every condition with each of its reasons, and no 
     if (name !== undefined) type = `${name[0]?.toUpperCase()}${name.slice(1)}`;
     else found.push(`${type} ${status} ${reason}`);
   }
+  for (const [, status, reason] of read('site-conditions.ts').matchAll(/\bfinding\(\s*'(\w+)',\s*'(\w+)'/g))
+    found.push(`SitesReachable ${status} ${reason}`);
   assert.deepEqual([...new Set(documented)].sort(), [...new Set(found)].sort());
   assert.ok(found.length > 15);
 });

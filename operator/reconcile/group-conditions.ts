@@ -4,9 +4,12 @@ import {
   leavesUnassigned,
   type PlanProblem,
 } from '../../common/assignment/plan.ts';
+import type { CachegroupName } from '../../common/ids.ts';
+import { CACHEGROUPS_PREFIX } from '../../common/traffic-ops/parameters.ts';
 import { type Finding, type Findings, finding } from './conditions.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { type RolloutFacts, rolloutConditions } from './rollout-conditions.ts';
+import { type SiteFacts, sitesReachable } from './site-conditions.ts';
 
 /** Something that has to happen before the operator can continue. */
 export type Wait = Pick<Finding, 'reason' | 'message'>;
@@ -43,6 +46,8 @@ export interface ConditionFacts extends RolloutFacts {
   readonly withoutBackup: readonly string[];
   /** The condition `FailoverPathsOpen` in its current status, or null. */
   readonly lastPathsCondition: Finding | null;
+  /** Null if the CDN is not shared with other sites. */
+  readonly site: SiteFacts | null;
 }
 
 export interface TrafficOpsFacts {
@@ -73,6 +78,7 @@ export function buildConditions(facts: ConditionFacts): Findings {
     TrafficOpsReachable: trafficOpsReachable(facts),
     CoverageComplete: coverageComplete(facts),
     FailoverPathsOpen: failoverPathsOpen(facts),
+    ...(facts.site === null ? {} : { SitesReachable: sitesReachable(facts.site) }),
   };
 }
 
@@ -166,7 +172,9 @@ function degraded(facts: ConditionFacts): Finding {
         )
       : finding('True', 'MonitorsDown', silence);
   }
-  const own = problems.filter((problem) => !leavesGap(problem) && !leavesUnassigned(problem));
+  const own = problems.filter(
+    (problem) => !leavesGap(problem) && !leavesUnassigned(problem) && ofOtherSite(problem, facts) === null,
+  );
   if (own.length > 0) return finding('True', 'SpecProblem', listProblems(own));
   const more =
     failoverCount === 0 ? '' : `; it polls ${count(failoverCount, 'cachegroup')} of groups that are down`;
@@ -220,17 +228,33 @@ function accessProblems({ members, trafficOps }: ConditionFacts): string | null 
 const CACHEGROUPS_UNKNOWN =
   'the operator does not know the cachegroups yet: it has no snapshot; see TrafficOpsReachable';
 
-function coverageComplete({ problems, cachegroups, trafficOps }: ConditionFacts): Finding {
+/**
+ * Returns the cachegroup if the spec names one of another site. That is no mistake: a new site takes cachegroups
+ * without a change here.
+ */
+function ofOtherSite(problem: PlanProblem, { site }: ConditionFacts): CachegroupName | null {
+  if (problem.kind !== 'unknown-cachegroup') return null;
+  return site?.split?.placements.has(problem.cachegroup) === true ? problem.cachegroup : null;
+}
+
+function coverageComplete(facts: ConditionFacts): Finding {
+  const { problems, cachegroups, trafficOps, site } = facts;
   if (trafficOps.acceptedAt === null) return finding('Unknown', 'NoSnapshot', CACHEGROUPS_UNKNOWN);
   const gaps = problems.filter(leavesGap);
   if (gaps.length > 0) return finding('False', 'CachegroupsUnpolled', listProblems(gaps));
   const unassigned = problems.filter(leavesUnassigned);
   if (unassigned.length > 0) return finding('False', 'CachegroupsUnassigned', listProblems(unassigned));
-  return finding(
-    'True',
-    'AllAssigned',
-    `all ${cachegroups} cachegroups of the CDN have a group that polls them`,
-  );
+  const own = site?.split?.own;
+  const assigned =
+    own !== undefined && cachegroups === 0
+      ? `site ${own} has no cachegroups`
+      : `all ${cachegroups} cachegroups of ${own === undefined ? 'the CDN' : `site ${own}`} have a group that polls them`;
+  const foreign = [...new Set(problems.flatMap((problem) => ofOtherSite(problem, facts) ?? []))];
+  const ignored =
+    foreign.length === 0
+      ? ''
+      : `; cacheGroups and exclude do not apply to cachegroups of other sites: ${listCachegroups(foreign)}; the parameter ${CACHEGROUPS_PREFIX}${own} in Traffic Ops pins cachegroups to this site`;
+  return finding('True', 'AllAssigned', `${assigned}${ignored}`);
 }
 
 function failoverPathsOpen(facts: ConditionFacts): Finding {
@@ -239,19 +263,29 @@ function failoverPathsOpen(facts: ConditionFacts): Finding {
   // While the only monitors that reach a cachegroup restart, other groups cannot tell it from a dead one.
   const isRestarting = !inactive && !members.some(({ live, ready }) => live && ready);
   if (isRestarting && lastPathsCondition?.status === 'False') return lastPathsCondition;
+  const split = facts.site?.split;
+  // The operator does not know which caches other sites can reach.
+  const hasOtherSites = split?.sites.some(({ name }) => name !== split.own) === true;
+  const scope = hasOtherSites ? ' of this site' : '';
   if (withoutBackup.length === 0)
     return finding(
       'True',
       'NoneBlocked',
-      'none of its cachegroups is known to be blocked for all other groups',
+      `none of its cachegroups is known to be blocked for all other groups${scope}`,
     );
-  const more = withoutBackup.length - MAX_LISTED_CACHEGROUPS;
-  const list = `${withoutBackup.slice(0, MAX_LISTED_CACHEGROUPS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const effect = hasOtherSites
+    ? 'only other sites can check these caches, if they reach them'
+    : 'no monitor can check these caches';
   return finding(
     'False',
     'NoBackupGroup',
-    `no other group can reach ${list}; if this group fails, no monitor can check these caches; let another group through their firewalls and access lists`,
+    `no other group${scope} can reach ${listCachegroups(withoutBackup)}; if this group fails, ${effect}; let another group through their firewalls and access lists`,
   );
+}
+
+function listCachegroups(cachegroups: readonly string[]): string {
+  const more = cachegroups.length - MAX_LISTED_CACHEGROUPS;
+  return `${cachegroups.slice(0, MAX_LISTED_CACHEGROUPS).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
 function listProblems(problems: readonly PlanProblem[]): string {

@@ -50,3 +50,46 @@ test('unreachable cachegroups are unknown if the list is missing, invalid or lef
   assert.equal(unreachable('["cg-a"]', 'tm-a-0_earlier'), null);
   for (const list of ['', '[', '{}', '"cg-a"', '[1]']) assert.equal(unreachable(list), null, list);
 });
+
+const siteStatus = {
+  split: 'ours',
+  certificate: { expires: '2030-01-01T00:00:00.000Z', problem: null },
+  others: [{ name: 'b', state: 'reachable', error: null, split: 'theirs', silent: false }],
+};
+const siteOf = (status: unknown, holder = 'tm-a-0_now') =>
+  decode({
+    'trafficcontrol.cdn/site': typeof status === 'string' ? status : JSON.stringify(status),
+    'trafficcontrol.cdn/unreachable-holder': holder,
+  })?.site;
+
+test('the report on the sites counts only if the current holder has written it', () => {
+  assert.deepEqual(siteOf(siteStatus), {
+    expiresMs: Date.UTC(2030, 0),
+    certificateProblem: null,
+    others: [{ name: 'b', state: 'reachable', error: null, silent: false, disagrees: true }],
+  });
+  assert.equal(siteOf(siteStatus, 'tm-a-0_earlier'), undefined);
+});
+
+test('an invalid report on the sites counts as missing', () => {
+  const invalid = [
+    '',
+    '{',
+    'null',
+    '[]',
+    {},
+    { ...siteStatus, others: [null] },
+    { ...siteStatus, certificate: 1 },
+  ];
+  for (const status of invalid) assert.equal(siteOf(status), undefined, JSON.stringify(status));
+});
+
+test('odd values in a report on the sites do not reach the status', () => {
+  const long = 'x'.repeat(100_000);
+  for (const expires of ['soon', '+020000-01-01T00:00:00Z']) {
+    const others = [{ ...siteStatus.others[0], state: 'new', error: long }];
+    const site = siteOf({ ...siteStatus, certificate: { expires, problem: long }, others });
+    assert.deepEqual([site?.expiresMs, site?.others[0]?.state], [null, 'unknown']);
+    assert.ok(JSON.stringify(site).length < 1000);
+  }
+});

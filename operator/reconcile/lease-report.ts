@@ -1,5 +1,6 @@
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import type { Lease } from '../../common/kube/objects.ts';
+import { parseSiteReport, type SiteReport } from './site-report.ts';
 
 /** The state that a monitor reports in its Lease. */
 export interface LeaseReport {
@@ -16,6 +17,8 @@ export interface LeaseReport {
   readonly trafficOpsProblem: string;
   /** Cachegroups that it cannot reach while another monitor can, or null if it does not report them. */
   readonly unreachable: readonly CachegroupName[] | null;
+  /** Missing if the monitor has no site, or has nothing to report on it yet. */
+  readonly site?: SiteReport;
 }
 
 const APPLIED = 'trafficcontrol.cdn/applied-revision';
@@ -26,6 +29,7 @@ const NOT_READY_REASON = 'trafficcontrol.cdn/not-ready-because';
 const TRAFFIC_OPS_PROBLEM = 'trafficcontrol.cdn/traffic-ops-problem';
 const UNREACHABLE = 'trafficcontrol.cdn/unreachable';
 const UNREACHABLE_HOLDER = 'trafficcontrol.cdn/unreachable-holder';
+const SITE = 'trafficcontrol.cdn/site';
 
 /**
  * Reads a monitor's report from its Lease, or null if it was never renewed. Invalid values count as missing.
@@ -42,7 +46,11 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     [TRAFFIC_OPS_PROBLEM]: trafficOpsProblem,
     [UNREACHABLE]: unreachable,
     [UNREACHABLE_HOLDER]: unreachableHolder,
+    [SITE]: siteStatus,
   } = metadata?.annotations ?? {};
+  // After a rollback, an older monitor holds the Lease and never updates the annotations that it does not know.
+  const isCurrent = unreachableHolder === spec?.holderIdentity;
+  const site = isCurrent ? parseSiteReport(siteStatus) : null;
   return {
     renewTime,
     appliedRevision: parseRevision(applied),
@@ -51,8 +59,8 @@ export function decodeLeaseReport({ metadata, spec }: Lease): LeaseReport | null
     notReadyReason: notReadyReason ?? '',
     unpolled: parseCount(unpolled),
     trafficOpsProblem: trafficOpsProblem ?? '',
-    // After a rollback, an older monitor holds the Lease and never updates the list.
-    unreachable: unreachableHolder === spec?.holderIdentity ? parseCachegroups(unreachable) : null,
+    unreachable: isCurrent ? parseCachegroups(unreachable) : null,
+    ...(site === null ? {} : { site }),
   };
 }
 

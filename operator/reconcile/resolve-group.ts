@@ -65,6 +65,7 @@ export function resolveGroup(
         // The default is left out: a new key would replace all pods.
         leaseDurationMs: settings.monitorLeaseMs === MONITOR_LEASE_MS ? null : settings.monitorLeaseMs,
       },
+      site: settings.site,
       resources: spec.resources ?? null,
       podTemplate:
         spec.podTemplate === undefined && Object.keys(settings.commonLabels).length === 0

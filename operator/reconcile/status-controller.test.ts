@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { cachegroupName } from '../../common/ids.ts';
 import type { TrafficMonitorGroup } from '../api/v1alpha1/trafficmonitorgroup.ts';
 import { GROUPS } from '../kube/kinds.ts';
 import { StatusController } from './status-controller.ts';
 import { cdnOnFake } from './testing/cdn-on-fake.ts';
 import { pathOf } from './testing/groups-on-fake.ts';
 
-async function reporting(t: TestContext) {
-  const ground = await cdnOnFake(t);
+async function reporting(t: TestContext, sites?: Parameters<typeof cdnOnFake>[1]) {
+  const ground = await cdnOnFake(t, sites);
   const { server, context, cdns } = ground;
   const groups = { resultOf: () => ({ version: '', error: null, wait: null }) };
   const controller = new StatusController(context, cdns, groups);
@@ -81,4 +82,30 @@ test('the status of a deleted group is no error, and does not reach a new group 
   await reconcile('a');
   assert.equal((server.objects.get(pathOf(GROUPS), 'a') as TrafficMonitorGroup).status, undefined);
   assert.deepEqual(events, []);
+});
+
+test('without a site, the status says nothing about sites', async (t) => {
+  const { site, conditions = [] } = await (await reporting(t)).report('a');
+  assert.deepEqual([site, conditions.filter(({ type }) => type === 'SitesReachable')], [undefined, []]);
+});
+
+test('a site plans only its share, and a claim beyond it is explained but is no problem', async (t) => {
+  const { plan, want, pass, report } = await reporting(t, { own: 'cg-a', listed: ['cg-a', 'cg-b'] });
+  const location = cachegroupName('cg-b');
+  want('b', { replicas: 1, location, cacheGroups: [location] });
+  await pass(1, ['a', 'b']);
+  assert.deepEqual(Object.fromEntries(plan()?.plan.owners ?? []), { 'cg-a': 'a' });
+  const { site, conditions = [] } = await report('b');
+  const condition = (wanted: string) => conditions.find(({ type }) => type === wanted) ?? assert.fail(wanted);
+  assert.deepEqual([site?.name, site?.listed, site?.cachegroupCount], ['cg-a', true, 1]);
+  assert.equal(condition('Degraded').status, 'False');
+  assert.match(condition('CoverageComplete').message, /do not apply to cachegroups of other sites: cg-b; /);
+});
+
+test('a site that is not listed has no cachegroups, and is healthy', async (t) => {
+  const { report } = await reporting(t, { own: 'cg-a', listed: ['cg-b'] });
+  const { site, cachegroups, revision = 0, conditions = [] } = await report('a');
+  const statusOf = (wanted: string) => conditions.find(({ type }) => type === wanted)?.status;
+  assert.deepEqual([site?.listed, cachegroups, revision > 0], [false, [], true]);
+  assert.deepEqual(['Degraded', 'Stalled', 'CoverageComplete'].map(statusOf), ['False', 'False', 'True']);
 });

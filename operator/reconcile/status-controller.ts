@@ -26,6 +26,7 @@ import {
   runningPods,
   type StatefulSetFacts,
 } from './running-pods.ts';
+import { type SiteFacts, siteField } from './site-conditions.ts';
 import { StatusWriter } from './status-writer.ts';
 import { isUnreported, UNMANAGED_MS, unmanagedConditions } from './unmanaged-groups.ts';
 
@@ -36,6 +37,7 @@ interface StatusInputs {
   readonly result: ApplyResult;
   readonly running: RunningPods;
   readonly members: readonly MemberFacts[];
+  readonly site: SiteFacts | null;
 }
 
 /**
@@ -123,7 +125,7 @@ export class StatusController {
     // A new operator counts all members as live at first, so the old status is more accurate.
     if (before.length > 0 && members.some(({ name }) => liveness.isUnconfirmed(name, nowMs())))
       return UNCONFIRMED_RECHECK_MS;
-    const inputs = { group, view, result, running, members };
+    const inputs = { group, view, result, running, members, site: this.#siteOf(group, view, members) };
     const fields = this.#fieldsOf(inputs);
     const progressMs = lastProgressMs(current, fields) ?? wallMs();
     const facts = this.#factsOf(inputs, before, wallMs() - progressMs);
@@ -149,8 +151,15 @@ export class StatusController {
     ]);
   }
 
+  #siteOf({ plan }: ResolvedGroup, { split }: CdnView, members: readonly MemberFacts[]): SiteFacts | null {
+    if (plan.site === null) return null;
+    const { liveness } = this.#context;
+    const reports = members.flatMap(({ name, live }) => (live ? (liveness.of(name)?.report.site ?? []) : []));
+    return { secret: `${plan.namespace}/${plan.site.tlsSecret}`, split, reports };
+  }
+
   /** The status without the conditions. */
-  #fieldsOf({ group, view, running, members }: StatusInputs) {
+  #fieldsOf({ group, view, running, members, site }: StatusInputs) {
     const { hash } = this.#context.settings;
     const { plan } = group;
     const revision = this.#revisionOf(group, view);
@@ -171,6 +180,7 @@ export class StatusController {
       handovers: handoversOf(group, view),
       failovers: failoversOf(group, view),
       members: this.#memberStatuses(plan.namespace, members),
+      ...siteField(site),
     } satisfies TrafficMonitorGroupStatus;
   }
 
@@ -181,7 +191,7 @@ export class StatusController {
   }
 
   #factsOf(
-    { group, view, result, running, members }: StatusInputs,
+    { group, view, result, running, members, site }: StatusInputs,
     before: readonly KnownCondition[],
     idleMs: number,
   ): ConditionFacts {
@@ -211,6 +221,7 @@ export class StatusController {
       cachegroups: cdnPlan?.plan.owners.size ?? 0,
       withoutBackup: cdnPlan?.withoutBackup.get(plan.name) ?? [],
       lastPathsCondition: before.find(({ type }) => type === 'FailoverPathsOpen') ?? null,
+      site,
     };
   }
 

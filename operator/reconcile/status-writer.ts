@@ -9,7 +9,7 @@ import type { OperatorContext } from './operator-context.ts';
 type Group = Stored<TrafficMonitorGroup>;
 
 /** A merge patch removes only the fields that it sets to null. */
-const OPTIONAL_FIELDS = { farthestCachegroup: null, operatorSettingsHash: null };
+const OPTIONAL_FIELDS = { farthestCachegroup: null, operatorSettingsHash: null, site: null };
 
 interface Written {
   /** The version in the cache at the time of the write. */
@@ -53,10 +53,11 @@ export class StatusWriter {
     if (isDeepStrictEqual(status, before)) return;
     const { name, namespace = '', resourceVersion: cachedVersion } = group.metadata;
     const resourceVersion = this.#unseenWrite(group)?.version ?? cachedVersion;
+    const site = status.site === undefined ? {} : { site: { certificateExpiry: null, ...status.site } };
     const { metadata } = await this.#context.statusApi.mergePatch(
       GROUPS,
       { name, namespace },
-      { metadata: { resourceVersion }, status: { ...OPTIONAL_FIELDS, ...status } },
+      { metadata: { resourceVersion }, status: { ...OPTIONAL_FIELDS, ...status, ...site } },
       { subresource: 'status', fieldManager: FIELD_MANAGER, signal },
     );
     this.#written.set(keyOf(group), { cachedVersion, version: metadata.resourceVersion, status });

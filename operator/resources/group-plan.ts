@@ -17,6 +17,8 @@ export interface GroupPlan {
   readonly runAsUser: number | null;
   readonly trafficOps: TrafficOpsAccess;
   readonly monitor: MonitorParameters;
+  /** Null if the CDN is not shared with other sites. */
+  readonly site: SiteParameters | null;
   readonly resources: Readonly<Record<string, unknown>> | null;
   /** Strategic-merge overrides, or null for none. */
   readonly podTemplate: PodTemplateOverrides | null;
@@ -29,6 +31,12 @@ export interface GroupPlan {
    * all clients may.
    */
   readonly networkPolicySources?: readonly Wire<V1NetworkPolicyPeer>[];
+}
+
+export interface SiteParameters {
+  readonly name: string;
+  /** A Secret in the same namespace with the keys `tls.crt`, `tls.key` and `ca.crt`. */
+  readonly tlsSecret: string;
 }
 
 export interface TrafficOpsAccess {

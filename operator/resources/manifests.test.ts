@@ -5,7 +5,8 @@ import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../common/ids.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
-import { groupManifests } from './manifests.ts';
+import { groupManifests, networkPolicy } from './manifests.ts';
+import { monitorCfg } from './monitor-files.ts';
 import { groupPlan } from './testing/group-plans.ts';
 
 const assignment: AssignmentDocument = {
@@ -207,4 +208,38 @@ test('a new setting replaces the pods, a new assignment does not', () => {
   assert.equal(template(groupPlan(), { ...assignment, revision: 4 }), before);
   const { monitor } = groupPlan();
   assert.notEqual(template(groupPlan({ monitor: { ...monitor, statPolling: false } }), assignment), before);
+});
+
+const site = { name: 'cg-london', tlsSecret: 'tls' };
+
+test('the monitors of a site get its port, and its certificate as files that Kubernetes updates', () => {
+  const plan = groupPlan({ site });
+  const { containers, volumes = [] } = podSpecOf(plan);
+  const cfg = JSON.parse(monitorCfg(plan));
+  const { name, secret } = volumes.at(-1) ?? assert.fail();
+  const mount = containers[0]?.volumeMounts?.find((one) => one.name === name);
+  assert.deepEqual([cfg.site, secret?.secretName, mount?.subPath], ['cg-london', 'tls', undefined]);
+  assert.deepEqual(
+    secret?.items?.map(({ path }) => `${mount?.mountPath}/${path}`),
+    [cfg.site_cert_file, cfg.site_key_file, cfg.site_ca_file],
+  );
+  assert.equal(
+    `:${containers[0]?.ports?.find((port) => port.name === 'site')?.containerPort}`,
+    cfg.site_listener,
+  );
+});
+
+test('without a site, no object mentions one', () => {
+  assert.doesNotMatch(
+    JSON.stringify(groupManifests(groupPlan({ networkPolicy: true }), assignment)),
+    /site|8443/,
+  );
+});
+
+test('the network policy opens only the site port to other sites', () => {
+  const restricted = { networkPolicySources: [{ ipBlock: { cidr: '192.0.2.0/24' } }] };
+  assert.deepEqual(networkPolicy(groupPlan({ ...restricted, site })).spec?.ingress, [
+    ...(networkPolicy(groupPlan(restricted)).spec?.ingress ?? []),
+    { ports: [{ protocol: 'TCP', port: 8443 }] },
+  ]);
 });

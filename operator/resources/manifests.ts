@@ -12,7 +12,7 @@ import { type AssignmentDocument, encodeAssignment } from '../../common/assignme
 import type { KubeObject } from '../../common/kube/objects.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan } from './group-plan.ts';
-import { ASSIGNMENT_FILE, HTTP_PORT, MONITOR_CFG, monitorCfg, OPS_CFG } from './monitor-files.ts';
+import { ASSIGNMENT_FILE, HTTP_PORT, MONITOR_CFG, monitorCfg, OPS_CFG, SITE_PORT } from './monitor-files.ts';
 import {
   cdnSelector,
   groupObjectName,
@@ -173,7 +173,7 @@ function roleBinding(plan: GroupPlan): Wire<V1RoleBinding> {
 const OPERATOR_SELECTOR = { 'app.kubernetes.io/name': 'traffic-monitor-operator' };
 
 /**
- * Allows incoming connections to the monitor's HTTP port only. Outgoing traffic is not limited, because
+ * Allows incoming connections to the monitor's ports only. Outgoing traffic is not limited, because
  * Traffic Ops may name caches at any address and port.
  */
 export function networkPolicy(plan: GroupPlan): Wire<V1NetworkPolicy> {
@@ -193,6 +193,8 @@ export function networkPolicy(plan: GroupPlan): Wire<V1NetworkPolicy> {
           ports: [{ protocol: 'TCP', port: HTTP_PORT }],
           ...(sources.length === 0 ? {} : { from: [...ours, ...sources] }),
         },
+        // Load balancers hide the addresses of other sites, and this port asks for a certificate.
+        ...(plan.site === null ? [] : [{ ports: [{ protocol: 'TCP', port: SITE_PORT }] }]),
       ],
     },
   };

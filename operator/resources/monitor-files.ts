@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { GroupPlan } from './group-plan.ts';
+import type { GroupPlan, SiteParameters } from './group-plan.ts';
 import { groupObjectName } from './names.ts';
 
 /** The directories in a monitor's pod. Only `STATE_DIR` is writable. */
@@ -7,7 +7,10 @@ export const CONFIG_DIR = '/etc/traffic-monitor';
 export const SNAPSHOT_DIR = '/etc/traffic-monitor-snapshot';
 export const STATE_DIR = '/var/lib/traffic-monitor';
 export const CREDENTIALS_DIR = '/etc/traffic-ops';
+export const SITE_TLS_DIR = '/etc/traffic-monitor-site';
 export const HTTP_PORT = 8080;
+/** The port for other sites, with mutual TLS. */
+export const SITE_PORT = 8443;
 
 /** A monitor keeps serving this long after SIGTERM. kube-proxy and routers move away sooner. */
 export const DRAIN_MS = 8000;
@@ -15,6 +18,8 @@ export const DRAIN_MS = 8000;
 export const MONITOR_CFG = 'traffic_monitor.cfg';
 export const OPS_CFG = 'traffic_ops.cfg';
 export const ASSIGNMENT_FILE = 'assignment.json';
+/** The keys of the site's Secret, as cert-manager writes them. */
+export const SITE_FILES = { cert: 'tls.crt', key: 'tls.key', ca: 'ca.crt' } as const;
 
 /** `traffic_monitor.cfg` of a group's pods. */
 export function monitorCfg(plan: GroupPlan): string {
@@ -47,8 +52,17 @@ export function monitorCfg(plan: GroupPlan): string {
     log_location_error: 'stderr',
     log_location_event: 'stdout',
     log_location_warning: 'stdout',
+    ...(plan.site === null ? {} : siteKeys(plan.site)),
   });
 }
+
+const siteKeys = ({ name }: SiteParameters) => ({
+  site: name,
+  site_listener: `:${SITE_PORT}`,
+  site_cert_file: `${SITE_TLS_DIR}/${SITE_FILES.cert}`,
+  site_key_file: `${SITE_TLS_DIR}/${SITE_FILES.key}`,
+  site_ca_file: `${SITE_TLS_DIR}/${SITE_FILES.ca}`,
+});
 
 /** `traffic_ops.cfg`, without credentials: the Secret is mounted as separate files. */
 export function opsCfg(plan: GroupPlan): string {

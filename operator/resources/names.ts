@@ -63,6 +63,9 @@ const cdnObjectName = (cdn: CdnName, maxLength: number): string =>
 /** The Service that routers use: ready monitors of all groups of the CDN. */
 export const routerServiceName = (cdn: CdnName): string => cdnObjectName(cdn, 47);
 
+/** The Service that other sites use. With the prefix of the routers' Service, it could be that of another CDN. */
+export const siteServiceName = (cdn: CdnName): string => `site-${dnsLabel(cdn, 47)}`;
+
 /** The budget of all groups of the CDN that have one monitor. */
 export const singleMonitorsBudgetName = (cdn: CdnName): string => `${cdnObjectName(cdn, 35)}-single-monitors`;
 

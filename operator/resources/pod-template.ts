@@ -19,6 +19,9 @@ import {
   MONITOR_CFG,
   OPS_CFG,
   opsCfg,
+  SITE_FILES,
+  SITE_PORT,
+  SITE_TLS_DIR,
   SNAPSHOT_DIR,
   STATE_DIR,
 } from './monitor-files.ts';
@@ -36,6 +39,9 @@ export const CREDENTIALS_VOLUME = 'traffic-ops';
  * monitor that restarts in between must not send its old credentials to the new URL.
  */
 export const OPS_CFG_ANNOTATION = 'trafficcontrol.cdn/traffic-ops-cfg';
+
+/** Volume with the site's certificate. Kubernetes updates its files, because it is mounted without `subPath`. */
+const SITE_VOLUME = 'site-tls';
 
 /** Volume with copies of the documents of Traffic Ops. */
 const STATE_VOLUME = 'state';
@@ -131,7 +137,10 @@ function container(plan: GroupPlan): Wire<V1Container> {
       `${CONFIG_DIR}/${MONITOR_CFG}`,
     ],
     env: environment(plan.trafficOps),
-    ports: [{ name: 'http', containerPort: HTTP_PORT, protocol: 'TCP' }],
+    ports: [
+      { name: 'http', containerPort: HTTP_PORT, protocol: 'TCP' },
+      ...(plan.site === null ? [] : [{ name: 'site', containerPort: SITE_PORT, protocol: 'TCP' }]),
+    ],
     // The condition of the group shows the last line of a monitor that does not start.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: (plan.resources ?? defaultResources) as NonNullable<V1Container['resources']>,
@@ -158,6 +167,7 @@ function container(plan: GroupPlan): Wire<V1Container> {
       { name: 'snapshot', mountPath: SNAPSHOT_DIR, readOnly: true },
       { name: STATE_VOLUME, mountPath: STATE_DIR },
       { name: CREDENTIALS_VOLUME, mountPath: CREDENTIALS_DIR, readOnly: true },
+      ...(plan.site === null ? [] : [{ name: SITE_VOLUME, mountPath: SITE_TLS_DIR, readOnly: true }]),
     ],
   };
 }
@@ -170,16 +180,19 @@ function environment({ ca }: TrafficOpsAccess): Wire<V1EnvVar>[] {
   ];
 }
 
-function volumes({ name, cdn, trafficOps }: GroupPlan): Wire<V1Volume>[] {
+function volumes({ name, cdn, trafficOps, site }: GroupPlan): Wire<V1Volume>[] {
   // The maximum number of pieces, so that pods are not replaced when the snapshot grows.
   const pieces = Array.from({ length: SNAPSHOT_PIECES }, (_, piece) => ({
     configMap: { name: snapshotConfigMapName(cdn, piece), optional: true },
   }));
+  // With named keys, a Secret that lacks one keeps the pod from starting, and an event says which.
+  const items = Object.values(SITE_FILES).map((key) => ({ key, path: key }));
   return [
     { name: 'config', projected: { sources: configFiles(name) } },
     { name: 'snapshot', projected: { sources: pieces } },
     { name: STATE_VOLUME, emptyDir: {} },
     { name: CREDENTIALS_VOLUME, projected: { sources: credentials(trafficOps) } },
+    ...(site === null ? [] : [{ name: SITE_VOLUME, secret: { secretName: site.tlsSecret, items } }]),
   ];
 }
 

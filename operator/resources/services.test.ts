@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cdnName } from '../../common/ids.ts';
 import type { ServiceParameters } from './group-plan.ts';
-import { groupService, routerService } from './services.ts';
+import { groupService, routerService, siteService } from './services.ts';
 import { groupPlan } from './testing/group-plans.ts';
 
 const parameters: ServiceParameters = {
@@ -33,4 +33,15 @@ test('fields that are not requested are left to Kubernetes', () => {
   const plain = groupService(groupPlan({ service: { type: 'ClusterIP' } }));
   assert.deepEqual(Object.keys(plain.spec ?? {}).sort(), ['ports', 'selector', 'type']);
   assert.equal(plain.metadata?.annotations, undefined);
+});
+
+test('the Service for other sites leads to the site port of all monitors, ready or not', () => {
+  const ofCdn = { cdn: cdnName('cdn1'), namespace: 'cdn', owners: [], parameters };
+  const { metadata, spec } = siteService(ofCdn);
+  assert.equal(metadata?.name, 'site-cdn1');
+  assert.deepEqual(spec, {
+    ...routerService(ofCdn).spec,
+    publishNotReadyAddresses: true,
+    ports: [{ name: 'site', port: 443, targetPort: 'site', protocol: 'TCP', nodePort: 30_080 }],
+  });
 });

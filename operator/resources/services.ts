@@ -11,7 +11,12 @@ import {
   headlessServiceName,
   ownedMetadata,
   routerServiceName,
+  siteServiceName,
 } from './names.ts';
+
+const HTTP = { name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' };
+/** The target is a name, so pods that do not have the port yet get no connections. */
+const SITE = { name: 'site', port: 443, targetPort: 'site', protocol: 'TCP' };
 
 /** Gives the pods of a group their DNS names, ready or not: peers also poll a monitor that is starting. */
 export function headlessService(plan: GroupPlan): Wire<V1Service> {
@@ -34,11 +39,11 @@ export function groupService(plan: GroupPlan): Wire<V1Service> {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: ownedMetadata(plan, groupObjectName(plan.name), plan.service.annotations),
-    spec: serviceSpec(plan.service, groupSelector(plan.cdn, plan.name)),
+    spec: serviceSpec(plan.service, groupSelector(plan.cdn, plan.name), HTTP),
   };
 }
 
-export interface RouterService {
+export interface CdnService {
   readonly cdn: CdnName;
   readonly namespace: string;
   readonly owners: readonly Wire<V1OwnerReference>[];
@@ -46,26 +51,41 @@ export interface RouterService {
 }
 
 /** The Service of a CDN that routers use: every ready monitor of every group. */
-export function routerService({ cdn, namespace, owners, parameters }: RouterService): Wire<V1Service> {
-  const { annotations = {} } = parameters;
+export function routerService(service: CdnService): Wire<V1Service> {
+  const { cdn, parameters } = service;
+  return cdnService(routerServiceName(cdn), service, serviceSpec(parameters, cdnSelector(cdn), HTTP));
+}
+
+/** The Service that other sites use: every monitor, because sites that start together need each other to get ready. */
+export function siteService(service: CdnService): Wire<V1Service> {
+  const { cdn, parameters } = service;
+  const spec = { ...serviceSpec(parameters, cdnSelector(cdn), SITE), publishNotReadyAddresses: true };
+  return cdnService(siteServiceName(cdn), service, spec);
+}
+
+function cdnService(
+  name: string,
+  { cdn, namespace, owners, parameters: { annotations = {} } }: CdnService,
+  spec: Wire<V1ServiceSpec>,
+): Wire<V1Service> {
   return {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: {
-      name: routerServiceName(cdn),
+      name,
       namespace,
       labels: cdnLabels(cdn),
       ...(Object.keys(annotations).length > 0 ? { annotations: { ...annotations } } : {}),
       ownerReferences: [...owners],
     },
-    spec: serviceSpec(parameters, cdnSelector(cdn)),
+    spec,
   };
 }
 
 function serviceSpec(
   { annotations: _, nodePort, ...fields }: ServiceParameters,
   selector: Readonly<Record<string, string>>,
+  port: typeof HTTP,
 ): Wire<V1ServiceSpec> {
-  const port = { name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' };
   return { ...fields, selector, ports: [nodePort === undefined ? port : { ...port, nodePort }] };
 }

@@ -33,6 +33,10 @@ const DURATION: Form = {
   pattern: '^[0-9]+(ms|s|m)$',
   message: 'must be a duration such as 500ms, 15s or 1m',
 };
+const SECRET_NAME: Form = {
+  pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$',
+  message: 'must be the name of a Secret: lower-case letters, digits, - and .',
+};
 const list = (items: Schema): Schema => ({ type: 'array', items });
 
 /** Allows only these properties, so that a typing error is reported and not ignored. */
@@ -77,6 +81,20 @@ const onlyWith = (types: readonly string[], fields: readonly string[]): Schema =
   ],
 });
 
+/** A Service of the whole CDN has the fields of a group's Service, and can be turned off. */
+function cdnService(service: Schema, defaultType: string): Schema {
+  const properties = service['properties'] as Schema;
+  const type = { ...(properties['type'] as Schema), default: defaultType };
+  return {
+    ...service,
+    properties: { enabled: flag, ...properties, type },
+    allOf: [
+      onlyWith(['NodePort', 'LoadBalancer'], ['nodePort', 'externalTrafficPolicy']),
+      onlyWith(['LoadBalancer'], ['loadBalancerClass', 'loadBalancerSourceRanges']),
+    ],
+  };
+}
+
 /** The schema of the chart's values: `values.schema.json`. */
 export const valuesSchema = (): Schema => withoutForms(schemaWithForms()) as Schema;
 
@@ -103,12 +121,7 @@ function schemaWithForms(): Schema {
         insecure: flag,
         ca: text,
         existingCaConfigMap: text,
-        otherSecrets: list(
-          formed(
-            '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$',
-            'must be the name of a Secret: lower-case letters, digits, - and .',
-          ),
-        ),
+        otherSecrets: list(formed(SECRET_NAME.pattern, SECRET_NAME.message)),
         shrinkHoldSeconds: whole(0),
         maxMebibytes: whole(1),
       }),
@@ -155,14 +168,15 @@ function schemaWithForms(): Schema {
         extraVolumeMounts: list(anything),
         podDisruptionBudget: exactly({ enabled: flag }),
       }),
-      routerService: {
-        ...service,
-        properties: { enabled: flag, ...(service['properties'] as Schema) },
-        allOf: [
-          onlyWith(['NodePort', 'LoadBalancer'], ['nodePort', 'externalTrafficPolicy']),
-          onlyWith(['LoadBalancer'], ['loadBalancerClass', 'loadBalancerSourceRanges']),
-        ],
-      },
+      routerService: cdnService(service, 'ClusterIP'),
+      site: exactly({
+        name: formed(
+          '^([^\\s](.*[^\\s])?)?$',
+          'must be the name of a cachegroup, without white space around it',
+        ),
+        tlsSecret: orEmpty(SECRET_NAME),
+        service: cdnService(service, 'LoadBalancer'),
+      }),
       serviceAccount: exactly({ create: flag, name: text, annotations: texts }),
       rbac: exactly({
         create: flag,

@@ -60,6 +60,10 @@ routerService:
   externalTrafficPolicy: Local
   ipFamilyPolicy: PreferDualStack
   ipFamilies: [IPv4, IPv6]
+site:
+  name: cg-london
+  tlsSecret: site-tls
+  service: { loadBalancerSourceRanges: [198.51.100.0/24], annotations: { example.net/load-balancer: tcp } }
 serviceAccount:
   annotations: { example.net/role: tm }
 networkPolicy:

@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: a72c102590cefc2c
+    trafficcontrol.cdn/spec-hash: dd84f1a85d0b0977
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -677,6 +677,62 @@ spec:
                       - home
                       - standIn
                   description: Cachegroups polled for or by other groups.
+                site:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      description: Site name.
+                    listed:
+                      type: boolean
+                      description: The snapshot lists this site.
+                    split:
+                      type: string
+                      description: Hash of how the sites share the CDN; equal at sites that agree.
+                    cachegroupCount:
+                      type: integer
+                      format: int64
+                      description: Cachegroups of this site, without those taken over from others.
+                    certificateExpiry:
+                      type: string
+                      format: date-time
+                      description: First expiry in the chain that the monitors use.
+                    others:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            description: Site name.
+                          state:
+                            type: string
+                            description: reachable, unreachable, certificate (one is refused) or unknown.
+                          silent:
+                            type: boolean
+                            description: >-
+                              There is no news of it, even through a third site, so other sites poll its
+                              caches.
+                        description: One other site.
+                        required:
+                          - name
+                          - state
+                          - silent
+                      description: The other listed sites, as the group's monitors see them.
+                    disagreeing:
+                      type: array
+                      items:
+                        type: string
+                        description: Site name.
+                      description: Sites that split the CDN differently.
+                  description: The site of the group, if the CDN is shared with other clusters.
+                  required:
+                    - name
+                    - listed
+                    - split
+                    - cachegroupCount
+                    - others
+                    - disagreeing
                 members:
                   type: array
                   items:
@@ -724,7 +780,7 @@ spec:
                         type: string
                         description: >-
                           Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete,
-                          FailoverPathsOpen, Ready, Reconciling or Stalled.
+                          FailoverPathsOpen, SitesReachable (only with a site), Ready, Reconciling or Stalled.
                       status:
                         type: string
                         enum:

@@ -24,6 +24,11 @@
 {{- if not .Values.cdn -}}
 {{- fail "cdn is not set: set it to the name of the CDN in Traffic Ops" -}}
 {{- end -}}
+{{- if and .Values.site.name (not .Values.site.tlsSecret) -}}
+{{- fail "site.name is set, but site.tlsSecret is not: sites talk only over mutual TLS, so name a Secret with tls.crt, tls.key and ca.crt" -}}
+{{- else if and .Values.site.tlsSecret (not .Values.site.name) -}}
+{{- fail "site.tlsSecret is set, but site.name is not: set it to the cachegroup where this cluster is, or remove both" -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 
@@ -184,6 +189,11 @@ traffic-monitor-{{ $cdn }}
 {{- $kept := regexReplaceAll "[^a-z0-9]+" (lower $cdn) "-" | trimAll "-" | trunc 38 -}}
 traffic-monitor-{{ regexReplaceAll "[^A-Za-z0-9]+$" $kept "" }}-{{ sha256sum $cdn | trunc 8 }}
 {{- end -}}
+{{- end -}}
+
+{{/* Name of the Service for other sites, likewise. */}}
+{{- define "tm.siteService" -}}
+site-{{ include "tm.routerService" . | trimPrefix "traffic-monitor-" }}
 {{- end -}}
 
 {{/* Pod Security "restricted". */}}

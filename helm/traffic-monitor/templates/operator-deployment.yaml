@@ -153,6 +153,14 @@ spec:
   value: {{ .Values.trafficOps.maxMebibytes | quote }}
 - name: ROUTER_SERVICE
   value: {{ ternary (omit .Values.routerService "enabled") nil .Values.routerService.enabled | toJson | quote }}
+{{- if .Values.site.name }}
+- name: SITE_NAME
+  value: {{ .Values.site.name | quote }}
+- name: SITE_TLS_SECRET
+  value: {{ .Values.site.tlsSecret | quote }}
+- name: SITE_SERVICE
+  value: {{ ternary (omit .Values.site.service "enabled") nil .Values.site.service.enabled | toJson | quote }}
+{{- end }}
 - name: NETWORK_POLICY
   value: {{ .Values.networkPolicy.enabled | quote }}
 {{- with .Values.networkPolicy.monitorSources }}

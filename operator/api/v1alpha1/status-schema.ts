@@ -16,7 +16,7 @@ const listOf = <Item extends Type.TSchema>(item: Item, description: string) =>
 const conditionSchema = fields(
   {
     type: stringField(
-      'Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete, FailoverPathsOpen, Ready, Reconciling or Stalled.',
+      'Available, Progressing, Degraded, TrafficOpsReachable, CoverageComplete, FailoverPathsOpen, SitesReachable (only with a site), Ready, Reconciling or Stalled.',
     ),
     status: oneOf(['True', 'False', 'Unknown'], { description: 'Condition status.' }),
     reason: stringField('Machine-readable cause.'),
@@ -66,6 +66,30 @@ const farthestSchema = fields(
   { description: 'The polled cachegroup that is farthest from location.' },
 );
 
+const otherSiteSchema = fields(
+  {
+    name: stringField('Site name.'),
+    state: stringField('reachable, unreachable, certificate (one is refused) or unknown.'),
+    silent: booleanField(
+      'There is no news of it, even through a third site, so other sites poll its caches.',
+    ),
+  },
+  { description: 'One other site.' },
+);
+
+const siteSchema = fields(
+  {
+    name: stringField('Site name.'),
+    listed: booleanField('The snapshot lists this site.'),
+    split: stringField('Hash of how the sites share the CDN; equal at sites that agree.'),
+    cachegroupCount: count('Cachegroups of this site, without those taken over from others.'),
+    certificateExpiry: Type.Optional(timeField('First expiry in the chain that the monitors use.')),
+    others: listOf(otherSiteSchema, "The other listed sites, as the group's monitors see them."),
+    disagreeing: listOf(stringField('Site name.'), 'Sites that split the CDN differently.'),
+  },
+  { description: 'The site of the group, if the CDN is shared with other clusters.' },
+);
+
 /** Everything is optional, because a new group has no status yet. */
 export const statusSchema = fields(
   {
@@ -86,6 +110,7 @@ export const statusSchema = fields(
     farthestCachegroup: Type.Optional(farthestSchema),
     handovers: Type.Optional(listOf(handoverSchema, 'Handovers in progress.')),
     failovers: Type.Optional(listOf(failoverSchema, 'Cachegroups polled for or by other groups.')),
+    site: Type.Optional(siteSchema),
     members: Type.Optional(
       Type.Array(memberSchema, {
         description: 'Its monitors.',

@@ -4,6 +4,7 @@ import { cachegroupName } from '../../../common/ids.ts';
 import { CONFIG_MAPS, type KubeObject } from '../../../common/kube/objects.ts';
 import { NAMESPACE } from '../../../common/kube/testing/harness.ts';
 import { until } from '../../../common/testing/waiting.ts';
+import { SITE_PREFIX } from '../../../common/traffic-ops/parameters.ts';
 import { crConfigText, monitoringDocument } from '../../../common/traffic-ops/testing/fixtures.ts';
 import { plainSpec } from '../../api/v1alpha1/testing/plain-spec.ts';
 import { snapshotConfigMaps } from '../../resources/snapshot-config-maps.ts';
@@ -14,7 +15,7 @@ import { groupsOnFake, pathOf } from './groups-on-fake.ts';
 const GROUP_NAMES = ['a', 'b'];
 
 /** A saved snapshot with one cache in each of the cachegroups `cg-a` and `cg-b`. */
-function savedSnapshot() {
+function savedSnapshot(config: Readonly<Record<string, string>>) {
   const [server] = monitoringDocument()['trafficServers'] as readonly object[];
   const monitoring = monitoringDocument({
     trafficServers: GROUP_NAMES.map((name) => ({
@@ -26,6 +27,7 @@ function savedSnapshot() {
       name: `cg-${name}`,
       coordinates: { latitude: 10, longitude: 10 + 90 * index },
     })),
+    config: { ...(monitoringDocument()['config'] as object), ...config },
   });
   return snapshotConfigMaps({
     cdn: plainSpec.cdn,
@@ -36,10 +38,19 @@ function savedSnapshot() {
   });
 }
 
-/** A CdnController that has planned the live groups `a` and `b`, each with one monitor. Time is simulated. */
-export async function cdnOnFake(t: TestContext) {
+/**
+ * A CdnController that has planned the live groups `a` and `b`, each with one monitor. Time is simulated.
+ *
+ * @param sites the operator's own site, and those that the snapshot lists
+ */
+export async function cdnOnFake(
+  t: TestContext,
+  sites?: { readonly own: string; readonly listed: readonly string[] },
+) {
+  const parameters = (sites?.listed ?? []).map((name) => [`${SITE_PREFIX}${name}`, `https://${name}.test`]);
   const { server, want, context: shared } = await groupsOnFake(t);
-  for (const map of savedSnapshot() ?? []) server.objects.put(pathOf(CONFIG_MAPS), map as KubeObject);
+  for (const map of savedSnapshot(Object.fromEntries(parameters)) ?? [])
+    server.objects.put(pathOf(CONFIG_MAPS), map as KubeObject);
   for (const name of GROUP_NAMES) want(name, { replicas: 1, location: cachegroupName(`cg-${name}`) });
   let nowMs = 0;
   const queued: string[] = [];
@@ -47,6 +58,10 @@ export async function cdnOnFake(t: TestContext) {
   const ignore = (): void => {};
   const context = {
     ...shared,
+    settings: {
+      ...shared.settings,
+      site: sites ? { name: sites.own, tlsSecret: 'tls', service: null } : null,
+    },
     statusApi: shared.api,
     nowMs: () => nowMs,
     wallMs: () => nowMs,

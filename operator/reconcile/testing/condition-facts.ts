@@ -46,4 +46,5 @@ export const well: ConditionFacts = {
   cachegroups: 30,
   withoutBackup: [],
   lastPathsCondition: null,
+  site: null,
 };

@@ -31,6 +31,7 @@ export function groupPlan(changes: Partial<GroupPlan> = {}): GroupPlan {
       snapshotShrinkHoldMs: 300_000,
       leaseDurationMs: null,
     },
+    site: null,
     resources: null,
     podTemplate: null,
     service: { type: 'ClusterIP' },
