@@ -106,6 +106,7 @@ export class DocumentGround {
       ['NAME-OF-A-CACHEGROUP', places[0] ?? ''],
       ['cg-london', places[0] ?? ''],
       ['cg-denver', places[1] ?? ''],
+      ['cg-frankfurt', places[4] ?? ''],
       ['cg-tokyo', places[2] ?? ''],
       ['http://NEW', ours.url],
       ['http://OLD', theirs.url],

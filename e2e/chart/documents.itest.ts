@@ -31,7 +31,7 @@ describe('the commands in the documents work', { skip: missing ?? false }, () =>
     test(`${document}: ${title}: ${text.split('\n')[0]}`, async () => {
       const printed = await ground.run(text);
       if (text.startsWith('kubectl auth can-i')) assertNarrow(printed);
-      if (title.endsWith('Check the monitors')) await assertPlaced(ground.plane);
+      if (title === 'Change') await assertPlaced(ground.plane);
     });
   }
 
@@ -44,7 +44,7 @@ describe('the commands in the documents work', { skip: missing ?? false }, () =>
   });
 });
 
-/** Each group runs in its own region, not on any node. */
+/** The added group runs in its own zone, not on any node. */
 async function assertPlaced(plane: ControlPlane): Promise<void> {
   const sets = await plane.admin.list(`/apis/apps/v1/namespaces/${namespace}/statefulsets`);
   const places = sets.map(({ metadata, spec }) => {
@@ -52,8 +52,8 @@ async function assertPlaced(plane: ControlPlane): Promise<void> {
     return [metadata.name, template.spec.nodeSelector];
   });
   assert.deepEqual(places.sort(), [
-    ['tm-amer', { 'topology.kubernetes.io/region': 'us-central' }],
-    ['tm-emea', { 'topology.kubernetes.io/region': 'europe' }],
+    ['tm-central', { 'topology.kubernetes.io/zone': 'frankfurt' }],
+    ['tm-emea', undefined],
   ]);
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ajv } from 'ajv';
-import { load } from 'js-yaml';
+import { loadAll } from 'js-yaml';
 import { valuesSchema } from '../../scripts/chart/values-schema.ts';
 import { listProjectFiles, readProjectFile } from '../../scripts/project-files.ts';
 import { allCommands, isCommand, singleCommands, userDocuments } from './document-commands.ts';
@@ -77,7 +77,7 @@ test('the chart accepts the values that documents show', () => {
   const wrong = userDocuments()
     .flatMap((document) => codeOf(document).fences)
     .filter(({ language }) => language === 'yaml')
-    .map((fence) => ({ at: place(fence), values: load(fence.text) as object }))
+    .flatMap((fence) => (loadAll(fence.text) as object[]).map((values) => ({ at: place(fence), values })))
     .filter(({ values }) => Object.keys(values).some((key) => known.includes(key)))
     .filter(({ values }) => !isAccepted({ cdn: 'my-cdn', ...values }));
   assert.deepEqual(wrong, []);

@@ -7,7 +7,13 @@ interface Selection {
   readonly documents: readonly string[] | null;
   /** Matches the start of the commands. */
   readonly programs: RegExp;
+  /** Returns true for the headings to take commands from. By default, all. */
+  readonly titles?: (title: string) => boolean;
 }
+
+/** These sections of docs/install.md replace all monitors, which takes too long for CI. */
+const isAboutSites = (title: string): boolean =>
+  ['Issue certificates', 'Make the first cluster a site'].includes(title);
 
 /**
  * The commands to run, keyed by test file. Patterns select them, so a new command in a document is run
@@ -26,6 +32,13 @@ const selections = {
       'docs/troubleshooting.md',
     ],
     programs: /^(?!(rpm|systemctl|systemd-run|traffic-monitor-compare|helm template) )/,
+    titles: (title) => !isAboutSites(title),
+  },
+  'e2e/chart/sites.itest.ts': {
+    form: 'block',
+    documents: ['docs/install.md'],
+    programs: /^/,
+    titles: isAboutSites,
   },
   'e2e/chart/administrator.itest.ts': {
     form: 'block',
@@ -62,8 +75,10 @@ export const runners = Object.keys(selections) as readonly Runner[];
 
 /** Returns the commands that a test must run, in order and without duplicates. */
 export function commandsOf(runner: Runner): readonly DocumentCommand[] {
-  const { form, documents, programs }: Selection = selections[runner];
-  const all = allCommands().filter((one) => one.form === form && programs.test(one.text));
+  const { form, documents, programs, titles = () => true }: Selection = selections[runner];
+  const all = allCommands().filter(
+    (one) => one.form === form && programs.test(one.text) && titles(one.title),
+  );
   const ordered = documents?.flatMap((document) => all.filter((one) => one.document === document)) ?? all;
   const seen = new Set<string>();
   return ordered.filter(({ text }) => {
