@@ -1,6 +1,6 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
-import { DistributedMode } from './distributed/distributed-mode.ts';
+import { DistributedMode, type DistributedOptions } from './distributed/distributed-mode.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
 import { MissingAssignmentError } from './distributed/group-plan.ts';
 import { scheduleGc } from './garbage-collection.ts';
@@ -27,6 +27,7 @@ export interface MonitoringOptions {
   readonly identity: Identity;
   readonly settings: () => Settings;
   readonly secureContext: ConnectionOptions['secureContext'];
+  readonly siteFiles?: DistributedOptions['siteFiles'];
   readonly logs: MonitorLogs;
   readonly statistics: Statistics;
   /** Returns the reason why this monitor is not ready, or null if it is. */

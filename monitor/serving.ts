@@ -1,28 +1,33 @@
 import { stackOf } from '../common/log.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
+import type { SitePem } from './distributed/sites/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
 import { accessLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { ChangeNotifications } from './serve/change-notifications.ts';
+import { SiteListener } from './serve/distributed/site-listener.ts';
 import type { EventStream } from './serve/events.ts';
-import { createApp } from './serve/http/app.ts';
+import { createApp, createDataApp, type DataOptions } from './serve/http/app.ts';
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
 import { RequestCounters } from './serve/http/request-counters.ts';
 import type { StaticPages } from './serve/http/static-pages.ts';
 import { MdmSender } from './serve/metrics/mdm.ts';
 import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
-import { createRoutes } from './serve/routes.ts';
+import { createRoutes, createSiteRoutes } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
 import { HistoryRecorder } from './serve/web-ui/history.ts';
 
 /** The time that responses in flight get to finish at shutdown. */
 const CLOSE_GRACE_MS = 1000;
 
+const NEWS_ROUTE = '/api/verdict-news';
+
 export interface ServingOptions {
   readonly served: Served;
   readonly events: EventStream;
   readonly notifications: ChangeNotifications;
+  readonly siteNotifications: ChangeNotifications;
   readonly counters: Parameters<typeof monitorState>[1];
   readonly logs: MonitorLogs;
   readonly gateClosedReason: (scope: GateScope) => string | null;
@@ -39,14 +44,15 @@ export class Serving {
   readonly #listeners: Listeners;
   readonly #certificates: CertificateWatch;
   readonly #recorder: HistoryRecorder;
+  readonly #requestCounters = new RequestCounters();
   #pages: StaticPages = new Map();
+  #site: SiteListener | null = null;
 
   constructor(options: ServingOptions) {
     this.#options = options;
     const { served, counters, notReadyReason, logs } = options;
-    const requestCounters = new RequestCounters();
     const metrics = new MetricsRegistry({
-      state: () => monitorState(served, counters, requestCounters, notReadyReason() === null),
+      state: () => monitorState(served, counters, this.#requestCounters, notReadyReason() === null),
       perCache: () => served.settings().monitor.metricsPerCache,
     });
     const statsd: StatsdOptions = {
@@ -56,7 +62,7 @@ export class Serving {
     };
     this.#statsd = new StatsdSender(statsd);
     this.#mdm = new MdmSender(statsd);
-    this.#listeners = new Listeners(this.#createApp(metrics, requestCounters));
+    this.#listeners = new Listeners(this.#createApp(metrics));
     this.#certificates = new CertificateWatch(this.#listeners, logs.for('serve'));
     this.#recorder = new HistoryRecorder(served, (error) =>
       options.onError(
@@ -71,6 +77,21 @@ export class Serving {
     this.#pages = pages;
   }
 
+  /** Opens the port for other sites. */
+  async listenToSites(address: string, pem: SitePem): Promise<void> {
+    const { served, siteNotifications, logs } = this.#options;
+    const app = createDataApp({
+      ...this.#dataOptions(),
+      routes: createSiteRoutes(served),
+      streams: new Map([[NEWS_ROUTE, (request, response) => siteNotifications.answer(request, response)]]),
+    });
+    this.#site = await SiteListener.open(address, app, pem, logs.for('groups'));
+  }
+
+  renewSiteCertificate(pem: SitePem): void {
+    this.#site?.renew(pem);
+  }
+
   /** Starts sending metrics to the configured receivers. */
   sendMetrics({ monitor }: Settings): void {
     this.#mdm.apply(monitor);
@@ -80,29 +101,37 @@ export class Serving {
   async stop(): Promise<void> {
     this.#options.events.close();
     this.#options.notifications.close();
+    this.#options.siteNotifications.close();
     this.#certificates.stop();
     this.#recorder.stop();
-    await this.#listeners.close(CLOSE_GRACE_MS);
+    await Promise.all([this.#listeners.close(CLOSE_GRACE_MS), this.#site?.close(CLOSE_GRACE_MS)]);
     this.#statsd.stop();
     this.#mdm.stop();
   }
 
-  #createApp(metrics: MetricsRegistry, requestCounters: RequestCounters) {
-    const { served, events, notifications, logs, gateClosedReason, notReadyReason, onError } = this.#options;
+  #createApp(metrics: MetricsRegistry) {
+    const { served, events, notifications, notReadyReason } = this.#options;
     return createApp({
+      ...this.#dataOptions(),
       routes: createRoutes(served),
       metrics: () => metrics.reply(),
-      requestCounters,
       streams: new Map([
         ['/api/events', (request, response) => events.answer(request, response)],
-        ['/api/verdict-news', (request, response) => notifications.answer(request, response)],
+        [NEWS_ROUTE, (request, response) => notifications.answer(request, response)],
       ]),
       pages: () => this.#pages,
+      notReadyReason,
+    });
+  }
+
+  #dataOptions(): Omit<DataOptions, 'routes' | 'streams'> {
+    const { served, logs, gateClosedReason, onError } = this.#options;
+    return {
+      requestCounters: this.#requestCounters,
       gateClosedReason,
-      notReadyReason: notReadyReason,
       onError,
       accessLog: () => (logs.accessEnabled ? (record) => logs.access(accessLine(record)) : null),
       writeTimeoutMs: () => served.settings().monitor.serveWriteTimeoutMs,
-    });
+    };
   }
 }

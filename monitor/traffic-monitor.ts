@@ -4,11 +4,12 @@ import { messageOf, stackOf } from '../common/log.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
+import { CertificateFiles } from './distributed/sites/certificate-files.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
 import { eventLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
-import { ChangeNotifications } from './serve/change-notifications.ts';
+import { ChangeNotifications, SITE_RECENT_MS } from './serve/change-notifications.ts';
 import { EventStream } from './serve/events.ts';
 import { readStaticPages, type StaticPages } from './serve/http/static-pages.ts';
 import { formatUserAgent, type Identity } from './serve/identity.ts';
@@ -31,6 +32,8 @@ export class TrafficMonitor {
   readonly #eventStream: EventStream;
   readonly #credentials: CredentialFiles;
   readonly #authorities: CacheAuthorities;
+  /** Null without the key `site`. */
+  readonly #siteFiles: CertificateFiles | null;
   #settings: Settings;
   #errors = 0;
   #isDraining = false;
@@ -41,7 +44,16 @@ export class TrafficMonitor {
     this.#events = new EventRing(settings.monitor.maxEvents);
     this.#eventStream = new EventStream(this.#events, identity.startedMs.toString(36));
     this.#authorities = new CacheAuthorities(logs.for('poll'));
+    const { site } = settings.monitor;
+    this.#siteFiles =
+      site &&
+      new CertificateFiles({
+        settings: () => this.#settings.monitor.site ?? site,
+        log: logs.for('groups'),
+        onChange: ({ pem }) => this.#serving.renewSiteCertificate(pem),
+      });
     const notifications = new ChangeNotifications();
+    const siteNotifications = new ChangeNotifications(undefined, SITE_RECENT_MS);
     const onEvent = (event: AvailabilityEvent): void => this.#publish(event);
     const onError = (component: string, message: string): void => this.#error(component, message);
     const onFault = (error: unknown): void => this.reportUnexpected(error);
@@ -60,7 +72,11 @@ export class TrafficMonitor {
       // The last report omits the problem, because an older version in the same pod would leave it in the Lease.
       trafficOpsProblem: () => (this.#isDraining ? null : this.#snapshots.feed.status.lastingProblem),
       onEvent,
-      notifyPeers: () => notifications.publish(),
+      siteFiles: this.#siteFiles,
+      notifyPeers: () => {
+        notifications.publish();
+        siteNotifications.publish();
+      },
       onError,
       onFault,
     });
@@ -82,6 +98,7 @@ export class TrafficMonitor {
       served: this.#served(identity, statistics),
       events: this.#eventStream,
       notifications,
+      siteNotifications,
       counters: this.#monitoring.polling.counters,
       logs,
       gateClosedReason: (scope) => this.#monitoring.gateClosedReason(scope),
@@ -92,7 +109,11 @@ export class TrafficMonitor {
 
   /** Starts serving; data routes answer 503 until the caches are known. Throws if it cannot listen. */
   async start(): Promise<void> {
+    await this.#siteFiles?.start();
     await this.#serving.listen(this.#settings, await this.#pages(this.#settings));
+    const { site } = this.#settings.monitor;
+    if (site && this.#siteFiles)
+      await this.#serving.listenToSites(site.listener, this.#siteFiles.current.pem);
     this.#serving.sendMetrics(this.#settings);
     await this.#authorities.follow(this.#settings.monitor.cachePollingCaFile);
     await this.#monitoring.distributed?.start();
@@ -133,6 +154,7 @@ export class TrafficMonitor {
     await this.#monitoring.stop();
     this.#credentials.stop();
     this.#authorities.stop();
+    this.#siteFiles?.stop();
     await this.#snapshots.feed.stop();
   }
 

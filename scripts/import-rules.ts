@@ -50,6 +50,7 @@ const pureFiles: readonly string[] = [
   'monitor/plan.ts',
   'monitor/distributed/assignment/offers.ts',
   'monitor/distributed/second-opinions/opinion-format.ts',
+  'monitor/distributed/sites/certificate.ts',
   'monitor/distributed/statistics-format.ts',
 ];
 

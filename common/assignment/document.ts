@@ -29,6 +29,8 @@ export interface AssignedGroup {
   /** The cachegroups that the group polls. During a handover, two groups list the same cachegroup. */
   readonly cachegroups: readonly CachegroupName[];
   readonly members: readonly GroupMember[];
+  /** Set on the groups that a monitor adds for other sites, whose members are URLs. It is never stored. */
+  readonly isSite?: true;
 }
 
 export interface GroupMember {

@@ -6,7 +6,10 @@ import { trustContext } from './trust.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
-export type TlsOptions = Pick<ConnectionOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
+export type TlsOptions = Pick<
+  ConnectionOptions,
+  'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'
+> & { readonly maxCachedSessions?: number };
 
 /** An absent option has undici's default. A timeout of 0 means no limit. */
 export interface HttpClientOptions {

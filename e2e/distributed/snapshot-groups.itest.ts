@@ -4,6 +4,7 @@ import { type CachegroupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { type MonitorChild, MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import { downAt } from './testing/down-at.ts';
 
 interface View {
   readonly caches: Readonly<Record<string, { readonly group: string; readonly direct: boolean }>>;
@@ -15,15 +16,6 @@ async function polledBy(folder: MonitorFolder): Promise<readonly string[]> {
   return Object.keys(caches)
     .filter((name) => caches[name]?.direct === true)
     .sort();
-}
-
-/** Returns the caches that a monitor reports down, or none if it is not ready, as on a busy host. */
-async function downAt(folder: MonitorFolder): Promise<readonly string[]> {
-  const { status, text } = await folder.get('/publish/CrStates');
-  if (status !== 200) return [];
-  const { caches }: { caches: Readonly<Record<string, { readonly isAvailable: boolean }>> } =
-    JSON.parse(text);
-  return Object.keys(caches).filter((name) => caches[name]?.isAvailable !== true);
 }
 
 /** Two groups of one monitor each, which are computed from the snapshot. */

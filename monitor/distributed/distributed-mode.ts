@@ -24,6 +24,8 @@ import { PollProgress } from './ownership/handover.ts';
 import type { MemberPollOutcome } from './ownership/member-liveness.ts';
 import { membersOf } from './ownership/responsibility.ts';
 import { OpinionClient } from './second-opinions/opinion-client.ts';
+import type { CertificateFiles } from './sites/certificate-files.ts';
+import { Sites } from './sites/sites.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { CdnVerdicts, type CdnVerdictsOptions, TICK_MS } from './verdicts/cdn-verdicts.ts';
 import type { Report, ReportRequest } from './verdicts/report-format.ts';
@@ -36,6 +38,8 @@ export interface DistributedOptions
   readonly userAgent: string;
   /** The start of the process, in ms since the epoch. */
   readonly startedMs: number;
+  /** Null or absent without the key `site`. */
+  readonly siteFiles?: Pick<CertificateFiles, 'current'> | null | undefined;
   readonly logs: MonitorLogs;
   readonly states: CacheStates;
   readonly statistics: Statistics;
@@ -74,6 +78,7 @@ export class DistributedMode {
   readonly #options: DistributedOptions;
   readonly #log: Log;
   readonly #groups: GroupPeering;
+  readonly #sites: Sites | null;
   readonly #opinions: OpinionClient;
   readonly #progress = new PollProgress();
   #timers: readonly NodeJS.Timeout[] = [];
@@ -81,7 +86,8 @@ export class DistributedMode {
 
   constructor(options: DistributedOptions) {
     this.#options = options;
-    const { self, settings, states, members, userAgent, logs, onEvent, onFault } = options;
+    const { self, settings, states, members, userAgent, logs, onEvent, onFault, siteFiles } = options;
+    const sitePem = siteFiles ? () => siteFiles.current.pem : undefined;
     const log = logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     this.#log = log;
@@ -116,7 +122,7 @@ export class DistributedMode {
     });
     this.review = isDeveloperMonitor ? null : this.verdicts;
     this.#groups = new GroupPeering({
-      ...{ userAgent, self, isDeveloperMonitor, log, onEvent, onFault },
+      ...{ userAgent, self, sitePem, isDeveloperMonitor, log, onEvent, onFault },
       verdicts: this.verdicts,
       verdictOf: (cache) => {
         const { verdict = null, lastPollMs = null } = states.get(cache) ?? {};
@@ -127,7 +133,11 @@ export class DistributedMode {
       },
       onProgress: options.onProgress,
     });
+    this.#sites = siteFiles
+      ? new Sites({ siteFiles, log, groups: this.#groups, news: this.verdicts.sites })
+      : null;
     this.ownership = new CacheOwnership({
+      sites: this.#sites?.takeover,
       self,
       states,
       members,
@@ -151,6 +161,7 @@ export class DistributedMode {
       settings().monitor.statPolling && !isDeveloperMonitor
         ? new StatisticsExchange({
             ...options,
+            sitePem,
             log: logs.for('statistics'),
             hasGroupVerdict: (cache) => this.hasGroupVerdict(cache),
             groupOf: (cache) => this.#groupOf(cache) ?? 'unknown',
@@ -173,12 +184,13 @@ export class DistributedMode {
 
   /** Exchanges observations and statistics with the groups of this plan from now on. */
   apply(
-    { assignment, otherGroups, parameters, peerOptions }: GroupPlan,
+    { assignment, sites, otherGroups, parameters, peerOptions }: GroupPlan,
     { config, polling }: VerdictsPlan,
   ): void {
     const { document } = assignment;
     this.#assignment = assignment;
     this.verdicts.apply(config, polling);
+    if (sites !== null) this.#sites?.apply(sites);
     this.#opinions.apply(otherGroups);
     this.#groups.apply(
       otherGroups,
@@ -242,7 +254,7 @@ export class DistributedMode {
   }
 
   siteStatus(): SiteStatus | null {
-    return null;
+    return this.#sites?.status(Date.now()) ?? null;
   }
 
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
@@ -295,7 +307,10 @@ export class DistributedMode {
       this.sources.lastRefusal,
       nowMs,
     );
-    return { view, groupOf: ({ monitored }) => this.#groupOf(monitored.name) };
+    return {
+      view: this.#sites?.addTo(view, nowMs) ?? view,
+      groupOf: ({ monitored }) => this.#groupOf(monitored.name),
+    };
   }
 
   /** Returns the group that has to poll a cache, or null if the cache is unknown. */
@@ -317,7 +332,7 @@ export class DistributedMode {
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
       unreachable: this.verdicts.unreachableCachegroups(),
-      site: this.siteStatus(),
+      ...(this.#sites && { site: this.siteStatus() }),
       notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
     };
@@ -326,6 +341,7 @@ export class DistributedMode {
   #tick(): void {
     const nowMs = Date.now();
     this.#groups.states.expire(monotonicNow(), nowMs);
+    this.#sites?.logChanges(nowMs);
     if (this.isCutOff) return;
     const before = this.ownership.silentGroups;
     const { hasChanged, overdue } = this.ownership.tick(nowMs);

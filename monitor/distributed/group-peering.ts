@@ -14,18 +14,23 @@ import {
   sinceAfter,
 } from '../peers/peer-states.ts';
 import { parsePeerPoll } from '../pipeline/parse-peer-poll.ts';
-import { changeListeners } from '../poll/change-listener.ts';
+import { changeListeners, LISTENER_TIMEOUTS } from '../poll/change-listener.ts';
 import { fetchFailure } from '../poll/fetch-failure.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl } from '../poll/peer-targets.ts';
 import { GroupPoller, type GroupResult, type GroupTarget } from './group-poller.ts';
-import { ReportClient, type ReportOutcome } from './report-client.ts';
+import { ReportClient, type ReportFailure, type ReportOutcome } from './report-client.ts';
+import type { SitePem } from './sites/certificate.ts';
+import { MonitorClients } from './sites/site-client.ts';
+import { isSiteUrl } from './sites/site-plan.ts';
 import type { CdnVerdicts } from './verdicts/cdn-verdicts.ts';
+import { siteOfGroup } from './verdicts/other-sites.ts';
 import { OBSERVATIONS_ROUTE, type ReportRequest } from './verdicts/report-format.ts';
 
 export interface GroupPeeringOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
+  readonly sitePem?: (() => SitePem) | undefined;
   readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'request' | 'receive' | 'receiveOlder'>;
   /** Returns this monitor's verdict on a cache. It stands for that of a group that sends observations. */
   readonly verdictOf: (cache: CacheName) => PeerOpinion | null;
@@ -55,11 +60,14 @@ export class GroupPeering {
   /** The last answers of groups and their members, in ms since the epoch. */
   readonly #lastAnswerMs = { groups: new Map<GroupName, number>(), members: new Map<MonitorName, number>() };
   readonly #contacts = new Map<MonitorName, PeerContact>();
+  /** The members whose last request for a report has failed. */
+  readonly #failures = new Map<MonitorName, ReportFailure>();
   readonly #reports: ReportClient;
+  readonly #listeners: MonitorClients;
   /** The cursor of each member's last report, and the groups that it was asked to relay. */
   readonly #fetched = new Map<
     MonitorName,
-    { readonly cursor: number; readonly relay: readonly GroupName[] }
+    { readonly cursor: number; readonly cursorOf: string | undefined; readonly relay: readonly GroupName[] }
   >();
   #unpolled = new Set<GroupName>();
   #own: AssignedGroup | null = null;
@@ -68,7 +76,8 @@ export class GroupPeering {
 
   constructor(options: GroupPeeringOptions) {
     this.#options = options;
-    this.#reports = new ReportClient(options.userAgent);
+    this.#reports = new ReportClient(options.userAgent, options.sitePem);
+    this.#listeners = new MonitorClients(LISTENER_TIMEOUTS, options.sitePem);
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
@@ -76,7 +85,7 @@ export class GroupPeering {
       ...(options.isDeveloperMonitor === true
         ? {}
         : {
-            listen: changeListeners(options.userAgent),
+            listen: changeListeners(options.userAgent, (url) => this.#listeners.for(url)),
             fetchReport: (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error)),
           }),
       onResult: (result) => {
@@ -109,12 +118,13 @@ export class GroupPeering {
     keepOnly(this.#lastAnswerMs.groups, names);
     keepOnly(this.#lastAnswerMs.members, names);
     keepOnly(this.#contacts, names);
+    keepOnly(this.#failures, names);
     keepOnly(this.#fetched, names);
     const view = this.#options.isDeveloperMonitor === true ? 'all' : 'local';
-    const targetOf = ({ name, members }: AssignedGroup): GroupTarget => ({
+    const targetOf = ({ name, members, isSite }: AssignedGroup): GroupTarget => ({
       name,
       members: members.flatMap((member) => {
-        const url = crStatesUrl(member.host, member.port, view);
+        const url = isSite ? member.name : crStatesUrl(member.host, member.port, view);
         return url === null ? [] : [{ name: member.name, url }];
       }),
     });
@@ -161,14 +171,18 @@ export class GroupPeering {
     return this.#contacts.get(member);
   }
 
+  lastFailure(member: MonitorName): ReportFailure | null {
+    return this.#failures.get(member) ?? null;
+  }
+
   /** Returns the time of a group's last answer in ms since the epoch, or null if there was none. */
   lastAnswerMs(group: GroupName): number | null {
     return this.#lastAnswerMs.groups.get(group) ?? null;
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#poller.stop();
-    return this.#reports.close();
+    await Promise.all([this.#reports.close(), this.#listeners.close()]);
   }
 
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
@@ -179,18 +193,25 @@ export class GroupPeering {
   ): Promise<ReportOutcome> {
     const { verdicts } = this.#options;
     const { roundTripMs } = verdicts.network;
-    // A new connection and a lost packet cost a round trip each.
+    const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
+    // A new connection, its TLS handshake and a lost packet cost a round trip each.
+    const timeoutMs = this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
     const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
-      this.#reports.fetch(url, request, verdicts.cdn, this.#timeoutMs + 2 * roundTripMs);
+      this.#reports.fetch(url, request, { cdn: verdicts.cdn, site }, timeoutMs);
     // An older monitor logs each request, so it only ever gets this short one.
-    const test = this.#fetched.has(name) ? null : await fetch({ isWhole: false });
+    const test = this.#fetched.has(name) || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
     const relay = this.#unheardGroups();
     const last = this.#fetched.get(name);
     const isWhole = !isEarly || last === undefined || relay.some((one) => !last.relay.includes(one));
-    const request = verdicts.request(group, { isWhole, cursor: last?.cursor ?? 0, relay });
+    const request = verdicts.request(group, { isWhole, cursor: last?.cursor ?? 0, relay }, last?.cursorOf);
     const outcome = await fetch(request);
-    if (outcome.kind === 'report') this.#fetched.set(name, { cursor: outcome.report.cursor, relay });
+    if (outcome.kind === 'report')
+      this.#fetched.set(name, {
+        cursor: outcome.report.cursor,
+        cursorOf: outcome.report.site?.monitor,
+        relay,
+      });
     else if (outcome.isUnknownRoute) this.#fetched.delete(name);
     return outcome;
   }
@@ -215,6 +236,8 @@ export class GroupPeering {
     const error = polled.outcome.kind === 'error' ? polled.outcome.reason : null;
     const unheard = this.#unheardGroups().length;
     this.#noteContact(member, error, endMs);
+    if ('isUnknownRoute' in outcome) this.#failures.set(member, outcome);
+    else this.#failures.delete(member);
     if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, member);
     // One failed member does not make its group unreachable while there is another member to try. An
     // unreadable answer does not either: the last answer of another member counts until it expires.

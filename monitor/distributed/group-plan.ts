@@ -1,17 +1,18 @@
 import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { type Split, splitAmongSites } from '../../common/sites/split.ts';
 import type { Snapshot, Threshold } from '../../common/traffic-ops/monitoring.ts';
-import type { MonitorSettings } from '../config/settings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { CachePlan } from '../pipeline/cache-plan.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
 import { developerAssignment } from './assignment/developer.ts';
-import { computeAssignment, NotInSnapshotError } from './assignment/from-snapshot.ts';
+import { computeAssignment, NotInSnapshotError, siteAssignment } from './assignment/from-snapshot.ts';
 import type { Assignment } from './assignment/offers.ts';
 import type { OwnershipConfig } from './ownership/cache-ownership.ts';
 import { membersOf, Responsibility } from './ownership/responsibility.ts';
+import { planSites, type SitePlan } from './sites/site-plan.ts';
 
 /** The monitor cannot determine which caches it has to poll. */
 export class MissingAssignmentError extends Error {
@@ -37,7 +38,10 @@ export interface GroupPlanInput {
 
 /** The part of a plan that distributed mode adds. Its peers are the other members of this monitor's group. */
 export interface GroupPlan extends PeerPlan, Pick<CachePlan, 'parameters' | 'settings'> {
+  /** It includes the other sites. */
   readonly assignment: Assignment;
+  /** Null without the key `site`. */
+  readonly sites: SitePlan | null;
   readonly ownership: OwnershipConfig;
   readonly otherGroups: readonly AssignedGroup[];
   readonly peerOptions: PeerPollOptions;
@@ -47,17 +51,22 @@ export interface GroupPlan extends PeerPlan, Pick<CachePlan, 'parameters' | 'set
 export function planGroups(input: GroupPlanInput): GroupPlan {
   const { snapshot, self, caches, peerOptions } = input;
   const { health, parameters, settings } = caches;
-  const { assignment, onlyCaches, warnings } = chooseAssignment(snapshot, input.assignment, self, settings);
-  const { document } = assignment;
+  const { site } = settings;
+  const split = site && splitAmongSites(snapshot.monitoring, site.name);
+  const { assignment, onlyCaches, warnings } = chooseAssignment(input, split);
+  const sites = split && planSites(assignment.document, split, site.failoverMs);
+  const { document } = sites ?? assignment;
   const { healthIntervalMs, statIntervalMs, peerIntervalMs } = parameters;
   return {
-    assignment,
+    assignment: { ...assignment, document },
+    sites,
     parameters,
     settings,
     peerOptions,
     ownership: {
       assignment: document,
       onlyCaches,
+      sites: sites?.takeover ?? null,
       monitoredCaches: health.monitoredCaches,
       // A developer's monitor never takes over other caches.
       groupFailoverMs: onlyCaches === null ? settings.groupFailoverMs : 0,
@@ -71,7 +80,11 @@ export function planGroups(input: GroupPlanInput): GroupPlan {
       const url = crStatesUrl(host, port, 'raw');
       return name === self || url === null ? [] : [{ peer: name, url }];
     }),
-    warnings: [...warnings, ...assignmentWarnings(document, self, health.monitoredCaches)],
+    warnings: [
+      ...warnings,
+      ...(split?.warnings ?? []),
+      ...assignmentWarnings(document, self, health.monitoredCaches),
+    ],
   };
 }
 
@@ -83,15 +96,18 @@ interface AssignmentChoice {
 }
 
 function chooseAssignment(
-  snapshot: Snapshot,
-  { isConfigured, current, waitingReason }: AssignmentState,
-  self: MonitorName,
-  settings: MonitorSettings,
+  { snapshot, assignment, self, caches: { settings } }: GroupPlanInput,
+  split: Split | null,
 ): AssignmentChoice {
+  const { isConfigured, current, waitingReason } = assignment;
   const { cdn, monitoring } = snapshot;
   if (settings.developerCaches.length > 0) {
     const { document, onlyCaches, warnings } = developerAssignment(snapshot, self, settings);
     return { assignment: { document, source: 'snapshot' }, onlyCaches, warnings };
+  }
+  if (!isConfigured && split !== null) {
+    const document = siteAssignment(cdn, monitoring, self, split);
+    return { assignment: { document, source: 'snapshot' }, onlyCaches: null, warnings: [] };
   }
   if (!isConfigured) {
     try {

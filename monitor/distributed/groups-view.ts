@@ -37,7 +37,7 @@ export function groupsView(
 }
 
 function groupView(
-  { name, cachegroups, members }: AssignedGroup,
+  { name, cachegroups, members, isSite }: AssignedGroup,
   own: boolean,
   self: MonitorName,
   status: MonitorStatus,
@@ -47,6 +47,7 @@ function groupView(
   return {
     name,
     own,
+    ...(isSite && { site: isSite }),
     cachegroups: [...cachegroups].sort(),
     members: members.map((member) => memberView(member, self, status, nowMs)),
     reachable: own || status.isReachable(name),

@@ -2,6 +2,8 @@ import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Deadline, HttpClient, type HttpResponse, type RequestOptions } from '../../common/http/client.ts';
 import { secureUrl } from '../poll/redirect.ts';
+import type { SitePem } from './sites/certificate.ts';
+import { type Getter, MonitorClients } from './sites/site-client.ts';
 
 const MAX_RESPONSE_BYTES = 65_536;
 
@@ -34,15 +36,17 @@ export interface LineSourceOptions {
   readonly userAgent: string;
   /** The maximum wait for the headers, including connecting, and between two chunks of the body. */
   readonly timeoutMs: number;
+  readonly sitePem?: (() => SitePem) | undefined;
 }
 
 /** Streams long responses of other monitors line by line. */
 export class LineSource {
   readonly #options: LineSourceOptions;
-  readonly #client = new HttpClient({ connections: 8, idleTimeoutMs: 60_000 });
+  readonly #clients: MonitorClients;
 
   constructor(options: LineSourceOptions) {
     this.#options = options;
+    this.#clients = new MonitorClients({ connections: 8, idleTimeoutMs: 60_000 }, options.sitePem);
   }
 
   /**
@@ -63,14 +67,14 @@ export class LineSource {
   }
 
   close(): Promise<void> {
-    return this.#client.close();
+    return this.#clients.close();
   }
 
   async #open(url: string, signal: AbortSignal, keepAlive: boolean): Promise<Readable> {
     const { timeoutMs } = this.#options;
     const deadline = new Deadline((ms) => new Error(`no answer within ${ms} ms`));
     deadline.start(timeoutMs);
-    const { headers, body } = await requestMonitor(this.#client, url, {
+    const { headers, body } = await requestMonitor(this.#clients.for(url), url, {
       headers: { 'user-agent': this.#options.userAgent, 'accept-encoding': 'gzip' },
       bodyTimeoutMs: timeoutMs,
       keepAlive,
@@ -125,7 +129,7 @@ export class StatusError extends Error {
  * @throws StatusError if the status is not 200
  */
 export async function requestMonitor(
-  client: HttpClient,
+  client: Getter,
   url: string,
   options: RequestOptions,
 ): Promise<HttpResponse> {

@@ -1,10 +1,12 @@
 import { finished } from 'node:stream/promises';
 import { gunzipSync } from 'node:zlib';
-import { Deadline, HttpClient } from '../../common/http/client.ts';
+import { Deadline } from '../../common/http/client.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { reasonOf, Unreadable } from '../parse/unreadable.ts';
 import { badStatus, DeadlineError, type FetchFailure, fetchFailure } from '../poll/fetch-failure.ts';
 import { requestMonitor, StatusError } from './monitor-client.ts';
+import type { SitePem } from './sites/certificate.ts';
+import { CertificateError, MonitorClients } from './sites/site-client.ts';
 import {
   isReport,
   type Report,
@@ -22,7 +24,15 @@ export type ReportOutcome =
       readonly sentMs: number;
       readonly arrivedMs: number;
     }
-  | { readonly kind: 'failure'; readonly failure: FetchFailure; readonly isUnknownRoute: boolean };
+  | ReportFailure;
+
+export interface ReportFailure {
+  readonly kind: 'failure';
+  readonly failure: FetchFailure;
+  readonly isUnknownRoute: boolean;
+  /** True if another site was reached, but one side does not accept the other's certificate. */
+  readonly isCertificate?: boolean;
+}
 
 /** A report of 100,000 caches from 20 monitors would fit. */
 const MAX_BYTES = 128 * 2 ** 20;
@@ -36,10 +46,11 @@ export const isUnknownRoute = (error: unknown): boolean =>
 
 /** Fetches `/api/observations` from other monitors. */
 export class ReportClient {
-  readonly #client = new HttpClient({ maxBodyBytes: MAX_BYTES, idleTimeoutMs: 60_000 });
+  readonly #clients: MonitorClients;
   readonly #headers: Readonly<Record<string, string>>;
 
-  constructor(userAgent: string) {
+  constructor(userAgent: string, sitePem?: () => SitePem) {
+    this.#clients = new MonitorClients({ maxBodyBytes: MAX_BYTES, idleTimeoutMs: 60_000 }, sitePem);
     this.#headers = { 'user-agent': userAgent, 'accept-encoding': 'gzip' };
   }
 
@@ -47,7 +58,7 @@ export class ReportClient {
   async fetch(
     monitorUrl: string,
     request: Partial<ReportRequest>,
-    cdn: string,
+    { cdn, site }: { readonly cdn: string; readonly site: string | undefined },
     timeoutMs: number,
   ): Promise<ReportOutcome> {
     const deadline = new Deadline(() => new DeadlineError());
@@ -56,7 +67,7 @@ export class ReportClient {
     let arrivedMs: number | null = null;
     try {
       deadline.start(timeoutMs);
-      const { headers, body } = await requestMonitor(this.#client, url.href, {
+      const { headers, body } = await requestMonitor(this.#clients.for(monitorUrl), url.href, {
         headers: this.#headers,
         // The test for the route may meet a proxy's error page, and its connection must not be used again.
         keepAlive: request.monitor !== undefined,
@@ -75,6 +86,10 @@ export class ReportClient {
       const plain = isGzipped ? gunzipSync(bytes, { maxOutputLength: MAX_BYTES }) : bytes;
       const report = parseReport(plain.toString());
       if (report.cdn !== cdn) throw new Error(`it monitors CDN "${report.cdn}", not "${cdn}"`);
+      if (report.site?.name !== site)
+        throw new Error(
+          `this is the URL of site "${report.site?.name}", not of "${site}"; correct it in Traffic Ops`,
+        );
       return { kind: 'report', report, isWhole: request.isWhole !== false, sentMs, arrivedMs };
     } catch (error) {
       const cause = error instanceof Error ? error : new Error(reasonOf(error));
@@ -83,14 +98,19 @@ export class ReportClient {
         error instanceof StatusError
           ? badStatus(error.status)
           : fetchFailure(cause, url.origin + url.pathname, phase);
-      return { kind: 'failure', failure, isUnknownRoute: isUnknownRoute(error) };
+      return {
+        kind: 'failure',
+        failure,
+        isUnknownRoute: site === undefined && isUnknownRoute(error),
+        isCertificate: error instanceof CertificateError,
+      };
     } finally {
       deadline.release();
     }
   }
 
   close(): Promise<void> {
-    return this.#client.close();
+    return this.#clients.close();
   }
 }
 

@@ -1,6 +1,6 @@
-import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
 import { requestProblem } from '../../common/http/connections.ts';
-import { type CacheName, groupName, type MonitorName } from '../../common/ids.ts';
+import { type CacheName, groupName, type MonitorName, monitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { Slicer } from '../../common/slicer.ts';
 import { stableHash } from '../../common/strings.ts';
@@ -10,15 +10,19 @@ import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { monitorUrl } from '../poll/peer-targets.ts';
 import { PollLoop } from '../poll/poll-loop.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
+import type { CacheReport } from '../stats/received-reports.ts';
 import { ReportError } from '../stats/report-lines.ts';
 import type { Statistics } from '../stats/statistics.ts';
 import { type GroupTarget, MemberRotation } from './group-poller.ts';
 import { LineSource } from './monitor-client.ts';
+import type { SitePem } from './sites/certificate.ts';
+import { isSiteUrl } from './sites/site-plan.ts';
 import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
 
 export interface StatisticsExchangeOptions {
   readonly self: MonitorName;
   readonly userAgent: string;
+  readonly sitePem?: (() => SitePem) | undefined;
   readonly statistics: Statistics;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
@@ -90,8 +94,9 @@ export class StatisticsExchange implements OtherMonitors {
 
   constructor(options: StatisticsExchangeOptions) {
     this.#options = options;
-    this.#polls = new LineSource({ userAgent: options.userAgent, timeoutMs: MAX_SILENCE_MS });
-    this.#requests = new LineSource({ userAgent: options.userAgent, timeoutMs: MAX_WAIT_MS });
+    const { userAgent, sitePem } = options;
+    this.#polls = new LineSource({ userAgent, sitePem, timeoutMs: MAX_SILENCE_MS });
+    this.#requests = new LineSource({ userAgent, sitePem, timeoutMs: MAX_WAIT_MS });
   }
 
   /** Polls the monitors of this assignment from now on. */
@@ -130,9 +135,9 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   urlOf(monitor: MonitorName): string | null {
-    for (const { members } of this.#document?.groups ?? []) {
-      const member = members.find(({ name }) => name === monitor);
-      if (member !== undefined) return monitorUrl(member.host, member.port);
+    for (const group of this.#document?.groups ?? []) {
+      const member = group.members.find(({ name }) => name === monitor);
+      if (member !== undefined) return baseUrl(group, member);
     }
     return null;
   }
@@ -213,11 +218,16 @@ export class StatisticsExchange implements OtherMonitors {
         throw new Error(`no complete answer within ${MAX_TRANSFER_MS} ms`);
     };
     const reader = new ReportReader(this.#document?.cdn);
+    // The monitors of another site have no address of their own, and their names may be in use here.
+    const site = isSiteUrl(url) ? monitorName(new URL(url).origin) : null;
+    const named = (report: CacheReport): CacheReport => (site === null ? report : { ...report, from: site });
     const record = (line: string): void => {
       const entry = reader.read(line, receivedMs);
       if (entry === null) return;
-      if ('sum' in entry) statistics.receiveSum(entry, receivedMs - this.#renewalMs(options), Date.now());
-      else statistics.receive(entry, Date.now());
+      const dueMs = receivedMs - this.#renewalMs(options);
+      if ('sum' in entry)
+        statistics.receiveSum({ ...entry, reports: entry.reports.map(named) }, dueMs, Date.now());
+      else statistics.receive(named(entry), Date.now());
     };
     const lines = this.#polls.lines(url, closed.signal, {
       keepAlive: options.keepAlive && isTrusted,
@@ -245,16 +255,20 @@ export class StatisticsExchange implements OtherMonitors {
   }
 }
 
+const baseUrl = ({ isSite }: AssignedGroup, { name, host, port }: GroupMember): string | null =>
+  isSite ? name : monitorUrl(host, port);
+
 /**
  * Returns the monitors to poll. Any member of another group reports for that whole group. If this monitor's
  * group divides its caches among its members, each of them is polled too.
  */
 function monitorsToPoll({ group, groups, redundancy }: AssignmentDocument, self: MonitorName): GroupTarget[] {
   const asked: GroupTarget[] = [];
-  for (const { name, members } of groups) {
+  for (const one of groups) {
+    const { name, members } = one;
     const isOwn = name === group;
     const targets = members.flatMap((member) => {
-      const base = member.name === self ? null : monitorUrl(member.host, member.port);
+      const base = member.name === self ? null : baseUrl(one, member);
       return base === null
         ? []
         : [{ name: member.name, url: `${base}${GROUP_STATISTICS}${isOwn ? '' : OF_GROUP}` }];

@@ -20,7 +20,8 @@ export function planVerdicts(
     assignment: { document },
     otherGroups,
     ownership,
-  }: Pick<GroupPlan, 'assignment' | 'otherGroups' | 'ownership'>,
+    sites,
+  }: Pick<GroupPlan, 'assignment' | 'otherGroups' | 'ownership' | 'sites'>,
   { health, monitoring, parameters, settings }: CachePlan,
   targets: readonly PollTarget[],
   hostFamilies: ReadonlySet<Family>,
@@ -44,11 +45,16 @@ export function planVerdicts(
   const config: VerdictsConfig = {
     cdn: document.cdn,
     group: document.group,
-    otherGroups: otherGroups.filter(({ members }) => members.length > 0).length,
+    otherGroups: otherGroups.filter(({ members, isSite }) => members.length > 0 && !isSite).length,
+    sites: sites?.verdicts ?? null,
     protocol: settings.healthProtocol,
     pollingProtocol: settings.cachePollingProtocol,
     secondOpinionMs: settings.secondOpinionMs,
-    groupFailoverMs: ownership.groupFailoverMs,
+    // No cache may go unreported for longer than a takeover between sites takes.
+    groupFailoverMs: Math.min(
+      ownership.groupFailoverMs,
+      sites?.takeover.failoverMs || Number.POSITIVE_INFINITY,
+    ),
     intervalMs: parameters.healthIntervalMs,
     peerIntervalMs: parameters.peerIntervalMs,
     missingFamily: missingFamily(hostFamilies),

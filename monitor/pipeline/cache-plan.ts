@@ -107,7 +107,7 @@ const MAX_NAMES = 5;
 const MAX_REASONS = 20;
 
 /** Returns a text such as `a, b, c, d, e and 995 more`. */
-export function someNames(names: readonly CacheName[]): string {
+export function someNames(names: readonly string[]): string {
   const more = names.length - MAX_NAMES;
   return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

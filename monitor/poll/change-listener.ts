@@ -12,20 +12,27 @@ const OPEN_TIMEOUT_MS = 5000;
 const FIRST_DELAY_MS = 1000;
 const MAX_DELAY_MS = 15_000;
 
-const client = new HttpClient({
+export const LISTENER_TIMEOUTS = {
   connectTimeoutMs: OPEN_TIMEOUT_MS,
   headersTimeoutMs: OPEN_TIMEOUT_MS,
   bodyTimeoutMs: IDLE_TIMEOUT_MS,
-});
+};
+
+const sharedClient = new HttpClient(LISTENER_TIMEOUTS);
 
 /** Starts listening for change notifications of the monitor that is polled at `url`. */
 export type Listen = (url: string, onChange: () => void) => { close(): void };
 
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
 export const changeListeners =
-  (userAgent: string): Listen =>
+  (userAgent: string, clientFor = (_url: string): Pick<HttpClient, 'get'> => sharedClient): Listen =>
   (url, onChange) =>
-    new ChangeListener({ url: new URL('/api/verdict-news', url).href, userAgent, onChange });
+    new ChangeListener({
+      url: new URL('/api/verdict-news', url).href,
+      userAgent,
+      onChange,
+      client: clientFor(url),
+    });
 
 export interface ChangeListenerOptions {
   /** The URL of another monitor's `/api/verdict-news`. */
@@ -33,6 +40,7 @@ export interface ChangeListenerOptions {
   readonly userAgent: string;
   /** Called when the verdicts of the other monitor may have changed. */
   readonly onChange: () => void;
+  readonly client?: Pick<HttpClient, 'get'>;
 }
 
 /** Listens for another monitor's change notifications. It only saves time: the next poll finds them too. */
@@ -59,7 +67,7 @@ export class ChangeListener {
 
   /** Resolves when the connection ends. Returns false if there was no event stream, as with a Go monitor. */
   async #listen(url: string): Promise<boolean> {
-    const { userAgent, onChange } = this.#options;
+    const { userAgent, onChange, client = sharedClient } = this.#options;
     let isStream = false;
     try {
       const { statusCode, headers, body } = await client.get(url, {

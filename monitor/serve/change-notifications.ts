@@ -13,17 +13,23 @@ export const SPACING_MS = 250;
 /** CrStates may not show a change this recent yet, so a second event follows. */
 const RECENT_MS = 20;
 
+/** Behind a load balancer, another site may listen to one monitor and poll another, which hears of a change later. */
+export const SITE_RECENT_MS = 2 * SPACING_MS;
+
 /**
  * Serves `/api/verdict-news`: an empty server-sent event whenever CrStates changes. Other monitors then poll
  * CrStates early.
  */
 export class ChangeNotifications {
   readonly #streams: OpenStreams;
+  readonly #recentMs: number;
   #next: NodeJS.Timeout | null = null;
   #changedMs = Number.NEGATIVE_INFINITY;
   #sentMs = Number.NEGATIVE_INFINITY;
 
-  constructor(maxMonitors = MAX_MONITORS) {
+  /** @param recentMs events are repeated until a change is this old */
+  constructor(maxMonitors = MAX_MONITORS, recentMs = RECENT_MS) {
+    this.#recentMs = recentMs;
     this.#streams = new OpenStreams(maxMonitors, '/publish/CrStates');
   }
 
@@ -53,6 +59,6 @@ export class ChangeNotifications {
     this.#next = null;
     this.#sentMs = performance.now();
     this.#streams.write('data:\n\n');
-    if (this.#sentMs - this.#changedMs < RECENT_MS) this.#scheduleSend();
+    if (this.#sentMs - this.#changedMs < this.#recentMs) this.#scheduleSend();
   }
 }

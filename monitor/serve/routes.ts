@@ -29,8 +29,8 @@ import { monitorGroups, withContacts } from './monitor-groups.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
 import type { Served } from './served.ts';
-import { type ServedCache, servedCache } from './statistics/cache-document.ts';
-import { statisticsRoutes } from './statistics/routes.ts';
+import { servedCache } from './statistics/cache-document.ts';
+import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
 import { availableCount, cacheCount, downCount, sharedValues } from './totals.ts';
 import { webUiRoutes } from './web-ui/routes.ts';
 
@@ -41,20 +41,13 @@ export function createRoutes(served: Served): readonly Route[] {
   const { identity, states, combined, peering } = served;
   const boot = identity.startedMs.toString(36);
   const settleMs = (): number => served.settings().monitor.healthFlushIntervalMs;
-  const statLagMs = (): number => {
-    const { statBufferIntervalMs, statFlushIntervalMs } = served.settings().monitor;
-    return statBufferIntervalMs + statFlushIntervalMs;
-  };
   /** Caches a body until the state of a cache changes. */
   const stateBody = (build: BodySource['build']): CachedResponse => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
     return new CachedResponse({ urgent, revision: () => states.revision, build, settleMs, boot });
   };
-  const { statistics } = served;
   const values = sharedValues(served);
-  const caches = (): ServedCache[] =>
-    combined.sorted.map((cache) => servedCache(cache.state, cache.isAvailable));
   const crStatesBody = (view: CrStatesView): CachedResponse => {
     const writer = new CrStatesWriter(view);
     return stateBody(() => writer.write());
@@ -121,15 +114,7 @@ export function createRoutes(served: Served): readonly Route[] {
       },
     },
     { path: '/publish/CrConfig', isUrgent: true, answer: () => crConfig(served, documents) },
-    ...statisticsRoutes({
-      statistics,
-      caches,
-      lagMs: statLagMs,
-      boot,
-      self: () => monitorName(served.monitorName()),
-      cdn: () => cdnName(served.trafficOps().cdn ?? served.settings().ops.cdnName),
-      others: served.otherMonitors,
-    }),
+    ...statisticsRoutes(statisticsOf(served)),
     { path: '/publish/PeerStates', answer: peerStatesOf(() => peering.states.sorted) },
     {
       path: '/publish/DistributedPeerStates',
@@ -174,6 +159,30 @@ export function createRoutes(served: Served): readonly Route[] {
     ...webUiRoutes(served, values),
   ];
 }
+
+/** Returns the only data routes of the site port. */
+export const createSiteRoutes = (served: Served): readonly Route[] => [
+  {
+    path: OBSERVATIONS_ROUTE,
+    isUrgent: true,
+    isUngated: true,
+    answer: ({ query }) => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } }),
+  },
+  siteStatisticsRoute(statisticsOf(served)),
+];
+
+const statisticsOf = (served: Served): StatisticsServed => ({
+  statistics: served.statistics,
+  caches: () => served.combined.sorted.map((cache) => servedCache(cache.state, cache.isAvailable)),
+  lagMs: () => {
+    const { statBufferIntervalMs, statFlushIntervalMs } = served.settings().monitor;
+    return statBufferIntervalMs + statFlushIntervalMs;
+  },
+  boot: served.identity.startedMs.toString(36),
+  self: () => monitorName(served.monitorName()),
+  cdn: () => cdnName(served.trafficOps().cdn ?? served.settings().ops.cdnName),
+  others: served.otherMonitors,
+});
 
 /** Caches the bodies of the Traffic Ops documents until a new snapshot replaces them. */
 function snapshotBodies(boot: string) {

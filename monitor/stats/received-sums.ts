@@ -96,6 +96,10 @@ export class ReceivedSums {
     for (const values of old) if (others.length > 0) this.#hold(others, values, nowMs);
   }
 
+  get all(): readonly CacheSum[] {
+    return [...new Set(this.#byCache.values())];
+  }
+
   #total(
     sums: readonly Contribution[],
     plus: readonly CacheReport[],

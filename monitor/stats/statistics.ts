@@ -202,6 +202,14 @@ export class Statistics {
     }
   }
 
+  /** Returns the sums from other monitors that count now. */
+  receivedSums(): readonly SummedReports[] {
+    return this.#sums.all.map(({ caches, values }) => ({
+      reports: caches.flatMap((cache) => this.report(cache) ?? []),
+      sum: values,
+    }));
+  }
+
   #polled(cache: CacheName, isGood: boolean, polledMs: number, nowMs: number): void {
     this.#reports.delete(cache);
     if (!this.#received.recordOwnPoll(cache, isGood, polledMs)) return;

@@ -9,6 +9,7 @@ import {
   groupName,
   type MonitorName,
 } from '../../../common/ids.ts';
+import type { Split } from '../../../common/sites/split.ts';
 import { byByteOrder } from '../../../common/strings.ts';
 import { cachegroupPlaces } from '../../../common/traffic-ops/cachegroup-places.ts';
 import type { MonitoringConfig } from '../../../common/traffic-ops/monitoring.ts';
@@ -85,6 +86,23 @@ export function computeAssignment(
     failovers: [],
   };
   return { document, warnings };
+}
+
+/** Returns the assignment of a site of plain servers: one group, of the monitors with this one's cachegroup and status. */
+export function siteAssignment(
+  cdn: CdnName,
+  { monitors }: MonitoringConfig,
+  self: MonitorName,
+  { own: group, share }: Split,
+): AssignmentDocument {
+  const own = monitors.get(self);
+  const members = [...monitors.values()]
+    .filter(({ cachegroup, status }) => cachegroup === own?.cachegroup && status === own.status)
+    .map(({ name, fqdn, port }) => ({ name, host: fqdn, port }));
+  return {
+    ...{ version: 1, revision: COMPUTED_REVISION, cdn, group, redundancy: 'All' },
+    ...{ groups: [{ name: group, cachegroups: share, members }], handovers: [], failovers: [] },
+  };
 }
 
 /** Returns the cachegroups of each group: those that its parameter lists, and its share of the rest. */

@@ -135,7 +135,7 @@ export interface MemberReport {
   readonly unpolled: readonly CachegroupName[];
   /** The cachegroups of any group that this monitor fails to reach while another monitor reaches them. */
   readonly unreachable: readonly CachegroupName[];
-  /** Null or absent without the key `site`. */
+  /** Absent without the key `site`, and null until there is a snapshot. */
   readonly site?: SiteStatus | null;
   /** The reason why `/readyz` fails, or null if the monitor is ready. */
   readonly notReadyReason: string | null;
@@ -175,8 +175,15 @@ export function reportMeta(report: MemberReport): Required<Pick<ObjectMeta, 'lab
       // The names and times after the colon would make every renewal look like a change to the operator.
       [`${PREFIX}/not-ready-because`]: notReadyReason?.split(':', 1)[0] ?? '',
       [`${PREFIX}/traffic-ops-problem`]: truncate(trafficOpsProblem ?? ''),
+      ...(report.site !== undefined && { [`${PREFIX}/site`]: siteText(report.site) }),
     },
   };
+}
+
+function siteText(site: SiteStatus | null): string {
+  if (site === null) return '';
+  const others = site.others.map((other) => ({ ...other, error: other.error && truncate(other.error) }));
+  return JSON.stringify({ ...site, takenOver: site.takenOver.slice(0, MAX_LISTED_CACHEGROUPS), others });
 }
 
 /** Returns a JSON list of the first names that fit. */

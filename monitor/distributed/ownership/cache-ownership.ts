@@ -9,6 +9,7 @@ import { UnreachableGroups } from './failover.ts';
 import { Handover } from './handover.ts';
 import { MemberLiveness, type MemberPollOutcome } from './member-liveness.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
+import type { SiteTakeover, TakeoverConfig } from './site-takeover.ts';
 
 export interface OwnershipOptions {
   readonly self: MonitorName;
@@ -17,6 +18,7 @@ export interface OwnershipOptions {
   readonly members: PeerStates<MonitorName>;
   /** Returns the time since the latest news of another group, which may have come through a third one. */
   readonly silenceMs: (group: GroupName) => number;
+  readonly sites?: SiteTakeover | undefined;
 }
 
 /** The part of a plan that decides, together with the live monitors, which monitor polls which cache. */
@@ -24,6 +26,8 @@ export interface OwnershipConfig {
   readonly assignment: AssignmentDocument;
   /** The only caches that a developer's monitor polls. Other monitors poll their whole share. */
   readonly onlyCaches?: ReadonlySet<CacheName> | null;
+  /** Null or absent without the key `site`. */
+  readonly sites?: TakeoverConfig | null;
   /** All caches of the snapshot. */
   readonly monitoredCaches: readonly MonitoredCache[];
   /** If there is no news of a group for this long, this monitor polls that group's caches. 0 disables this. */
@@ -69,8 +73,11 @@ export class CacheOwnership {
       config,
       nowMs,
     );
-    const others = groups.filter((group) => group.name !== own && group.members.length > 0);
+    const others = groups.filter(
+      ({ name, members, isSite }) => name !== own && members.length > 0 && !isSite,
+    );
     this.#unreachable.track(others.map(({ name }) => name));
+    if (config.sites) this.#options.sites?.configure(config.sites);
     this.#distribute(nowMs);
   }
 
@@ -111,7 +118,9 @@ export class CacheOwnership {
   tick(nowMs: number): { readonly hasChanged: boolean; readonly overdue: readonly CacheName[] } {
     if (this.#config === null) return { hasChanged: false, overdue: [] };
     const { groupFailoverMs, handoverTimeoutMs } = this.#config;
-    const hasFailedOver = this.#unreachable.tick(nowMs, groupFailoverMs, this.#options.silenceMs);
+    const { sites, silenceMs } = this.#options;
+    const hasSiteChange = sites?.tick(nowMs, silenceMs) ?? false;
+    const hasFailedOver = this.#unreachable.tick(nowMs, groupFailoverMs, silenceMs) || hasSiteChange;
     if (hasFailedOver) this.#distribute(nowMs);
     const overdue = this.#handover.overdue(nowMs, handoverTimeoutMs, (cache) => this.#hasOwner(cache));
     return { hasChanged: hasFailedOver, overdue };
@@ -152,8 +161,12 @@ export class CacheOwnership {
   #distribute(nowMs: number): void {
     if (this.#config === null) return;
     const { assignment, onlyCaches = null, monitoredCaches } = this.#config;
-    const { self, states } = this.#options;
-    const presence = { liveMembers: new Set(this.liveness.live), silentGroups: this.#unreachable.groups };
+    const { self, states, sites } = this.#options;
+    const presence = {
+      liveMembers: new Set(this.liveness.live),
+      silentGroups: this.#unreachable.groups,
+      standIns: sites?.standIns ?? new Map(),
+    };
     const responsibility = new Responsibility(assignment, self, presence, onlyCaches);
     const elsewhere = new Set<CacheName>();
     const gone = new Set(this.#handover.caches);

@@ -13,6 +13,12 @@ export class UnreachableGroups {
   readonly #silentForMs = new Map<GroupName, number | null>();
   #silent: ReadonlySet<GroupName> = new Set();
   #tickedMs: number | null = null;
+  readonly #countsEarlierSilence: boolean;
+
+  /** @param countsEarlierSilence true if the time before a group is tracked counts too */
+  constructor({ countsEarlierSilence = false } = {}) {
+    this.#countsEarlierSilence = countsEarlierSilence;
+  }
 
   /** Tracks these groups from now on. */
   track(names: readonly GroupName[]): void {
@@ -27,8 +33,9 @@ export class UnreachableGroups {
     const pauseMs = nowMs - (this.#tickedMs ?? nowMs);
     this.#tickedMs = nowMs;
     const countedMs = pauseMs >= 0 && pauseMs <= MAX_PAUSE_MS ? pauseMs : 0;
+    const firstMs = this.#countsEarlierSilence ? Number.POSITIVE_INFINITY : 0;
     for (const [name, forMs] of this.#silentForMs)
-      this.#silentForMs.set(name, forMs === null ? 0 : Math.min(forMs + countedMs, silenceMs(name)));
+      this.#silentForMs.set(name, Math.min(forMs === null ? firstMs : forMs + countedMs, silenceMs(name)));
     const silent = [...this.#silentForMs]
       .filter(([, forMs]) => afterMs > 0 && (forMs ?? 0) >= afterMs)
       .map(([name]) => name);

@@ -6,6 +6,7 @@ import {
 } from '../../../common/assignment/buckets.ts';
 import type { AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
+import { OWN_SITE } from '../verdicts/other-sites.ts';
 
 /** The monitors that are alive. This can change without a new assignment. */
 export interface Presence {
@@ -13,6 +14,8 @@ export interface Presence {
   readonly liveMembers: ReadonlySet<MonitorName>;
   /** The other groups that are unreachable, so that their caches are taken over. */
   readonly silentGroups: ReadonlySet<GroupName>;
+  /** The site that polls a cachegroup in place of its own. */
+  readonly standIns?: ReadonlyMap<CachegroupName, GroupName>;
 }
 
 /** Returns the members of the group that a document is for. */
@@ -37,6 +40,7 @@ function groupsByCachegroup(assignment: AssignmentDocument): GroupsByCachegroup 
  * Computes which monitor has to poll which cache, from an assignment and the live monitors.
  *
  * - A cachegroup that is not in the assignment yet goes to a group by a stable hash, so all monitors agree.
+ * - So does one that this site takes over from another.
  * - If every group of a cachegroup is unreachable, this monitor's group polls it too.
  * - With a redundancy of R, each of 256 buckets of the group's caches belongs to R of its live members.
  * - A developer's monitor polls only the chosen caches.
@@ -68,7 +72,9 @@ export class Responsibility {
     const names = [self, ...membersOf(assignment).map(({ name }) => name)];
     const live = new Set([self, ...presence.liveMembers]);
     this.#shares = redundancy === 'All' ? null : liveBucketOwners(names, redundancy, live);
-    const staffed = groups.filter((group) => group.name === own || group.members.length > 0);
+    const staffed = groups.filter(
+      (group) => group.name === own || (group.members.length > 0 && !group.isSite),
+    );
     this.#claimants = bucketOwners(
       staffed.map(({ name }) => name),
       1,
@@ -77,9 +83,10 @@ export class Responsibility {
 
   /** Returns the groups that have to poll a cachegroup. If none is assigned, the hash chooses one. */
   groupsOf(cachegroup: CachegroupName): readonly GroupName[] {
-    const groups = this.#groups.get(cachegroup);
-    if (groups !== undefined) return groups;
-    return this.#claimants[bucketOf(cachegroup)] ?? [];
+    const standIn = this.#presence.standIns?.get(cachegroup);
+    if (standIn !== undefined && standIn !== OWN_SITE) return [standIn];
+    const groups = standIn === undefined ? this.#groups.get(cachegroup) : undefined;
+    return groups ?? this.#claimants[bucketOf(cachegroup)] ?? [];
   }
 
   /** Returns true if the assignment names a group for the cachegroup. */

@@ -15,6 +15,7 @@ import type { Address, CachePolling } from './observed-cache.ts';
 import { ObservedCaches } from './observed-caches.ts';
 import { Observers } from './observers.ts';
 import { OlderMonitors, type SecondOpinions } from './older-monitors.ts';
+import { OtherSites, type SitesConfig } from './other-sites.ts';
 import { OwnNetwork } from './own-network.ts';
 import { type OwnPoll, OwnPolls } from './own-polls.ts';
 import { checkResult, scheduledResult } from './poll-results.ts';
@@ -46,8 +47,9 @@ export interface CdnVerdictsOptions {
 export interface VerdictsConfig extends VerdictRules {
   readonly cdn: CdnName;
   readonly group: GroupName;
-  /** The number of other groups that have members. */
+  /** The number of other groups that have members, without other sites. */
   readonly otherGroups: number;
+  readonly sites?: SitesConfig | null;
   readonly pollingProtocol: PollingProtocol;
   /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
   readonly missingFamily: Family | null;
@@ -71,8 +73,9 @@ const MAX_CHECKS = 400;
 export class CdnVerdicts implements PollReview {
   readonly statuses = new NewestStatuses();
   readonly network = new OwnNetwork((beganByMs) => this.#caches.awaitsChecks(beganByMs));
-  readonly #options: CdnVerdictsOptions;
   readonly #observers = new Observers();
+  readonly sites = new OtherSites(this.#observers, this.network);
+  readonly #options: CdnVerdictsOptions;
   readonly #caches: ObservedCaches;
   readonly #own: OwnPolls;
   readonly #probes: Probes;
@@ -150,6 +153,8 @@ export class CdnVerdicts implements PollReview {
     this.#self = this.#observers.get(config.group, this.#options.self);
     this.#updateSelf(nowMs);
     this.network.configure(config, config.otherGroups, config.usesNetwork, nowMs);
+    if (config.sites) this.sites.apply(config.sites, config.peerIntervalMs);
+    this.sites.tick(this.#self);
     this.#caches.apply(config, polling, nowMs);
     this.#observers.prune(this.#caches.byCachegroup, nowMs);
   }
@@ -191,6 +196,7 @@ export class CdnVerdicts implements PollReview {
     this.#caches.reviewDue(isSlowTick, nowMs);
     if (isSlowTick) {
       this.#slowTickedMs = nowMs;
+      this.sites.tick(this.#self);
       this.#reportUnpollable(config, nowMs);
       if (config.usesNetwork) this.#probes.tick(nowMs);
     }
@@ -198,21 +204,26 @@ export class CdnVerdicts implements PollReview {
   }
 
   /** Returns the request for the report of a monitor of `group`. */
-  request(group: GroupName, wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay'>): ReportRequest {
+  request(
+    group: GroupName,
+    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay'>,
+    cursorOf = '',
+  ): ReportRequest {
     const nowMs = this.#options.now();
     const peerIntervalMs = this.#config?.peerIntervalMs ?? 0;
-    const isDeaf = nowMs - this.network.lastAskedMs(group) > 2 * peerIntervalMs;
-    const checks = this.#requests.toSend(isDeaf, 2 * peerIntervalMs, nowMs);
+    const checks = this.#requests.toSend(this.network.isDeaf(group, nowMs), 2 * peerIntervalMs, nowMs);
     const { group: own, name: monitor } = this.#self;
-    return { ...wanted, group: own, monitor, snapshotDate: this.statuses.date, checks };
+    const request = { ...wanted, group: own, monitor, snapshotDate: this.statuses.date, checks };
+    return this.sites.requestOut(group, request, cursorOf);
   }
 
   /** Answers another monitor's request. Returns null until there is a config. */
-  report(request: ReportRequest): Report | null {
+  report(received: ReportRequest): Report | null {
     const config = this.#config;
     if (config === null) return null;
     const { now, wallNow, pollMonitors } = this.#options;
     const nowMs = now();
+    const request = this.sites.requestIn(received, this.#self);
     const { group, relay, checks, snapshotDate } = request;
     const lifetimeMs = 2 * config.peerIntervalMs;
     this.#updateSelf(nowMs);
@@ -223,8 +234,19 @@ export class CdnVerdicts implements PollReview {
     const snapshot = this.statuses.newerThan(snapshotDate, wallNow());
     // Older changes have expired, or are in the whole reports.
     const cursor = Math.max(request.cursor, nowMs - 4 * config.peerIntervalMs);
-    const rows = writeReport(this.#knowledge, { ...request, cursor }, nowMs, wallNow());
-    return { version: 1, cdn: config.cdn, ...rows, ...(snapshot === null ? {} : { snapshot }) };
+    const rows = writeReport(
+      this.#knowledge,
+      { ...request, cursor, relay: this.sites.groupsFor(request) },
+      nowMs,
+      wallNow(),
+    );
+    const report = {
+      version: 1,
+      cdn: config.cdn,
+      ...rows,
+      ...(snapshot === null ? {} : { snapshot }),
+    } as const;
+    return this.sites.reportOut(report, request, this.#self, nowMs);
   }
 
   /**
@@ -234,12 +256,13 @@ export class CdnVerdicts implements PollReview {
    */
   receive(
     group: GroupName,
-    report: Report,
+    received: Report,
     sentMs: number,
     arrivedMs: number,
   ): ReadonlyMap<CacheName, boolean> {
     const { now, wallNow, onStatuses, notifyPeers } = this.#options;
     const own = this.#self.group;
+    const report = this.sites.reportIn(group, received, sentMs);
     if (group !== own) this.network.groupResponded(group, sentMs, arrivedMs);
     if (report.snapshot !== undefined && this.statuses.offer(report.snapshot, wallNow())) onStatuses(group);
     const nowMs = now();
@@ -247,9 +270,12 @@ export class CdnVerdicts implements PollReview {
     const { monitors, polled, changed } = mergeReport(this.#knowledge, report, sentMs, nowMs);
     for (const monitor of monitors) {
       this.network.cachesReached(monitor.respondedMs, nowMs);
-      if (monitor.group !== own) this.network.cacheRespondedElsewhere(monitor.respondedMs);
+      if (monitor.group !== own) this.network.cacheRespondedElsewhere(monitor.group, monitor.respondedMs);
     }
-    if (changed.has(own) || (changed.size > 0 && nowMs < this.#relaysUntilMs)) notifyPeers();
+    // Another site may ask this monitor for the news of any group here.
+    const answersFor = this.#config?.sites?.localGroups ?? [own];
+    if (answersFor.some((one) => changed.has(one)) || (changed.size > 0 && nowMs < this.#relaysUntilMs))
+      notifyPeers();
     return polled;
   }
 

@@ -34,6 +34,8 @@ const ROUND_TRIP_SAMPLES = 8;
 
 /** Knows whether this monitor's own network worked at a given time, and when it is cut off from all caches. */
 export class OwnNetwork {
+  /** While there are other sites, they count in place of groups: the groups of one site share its uplink. */
+  sites: ReadonlySet<GroupName> = new Set();
   #rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'> = { intervalMs: 0, peerIntervalMs: 0 };
   #otherGroups = 0;
   #usesNetwork = false;
@@ -74,8 +76,8 @@ export class OwnNetwork {
   }
 
   /** Records that a cache responded to a monitor of another group. */
-  cacheRespondedElsewhere(sentMs: number): void {
-    if (sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
+  cacheRespondedElsewhere(group: GroupName, sentMs: number): void {
+    if (this.#counts(group) && sentMs > this.#elsewhere.latestMs) this.#elsewhere.add(sentMs);
   }
 
   /** Records that some monitor reached a cache at this time. */
@@ -91,13 +93,19 @@ export class OwnNetwork {
   groupResponded(group: GroupName, sentMs: number, arrivedMs: number): void {
     const samples = getOrCreate(this.#roundTrips, group, () => []);
     if (samples.push(arrivedMs - sentMs) > ROUND_TRIP_SAMPLES) samples.shift();
+    if (!this.#counts(group)) return;
     // A request that waited for the network proves nothing about the time when it was sent.
     this.#anyGroup.add(Math.max(sentMs, arrivedMs - Math.min(...samples) - JITTER_MS));
   }
 
   /** Records a request from another group. */
-  groupAsked(group: GroupName, nowMs: number): void {
-    this.#askedMs.set(group, nowMs);
+  groupAsked(group: GroupName, timeMs: number): void {
+    this.#askedMs.set(group, Math.max(timeMs, this.lastAskedMs(group)));
+  }
+
+  /** Returns true if a group has stopped sending requests. Those of a site may go to another monitor first. */
+  isDeaf(group: GroupName, nowMs: number): boolean {
+    return nowMs - this.lastAskedMs(group) > (this.sites.has(group) ? 3 : 2) * this.#rules.peerIntervalMs;
   }
 
   lastAskedMs(group: GroupName): number {
@@ -130,8 +138,10 @@ export class OwnNetwork {
    * neither of two others is probably cut off itself, as is one whose neighbour still polls it.
    */
   isAlone(nowMs: number): boolean {
-    const silenceMs = nowMs - Math.max(this.#anyGroup.latestMs, ...this.#askedMs.values());
-    return this.#otherGroups === 0 || (this.#otherGroups === 1 && silenceMs > 2 * this.#rules.peerIntervalMs);
+    const others = this.sites.size || this.#otherGroups;
+    if (others !== 1) return others === 0;
+    const isAsked = [...this.#askedMs.keys()].some((one) => this.#counts(one) && !this.isDeaf(one, nowMs));
+    return !isAsked && nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs;
   }
 
   /** Returns why this monitor must not serve verdicts now, or null if it may. */
@@ -149,6 +159,10 @@ export class OwnNetwork {
   /** Returns true if this monitor should poll some cache now, so that it does not count as cut off. */
   isQuiet(nowMs: number): boolean {
     return nowMs - this.#reachedMs > maxSilenceMs(this.#rules) / 2;
+  }
+
+  #counts(group: GroupName): boolean {
+    return this.sites.size === 0 || this.sites.has(group);
   }
 
   #silenceReason(nowMs: number): string | null {

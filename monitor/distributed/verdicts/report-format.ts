@@ -27,6 +27,8 @@ export interface ReportRequest {
   /** The date of its snapshot. The report includes the statuses of a newer one. */
   readonly snapshotDate: number;
   readonly checks: readonly CheckRequest[];
+  /** Set by another site: the hash of its split, and the `monitor` of the report that `cursor` is from. */
+  readonly site?: { readonly split: string; readonly cursorOf: string };
 }
 
 export interface Report {
@@ -41,6 +43,20 @@ export interface Report {
   readonly verdicts: readonly VerdictRow[];
   readonly caches: readonly CacheRow[];
   readonly snapshot?: SnapshotStatuses;
+  /** Only for another site. */
+  readonly site?: AnsweringSite;
+  /** Only within a site: the last request of each other site to any of its monitors. */
+  readonly askedBy?: readonly (readonly [site: string, ageMs: number])[];
+}
+
+export interface AnsweringSite {
+  readonly name: string;
+  /** The hash of its split. */
+  readonly split: string;
+  /** The monitor that answers. */
+  readonly monitor: string;
+  /** The cachegroups that it takes for its own. Absent if the request has the same hash. */
+  readonly share?: readonly string[];
 }
 
 export interface SnapshotStatuses {
@@ -102,6 +118,14 @@ const row =
   (...tests: Test[]): Test =>
   (value) =>
     Array.isArray(value) && tests.every((test, index) => test(value[index]));
+const optional =
+  (test: Test): Test =>
+  (value) =>
+    value === undefined || test(value);
+const object =
+  (tests: Readonly<Record<string, Test>>): Test =>
+  (value) =>
+    isJsonObject(value) && Object.entries(tests).every(([key, test]) => test(value[key]));
 const indexOf =
   (list: unknown): Test =>
   (value) =>
@@ -116,8 +140,6 @@ const monitorRow = row(
   orNull(age),
   listOf(row(text, orNull(age), orNull(age), age)),
 );
-const snapshot: Test = (value) =>
-  isJsonObject(value) && integer(value['date']) && listOf(row(text, listOf(text)))(value['statuses']);
 
 /** Returns true if a document claims to be a report. Go monitors answer unknown routes with a web page. */
 export const isReport = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -141,7 +163,9 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
     monitors: (list) => listOf(monitorRow)(list) && indexOf(list)(0),
     verdicts: listOf(row(flag, flag, flag, text)),
     caches: listOf(row(text, family, listOf(observation))),
-    snapshot: (one) => one === undefined || snapshot(one),
+    snapshot: optional(object({ date: integer, statuses: listOf(row(text, listOf(text))) })),
+    site: optional(object({ name: text, split: text, monitor: text, share: optional(listOf(text)) })),
+    askedBy: optional(listOf(row(text, age))),
   });
 }
 
@@ -169,6 +193,7 @@ export function readReportRequest(json = '{}'): ReportRequest {
         cursor: integer,
         relay: listOf(text),
         snapshotDate: integer,
+        site: optional(object({ split: text, cursorOf: text })),
       },
       checks: (list) =>
         listOf(row(text, family, age, age))(list) && (list as unknown[]).length <= MAX_CHECK_REQUESTS,

@@ -1,4 +1,5 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
+import { isSiteUrl } from '../../distributed/sites/site-plan.ts';
 import {
   GROUP_STATISTICS,
   type OtherMonitors,
@@ -6,7 +7,7 @@ import {
   reportDocument,
 } from '../../distributed/statistics-format.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
-import { sumReports } from '../../stats/received-sums.ts';
+import { type SummedReports, sumReports } from '../../stats/received-sums.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import { coalesced } from '../http/pieces.ts';
 import type { Query } from '../http/url.ts';
@@ -72,12 +73,38 @@ export function* groupStatistics(
   query: Query,
 ): Generator<string> {
   const reports = outgoingReports(source, query.has('local'));
-  if (!query.has('sums')) return yield* coalesced(reportDocument(head, reports));
-  const work = sumReports([...reports], source.statistics.services);
+  if (query.has('sums')) yield* summedDocument(source.statistics, head, [...reports], []);
+  else yield* coalesced(reportDocument(head, reports));
+}
+
+/** Returns true if a report comes from a monitor of this site. */
+export const isOfThisSite = (report: CacheReport | null): boolean =>
+  report !== null && !isSiteUrl(report.from);
+
+/** Writes the same body for another site. It has the sums of all groups of this one. */
+export function* siteStatistics(statistics: Statistics, head: ReportHead): Generator<string> {
+  const sums = statistics.receivedSums().filter(({ reports }) => reports.every(isOfThisSite));
+  const summed = new Set(sums.flatMap(({ reports }) => reports));
+  const reports = [...statistics.reports()].filter(
+    (report) => isOfThisSite(report) && !summed.has(report) && !lacksValues(report),
+  );
+  yield* summedDocument(statistics, head, reports, sums);
+}
+
+function* summedDocument(
+  { services }: Statistics,
+  head: ReportHead,
+  reports: readonly CacheReport[],
+  sums: readonly SummedReports[],
+): Generator<string> {
+  const work = sumReports(reports, services);
   let step = work.next();
   for (; step.done !== true; step = work.next()) yield '';
-  yield* coalesced(reportDocument(head, step.value));
+  yield* coalesced(reportDocument(head, [...step.value, ...sums]));
 }
+
+/** The previous owner's report came in a sum. Without its values, it would erase them at the reader. */
+const lacksValues = ({ isSummed, isReporting }: CacheReport): boolean => isSummed === true && isReporting;
 
 /** Yields the reports on caches polled by this monitor or, with `isLocal`, by its group. */
 function* outgoingReports(
@@ -87,7 +114,6 @@ function* outgoingReports(
   for (const report of statistics.reports()) {
     const isIncluded =
       isLocal && others !== null ? others.hasGroupVerdict(report.cache) : report.from === self();
-    // The previous owner's report came in a sum. Without its values, it would erase them at the reader.
-    if (isIncluded && !(report.isSummed === true && report.isReporting)) yield report;
+    if (isIncluded && !lacksValues(report)) yield report;
   }
 }

@@ -40,7 +40,7 @@ export async function* mergedPieces(
   const failures: Record<string, string> = {};
   const gone = new AbortController();
   // Start all requests now, so that only the slowest one adds to the response time.
-  const answers = others.map((other) => membersOf(other, other.lines(gone.signal), gone.signal, failures));
+  const answers = others.map((other) => linesOf(other, other.lines(gone.signal), gone.signal, failures));
   const text = new TextPieces();
   text.add(head);
   let separator = '';
@@ -50,8 +50,9 @@ export async function* mergedPieces(
       if (piece !== '') separator = ',';
       yield text.isFull ? text.flush() : '';
     }
-    for await (const member of interleaved(answers)) {
-      text.add(separator + member);
+    for await (const line of interleaved(answers)) {
+      if (line.endsWith(LEFT_OUT)) continue;
+      text.add(separator + line.slice(1, -1));
       separator = ',';
       yield text.isFull ? text.flush() : '';
     }
@@ -64,8 +65,23 @@ export async function* mergedPieces(
   }
 }
 
-/** Yields the members that a monitor sends. If it fails, the reason goes into `failures`. */
-async function* membersOf(
+/** Passes the lines of several monitors on to another site, which notices by itself if caches are missing. */
+export async function* mergedLines(
+  others: readonly RemoteMonitor[],
+  own: Iterable<string>,
+): AsyncGenerator<string> {
+  const gone = new AbortController();
+  const answers = others.map((other) => linesOf(other, other.lines(gone.signal), gone.signal, {}));
+  try {
+    yield* own;
+    for await (const line of interleaved(answers)) yield `${line}\n`;
+  } finally {
+    gone.abort();
+  }
+}
+
+/** Yields the lines that a monitor was asked for. If it fails, the reason goes into `failures`. */
+async function* linesOf(
   other: RemoteMonitor,
   lines: AsyncIterable<string>,
   gone: AbortSignal,
@@ -75,7 +91,7 @@ async function* membersOf(
   try {
     for await (const line of lines) {
       if (gone.aborted) return;
-      if (wanted.delete(cacheOf(line)) && !line.endsWith(LEFT_OUT)) yield line.slice(1, -1);
+      if (wanted.delete(cacheOf(line))) yield line;
     }
     // Their new owner has not reported them yet.
     if (wanted.size > 0) throw new Error(`it does not poll ${wanted.size} of them now`);

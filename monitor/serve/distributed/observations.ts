@@ -8,7 +8,11 @@ import type { ServedGroups } from '../served.ts';
 const MIN_GZIP_BYTES = 8192;
 
 /** Serves `/api/observations`: what this monitor and those that it hears have seen (docs/distributed.md). */
-export function observationsReply(query: Query, groups: Pick<ServedGroups, 'report'> | null): Reply {
+export function observationsReply(
+  query: Query,
+  groups: Pick<ServedGroups, 'report'> | null,
+  defaults: Partial<ReportRequest> = {},
+): Reply {
   if (groups === null) return textError(404, 'this monitor is not in distributed mode');
   let request: ReportRequest;
   try {
@@ -16,7 +20,7 @@ export function observationsReply(query: Query, groups: Pick<ServedGroups, 'repo
   } catch (error) {
     return badRequest(`the parameter request cannot be read: ${messageOf(error)}`);
   }
-  const report = groups.report(request);
+  const report = groups.report({ ...defaults, ...request });
   if (report === null) return textError(503, 'this monitor has no snapshot or no assignment yet');
   const body = JSON.stringify(report);
   return body.length < MIN_GZIP_BYTES ? { ...json(body), isPlain: true } : json(body);

@@ -29,17 +29,12 @@ export interface RouteRequest {
   readonly argument: string;
 }
 
-export interface AppOptions {
+export interface DataOptions {
   readonly routes: readonly Route[];
   /** Event streams, keyed by path. The gate, the write timeout and compression do not apply to them. */
   readonly streams: ReadonlyMap<string, RequestListener>;
-  readonly pages: () => StaticPages;
   /** Returns the reason why data routes respond 503, or null if the gate is open. */
   readonly gateClosedReason: (scope: GateScope) => string | null;
-  /** Returns the reason why `/readyz` fails, or null if routers may use this monitor. */
-  readonly notReadyReason: () => string | null;
-  /** Builds the response to `/metrics`, which ignores the gate. */
-  readonly metrics: () => Promise<Reply>;
   readonly requestCounters: RequestCounters;
   readonly onError: (message: string) => void;
   /** Returns null while the access log is off. */
@@ -48,17 +43,17 @@ export interface AppOptions {
   readonly writeTimeoutMs: () => number;
 }
 
+export interface AppOptions extends DataOptions {
+  readonly pages: () => StaticPages;
+  /** Returns the reason why `/readyz` fails, or null if routers may use this monitor. */
+  readonly notReadyReason: () => string | null;
+  /** Builds the response to `/metrics`, which ignores the gate. */
+  readonly metrics: () => Promise<Reply>;
+}
+
 /** Returns the handler for all routes of the monitor. Every method acts like GET, as in the Go monitor. */
 export function createApp(options: AppOptions): RequestListener {
-  // A full Express application changes the prototypes of each request and response, which costs 15 % more CPU.
-  const router = express.Router({ caseSensitive: true });
-  for (const route of options.routes) {
-    const answer = dataHandler(route, options);
-    router.use(route.path, (request, response) => answer(request, response, request.originalUrl));
-  }
-  for (const [path, stream] of options.streams) {
-    router.use(path, (request, response) => stream(request, response));
-  }
+  const router = dataRouter(options);
   router.use('/healthz', (_request, response) => sendText(response, 200, 'ok'));
   router.use('/readyz', (_request, response) => {
     const reason = options.notReadyReason();
@@ -76,6 +71,30 @@ export function createApp(options: AppOptions): RequestListener {
       .then((result) => send(request, response, result, logError));
   });
   router.use((request, response) => sendPage(request, response, options));
+  return handlerOf(router, options);
+}
+
+/** Returns a handler for nothing but the given routes and streams. */
+export function createDataApp(options: DataOptions): RequestListener {
+  const router = dataRouter(options);
+  router.use((_request, response) => sendText(response, 404, '404 page not found\n'));
+  return handlerOf(router, options);
+}
+
+function dataRouter(options: DataOptions): express.Router {
+  // A full Express application changes the prototypes of each request and response, which costs 15 % more CPU.
+  const router = express.Router({ caseSensitive: true });
+  for (const route of options.routes) {
+    const answer = dataHandler(route, options);
+    router.use(route.path, (request, response) => answer(request, response, request.originalUrl));
+  }
+  for (const [path, stream] of options.streams) {
+    router.use(path, (request, response) => stream(request, response));
+  }
+  return router;
+}
+
+function handlerOf(router: express.Router, options: DataOptions): RequestListener {
   return (request, response) => {
     request.url = parseTarget(request);
     if (redirectUnclean(request.url, response)) return;
@@ -102,7 +121,7 @@ const REFUSAL_LOG_INTERVAL_MS = 1000;
 /** Handles a request. `url` is the path and query as received. */
 type DataHandler = (request: IncomingMessage, response: ServerResponse, url: string) => void;
 
-function dataHandler(route: Route, options: AppOptions): DataHandler {
+function dataHandler(route: Route, options: DataOptions): DataHandler {
   const count = options.requestCounters.counterOf(route.path);
   const large = new LargeResponses();
   let loggedMs = Number.NEGATIVE_INFINITY;
@@ -199,14 +218,14 @@ const endConnection = (response: ServerResponse): void => {
 };
 
 /** Other monitors (`?raw`, `?local`) need only the caches polled here, so their gate opens earlier. */
-function gateClosedReasonFor(url: string, { gateClosedReason }: AppOptions): string | null {
+function gateClosedReasonFor(url: string, { gateClosedReason }: DataOptions): string | null {
   const closed = gateClosedReason('all');
   if (closed === null) return null;
   const query = parseQuery(queryOf(url));
   return query.has('raw') || query.has('local') ? gateClosedReason('local') : closed;
 }
 
-function replyOf(route: Route, url: string, options: AppOptions): Reply | Promise<Reply> {
+function replyOf(route: Route, url: string, options: DataOptions): Reply | Promise<Reply> {
   const fail = (error: unknown): Reply => internalError(error, errorLogger(url, options));
   try {
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
@@ -218,7 +237,7 @@ function replyOf(route: Route, url: string, options: AppOptions): Reply | Promis
 }
 
 const errorLogger =
-  (url: string, { onError }: AppOptions) =>
+  (url: string, { onError }: DataOptions) =>
   (error: unknown): void =>
     onError(`Request Error: ${url}: ${messageOf(error)}`);
 
@@ -226,7 +245,7 @@ function logAccess(
   request: IncomingMessage,
   response: ServerResponse,
   url: string,
-  options: AppOptions,
+  options: DataOptions,
 ): void {
   const log = options.accessLog();
   if (log === null) return;

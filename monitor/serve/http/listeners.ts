@@ -14,14 +14,14 @@ import { parseTarget } from './url.ts';
 /** The time that a replaced listener gets to finish its responses. */
 const RETIRE_GRACE_MS = 1000;
 
-const limits = {
+export const REQUEST_LIMITS = {
   /** The interval of the check for slow requests, in ms. A request may time out this much too late. */
   connectionsCheckingInterval: 1000,
   /** Go's limit, because a query may name thousands of caches. Node.js defaults to 16 KiB. */
   maxHeaderSize: 2 ** 20,
 };
 
-interface Listener<S extends Server | SecureServer> {
+export interface Listener<S extends Server | SecureServer> {
   readonly address: string;
   readonly server: S;
   /** Open connections, including those in a TLS handshake: `close` waits for these, but cannot end them. */
@@ -106,7 +106,7 @@ export class Listeners {
 
   async #openPlain(address: string): Promise<Listener<Server>> {
     if (this.#plain?.address === address) return this.#plain;
-    const server = createServer(limits, (request, response) => {
+    const server = createServer(REQUEST_LIMITS, (request, response) => {
       if (admit(request, response)) this.#plainHandler(request, response);
     });
     answerHalfClosed(server);
@@ -118,7 +118,7 @@ export class Listeners {
 
   async #openSecure(address: string, certificate: Certificate): Promise<Listener<SecureServer>> {
     if (this.#secure?.address === address) return this.#secure;
-    const server = createSecureServer({ ...limits, ...certificate }, (request, response) => {
+    const server = createSecureServer({ ...REQUEST_LIMITS, ...certificate }, (request, response) => {
       if (admit(request, response)) this.#handler(request, response);
     });
     answerHalfClosed(server);
@@ -156,7 +156,7 @@ async function readCertificate(certFile: string, keyFile: string): Promise<Certi
 const isSameCertificate = (a: Certificate, b: Certificate): boolean =>
   a.cert.equals(b.cert) && a.key.equals(b.key);
 
-function socketsOf(server: Server | SecureServer): ReadonlySet<Socket> {
+export function socketsOf(server: Server | SecureServer): ReadonlySet<Socket> {
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
@@ -165,7 +165,7 @@ function socketsOf(server: Server | SecureServer): ReadonlySet<Socket> {
   return sockets;
 }
 
-function listen(server: Server | SecureServer, address: string, key: string): Promise<void> {
+export function listen(server: Server | SecureServer, address: string, key: string): Promise<void> {
   const { host, port } = parseListenAddress(address, key);
   return new Promise((resolve, reject) => {
     server.once('error', (error) =>
@@ -184,8 +184,8 @@ const portOf = ({ server }: Listener<Server | SecureServer>): number => {
 };
 
 /** Stops accepting connections, and waits for the open ones. Closes them after `graceMs`. */
-async function closeWithin(
-  listeners: readonly Listener<Server | SecureServer>[],
+export async function closeWithin(
+  listeners: readonly Omit<Listener<Server | SecureServer>, 'address'>[],
   graceMs: number,
 ): Promise<void> {
   const cutOff = setTimeout(() => {

@@ -7,7 +7,7 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ComputedContext } from '../../stats/computed-stats.ts';
 import type { CacheHistory } from '../../stats/history/cache-history.ts';
 import type { StatHistory } from '../../stats/history/stat-history.ts';
-import { type Frame, mergedPieces, type RemoteMonitor } from '../distributed/merged-pieces.ts';
+import { type Frame, mergedLines, mergedPieces, type RemoteMonitor } from '../distributed/merged-pieces.ts';
 import { commonDate } from '../http/json-text.ts';
 import { TextPieces } from '../http/pieces.ts';
 import { badRequest, json, type Reply } from '../http/reply.ts';
@@ -108,17 +108,18 @@ export function cacheDocument(document: CacheDocument, request: CacheRequest): R
 
 /**
  * Serves another monitor, which merges the result into its own response: one line per requested cache that is
- * polled here. A cache that the document leaves out is null, so that it does not count as missing.
+ * polled here, or by one of `others`. A cache that the document leaves out is null, so that it does not count as missing.
  */
 export function cacheLines(document: CacheDocument, request: CacheRequest): Reply {
   const filter = cacheFilter(request.query, request.argument);
   if ('problem' in filter) return badRequest(filter.problem);
   const { history } = request;
-  const caches = request.caches.filter(
-    (cache) => isRequested(cache, filter) && history.hasResults(cache.name),
-  );
+  const requested = request.caches.filter((cache) => isRequested(cache, filter));
+  const caches = requested.filter(({ name }) => history.hasResults(name));
+  const others = request.others(document, requested, filter);
   const members = cacheMembers(document, { caches, history }, filter, { separator: '}\n{', leftOut: 'null' });
-  return { status: 200, contentType: 'application/x-ndjson', body: { pieces: linesOf(members) } };
+  const pieces = others.length === 0 ? linesOf(members) : mergedLines(others, linesOf(members));
+  return { status: 200, contentType: 'application/x-ndjson', body: { pieces } };
 }
 
 function* linesOf(members: Iterable<string>): Generator<string> {

@@ -4,7 +4,9 @@ import { GROUP_STATISTICS } from '../../distributed/statistics-format.ts';
 import {
   type GroupStatisticsSource,
   groupStatistics,
+  isOfThisSite,
   remoteMonitors,
+  siteStatistics,
 } from '../distributed/group-statistics.ts';
 import type { Route, RouteRequest } from '../http/app.ts';
 import { badRequest, isStreamed, json, type Reply } from '../http/reply.ts';
@@ -57,23 +59,41 @@ export function statisticsRoutes(served: StatisticsServed): readonly Route[] {
         return cached('/publish/DsStats', request, dsStats(query, argument, statistics.services, Date.now()));
       },
     },
-    {
-      path: GROUP_STATISTICS,
-      isUngated: true,
-      answer: (request) => {
-        const { argument, query } = request;
-        if (argument === '') {
-          // Never cached, because it contains the current time.
-          const head = { cdn: served.cdn(), monitor: served.self(), nowMs: monotonicNow() };
-          return { ...json({ pieces: groupStatistics(served, head, query) }), isPaced: true };
-        }
-        const document = documents.find(({ path }) => path === `/publish/${argument}`);
-        if (document === undefined) return badRequest(`no statistics of caches are called '${argument}'`);
-        const requested = cacheRequestOf(served, { query, argument: '' });
-        return { ...cached(GROUP_STATISTICS, request, cacheLines(document, requested)), isPaced: true };
-      },
-    },
+    groupStatisticsRoute(served, false, cached),
   ];
+}
+
+/** Returns the route for other sites. It answers for all monitors of this site, and never asks a third one. */
+export const siteStatisticsRoute = (served: StatisticsServed): Route =>
+  groupStatisticsRoute(served, true, (_path, _request, reply) => reply);
+
+function groupStatisticsRoute(
+  served: StatisticsServed,
+  isForSite: boolean,
+  cached: (path: string, request: RouteRequest, reply: Reply) => Reply,
+): Route {
+  const { statistics } = served;
+  const others: CacheRequest['others'] = (document, caches, filter) => {
+    const passedOn = isForSite ? caches.filter(({ name }) => isOfThisSite(statistics.report(name))) : [];
+    return remoteMonitors(served, document, passedOn, filter);
+  };
+  return {
+    path: GROUP_STATISTICS,
+    isUngated: true,
+    answer: (request) => {
+      const { argument, query } = request;
+      if (argument === '') {
+        // Never cached, because it contains the current time.
+        const head = { cdn: served.cdn(), monitor: served.self(), nowMs: monotonicNow() };
+        const pieces = isForSite ? siteStatistics(statistics, head) : groupStatistics(served, head, query);
+        return { ...json({ pieces }), isPaced: true };
+      }
+      const document = documents.find(({ path }) => path === `/publish/${argument}`);
+      if (document === undefined) return badRequest(`no statistics of caches are called '${argument}'`);
+      const requested = { ...cacheRequestOf(served, { query, argument: '' }), others };
+      return { ...cached(GROUP_STATISTICS, request, cacheLines(document, requested)), isPaced: true };
+    },
+  };
 }
 
 function cacheRequestOf(served: StatisticsServed, { query, argument }: RouteRequest): CacheRequest {

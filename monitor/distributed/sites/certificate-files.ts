@@ -1,0 +1,80 @@
+import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
+import type { SiteSettings } from '../../config/settings.ts';
+import { readText } from '../../config/text-file.ts';
+import { SiteCertificate } from './certificate.ts';
+
+export interface CertificateFilesOptions {
+  /** A reload may change the paths. */
+  readonly settings: () => Pick<SiteSettings, 'certFile' | 'keyFile' | 'caFile'>;
+  readonly log: Log;
+  readonly onChange: (current: SiteCertificate) => void;
+}
+
+const CHECK_INTERVAL_MS = 2000;
+
+/** Reads a site's three files, and again every few seconds, because a renewal sends no signal. */
+export class CertificateFiles {
+  readonly #options: CertificateFilesOptions;
+  readonly #throttle = new LogThrottle();
+  #current: SiteCertificate | null = null;
+  #texts = '';
+  #problem: string | null = null;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: CertificateFilesOptions) {
+    this.#options = options;
+  }
+
+  /** The last usable content. Call `start` first. */
+  get current(): SiteCertificate {
+    if (this.#current === null) throw new Error("the site's certificate has not been read yet");
+    return this.#current;
+  }
+
+  /** @throws Error if the files cannot be used. An expired certificate can: the site's own caches need none. */
+  async start(): Promise<void> {
+    await this.#read();
+    this.#timer = setInterval(() => void this.check(), CHECK_INTERVAL_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Switches to new content. Never rejects. */
+  async check(): Promise<void> {
+    const { log, onChange } = this.#options;
+    try {
+      if (await this.#read()) {
+        log.info(
+          `this site uses its new certificate files, which are valid until ${this.current.status(0).expires}`,
+        );
+        onChange(this.current);
+      }
+      this.#problem = null;
+      this.#throttle.reset('files');
+    } catch (error) {
+      const problem = messageOf(error);
+      // The first failure may only mean that one file is new and the next not yet.
+      if (problem === this.#problem && this.#throttle.shouldLog('files', problem, performance.now()))
+        log.error(`${problem}; the last good certificate stays in use; correct the files`);
+      this.#problem = problem;
+    }
+  }
+
+  async #read(): Promise<boolean> {
+    const { certFile, keyFile, caFile } = this.#options.settings();
+    try {
+      const [cert, key, ca] = await Promise.all([readText(certFile), readText(keyFile), readText(caFile)]);
+      const texts = JSON.stringify([cert, key, ca]);
+      if (texts === this.#texts) return false;
+      this.#current = new SiteCertificate({ cert, key, ca });
+      this.#texts = texts;
+      return true;
+    } catch (error) {
+      throw new Error(
+        `the site's certificate cannot be loaded from ${certFile}, ${keyFile} and ${caFile}: ${messageOf(error)}`,
+      );
+    }
+  }
+}

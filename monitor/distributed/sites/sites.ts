@@ -1,0 +1,92 @@
+import type { AssignedGroup, Failover } from '../../../common/assignment/document.ts';
+import type { GroupName } from '../../../common/ids.ts';
+import type { Log } from '../../../common/log.ts';
+import type { OtherSite, SiteStatus } from '../../../common/sites/site-status.ts';
+import { monotonicNow } from '../../../common/time.ts';
+import type { GroupsView } from '../../peers/groups-view.ts';
+import type { GroupPeering } from '../group-peering.ts';
+import { SiteTakeover } from '../ownership/site-takeover.ts';
+import { type OtherSites, OWN_SITE, siteOfGroup } from '../verdicts/other-sites.ts';
+import type { CertificateFiles } from './certificate-files.ts';
+import { siteLogLines } from './site-log.ts';
+import type { SitePlan } from './site-plan.ts';
+
+export interface SitesOptions {
+  readonly siteFiles: Pick<CertificateFiles, 'current'>;
+  readonly groups: GroupPeering;
+  readonly news: OtherSites;
+  readonly log: Log;
+}
+
+/** Connects the takeover between sites to the polls of other groups, and shows the result. See docs/sites.md. */
+export class Sites {
+  readonly takeover: SiteTakeover;
+  readonly #options: SitesOptions;
+  #plan: SitePlan | null = null;
+  #logged: SiteStatus | null = null;
+
+  constructor(options: SitesOptions) {
+    this.#options = options;
+    const { groups, news } = options;
+    this.takeover = new SiteTakeover({
+      hasAsked: (site) => groups.waitingReason() === null && groups.states.get(site)?.lastMs != null,
+      splitOf: (site) => news.splitOf(site, monotonicNow()),
+      unreachableFrom: (site) => news.unreachableFrom(site, monotonicNow()),
+    });
+  }
+
+  apply(plan: SitePlan): void {
+    this.#plan = plan;
+  }
+
+  /** Returns null until there is a plan. `nowMs` is in ms since the epoch. */
+  status(nowMs: number): SiteStatus | null {
+    if (this.#plan === null) return null;
+    const { split, document } = this.#plan;
+    return {
+      name: split.own,
+      listed: split.isListed,
+      split: split.hash,
+      certificate: this.#options.siteFiles.current.status(nowMs),
+      takenOver: [...this.takeover.standIns].flatMap(([one, site]) => (site === OWN_SITE ? [one] : [])),
+      others: document.groups.filter(({ isSite }) => isSite).map((group) => this.#statusOf(group)),
+    };
+  }
+
+  /** Adds the status, and the takeovers as failovers. */
+  addTo(view: GroupsView, nowMs: number): GroupsView {
+    const site = this.status(nowMs);
+    if (site === null) return view;
+    const takeovers = [...this.takeover.standIns].map(([cachegroup, standIn]): Failover => {
+      const home = this.#plan?.takeover.placements.get(cachegroup)?.homes[0] as GroupName;
+      return { cachegroup, home, standIn: standIn === OWN_SITE ? site.name : standIn };
+    });
+    return { ...view, failovers: [...view.failovers, ...takeovers], site };
+  }
+
+  logChanges(nowMs: number): void {
+    const status = this.status(nowMs);
+    if (status === null) return;
+    for (const [level, text] of siteLogLines(this.#logged, status)) this.#options.log[level](text);
+    this.#logged = status;
+  }
+
+  #statusOf({ name: group, members }: AssignedGroup): OtherSite {
+    const { groups, news } = this.#options;
+    const urls = members.map(({ name }) => name);
+    const known = { name: siteOfGroup(group), urls, silent: this.takeover.silentSites.has(group) };
+    const { isAvailable = false, lastMs = null } = groups.states.get(group) ?? {};
+    if (isAvailable)
+      return {
+        ...known,
+        state: 'reachable',
+        error: null,
+        split: news.splitOf(group, monotonicNow())?.hash ?? null,
+      };
+    if (lastMs === null) return { ...known, state: 'unknown', error: null, split: null };
+    const failures = urls.flatMap((url) => groups.lastFailure(url) ?? []);
+    const { failure, isCertificate } = failures.find((one) => one.isCertificate) ?? failures[0] ?? {};
+    const error = failure?.text ?? 'its last answer is too old';
+    return { ...known, state: isCertificate ? 'certificate' : 'unreachable', error, split: null };
+  }
+}
