@@ -33,6 +33,7 @@ import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.js'
 import { Navigation, writeState } from './page/page-state.js';
 import { countServices, ServicesView } from './page/services-view.js';
 import { setAlertmanager } from './page/silence.js';
+import { isPolledBySite } from './page/sites.js';
 import { StatusSigns } from './page/status.js';
 import { Summary } from './page/summary.js';
 
@@ -98,6 +99,7 @@ const drawer = new CacheDrawer({
   cacheOf: (name) => caches.table.get(name),
   pollerOf,
   membersOf: (cachegroup) => membersOf(groups, cachegroup),
+  isPolledBySite: (cachegroup) => isPolledBySite(groups, cachegroup),
   peerRoutes: () =>
     groups?.mode === 'distributed'
       ? ['publish/PeerStates', 'publish/DistributedPeerStates']

@@ -283,6 +283,8 @@ export interface GroupMember {
 export interface MonitorGroup {
   name: string;
   own: boolean;
+  /** Set if it is another site. Its members are then its URLs, which a browser cannot open. */
+  site?: true;
   cachegroups: string[];
   members: GroupMember[];
   reachable: boolean;
@@ -290,6 +292,26 @@ export interface MonitorGroup {
   ageMs: number | null;
   /** Older monitors lack it. */
   unreachableCachegroups?: string[];
+}
+
+export interface OtherSite {
+  name: string;
+  state: 'reachable' | 'unreachable' | 'certificate' | 'unknown';
+  error: string | null;
+  /** The hash of its split, or null unless it is reachable. */
+  split: string | null;
+  /** True if there is no news of it, even through a third site. */
+  silent: boolean;
+}
+
+/** This monitor's site, and what it knows of the others. */
+export interface Site {
+  name: string;
+  listed: boolean;
+  split: string;
+  certificate: { expires: string; problem: string | null };
+  takenOver: string[];
+  others: OtherSite[];
 }
 
 /** `/api/monitor-groups`. */
@@ -300,6 +322,7 @@ export interface MonitorGroups {
   revision: number | null;
   source: string;
   groups: MonitorGroup[];
+  site?: Site;
   /** The cachegroups that no other group could take over. Older monitors lack it. */
   cachegroupsWithoutBackup?: string[];
   /** The last document that could not be used. */

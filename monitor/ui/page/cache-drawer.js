@@ -38,6 +38,7 @@ export class CacheDrawer {
    * @param {(name: string) => Cache | undefined} options.cacheOf
    * @param {(cachegroup: string) => string} options.pollerOf
    * @param {(cachegroup: string) => readonly GroupMember[]} options.membersOf its live pollers
+   * @param {(cachegroup: string) => boolean} options.isPolledBySite true if it belongs only to other sites
    * @param {() => readonly string[]} options.peerRoutes the routes with the verdicts of other monitors
    * @param {() => void} options.onClose
    * @param {() => void} options.onLeave called if the panel closes while it has the focus
@@ -131,6 +132,10 @@ export class CacheDrawer {
     if (isPolledHere) return drawPolls(polls);
     if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') {
       return [element('p', { class: 'quiet' }, `${status}: it is not polled.`)];
+    }
+    if (this.#options.isPolledBySite(cachegroup)) {
+      const text = `Site ${this.#options.pollerOf(cachegroup)} polls it. Only the monitors that poll it have its history.`;
+      return [element('p', { class: 'quiet' }, text)];
     }
     const links = this.#options
       .membersOf(cachegroup)

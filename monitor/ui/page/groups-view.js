@@ -2,10 +2,11 @@
  * The Groups view: which monitors are live, which group polls what, and which handovers are in progress.
  * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts'
  */
-import { byId, element, replaceChanged } from './dom.js';
+import { byId, element, replaceChanged, setText } from './dom.js';
 import { duration, lastingText, shortReason } from './format.js';
 import { healthOf, homesOf, signOf, sortedGroups, stateOf, webUiUrl } from './groups.js';
 import { monitorNow } from './monitor-api.js';
+import { describeOtherSite, describeSite, otherSiteOf } from './sites.js';
 
 /** A group's data counts as stale after this long. */
 const STALE_MS = 5000;
@@ -17,6 +18,8 @@ export function showGroups(document, cachegroups, sort = 'name') {
   const legacy = document === null || document.mode === 'legacy';
   byId('groups-legacy').hidden = !legacy;
   byId('groups-head').hidden = legacy;
+  byId('site-head').hidden = !document?.site;
+  setText(byId('site-head'), document?.site ? describeSite(document.site) : '');
   replaceChanged(byId('without-backup'), withoutBackupOf(document?.cachegroupsWithoutBackup ?? []));
   if (document === null || legacy) {
     // All monitors are equal in legacy mode, so a group name would mean nothing.
@@ -37,9 +40,16 @@ export function showGroups(document, cachegroups, sort = 'name') {
     `This monitor belongs to group ${group}${revisionText} · assigned by ${sourceLabel(source)}`;
   replaceChanged(
     byId('groups-list'),
-    sortedGroups(groups, sort).map((each) =>
-      cardOf(each, each.own ? 'this group' : '', cachegroups, homesOf(document, each.name)),
-    ),
+    sortedGroups(groups, sort).map((each) => {
+      const other = otherSiteOf(document, each);
+      const note = each.own
+        ? 'this group'
+        : each.site && each.name === (other?.name ?? each.name)
+          ? 'site'
+          : '';
+      const site = other && describeOtherSite(document, each, other);
+      return cardOf(each, note, cachegroups, homesOf(document, each.name), site);
+    }),
   );
   byId('handovers').replaceChildren(
     ...(handovers.length === 0
@@ -79,9 +89,10 @@ function sourceLabel(source) {
 
 /** @param {MonitorGroup} group @param {string} note shown next to its name
  * @param {Map<string, { all: number, available: number, down: number }>} counts
- * @param {ReadonlyMap<string, string>} homes the home group of each cachegroup that it has taken over */
-function cardOf(group, note, counts, homes) {
-  const health = healthOf(group);
+ * @param {ReadonlyMap<string, string>} homes the home group of each cachegroup that it has taken over
+ * @param {ReturnType<typeof describeOtherSite> | null} [site] set if the group is another site */
+function cardOf(group, note, counts, homes, site = null) {
+  const health = site?.health ?? healthOf(group);
   const unreachable = group.unreachableCachegroups ?? [];
   const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
   const badge =
@@ -109,7 +120,7 @@ function cardOf(group, note, counts, homes) {
       'header',
       {},
       element('h3', {}, group.name, ...(note === '' ? [] : [element('span', { class: 'own' }, note)])),
-      element('span', { class: 'badge' }, badge),
+      element('span', { class: 'badge' }, site?.badge ?? badge),
     ),
     element(
       'p',
@@ -118,7 +129,8 @@ function cardOf(group, note, counts, homes) {
         .filter(Boolean)
         .join(' · '),
     ),
-    element('ul', { class: 'members' }, ...group.members.map((member) => memberOf(member, group.own))),
+    ...(site?.notes ?? []).map((text) => element('p', { class: 'site-note' }, text)),
+    element('ul', { class: 'members' }, ...group.members.map((member) => memberOf(member, group))),
     element(
       'p',
       { class: 'chips' },
@@ -142,8 +154,8 @@ function cardOf(group, note, counts, homes) {
   );
 }
 
-/** @param {GroupMember} member @param {boolean} own true in this monitor's group */
-function memberOf(member, own) {
+/** @param {GroupMember} member @param {MonitorGroup} group */
+function memberOf(member, { own, site }) {
   const { name, host, port, self, since, error } = member;
   const sign = signOf(member, own);
   const lasting = since == null ? '' : ` for ${lastingText(since, monitorNow())}`;
@@ -151,8 +163,8 @@ function memberOf(member, own) {
     'li',
     { 'data-sign': sign },
     element('span', { class: 'dot', 'aria-hidden': 'true' }, sign === 'live' ? '●' : '○'),
-    // A monitor that Traffic Ops does not list has no address.
-    host === '' ? name : element('a', { href: webUiUrl({ host, port }, location.protocol) }, name),
+    // A monitor that Traffic Ops does not list has no address, and a site's port needs a client certificate.
+    host === '' || site ? name : element('a', { href: webUiUrl({ host, port }, location.protocol) }, name),
     element(
       'span',
       { class: 'member-state' },

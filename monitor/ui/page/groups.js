@@ -17,6 +17,9 @@ export function pollersOf(document) {
       pollers.set(cachegroup, other === undefined ? name : `${other} + ${name}`);
     }
   }
+  // A lost site still lists its cachegroups.
+  for (const { cachegroup, home, standIn } of document.failovers)
+    if (document.groups.some(({ name, site }) => site && name === home)) pollers.set(cachegroup, standIn);
   return pollers;
 }
 
@@ -97,11 +100,11 @@ export function webUiUrl({ host, port }, protocol) {
   return `${protocol}//${name}:${port}/`;
 }
 
-/** Live members of the groups that poll a cachegroup.
+/** Live members of the groups that poll a cachegroup. Other sites have none that a browser can open.
  * @param {MonitorGroups | null} document @param {string} cachegroup */
 export const membersOf = (document, cachegroup) =>
   (document?.groups ?? [])
-    .filter(({ cachegroups }) => cachegroups.includes(cachegroup))
+    .filter(({ cachegroups, site }) => !site && cachegroups.includes(cachegroup))
     .flatMap(({ members }) => members.filter(({ live }) => live));
 
 /**
@@ -109,7 +112,8 @@ export const membersOf = (document, cachegroup) =>
  * @param {MonitorGroups | null} document
  */
 export const othersOf = (document) =>
-  [...(document?.groups ?? [])]
+  (document?.groups ?? [])
+    .filter(({ site }) => !site)
     .sort((a, b) => Number(b.own) - Number(a.own))
     .flatMap(({ members }) => members.filter(({ self, live, error }) => live && !self && !error))
     .slice(0, 6);

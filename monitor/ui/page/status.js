@@ -5,6 +5,7 @@
 import { byId, setAttribute, setText } from './dom.js';
 import { count, plural } from './format.js';
 import { healthOf, lostPeersOf } from './groups.js';
+import { lostSitesOf, siteProblems } from './sites.js';
 
 /** The page is not live after this long without a response, which is two missed requests. */
 const LIVE_MS = 6000;
@@ -84,13 +85,15 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }) {
   if (hasNoResults(overview)) return status('unknown', ['no new polls']);
   if (overview.closedBecause !== null) return status('unknown', ['not ready']);
   const { caches, disputed, quorumProblem, usingDummyTO, trafficOpsError } = overview;
-  const deadGroups = groups?.groups.filter((group) => healthOf(group) === 'dead').length ?? 0;
+  const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead').length ?? 0;
+  const lostSites = lostSitesOf(groups).length;
   const lostPeers = lostPeersOf(groups).length;
   const bad = [
     quorumProblem !== null && 'no quorum',
     caches.down > 0 && `${count(caches.down)} down`,
     servicesDown > 0 && `${plural(servicesDown, 'service')} down`,
     deadGroups > 0 && `${plural(deadGroups, 'group')} lost`,
+    lostSites > 0 && `${plural(lostSites, 'site')} lost`,
   ].filter((words) => words !== false);
   const warnings = [
     caches.all === 0 && 'no caches',
@@ -98,6 +101,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }) {
     disputed > 0 && `${count(disputed)} disputed`,
     lostPeers > 0 && `${plural(lostPeers, 'peer')} lost`,
     (usingDummyTO || trafficOpsError !== null) && 'old snapshot',
+    ...siteProblems(groups?.site, overview.nowMs).map(({ title }) => title),
   ].filter((words) => words !== false);
   return status(bad.length > 0 ? 'bad' : warnings.length > 0 ? 'warn' : 'good', [...bad, ...warnings]);
 }

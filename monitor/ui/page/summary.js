@@ -6,6 +6,7 @@ import { byId, element, setAttribute, setMeter, setText } from './dom.js';
 import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.js';
 import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.js';
 import { setMonitorClock } from './monitor-api.js';
+import { lostSitesOf, siteProblems } from './sites.js';
 import { hasNoResults } from './status.js';
 
 const NO_CONFIGURATION = 'no configuration';
@@ -138,6 +139,9 @@ export class Summary {
       byId('notice-assignment'),
       `An assignment document was rejected, and revision ${groups?.revision ?? '–'} stays in force: ${refused?.reason ?? ''}`,
     );
+    const problems = siteProblems(groups?.site, this.#overview?.nowMs ?? Date.now());
+    byId('notice-sites').hidden = problems.length === 0;
+    setText(byId('site-problems'), problems.map(({ text }) => text).join(' '));
     const isDistributed = groups !== null && groups.mode === 'distributed';
     byId('tile-groups').hidden = !isDistributed;
     document.body.classList.toggle('distributed', isDistributed);
@@ -148,8 +152,11 @@ export class Summary {
     setText(byId('groups-live'), String(live));
     setText(byId('groups-all'), String(healths.length));
     const { handovers } = groups;
+    const lostSites = lostSitesOf(groups).length;
+    const dead = healths.length - live - lostSites;
     const troubles = [
-      live < healths.length ? `${healths.length - live} dead` : '',
+      dead > 0 ? `${dead} dead` : '',
+      lostSites > 0 ? `${plural(lostSites, 'site')} lost` : '',
       partly > 0 ? `${partly} partly live` : '',
       handovers.length > 0 ? `${handovers.length} moving` : '',
     ].filter(Boolean);

@@ -1,0 +1,117 @@
+/**
+ * Interprets the member `site` of `/api/monitor-groups`: this monitor's site, and what it knows of the others.
+ * @import { MonitorGroup, MonitorGroups, OtherSite, Site } from '../types.ts'
+ */
+import { dateAndTime, duration, shortReason } from './format.js';
+import { healthOf } from './groups.js';
+
+/** The same as in the alert TrafficMonitorSiteCertificateExpiring. */
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
+
+const BADGES = {
+  reachable: 'reachable',
+  unreachable: 'unreachable',
+  certificate: 'certificate rejected',
+  unknown: 'not asked yet',
+};
+
+/** @param {Site} site @param {OtherSite} other */
+const disagrees = (site, { split }) => split !== null && split !== site.split;
+
+/** @param {readonly OtherSite[]} sites */
+const namesOf = (sites) => sites.map(({ name }) => name).join(', ');
+
+/**
+ * Returns the site that a group stands for, or null. The group's name has a suffix if a local group has the
+ * site's name.
+ * @param {MonitorGroups} document @param {MonitorGroup} group
+ */
+export const otherSiteOf = ({ site }, group) =>
+  (group.site && site?.others.find(({ name }) => [name, `${name} (site)`].includes(group.name))) || null;
+
+/** @param {MonitorGroups | null} document */
+export const lostSitesOf = (document) =>
+  (document?.groups ?? []).filter((group) => group.site && healthOf(group) === 'dead');
+
+/** Returns true if a cachegroup belongs only to other sites, so that its monitors are not known.
+ * @param {MonitorGroups | null} document @param {string} cachegroup */
+export function isPolledBySite(document, cachegroup) {
+  const pollers = (document?.groups ?? []).filter(({ cachegroups }) => cachegroups.includes(cachegroup));
+  return pollers.length > 0 && pollers.every(({ site }) => site);
+}
+
+/** Returns one line about this monitor's site. @param {Site} site */
+export function describeSite({ name, listed, certificate, takenOver }) {
+  const expiresMs = Date.parse(certificate.expires);
+  return [
+    `Its site is ${name}`,
+    listed ? 'listed in Traffic Ops' : 'not listed in Traffic Ops',
+    certificate.problem !== null && `certificate not valid: ${certificate.problem}`,
+    certificate.problem === null && expiresMs > 0 && `certificate expires ${dateAndTime(expiresMs)}`,
+    takenOver.length > 0 && `has taken over ${takenOver.join(', ')}`,
+  ]
+    .filter(Boolean)
+    .join(' · ');
+}
+
+/**
+ * Returns what the card of another site shows.
+ * @param {MonitorGroups} document @param {MonitorGroup} group @param {OtherSite} other
+ */
+export function describeOtherSite({ site, failovers }, group, other) {
+  const { state, error, silent } = other;
+  const isDifferent = site !== undefined && disagrees(site, other);
+  const isLost = state === 'unreachable' || state === 'certificate';
+  const taken = failovers.filter(({ home }) => home === group.name);
+  const takeovers = [...new Set(taken.map(({ standIn }) => standIn))].map((name) => {
+    const cachegroups = taken.filter(({ standIn }) => standIn === name).map(({ cachegroup }) => cachegroup);
+    return `${name} has taken over ${cachegroups.join(', ')}.`;
+  });
+  // Each URL shows its own error.
+  const isNewError = error !== null && !group.members.some((member) => member.error?.includes(error));
+  const notes = [
+    isNewError && shortReason(error),
+    isLost && !silent && 'Its cachegroups have not been taken over.',
+    ...takeovers,
+    isDifferent && 'It splits the CDN differently.',
+  ].filter((note) => note !== false);
+  const health = isLost ? 'dead' : isDifferent || state === 'unknown' ? 'partly' : healthOf(group);
+  return { badge: BADGES[state], health, notes };
+}
+
+/**
+ * Returns the problems that an administrator has to correct, each with a short title and a sentence or two.
+ * @param {Site | undefined} site @param {number} nowMs @returns {{ title: string, text: string }[]}
+ */
+export function siteProblems(site, nowMs) {
+  if (site === undefined) return [];
+  const { name, listed, certificate, others } = site;
+  const isValid = certificate.problem === null;
+  const leftMs = Date.parse(certificate.expires) - nowMs;
+  const rejected = others.filter(({ state }) => state === 'certificate');
+  const different = others.filter((other) => disagrees(site, other));
+  return [
+    !isValid && {
+      title: 'certificate not valid',
+      text: `The certificate of this site is not valid: ${certificate.problem}.`,
+    },
+    isValid &&
+      leftMs < EXPIRY_WARNING_MS && {
+        title: 'certificate expiring',
+        text: `The certificate of this site expires in ${duration(leftMs)}.`,
+      },
+    isValid &&
+      rejected.length > 0 && {
+        title: 'certificate rejected',
+        text: `A certificate is rejected between this site and ${namesOf(rejected)}.`,
+      },
+    !listed && {
+      title: 'site not listed',
+      text: `Traffic Ops does not list this site: add the parameter distributed_polling.site.${name}, and take a snapshot.`,
+    },
+    different.length > 0 && {
+      title: 'sites disagree',
+      text: `This site disagrees with ${namesOf(different)} about who polls what, probably because their snapshots differ. Some caches may be polled twice.`,
+    },
+  ].filter((problem) => problem !== false);
+}
