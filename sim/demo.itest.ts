@@ -158,3 +158,11 @@ suite('demo with groups', { concurrency: true }, () => {
     });
   }
 });
+
+// e2e/ui/slow/sites.itest.ts runs it with real monitors.
+test('the demo with sites says that it needs openssl', async (t) => {
+  const { code, output, leftBehind } = await runDemo(t, { form: ['--sites'], env: { PATH: '/nonexistent' } });
+  assert.equal(code, 1);
+  assert.match(output, /^--sites needs openssl/);
+  assert.deepEqual(leftBehind, []);
+});

@@ -6,6 +6,7 @@ import { handleHelpAndVersion, moduleFile, type Program } from '../common/progra
 import { showGroups } from './demo/groups.ts';
 import type { DemoContext } from './demo/run-scenario.ts';
 import { showOneMonitor } from './demo/single-monitor.ts';
+import { showSites } from './demo/sites.ts';
 import { freePort } from './listening.ts';
 import { numberOption } from './number-option.ts';
 
@@ -20,6 +21,8 @@ A simulated CDN, three groups of two Traffic Monitors that share it, and things 
 While it runs, k kills a group and b brings it back.
 
   --legacy       one monitor that polls the whole CDN
+  --sites        three sites that share the CDN over mutual TLS; c cuts one off and b
+                 reconnects it (needs openssl)
   --seconds N    end N seconds after the monitors are ready (default: run until Ctrl-C)
   --caches N     edges in 12 cities, beside 6 mids (default 60)
   --seed N       seed of the simulated failures (default 1)
@@ -35,6 +38,7 @@ async function demo(ending: AbortController): Promise<number> {
   const { values } = parseArgs({
     options: {
       legacy: { type: 'boolean', default: false },
+      sites: { type: 'boolean', default: false },
       seconds: { type: 'string' },
       caches: { type: 'string' },
       seed: { type: 'string' },
@@ -42,6 +46,7 @@ async function demo(ending: AbortController): Promise<number> {
       monitor: { type: 'string' },
     },
   });
+  if (values.legacy && values.sites) throw new Error('--legacy and --sites cannot be combined');
   const edges = numberOption('--caches', values.caches, 60);
   let port = numberOption('--port', values.port, 8080);
   const folder = mkdtempSync(join(tmpdir(), 'simulated-cdn-'));
@@ -73,6 +78,7 @@ async function demo(ending: AbortController): Promise<number> {
       `Simulated CDN: ${world.caches.length} caches in ${world.cachegroups.length} cachegroups, Traffic Ops at ${trafficOps.url}`,
   };
   try {
+    if (values.sites) return await showSites(context);
     return await (values.legacy ? showOneMonitor(context) : showGroups(context));
   } finally {
     removeFolder();

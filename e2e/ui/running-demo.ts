@@ -41,15 +41,15 @@ export class RunningDemo {
     return demo;
   }
 
-  /** The web UI URLs, keyed by group. */
+  /** The web UI URLs, keyed by group or site. */
   get pages(): ReadonlyMap<string, readonly string[]> {
-    const lines = this.output.matchAll(/^ +(\w+) +(http:\S+\/) {2}(http:\S+\/)$/gm);
+    const lines = this.output.matchAll(/^ +([\w-]+) +(http:\S+\/) {2}(http:\S+\/)$/gm);
     return new Map([...lines].map(([, group = '', ...urls]) => [group, urls]));
   }
 
-  /** Kills a group or restarts all groups, and returns the response. */
-  async ask(what: 'kill' | 'back'): Promise<string> {
-    const url = /curl (http:\S+)\/kill/.exec(this.output)?.[1];
+  /** Runs one of the demo's commands, and returns the response. */
+  async ask(what: 'kill' | 'cut' | 'back'): Promise<string> {
+    const url = /curl (http:\S+)\/back/.exec(this.output)?.[1];
     const answer = await fetch(`${url}/${what}`, { signal: AbortSignal.timeout(60_000) });
     return answer.text();
   }

@@ -1,8 +1,7 @@
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { cdnName, type GroupName, groupName, monitorName } from '../../common/ids.ts';
 import { SimulatedCdn } from '../simulated-cdn.ts';
 import type { WorldCachegroup, WorldMonitor } from '../world-parts.ts';
+import { listenToControls } from './controls.ts';
 import { LocalOperator } from './local-operator.ts';
 import { MonitorFleet, urlOf } from './monitor-fleet.ts';
 import { Narrator } from './narrator.ts';
@@ -90,21 +89,19 @@ async function runGroups(
   console.log(
     `${context.describe(cdn)}\nTraffic Monitors starting at ${[...groups.values()].flat().map(urlOf).join(' ')}`,
   );
-  const controls = await listenToControls({
-    kill() {
-      const running = names.filter((name) => fleet.isRunning(name));
-      const victim = running.at(-1);
-      if (victim === undefined || running.length < 2) return announce('the last running group is not killed');
-      fleet.kill(victim);
-      return announce(`group ${victim} is killed, with all of its monitors`);
-    },
-    bringBack() {
-      const down = names.filter((name) => !fleet.isRunning(name));
-      for (const name of down) fleet.start(name);
-      return announce(down.length === 0 ? 'all groups run' : `started again: ${down.join(', ')}`);
-    },
-    end: () => ending.abort(),
-  });
+  const kill = (): string => {
+    const running = names.filter((name) => fleet.isRunning(name));
+    const victim = running.at(-1);
+    if (victim === undefined || running.length < 2) return announce('the last running group is not killed');
+    fleet.kill(victim);
+    return announce(`group ${victim} is killed, with all of its monitors`);
+  };
+  const bringBack = (): string => {
+    const down = names.filter((name) => !fleet.isRunning(name));
+    for (const name of down) fleet.start(name);
+    return announce(down.length === 0 ? 'all groups run' : `started again: ${down.join(', ')}`);
+  };
+  const controls = await listenToControls({ kill, back: bringBack }, ending);
   try {
     for (const name of names) fleet.start(name);
     const startedAt = performance.now();
@@ -157,58 +154,4 @@ function instructions(
     `          curl ${url}/kill    kills a group\n` +
     `          curl ${url}/back    brings it back\n${keys}`
   );
-}
-
-/** The commands available while the demo runs. */
-export interface Controls {
-  /** Kills one more group and returns a human-readable result. */
-  kill(): string;
-  /** Starts all killed groups again. */
-  bringBack(): string;
-  end(): void;
-}
-
-export interface RunningControls {
-  /** Address for the same commands without a keyboard. */
-  readonly url: string;
-  /** True if there is a terminal, so that the keys work. */
-  readonly hasKeys: boolean;
-  close(): void;
-}
-
-/**
- * Listens for the keys `k`, `b` and Ctrl-C if there is a terminal, and for requests to `/kill` and `/back` on
- * a loopback port.
- */
-export async function listenToControls(controls: Controls): Promise<RunningControls> {
-  const server = createServer((request, response) => {
-    const answer =
-      request.url === '/kill' ? controls.kill() : request.url === '/back' ? controls.bringBack() : null;
-    response.writeHead(answer === null ? 404 : 200, { 'Content-Type': 'text/plain; charset=utf-8' });
-    response.end(`${answer ?? 'request /kill or /back'}\n`);
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', resolve);
-  });
-  const { port } = server.address() as AddressInfo;
-  const { stdin } = process;
-  const onKey = (key: Buffer): void => {
-    const pressed = key.toString();
-    if (pressed === 'k') controls.kill();
-    else if (pressed === 'b') controls.bringBack();
-    // Ctrl-C is a normal key in raw mode and sends no signal.
-    else if (pressed === '\x03' || pressed === 'q') controls.end();
-  };
-  const hasKeys = stdin.isTTY === true;
-  if (hasKeys) stdin.setRawMode(true).on('data', onKey).resume();
-  return {
-    url: `http://127.0.0.1:${port}`,
-    hasKeys,
-    close() {
-      if (hasKeys) stdin.setRawMode(false).off('data', onKey).pause();
-      server.close();
-      server.closeAllConnections();
-    },
-  };
 }

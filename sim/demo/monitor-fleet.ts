@@ -22,11 +22,19 @@ interface Member extends GroupMember {
   view: MonitorView;
 }
 
+export interface SiteConfig {
+  readonly trafficOps: SimulatedTrafficOps;
+  /** Keys of `traffic_monitor.cfg`. */
+  readonly settings: Readonly<Record<string, unknown>>;
+}
+
 export interface FleetOptions {
   readonly main: string;
   readonly folder: string;
   readonly trafficOps: SimulatedTrafficOps;
   readonly groups: ReadonlyMap<GroupName, readonly GroupMember[]>;
+  /** Replaces the assignment file, and `trafficOps`, for the monitors of a site. */
+  readonly siteOf?: (group: GroupName, member: GroupMember) => SiteConfig;
   /** Called when a monitor exits without being killed or stopped. */
   readonly onLost: (name: string, how: string, lastOutput: string) => void;
 }
@@ -41,7 +49,7 @@ interface MonitorGroupsResponse {
   >;
 }
 
-/** Groups of monitors. Each monitor is a process with its own assignment file. */
+/** Groups of monitors. Each monitor is a process with its own assignment file, unless it has a site. */
 export class MonitorFleet {
   readonly #options: FleetOptions;
   readonly #members: readonly Member[];
@@ -58,11 +66,15 @@ export class MonitorFleet {
       for (const member of ofGroup) {
         const folder = join(options.folder, member.name);
         mkdirSync(folder, { recursive: true });
+        const { trafficOps, settings } = options.siteOf?.(group, member) ?? {
+          trafficOps: options.trafficOps,
+          settings: { assignment_file: join(folder, 'assignment.json') },
+        };
         const files = await writeMonitorFiles(
           folder,
-          options.trafficOps,
+          trafficOps,
           { ...member, ip: member.host },
-          { assignment_file: join(folder, 'assignment.json'), http_timeout_ms: 5000 },
+          { ...settings, http_timeout_ms: 5000 },
         );
         members.push({
           ...member,

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import type { SiteStatus } from '../../common/sites/site-status.ts';
 import type { ScenarioStep } from '../scenario.ts';
 
 /** A change of a cache that the monitor has not seen yet. */
@@ -136,6 +137,12 @@ export class MonitorView {
       this.#json('/api/cache-available-count'),
     ]);
     return typeof caches === 'number' && typeof available === 'number' ? { caches, available } : null;
+  }
+
+  /** Returns null if the monitor does not respond, or has no site. */
+  async site(): Promise<SiteStatus | null> {
+    const groups = (await this.#json('/api/monitor-groups?brief')) as { readonly site?: SiteStatus } | null;
+    return groups?.site ?? null;
   }
 
   async #json(path: string): Promise<unknown> {

@@ -5,7 +5,7 @@ import type { SimulatedCdn, SimulatedCdnOptions } from '../simulated-cdn.ts';
 import type { WorldMonitor } from '../world-parts.ts';
 import type { MonitorView, Narrator } from './narrator.ts';
 
-/** The settings that both forms of the demo share. */
+/** The settings that all forms of the demo share. */
 export interface DemoContext extends ScenarioRunOptions {
   /** Main file of the monitor. */
   readonly main: string;
