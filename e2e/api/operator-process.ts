@@ -13,6 +13,8 @@ export interface OperatorProcessOptions {
   readonly cdn?: string;
   /** `ROUTER_SERVICE`. */
   readonly routerService?: string;
+  /** `SITE_NAME`. Its Secret is `site-tls`. */
+  readonly site?: string;
   /** `FORMER_LEASE_NAME`. */
   readonly formerLeaseName?: string;
   /** Tests about the death of a leader choose a shorter time than `slowMachineSeconds`. */
@@ -48,6 +50,7 @@ export class OperatorProcess {
       LISTEN: `127.0.0.1:${port}`,
       CDN: options.cdn ?? '',
       ROUTER_SERVICE: options.routerService ?? '{}',
+      ...(options.site === undefined ? {} : { SITE_NAME: options.site, SITE_TLS_SECRET: 'site-tls' }),
       FORMER_LEASE_NAME: options.formerLeaseName ?? '',
       // It starts several times in most tests, and loading its modules takes most of the time.
       NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? path.join(options.logFolder, 'compiled'),

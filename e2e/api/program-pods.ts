@@ -25,6 +25,10 @@ export interface PodPlace {
   readonly plane: ControlPlane;
   readonly namespace: string;
   readonly trafficOps: { readonly username: string; readonly password: string };
+  /** The first three numbers of the pods' addresses, such as `127.77.0`. Tests that may run together need their own. */
+  readonly network?: string;
+  /** Returns more keys of `traffic_monitor.cfg` that differ from those in a container. */
+  readonly settingsOf?: (pod: ProgramPod) => Readonly<Record<string, unknown>>;
 }
 
 /**
@@ -53,7 +57,7 @@ export class ProgramPods {
 
   /** Waits for this many pods, and starts the monitor of each. */
   async startAll(count: number): Promise<void> {
-    const { plane, namespace } = this.#place;
+    const { plane, namespace, network = '127.77.0' } = this.#place;
     await plane.grant('monitor', namespace, [
       { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'list', 'watch'] },
       { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['create', 'patch'] },
@@ -66,7 +70,7 @@ export class ProgramPods {
       const pod: Running = {
         name,
         group: labels['trafficcontrol.cdn/group'] ?? '',
-        address: `127.77.0.${index + 1}`,
+        address: `${network}.${index + 1}`,
         folder: path.join(this.#folder, name),
         opsCfg: annotations['trafficcontrol.cdn/traffic-ops-cfg'] ?? '{}',
         process: null,
@@ -93,6 +97,7 @@ export class ProgramPods {
       config: this.#write(pod, 'traffic_monitor.cfg', {
         ...JSON.parse(files['traffic_monitor.cfg'] ?? '{}'),
         ...this.#placeOf(pod),
+        ...this.#place.settingsOf?.(pod),
       }),
     };
     pod.process = new MonitorProcess(MAIN, written);
