@@ -1,4 +1,4 @@
-// npm run bench [-- poll stats serve latency assign blocks sizing soak lost share operator memory ui] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll stats serve latency assign blocks sizing soak lost share sites operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
 import { measureHistoryMemory } from './history-memory.ts';
@@ -16,6 +16,7 @@ import {
   measureIdle,
   measureSharedGroup,
 } from './shared-group.ts';
+import { measureSiteTraffic } from './site-traffic.ts';
 import { measureStatCost, STAT_WINDOW } from './stat-cost.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
 import { measureWebUi } from './web-ui.ts';
@@ -143,6 +144,25 @@ async function sharedGroup(): Promise<void> {
   );
 }
 
+/** Measures with BENCH_MONITORS in each site, first with all caches healthy and then with one in a hundred dead. */
+async function siteTraffic(): Promise<void> {
+  const caches = Number(process.env['BENCH_CACHES'] ?? 5000);
+  const monitorsPerSite = Number(process.env['BENCH_MONITORS'] ?? 2);
+  const nginx = await NginxCaches.start(CACHE_PORT);
+  try {
+    console.log('| dead caches | site | its caches | KB/s for each monitor of another site |');
+    console.log('| --- | --- | --- | --- |');
+    for (const deadCaches of [0, Math.round(caches / 100)]) {
+      for (const one of await measureSiteTraffic({ caches, deadCaches, monitorsPerSite, nginx }))
+        console.log(
+          `| ${deadCaches} | ${one.site} | ${one.caches} | ${(one.bytesPerSecond / 1000).toFixed(1)} |`,
+        );
+    }
+  } finally {
+    await nginx.stop();
+  }
+}
+
 async function operatorMemory(): Promise<void> {
   console.log('| caches | monitoring config, MB | CDN snapshot, MB | operator, MB | at most, MB |');
   console.log('| --- | --- | --- | --- | --- |');
@@ -230,13 +250,14 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['soak', () => forEachSize('1000', (scenario) => measureSoak(scenario, 30), 'yes')],
   ['lost', lostCaches],
   ['share', sharedGroup],
+  ['sites', siteTraffic],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
   ['ui', webUi],
 ]);
 
 /** These run only when named: they take minutes each and need an idle host. */
-const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'operator', 'memory', 'ui'];
+const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'sites', 'operator', 'memory', 'ui'];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : all;

@@ -146,6 +146,48 @@ describe('the members of another group', () => {
   });
 });
 
+it('a regular poll follows an early one that was running at its tick', async (t) => {
+  const requests: { readonly isEarly: boolean; readonly finish: () => void }[] = [];
+  const report = {
+    version: 1,
+    cdn: 'cdn',
+    timeMs: 0,
+    cursor: 0,
+    monitors: [],
+    verdicts: [],
+    caches: [],
+  } as const;
+  const poller = new GroupPoller({
+    ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', onResult: () => {} },
+    fetchReport: (group, _member, isEarly) =>
+      new Promise((resolve) => {
+        const finish = (): void =>
+          resolve({ kind: 'report', report, isWhole: !isEarly, sentMs: 0, arrivedMs: 0 });
+        if (group === 'apac') requests.push({ isEarly, finish });
+        else {
+          ticks++;
+          finish();
+        }
+      }),
+  });
+  t.after(() => poller.stop());
+  let ticks = 0;
+  const members = (name: string) => [{ name: monitorName(name), url: 'http://127.0.0.1:9' }];
+  poller.apply(
+    ['apac', 'clock'].map((name) => ({ name: groupName(name), members: members(name) })),
+    pollOptions,
+  );
+  poller.pollEarly();
+  await until('a tick has found the member busy', () => ticks > 3);
+  requests[0]?.finish();
+  // No timer runs before this continues.
+  await Promise.resolve();
+  assert.deepEqual(
+    requests.map(({ isEarly }) => isEarly),
+    [true, false],
+  );
+});
+
 describe('a member that lacks the route for reports', () => {
   async function pollOlder(t: TestContext, isOwn: boolean) {
     const member = await memberOf(t, 'apac-0');

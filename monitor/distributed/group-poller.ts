@@ -54,6 +54,8 @@ interface PolledGroup {
   readonly listeners: Map<string, ReturnType<Listen> | undefined>;
   /** The member that announced a change last. It reports for its whole group, so it is the most current. */
   announcer: string | null;
+  /** True if the last tick found every member busy. An early poll, which gets only changes, must not replace it. */
+  isTickDue: boolean;
   isClosed: boolean;
 }
 
@@ -81,9 +83,7 @@ export class GroupPoller {
       for (const listener of polled.listeners.values()) listener?.close();
       for (const connection of polled.connections.values()) connection.close();
     },
-    onTick: (polled) => {
-      for (const member of polled.rotation.next()) this.#poll(polled, member, false);
-    },
+    onTick: (polled) => this.#tick(polled),
     scheduleOptions: () => ({ seed: this.#options.seed }),
   });
 
@@ -145,10 +145,17 @@ export class GroupPoller {
     const polled: PolledGroup = {
       ...{ target, options, rotation, early, connections: new Map(), listeners: new Map() },
       announcer: null,
+      isTickDue: false,
       isClosed: false,
     };
     for (const member of target.members) this.#listen(polled, member);
     return polled;
+  }
+
+  #tick(polled: PolledGroup): void {
+    const members = polled.rotation.next();
+    polled.isTickDue = members.length === 0;
+    for (const member of members) this.#poll(polled, member, false);
   }
 
   #listen(polled: PolledGroup, { name, url }: GroupTarget['members'][number]): void {
@@ -172,6 +179,7 @@ export class GroupPoller {
       if (!hasFailed && !rotation.isAnswering(memberName)) this.#listen(polled, member);
       const substitute = hasFailed ? rotation.failed(memberName) : null;
       if (!hasFailed) rotation.succeeded(memberName);
+      if (isEarly && polled.isTickDue && !hasFailed) this.#tick(polled);
       if (outcome === null) return;
       this.#options.onResult({
         group: target.name,

@@ -26,7 +26,7 @@ export class SiteCertificate {
     const authorities = parse('site_ca_file', () => certificatesIn(pem.ca));
     const key = parse('site_key_file', () => createPrivateKey(pem.key));
     if (!own[0]?.checkPrivateKey(key)) throw new Error('site_key_file is not the key of site_cert_file');
-    const [cert, ca] = [own.join('\n'), authorities.join('\n')];
+    const [cert, ca] = [own.join(''), authorities.map(trustedPem).join('')];
     this.pem = { cert, ca, key: key.export({ type: 'pkcs8', format: 'pem' }).toString() };
     // A renewed authority may be listed beside the old one with the same key.
     const latestFirst = authorities.toSorted((a, b) => expiryMs(b) - expiryMs(a));
@@ -62,6 +62,17 @@ function certificatesIn(pem: string): X509Certificate[] {
   const found = pem.match(CERTIFICATE) ?? [];
   if (found.length === 0) throw new Error('it contains no PEM certificate');
   return found.map((text) => new X509Certificate(text));
+}
+
+/** OpenSSL's auxiliary trust settings, in DER: trusted for both of `USAGES`. */
+const TRUST = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');
+
+/** Makes even an intermediate CA a trust anchor. A server in Node.js ignores `allowPartialTrustChain`. */
+function trustedPem({ raw }: X509Certificate): string {
+  const lines = Buffer.concat([raw, TRUST])
+    .toString('base64')
+    .replace(/.{1,64}/g, '$&\n');
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
 }
 
 function parse<T>(key: string, read: () => T): T {

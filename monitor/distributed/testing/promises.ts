@@ -13,8 +13,8 @@ export const SETTLED_MS = 9000;
 export type Counts = Record<'healthy' | 'kept' | 'down' | 'status', number>;
 
 /** Runs the faults of one seed, and throws if a monitor breaks a promise. */
-export function runSeed(seed: number, counts: Counts): void {
-  const faults = new RandomFaults(seed);
+export function runSeed(seed: number, counts: Counts, hasSites = false): void {
+  const faults = new RandomFaults(seed, hasSites);
   const { cdn, log } = faults;
   const { random } = cdn;
   if (random() < 0.25) faults.startWithStatuses();
@@ -117,6 +117,8 @@ class Promises {
   check(hasFailedOver: boolean): boolean {
     const { alive, caches, snapshots } = this.#cdn;
     const newestDate = Math.max(0, ...[...snapshots.values()].map(({ date }) => date));
+    // Each request that a site's balancer gives to a dead monitor delays the news.
+    const isLate = this.#cdn.groupsPerSite > 0 && alive.length < this.#cdn.monitors.length;
     let isComplete = true;
     for (const monitor of alive.filter(({ answers }) => answers)) {
       const heard = this.#heardBy(monitor);
@@ -133,7 +135,7 @@ class Promises {
             .get(cache.name)
             ?.some((one) => one.isAlive && one.group === cache.site && heard.includes(one)) ?? false;
         if (status !== 'REPORTED') this.#checkStatus(monitor, cache, status);
-        else if (hasPoller || hasFailedOver) this.#checkHealth(monitor, cache, heard);
+        else if ((hasPoller && !isLate) || hasFailedOver) this.#checkHealth(monitor, cache, heard);
         else isComplete = false;
       }
     }

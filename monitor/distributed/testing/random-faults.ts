@@ -20,7 +20,8 @@ export class RandomFaults {
   #hasNewSnapshot = false;
   #snapshotDate = 1_700_000_000;
 
-  constructor(seed: number) {
+  /** @param hasSites true makes each group a site of one or two groups */
+  constructor(seed: number, hasSites = false) {
     const random = seededRandom(seed);
     const between = (low: number, high: number): number => integerBetween(random, low, high);
     this.#random = random;
@@ -33,6 +34,7 @@ export class RandomFaults {
       groups: Object.fromEntries(this.#groups.map((name) => [name, groupOf(name)])),
       redundancy: pick(random, ['All', 'All', 1] as const),
       families: random() < 0.15 ? (['ipv4', 'ipv6'] as const) : (['ipv4'] as const),
+      groupsPerSite: hasSites ? between(1, 2) : 0,
       seed,
     };
     const cdn = new SimulatedCdn(options);

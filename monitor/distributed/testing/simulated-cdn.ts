@@ -19,6 +19,7 @@ export interface CdnOptions extends Partial<VerdictRules> {
   readonly groups: Readonly<
     Record<string, { readonly members: number; readonly cachegroups: Readonly<Record<string, number>> }>
   >;
+  readonly groupsPerSite?: number;
   readonly redundancy?: Redundancy;
   readonly roundTripMs?: number;
   readonly timeoutMs?: number;
@@ -41,6 +42,7 @@ export class SimulatedCdn implements World {
   readonly clock = new SimulatedClock();
   readonly random: Random;
   readonly rules: VerdictRules;
+  readonly groupsPerSite: number;
   readonly timeoutMs: number;
   readonly families: readonly Family[];
   readonly caches: readonly SimulatedCache[];
@@ -61,6 +63,7 @@ export class SimulatedCdn implements World {
   constructor(options: CdnOptions) {
     const {
       groups,
+      groupsPerSite = 0,
       redundancy = 'All',
       roundTripMs = 300,
       timeoutMs = 2000,
@@ -70,6 +73,7 @@ export class SimulatedCdn implements World {
     } = options;
     this.random = seededRandom(seed);
     this.rules = { ...RULES, ...rules };
+    this.groupsPerSite = groupsPerSite;
     this.timeoutMs = timeoutMs;
     this.families = families;
     this.roundTripMs = (site, other) => (site === other ? 2 : roundTripMs);

@@ -29,11 +29,13 @@ import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import { PEERS, PeerStates } from '../../peers/peer-states.ts';
 import { markFarCaches } from '../group-plan.ts';
 import { CacheOwnership } from '../ownership/cache-ownership.ts';
+import { SiteTakeover } from '../ownership/site-takeover.ts';
 import { CdnVerdicts, TICK_MS } from '../verdicts/cdn-verdicts.ts';
 import type { SendPoll } from '../verdicts/probes.ts';
 import type { Report } from '../verdicts/report-format.ts';
 import { SimulatedLink, SPACING_MS } from './simulated-link.ts';
 import { SimulatedConnection, type SimulatedResult } from './simulated-polls.ts';
+import { sitePlanOf } from './simulated-sites.ts';
 import type { SimulatedCache, SimulatedSnapshot, World, WorldMonitor } from './world.ts';
 
 const UNHEALTHY = { ...sampleOf(), notAvailable: true };
@@ -49,6 +51,7 @@ interface Schedule {
 export class SimulatedMonitor implements WorldMonitor {
   readonly name: MonitorName;
   readonly group: GroupName;
+  readonly ownGroup: GroupName;
   readonly startedMs: number;
   isAlive = true;
   /** The last usable answer from each cachegroup. */
@@ -72,6 +75,8 @@ export class SimulatedMonitor implements WorldMonitor {
     this.#cdn = cdn;
     this.name = name;
     this.group = group;
+    const document = this.#sitesOf(cdn.document)?.document ?? { ...cdn.document, group };
+    this.ownGroup = document.group;
     this.startedMs = cdn.clock.nowMs;
     const now = (): number => cdn.clock.nowMs;
     const states = new CacheStates(
@@ -104,11 +109,16 @@ export class SimulatedMonitor implements WorldMonitor {
       states,
       members: this.#members,
       silenceMs: (one) => this.verdicts.silenceMs(one),
+      sites: new SiteTakeover({
+        hasAsked: () => waiting() === null,
+        splitOf: (site) => this.verdicts.sites.splitOf(site, now()),
+        unreachableFrom: (site) => this.verdicts.sites.unreachableFrom(site, now()),
+      }),
     });
-    this.#links = cdn.document.groups.flatMap((one) => {
+    this.#links = document.groups.flatMap((one) => {
       const names = one.members.map((member) => member.name).filter((member) => member !== name);
-      return (one.name === group ? names.map((member) => [member]) : [names]).map(
-        (members) => new SimulatedLink(cdn, this, one.name, members),
+      return (one.name === document.group ? names.map((member) => [member]) : [names]).map(
+        (members) => new SimulatedLink(cdn, this, one.name, members, one.isSite),
       );
     });
     const waiting = (): string | null =>
@@ -141,7 +151,9 @@ export class SimulatedMonitor implements WorldMonitor {
       crConfig: { stats: { date: own.date } },
       monitoring: { caches: new Map(servers.map((one) => [one.name, one])) },
     };
-    const document = { ...assignment, group: this.group };
+    const sites = this.#sitesOf(assignment);
+    const document = sites?.document ?? { ...assignment, group: this.group };
+    const otherGroups = document.groups.filter(({ isSite }) => !isSite).length - 1;
     const all = [
       ...this.verdicts.statuses.apply(snapshot as unknown as Snapshot).monitoring.caches.values(),
     ].map((server) =>
@@ -153,7 +165,11 @@ export class SimulatedMonitor implements WorldMonitor {
       }),
     );
     const monitoredCaches = markFarCaches(all, document);
-    const times = { startTimeoutMs: 4 * rules.intervalMs, handoverTimeoutMs: 30_000 };
+    const times = {
+      startTimeoutMs: 4 * rules.intervalMs,
+      handoverTimeoutMs: 30_000,
+      sites: sites?.takeover ?? null,
+    };
     this.#gate.update();
     this.ownership.configure({ ...rules, ...times, assignment: document, monitoredCaches }, clock.nowMs);
     this.states.apply(
@@ -161,12 +177,18 @@ export class SimulatedMonitor implements WorldMonitor {
       clock.nowMs,
     );
     const members = this.#links.flatMap((link) =>
-      link.group === this.group ? link.members.map(monitorName) : [],
+      link.group === this.ownGroup ? link.members.map(monitorName) : [],
     );
     this.#members.apply(members, 4 * rules.peerIntervalMs);
     this.verdicts.apply(
       {
-        ...{ ...rules, cdn: assignment.cdn, group: this.group, otherGroups: assignment.groups.length - 1 },
+        ...{
+          ...rules,
+          cdn: assignment.cdn,
+          group: this.ownGroup,
+          otherGroups,
+          sites: sites?.verdicts ?? null,
+        },
         ...{
           pollingProtocol: 'both',
           missingFamily: null,
@@ -223,7 +245,7 @@ export class SimulatedMonitor implements WorldMonitor {
 
   /** Polls a monitor that has announced a change. */
   hasChanged(member: MonitorName): void {
-    this.#links.find(({ members }) => members.includes(member))?.pollEarly(member);
+    for (const link of this.#links) link.hasChanged(member);
   }
 
   /** Returns the answer to `?raw`, or null if the gate is closed. */
@@ -243,7 +265,7 @@ export class SimulatedMonitor implements WorldMonitor {
     const known = [...this.verdicts.receive(group, report, sentMs, nowMs)].flatMap(([cache, isKnown]) =>
       isKnown ? [cache] : [],
     );
-    if (group !== this.group && this.ownership.recordReport({ kind: 'group', name: group }, known, nowMs))
+    if (group !== this.ownGroup && this.ownership.recordReport({ kind: 'group', name: group }, known, nowMs))
       this.#updateOwnership();
     this.#gate.update();
   }
@@ -266,6 +288,10 @@ export class SimulatedMonitor implements WorldMonitor {
       typeof raw !== 'string' &&
       this.ownership.recordReport({ kind: 'member', name: peer }, raw.caches.keys(), nowMs);
     if (hasMoved || hasEnded) this.#updateOwnership();
+  }
+
+  #sitesOf(assignment: AssignmentDocument): ReturnType<typeof sitePlanOf> | null {
+    return this.#cdn.groupsPerSite > 0 ? sitePlanOf(this.#cdn, assignment, this.group, this.name) : null;
   }
 
   get #cutOffReason(): string | null {
@@ -295,8 +321,10 @@ export class SimulatedMonitor implements WorldMonitor {
     this.#announcedMs = Math.max(nowMs + 20, this.#announcedMs + SPACING_MS);
     for (const other of cdn.monitors) {
       const afterMs = this.#announcedMs - nowMs + cdn.roundTripMs(this.group, other.group) / 2;
-      if (other !== this && cdn.canConnect(other, this))
-        other.after(afterMs, () => other.hasChanged(this.name));
+      if (other === this || !cdn.canConnect(other, this)) continue;
+      const repeats = cdn.groupsPerSite > 0 && other.group !== this.group ? [0, 1, 2] : [0];
+      for (const repeat of repeats)
+        other.after(afterMs + repeat * SPACING_MS, () => other.hasChanged(this.name));
     }
   }
 

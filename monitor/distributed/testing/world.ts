@@ -35,6 +35,8 @@ export interface World {
   readonly caches: readonly SimulatedCache[];
   readonly monitors: readonly WorldMonitor[];
   readonly document: AssignmentDocument;
+  /** Above 0, each group of `document` is a site with up to this many groups. */
+  readonly groupsPerSite: number;
   /** True if connections to a dead monitor are refused, false if they time out. */
   readonly deadMonitorsRefuse: boolean;
   snapshotOf(group: string): SimulatedSnapshot;
@@ -46,7 +48,10 @@ export interface World {
 
 export interface WorldMonitor {
   readonly name: MonitorName;
+  /** Its place in the world: its group, or its site. */
   readonly group: GroupName;
+  /** Its group in its own assignment. */
+  readonly ownGroup: GroupName;
   readonly isAlive: boolean;
   readonly answeredMs: Map<string, number>;
   readonly verdicts: CdnVerdicts;

@@ -187,7 +187,7 @@ export class CdnVerdicts implements PollReview {
     const nowMs = this.#options.now();
     // Answers may be waiting in the sockets after this process was stalled.
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
-    if (stalledMs > TICK_MS) this.#caches.extendWaits(this.#tickedMs, stalledMs);
+    if (stalledMs > TICK_MS && this.#tickedMs > NEVER) this.#caches.extendWaits(this.#tickedMs, stalledMs);
     const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
     this.#tickedMs = nowMs;
     this.#updateSelf(nowMs);

@@ -187,12 +187,14 @@ export class ObservedCaches {
   #updateDoubt(address: Address, facts: Facts, rules: VerdictRules, nowMs: number): void {
     const { observations, status } = facts;
     const standing = observations.filter((one) => isAnswer(one) && !isOvertaken(one, facts));
+    // A check cannot see an overload, so it must not keep the old answer of a dead monitor in force.
+    const hasScheduled = standing.some(({ isScheduled }) => isScheduled);
+    const isHealthy = (one: Observation): boolean =>
+      one.result === 'healthy' && (one.isScheduled || !hasScheduled);
     const isInDoubt =
       status === 'REPORTED' &&
-      !standing.some(({ result }) => result === 'healthy') &&
-      (standing.length === 0
-        ? observations.length > 0
-        : observations.some(({ result }) => result === 'healthy'));
+      !standing.some(isHealthy) &&
+      (standing.length === 0 ? observations.length > 0 : observations.some(isHealthy));
     if (!isInDoubt) address.endDoubt();
     else if (address.doubtMs === null) {
       const probeMs = Math.max(0, ...facts.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0));
@@ -207,10 +209,7 @@ export class ObservedCaches {
     if (!isPolled && nowMs < checkMs) address.reviewMs = Math.min(address.reviewMs, checkMs);
     if (!address.needsChecks) address.checksSinceMs = nowMs;
     address.needsChecks =
-      status === 'REPORTED' &&
-      (isPolled
-        ? facts.usesSecondOpinions && !standing.some(({ isScheduled }) => isScheduled)
-        : nowMs >= checkMs);
+      status === 'REPORTED' && (isPolled ? facts.usesSecondOpinions && !hasScheduled : nowMs >= checkMs);
   }
 
   #isOwnerStarting({ heard, isOwner }: Facts): boolean {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
 import { statusText } from '../../health/status-text.ts';
+import { assertDown, forbidDown, kill, started } from '../testing/scenarios.ts';
 import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
 import { FLAGS } from './report-format.ts';
@@ -33,29 +34,6 @@ const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
 function behindFirewalls(cdn: SimulatedCdn): SimulatedCdn {
   cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
   return cdn;
-}
-
-function started(cdn: SimulatedCdn): SimulatedCdn {
-  assertDown(cdn.start().run(20_000), []);
-  return cdn;
-}
-
-/** Asserts that all running monitors serve, and report exactly these caches down. */
-function assertDown({ alive, caches }: SimulatedCdn, expected: readonly string[]): void {
-  for (const monitor of alive) {
-    assert.ok(monitor.answers, `${monitor.name} serves`);
-    const down = caches.map(({ name }) => name).filter((name) => !monitor.isAvailable(name));
-    assert.deepEqual({ [monitor.name]: down }, { [monitor.name]: expected });
-  }
-}
-
-function forbidDown(cdn: SimulatedCdn): void {
-  cdn.onVerdict = ({ name, answers }, cache, isAvailable) =>
-    assert.ok(isAvailable || !answers, `${name} takes ${cache} down`);
-}
-
-function kill(cdn: SimulatedCdn, group: string): void {
-  for (const monitor of cdn.monitors) if (monitor.group === group) monitor.isAlive = false;
 }
 
 function cutOwnersPath(cdn: SimulatedCdn): void {
@@ -368,4 +346,29 @@ describe('unreachableCachegroups', () => {
     for (let second = 0; second < 120; second++) assertUnreachable(cdn.run(1000), { a: [], b: [], c: [] });
     assertDown(cdn, A_CACHES);
   });
+});
+
+it("checks do not keep a dead member's answer in force while the other member sees an overload", () => {
+  for (const delayMs of DELAYS_MS) {
+    const cdn = started(cdnOf({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } })).run(delayMs);
+    const [cache] = cdn.caches;
+    assert.ok(cache !== undefined);
+    Object.assign(cdn.monitors[0] ?? {}, { isAlive: false });
+    cache.state = 'silent';
+    cdn.run(3000);
+    cache.state = 'full';
+    assertDown(cdn.run(9000), ['a1-0']);
+  }
+});
+
+it('a monitor that hears of a failure before its first tick does not wait for checks forever', () => {
+  for (const delayMs of DELAYS_MS) {
+    const cdn = started(cdnOf({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } }));
+    // The other groups are heard but send no checks, so only the limit ends the wait.
+    for (const { verdicts } of cdn.monitors.slice(2)) verdicts.tick = () => {};
+    for (const cache of cdn.caches.slice(0, 1)) cache.state = 'silent';
+    Object.assign(cdn.run(1000 + delayMs).monitors[0] ?? {}, { isAlive: false });
+    assert.equal(cdn.start().run(15_000).monitors[0]?.isStarting, false);
+    assert.equal(cdn.monitors[0]?.isAvailable(cacheName('a1-0')), false);
+  }
 });
