@@ -44,7 +44,12 @@ const statesAt = async (monitor: SiteMonitor): Promise<string> =>
   (await viewOf(monitor)).site.others.map(({ name, state }) => `${name} ${state}`).join(', ');
 
 it('three sites share a CDN, serve all of it, and replace a site that dies', options, async (t) => {
-  const monitorCfg = { stat_polling: true, stat_flush_interval_ms: 20, site_failover_ms: 3000 };
+  const monitorCfg = {
+    stat_polling: true,
+    stat_flush_interval_ms: 20,
+    site_failover_ms: 3000,
+    http_timeout_ms: 10_000,
+  };
   const { cdn, fleet, newYork } = await threeSites(t, { monitorCfg });
   fleet.list(SITES);
   const legacy = await MonitorFolder.create(t, cdn);

@@ -233,6 +233,17 @@ test('the Lease names fifty cachegroups that are not polled, and counts all', ()
   assert.deepEqual([annotation.count, annotation.cachegroups.length], [300, 50]);
 });
 
+test('the Lease has the status of the sites only with a site, and within limits', () => {
+  const annotation = (more: object): string | undefined =>
+    reportMeta({ ...STARTING_REPORT, ...more }).annotations['trafficcontrol.cdn/site'];
+  assert.deepEqual([annotation({}), annotation({ site: null })], [undefined, '']);
+  const site = { name: 'london', takenOver: Array(300).fill('cg'), others: [{ error: 'x'.repeat(5000) }] };
+  assert.deepEqual(JSON.parse(annotation({ site }) ?? ''), {
+    ...{ name: 'london', takenOver: Array(50).fill('cg') },
+    others: [{ error: `${'x'.repeat(400)}…` }],
+  });
+});
+
 test('a problem with Traffic Ops is removed when it is over, and truncated if it is long', () => {
   const annotation = (trafficOpsProblem: string | null): string | undefined =>
     reportMeta({ ...STARTING_REPORT, trafficOpsProblem }).annotations[
