@@ -12,6 +12,7 @@ import {
 } from '../../sim/index.ts';
 import { buildMonitoring } from '../../sim/monitoring-document.ts';
 import { buildServerList } from '../../sim/server-list.ts';
+import { SiteAuthority, writeSiteCertificate } from '../../sim/sites/certificates.ts';
 import {
   at,
   caches,
@@ -19,12 +20,24 @@ import {
   type Host,
   MONITOR_PORT,
   monitors,
+  type Site,
   sites,
   TRAFFIC_OPS_ADDRESS,
 } from './layout.ts';
 
 /** Makes a full answer about 59 KB. `stats_over_http` sends it for health polls too. */
 const EXTRA_STATS = 1075;
+
+/** With `SITES=yes`, the groups are sites that talk over mutual TLS, with one URL for each monitor. */
+const authority = process.env['SITES'] === 'yes' ? new SiteAuthority() : null;
+const SITE_PORT = 8443;
+
+const siteName = (site: Site): string | undefined => caches.find((cache) => cache.site === site)?.cachegroup;
+
+const siteParameters = sites.map((site) => [
+  `distributed_polling.site.${siteName(site)}`,
+  String(at(site, monitors).map(({ address }) => `https://${address}:${SITE_PORT}`)),
+]);
 
 /** Starts the caches, each on its address, and a Traffic Ops that every site reaches without delay. */
 export async function startCdn(): Promise<SimulatedTrafficOps> {
@@ -47,9 +60,11 @@ export async function startCdn(): Promise<SimulatedTrafficOps> {
     }),
   );
   const parts = { ...world, caches: placed };
+  const monitoring = buildMonitoring(parts, { connectionTimeoutMs: 2000 }, { health: 3000, peers: 3000 });
+  const config = { ...monitoring.config, ...(authority && Object.fromEntries(siteParameters)) };
   const content = {
     cdn: world.cdn,
-    monitoring: buildMonitoring(parts, { connectionTimeoutMs: 2000 }, { health: 3000, peers: 3000 }),
+    monitoring: { ...monitoring, config },
     snapshot: buildCrConfig(parts, world.snapshot.stats.date),
     servers: buildServerList(parts),
   };
@@ -73,6 +88,10 @@ export async function startMonitor(
   const { opsCfg, config } = await writeMonitorFiles(path.dirname(assignment), trafficOps, listener, {
     assignment_file: assignment,
     group_failover_ms: FAILOVER_MS,
+    ...(authority && {
+      ...{ site: siteName(site), site_listener: `${address}:${SITE_PORT}`, site_failover_ms: FAILOVER_MS },
+      ...writeSiteCertificate(path.dirname(assignment), authority.issue(name, { names: `IP:${address}` })),
+    }),
     log_location_event: 'stdout',
     log_location_info: 'stdout',
     // Restores the monitor's defaults, which the simulator shortens.
@@ -81,7 +100,8 @@ export async function startMonitor(
     monitor_config_polling_interval_ms: undefined,
   });
   const { cdn } = trafficOps.content;
-  const document = { version: 1, revision: 1, cdn, group: site, redundancy: 'All', groups };
+  const listed = groups.filter((group) => authority === null || group.name === site);
+  const document = { version: 1, revision: 1, cdn, group: site, redundancy: 'All', groups: listed };
   fs.writeFileSync(assignment, JSON.stringify(document));
 
   const { OTHER_CHECKOUT, OTHER_SITE } = process.env;

@@ -23,8 +23,8 @@ async function threeSites(t: TestContext, { peers = 1000, servers = 1, monitorCf
     world: {
       ...{ edges: EDGES, cachegroups: 6, deliveryServices: 4 },
       intervals: { health: 1000, stat: 1000, peers, trafficOps: 500 },
-      // Long enough that simulated caches never time out on a busy host.
-      profile: { connectionTimeoutMs: 30_000 },
+      // Simulated caches must not count as slow on a busy host.
+      profile: { connectionTimeoutMs: 30_000, thresholds: { loadavg: '25.0' } },
     },
   });
   t.after(() => cdn.close());

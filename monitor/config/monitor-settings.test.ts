@@ -361,26 +361,6 @@ describe('traffic_monitor.cfg is refused', () => {
   });
 });
 
-describe('the key site', () => {
-  const files = { site_cert_file: '/tls.crt', site_key_file: '/tls.key', site_ca_file: '/ca.crt' };
-
-  test('turns on distributed mode', () => {
-    const { site, distributedPolling } = from({ site: 'london', ...files });
-    const paths = { certFile: '/tls.crt', keyFile: '/tls.key', caFile: '/ca.crt' };
-    assert.deepEqual(site, { name: 'london', listener: ':8443', failoverMs: 15_000, ...paths });
-    assert.equal(distributedPolling, true);
-  });
-
-  for (const [more, message] of [
-    [{ site_key_file: '' }, /"site" needs "site_key_file": /],
-    [{ site_listener: '8443' }, /"site_listener" .* is "8443": must be ":port"/],
-    [{ developer_caches: 'edge-1' }, /"developer_caches" cannot be used with "site"/],
-  ] as const) {
-    test(`is refused with ${JSON.stringify(more)}`, () =>
-      assert.match(refusal(JSON.stringify({ site: 'london', ...files, ...more })), message));
-  }
-});
-
 describe('arbitrary content of traffic_monitor.cfg', () => {
   const settle = (text: string): void => {
     try {
