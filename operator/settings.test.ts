@@ -27,6 +27,7 @@ test('a site has a load balancer, unless SITE_SERVICE turns it off', () => {
   assert.deepEqual(readSettings(site).site, {
     name: 'cg-a',
     tlsSecret: 'tls',
+    failoverMs: 15_000,
     service: { type: 'LoadBalancer' },
   });
   assert.equal(readSettings({ ...site, SITE_SERVICE: 'null' }).site?.service, null);

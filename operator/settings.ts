@@ -73,6 +73,7 @@ export const VARIABLES = {
   ROUTER_SERVICE: service,
   SITE_NAME: Type.Decode(text(''), (value) => value.trim() || null),
   SITE_TLS_SECRET: optional,
+  SITE_FAILOVER_SECONDS: seconds('15', 0, 3600),
   SITE_SERVICE: service,
   NETWORK_POLICY: flag,
   NETWORK_POLICY_SOURCES: json<NonNullable<GroupPlan['networkPolicySources']>>(
@@ -153,7 +154,7 @@ function readSite(environment: Environment) {
   if (name === null || tlsSecret === null)
     throw new Error('only one of SITE_NAME and SITE_TLS_SECRET is set: set both or neither');
   const service = parameters === null ? null : { type: 'LoadBalancer' as const, ...parameters };
-  return { name, tlsSecret, service };
+  return { name, tlsSecret, failoverMs: readVariable(environment, 'SITE_FAILOVER_SECONDS'), service };
 }
 
 /** Anyone who may read ConfigMaps or pods sees the URL, so it must not contain a password. */

@@ -234,9 +234,10 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
     assert.deepEqual(await variablesOf({ site }), [
       location,
       'site-tls',
+      '15',
       '{"annotations":{},"type":"LoadBalancer"}',
     ]);
-    assert.equal((await variablesOf({ site: { ...site, service: { enabled: false } } }))?.[2], 'null');
+    assert.equal((await variablesOf({ site: { ...site, service: { enabled: false } } }))?.[3], 'null');
   });
 
   test('may have quantities as numbers', async () => {

@@ -115,6 +115,8 @@ site:
   name: ""
   # -- Secret with `tls.crt`, `tls.key` and `ca.crt`, for mutual TLS between sites. Required with `name`.
   tlsSecret: ""
+  # -- Time without news of another site until its caches are taken over. 0 disables this.
+  failoverSeconds: 15
   # -- The Service for other sites, on port 443. Accepts all fields of a group's `service`.
   service:
     # -- If false, other sites need your own Service for the pods' port `site`, with `publishNotReadyAddresses`.

@@ -37,6 +37,7 @@ export interface SiteParameters {
   readonly name: string;
   /** A Secret in the same namespace with the keys `tls.crt`, `tls.key` and `ca.crt`. */
   readonly tlsSecret: string;
+  readonly failoverMs: number;
 }
 
 export interface TrafficOpsAccess {

@@ -210,7 +210,7 @@ test('a new setting replaces the pods, a new assignment does not', () => {
   assert.notEqual(template(groupPlan({ monitor: { ...monitor, statPolling: false } }), assignment), before);
 });
 
-const site = { name: 'cg-london', tlsSecret: 'tls' };
+const site = { name: 'cg-london', tlsSecret: 'tls', failoverMs: 20_000 };
 
 test('the monitors of a site get its port, and its certificate as files that Kubernetes updates', () => {
   const plan = groupPlan({ site });
@@ -218,6 +218,7 @@ test('the monitors of a site get its port, and its certificate as files that Kub
   const cfg = JSON.parse(monitorCfg(plan));
   const { name, secret } = volumes.at(-1) ?? assert.fail();
   const mount = containers[0]?.volumeMounts?.find((one) => one.name === name);
+  assert.equal(cfg.site_failover_ms, 20_000);
   assert.deepEqual([cfg.site, secret?.secretName, mount?.subPath], ['cg-london', 'tls', undefined]);
   assert.deepEqual(
     secret?.items?.map(({ path }) => `${mount?.mountPath}/${path}`),

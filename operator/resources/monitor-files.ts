@@ -56,8 +56,9 @@ export function monitorCfg(plan: GroupPlan): string {
   });
 }
 
-const siteKeys = ({ name }: SiteParameters) => ({
+const siteKeys = ({ name, failoverMs }: SiteParameters) => ({
   site: name,
+  site_failover_ms: failoverMs,
   site_listener: `:${SITE_PORT}`,
   site_cert_file: `${SITE_TLS_DIR}/${SITE_FILES.cert}`,
   site_key_file: `${SITE_TLS_DIR}/${SITE_FILES.key}`,

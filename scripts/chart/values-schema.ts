@@ -175,6 +175,7 @@ function schemaWithForms(): Schema {
           'must be the name of a cachegroup, without white space around it',
         ),
         tlsSecret: orEmpty(SECRET_NAME),
+        failoverSeconds: { ...whole(0), maximum: 3600 },
         service: cdnService(service, 'LoadBalancer'),
       }),
       serviceAccount: exactly({ create: flag, name: text, annotations: texts }),

@@ -158,6 +158,8 @@ spec:
   value: {{ .Values.site.name | quote }}
 - name: SITE_TLS_SECRET
   value: {{ .Values.site.tlsSecret | quote }}
+- name: SITE_FAILOVER_SECONDS
+  value: {{ .Values.site.failoverSeconds | quote }}
 - name: SITE_SERVICE
   value: {{ ternary (omit .Values.site.service "enabled") nil .Values.site.service.enabled | toJson | quote }}
 {{- end }}

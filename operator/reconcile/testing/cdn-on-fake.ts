@@ -60,7 +60,7 @@ export async function cdnOnFake(
     ...shared,
     settings: {
       ...shared.settings,
-      site: sites ? { name: sites.own, tlsSecret: 'tls', service: null } : null,
+      site: sites ? { name: sites.own, tlsSecret: 'tls', failoverMs: 15_000, service: null } : null,
     },
     statusApi: shared.api,
     nowMs: () => nowMs,
