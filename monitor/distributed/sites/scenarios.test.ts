@@ -168,3 +168,17 @@ it("a verdict reaches every monitor of every site within 2 s of the owner's", ()
     }
   }
 });
+
+it('another site gets one poll of a healthy cache, but all polls once one of them fails', () => {
+  const cdn = started(cdnOf({ groupsPerSite: 1 }));
+  const [first, second, reader] = cdn.monitors;
+  assert.ok(first !== undefined && second !== undefined && reader !== undefined);
+  const pollsOf = (cache: string): number | undefined => {
+    const wanted = { isWhole: true, cursor: cdn.clock.nowMs, relay: [] };
+    const report = first.verdicts.report(reader.verdicts.request(first.group, wanted, 'group-0/a-0'));
+    return report?.caches.find(([name]) => name === cache)?.[2].length;
+  };
+  cdn.pathOf = (from, { name }) => (from === second && name === 'a1-0' ? 'silent' : 'open');
+  cdn.run(30_000);
+  assert.deepEqual([pollsOf('a1-0'), pollsOf('a1-1')], [2, 1]);
+});

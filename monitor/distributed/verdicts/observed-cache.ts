@@ -141,7 +141,8 @@ const isNewer = (next: Observation, known: Observation): boolean =>
     ? next.atMs > known.atMs
     : next.sequence > known.sequence || next.atMs > known.atMs + CLEARLY_NEWER_MS;
 
-const isRoutine = ({ result, isScheduled, sinceMs }: Observation): boolean =>
+/** Returns true for a scheduled poll with nothing to report. */
+export const isRoutine = ({ result, isScheduled, sinceMs }: Observation): boolean =>
   result === 'healthy' && isScheduled && sinceMs === null;
 
 const differs = (a: Observation, b: Observation): boolean =>

@@ -4,7 +4,7 @@ import { getOrCreate } from '../../../common/maps.ts';
 import { parseStatusText, statusText } from '../../health/status-text.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import { NEVER, type Observation, type Observer } from './observation.ts';
-import type { Address } from './observed-cache.ts';
+import { type Address, isRoutine } from './observed-cache.ts';
 import type { ObservedCaches } from './observed-caches.ts';
 import { FORGET_MS, type Observers } from './observers.ts';
 import {
@@ -64,7 +64,8 @@ export function writeReport(
       const isChanged = address.changedMs >= request.cursor || (asked.size > 0 && asked.has(name));
       if (!isChanged && !request.isWhole) continue;
       const sent: ObservationRow[] = [];
-      for (const one of address.observations) {
+      const isThinned = request.site !== undefined && !isChanged;
+      for (const one of isThinned ? withoutRepeats(address.observations) : address.observations) {
         // A failure must not travel without the answers of the other monitors that poll the cache.
         const isNews =
           isChanged && (one.isScheduled || one.result !== 'failed' || one.changedMs >= request.cursor);
@@ -90,6 +91,14 @@ export function writeReport(
     return [group, name, isOlder, isStarting, ageOf(heardMs), ageOrNull(respondedMs), paths];
   };
   return { timeMs, cursor: Math.floor(nowMs), monitors: monitors.map(monitorRow), verdicts, caches: rows };
+}
+
+/** If the members of a group all find a cache healthy, another site needs only the latest of their polls. */
+function withoutRepeats(all: readonly Observation[]): readonly Observation[] {
+  if (!all.every(isRoutine)) return all;
+  return all.filter(
+    (one) => !all.some(({ observer, atMs }) => observer.group === one.observer.group && atMs > one.atMs),
+  );
 }
 
 const flagsOf = ({ result, isScheduled, isConfirmed }: Observation): number =>
