@@ -117,12 +117,15 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
   /** Breaks a cache until the router sees it, and restores it. Returns the ms until the router has seen it. */
   async function breakCache(): Promise<number> {
     const untilSeen = async (httpStatus: number): Promise<void> => {
+      const changedMs = Date.now();
       await cdn.farm.update(probe, { httpStatus });
       await cluster.until(
         `the router to see status ${httpStatus} of ${probe}`,
         async () => {
           const { caches } = JSON.parse((await router('/publish/CrStates', 10_000)).text);
-          return caches[probe].isAvailable === (httpStatus === 200);
+          // Another monitor behind the Service may still have the verdict from before the previous change.
+          const { isAvailable, lastPoll } = caches[probe];
+          return isAvailable === (httpStatus === 200) && Date.parse(lastPoll) >= changedMs;
         },
         LIMIT_MS,
       );
@@ -221,6 +224,7 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
     await cluster.local.cutOff(nodes['new-york']);
     try {
       reportTime('from unplugging a site until the router sees a failure there', await breakCache());
+      await untilLondonPolls(true);
       await untilReason('london', 'Unreachable');
     } finally {
       await cluster.local.join(nodes['new-york']);
