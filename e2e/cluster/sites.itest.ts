@@ -103,16 +103,25 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
       LIMIT_MS,
     );
 
-  const untilLondonPolls = (isPolled: boolean): Promise<void> =>
-    cluster.until(
-      `london ${isPolled ? 'to poll' : 'to give back'} ${probe}`,
-      async () => {
-        return (
-          JSON.parse((await router('/api/monitor-groups', 10_000)).text).caches[probe].direct === isPolled
-        );
-      },
-      LIMIT_MS,
+  const londonPods = (jsonpath: string): Promise<string> =>
+    cluster.kubectl(
+      'get',
+      'pods',
+      '--namespace=london',
+      '--selector=app.kubernetes.io/component=monitor',
+      `--output=jsonpath=${jsonpath}`,
     );
+
+  /** Waits for every monitor, because each ends a handover by itself. */
+  async function untilLondonPolls(isPolled: boolean): Promise<void> {
+    for (const host of (await londonPods('{.items[*].status.podIP}')).trim().split(' ')) {
+      const isReached = async (): Promise<boolean> => {
+        const { text } = await ask({ host, port: 8080, path: '/api/monitor-groups', timeoutMs: 10_000 });
+        return JSON.parse(text).caches[probe].direct === isPolled;
+      };
+      await cluster.until(`${host} ${isPolled ? 'to poll' : 'to give back'} ${probe}`, isReached, LIMIT_MS);
+    }
+  }
 
   /** Breaks a cache until the router sees it, and restores it. Returns the ms until the router has seen it. */
   async function breakCache(): Promise<number> {
@@ -237,14 +246,7 @@ describe(title, { skip, timeout: 3_000_000 }, () => {
   });
 
   step('monitors load a renewed Secret without a restart', async () => {
-    const pods = () =>
-      cluster.kubectl(
-        'get',
-        'pods',
-        '--namespace=london',
-        '--selector=app.kubernetes.io/component=monitor',
-        '--output=jsonpath={..metadata.uid} {..restartCount}',
-      );
+    const pods = () => londonPods('{..metadata.uid} {..restartCount}');
     const expiry = async () => (await statusOf('london')).site?.certificateExpiry ?? '';
     const [podsBefore, expiryBefore] = [await pods(), await expiry()];
     const startMs = performance.now();
