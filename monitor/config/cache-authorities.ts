@@ -1,10 +1,8 @@
-import { X509Certificate } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
 import { systemAuthorities, trustContext } from '../../common/http/trust.ts';
 import { type Log, messageOf } from '../../common/log.ts';
+import { certificatesIn } from '../../common/pem.ts';
 import { WatchedFile } from './text-file.ts';
-
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs;
 
 /**
  * Creates a TLS context that trusts these authorities in addition to the system's.
@@ -12,10 +10,7 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs;
  * @throws {Error} if `pem` has no certificate or a broken one, which Node.js would silently ignore
  */
 export function contextWith(pem: string): SecureContext {
-  const certificates = pem.match(CERTIFICATE) ?? [];
-  if (certificates.length === 0) throw new Error('it contains no PEM certificate');
-  const own = certificates.map((certificate) => new X509Certificate(certificate).toString());
-  return trustContext({ ca: [...systemAuthorities(), ...own] });
+  return trustContext({ ca: [...systemAuthorities(), ...certificatesIn(pem).map(String)] });
 }
 
 /** Watches `cache_polling_ca_file`, because authorities are renewed while the monitor runs. */

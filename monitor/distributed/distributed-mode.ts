@@ -1,6 +1,5 @@
 import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
-import type { SiteStatus } from '../../common/sites/site-status.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { Settings } from '../config/settings.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
@@ -253,10 +252,6 @@ export class DistributedMode {
     return this.ownership.silentGroups;
   }
 
-  siteStatus(): SiteStatus | null {
-    return this.#sites?.status(Date.now()) ?? null;
-  }
-
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
   get cutOffReason(): string | null {
     return this.verdicts.network.cutOffReason(monotonicNow());
@@ -332,7 +327,7 @@ export class DistributedMode {
       appliedRevision: appliedRevision ?? 0,
       ...this.#progress.update(document, appliedRevision === document.revision ? states.sorted : null),
       unreachable: this.verdicts.unreachableCachegroups(),
-      ...(this.#sites && { site: this.siteStatus() }),
+      ...(this.#sites && { site: this.#sites.status(Date.now()) }),
       notReadyReason: notReadyReason(),
       trafficOpsProblem: trafficOpsProblem(),
     };

@@ -16,6 +16,16 @@ const pollOptions = {
   maxBodyBytes: 1000,
 };
 
+const report = {
+  version: 1,
+  cdn: 'cdn',
+  timeMs: 0,
+  cursor: 0,
+  monitors: [],
+  verdicts: [],
+  caches: [],
+} as const;
+
 /** A member that answers every request with its name, until a test makes it fail. */
 interface Member {
   readonly name: string;
@@ -148,15 +158,6 @@ describe('the members of another group', () => {
 
 it('a regular poll follows an early one that was running at its tick', async (t) => {
   const requests: { readonly isEarly: boolean; readonly finish: () => void }[] = [];
-  const report = {
-    version: 1,
-    cdn: 'cdn',
-    timeMs: 0,
-    cursor: 0,
-    monitors: [],
-    verdicts: [],
-    caches: [],
-  } as const;
   const poller = new GroupPoller({
     ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', onResult: () => {} },
     fetchReport: (group, _member, isEarly) =>
@@ -214,15 +215,6 @@ describe('a member that lacks the route for reports', () => {
     const { clock, fetchReport, results, poller } = await pollOlder(t, false);
     await until('it has answered', () => results.length > 0);
     assert.equal(results[0]?.outcome.kind, 'answer');
-    const report = {
-      version: 1,
-      cdn: 'cdn',
-      timeMs: 0,
-      cursor: 0,
-      monitors: [],
-      verdicts: [],
-      caches: [],
-    } as const;
     fetchReport.mock.mockImplementation(async () => ({
       kind: 'report',
       report,

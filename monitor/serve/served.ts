@@ -1,5 +1,4 @@
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
-import type { SiteStatus } from '../../common/sites/site-status.ts';
 import type { SnapshotHistoryEntry, TrafficOpsStatus } from '../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
@@ -39,8 +38,6 @@ export interface ServedGroups extends GroupVerdicts {
   readonly leaving: number;
   /** Groups whose caches are polled here because none of their monitors answers. */
   readonly silentGroups: ReadonlySet<GroupName>;
-  /** Returns null without the key `site`, and until there is a plan. */
-  siteStatus(): SiteStatus | null;
   /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
   /** Returns true if no monitor can confirm the verdict on a cache now. */

@@ -1,4 +1,5 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, type X509Certificate } from 'node:crypto';
+import { certificatesIn } from '../../../common/pem.ts';
 import type { CertificateStatus } from '../../../common/sites/site-status.ts';
 
 /** The content of a site's three files. */
@@ -7,8 +8,6 @@ export interface SitePem {
   readonly key: string;
   readonly ca: string;
 }
-
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs;
 
 /** The extended key usages of a TLS server and of a client. */
 const USAGES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
@@ -56,12 +55,6 @@ export class SiteCertificate {
     const isForBoth = USAGES.every((usage) => keyUsage.includes(usage));
     return isForBoth ? null : 'it must have the usages "server auth" and "client auth"';
   }
-}
-
-function certificatesIn(pem: string): X509Certificate[] {
-  const found = pem.match(CERTIFICATE) ?? [];
-  if (found.length === 0) throw new Error('it contains no PEM certificate');
-  return found.map((text) => new X509Certificate(text));
 }
 
 /** OpenSSL's auxiliary trust settings, in DER: trusted for both of `USAGES`. */

@@ -96,7 +96,7 @@ export class OtherSites {
     this.#network.sites = new Set(expected.map(([group]) => group));
   }
 
-  /** Returns the groups that a whole report for this request covers, besides the sender's. */
+  /** Returns the other groups whose observations go into a whole report. Another site gets all of this site's. */
   groupsFor({ relay, site }: ReportRequest): readonly string[] {
     return site === undefined ? relay : [...relay, ...this.#config.localGroups];
   }

@@ -1,0 +1,10 @@
+import { X509Certificate } from 'node:crypto';
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs;
+
+/** @throws Error if `pem` has no certificate or a broken one, which TLS in Node.js would silently ignore */
+export function certificatesIn(pem: string): X509Certificate[] {
+  const found = pem.match(CERTIFICATE) ?? [];
+  if (found.length === 0) throw new Error('it contains no PEM certificate');
+  return found.map((text) => new X509Certificate(text));
+}
