@@ -83,7 +83,9 @@ export class Sites {
         error: null,
         split: news.splitOf(group, monotonicNow())?.hash ?? null,
       };
-    if (lastMs === null) return { ...known, state: 'unknown', error: null, split: null };
+    // After a change of its URLs, the last failure is that of an old one.
+    const isAsked = lastMs !== null && urls.some((url) => groups.memberContact(url) !== undefined);
+    if (!isAsked) return { ...known, state: 'unknown', error: null, split: null };
     const failures = urls.flatMap((url) => groups.lastFailure(url) ?? []);
     const { failure, isCertificate } = failures.find((one) => one.isCertificate) ?? failures[0] ?? {};
     const error = failure?.text ?? 'its last answer is too old';
