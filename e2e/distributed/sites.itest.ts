@@ -4,6 +4,7 @@ import { cacheName } from '../../common/ids.ts';
 import { disagreeingSites } from '../../common/sites/site-status.ts';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
+import { MonitorClients } from '../../monitor/distributed/sites/site-client.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { hasOpenssl, SiteAuthority } from '../../sim/sites/certificates.ts';
@@ -43,6 +44,43 @@ async function threeSites(t: TestContext, { peers = 1000, servers = 1, monitorCf
 const statesAt = async (monitor: SiteMonitor): Promise<string> =>
   (await viewOf(monitor)).site.others.map(({ name, state }) => `${name} ${state}`).join(', ');
 
+/** Asserts that even a client with a good certificate gets only the routes for sites. */
+async function assertSitePort(t: TestContext, fleet: SiteFleet, { sitePort }: SiteMonitor): Promise<void> {
+  const pem = fleet.authority.issue('london');
+  const clients = new MonitorClients({}, () => pem);
+  t.after(() => clients.close());
+  const closed = ['/', '/metrics', '/publish/CrStates', '/publish/ConfigDoc', '/api/second-opinion'];
+  for (const path of ['/api/observations', ...closed]) {
+    const url = `https://127.0.0.1:${sitePort}${path}`;
+    const { statusCode, body } = await clients.for(url).get(url, { signal: t.signal });
+    await body.dump();
+    assert.equal(statusCode, closed.includes(path) ? 404 : 200, path);
+  }
+}
+
+/** Gives a delivery service a limit that only the traffic of both running sites together exceeds. */
+async function assertSharedLimit(cdn: SimulatedCdn, fleet: SiteFleet, legacy: MonitorFolder): Promise<void> {
+  const { content } = cdn.trafficOps;
+  const [first, ...others] = content.monitoring.deliveryServices;
+  assert.ok(first !== undefined);
+  const stats = JSON.parse((await legacy.get('/publish/DsStats')).text).deliveryService[first.xmlId];
+  const limited = { ...first, totalKbpsThreshold: Math.round(0.8 * Number(stats['total.kbps'][0].value)) };
+  const untilAll = async (isAvailable: boolean): Promise<void> => {
+    for (const { name, folder } of fleet.running) {
+      await until(`${name} to report ${first.xmlId} with isAvailable ${isAvailable}`, async () => {
+        const { status, text } = await folder.get('/publish/CrStates');
+        return status === 200 && JSON.parse(text).deliveryServices[first.xmlId].isAvailable === isAvailable;
+      });
+    }
+  };
+  await untilAll(true);
+  cdn.trafficOps.replace({
+    ...content,
+    monitoring: { ...content.monitoring, deliveryServices: [limited, ...others] },
+  });
+  await untilAll(false);
+}
+
 it('three sites share a CDN, serve all of it, and replace a site that dies', options, async (t) => {
   const monitorCfg = {
     stat_polling: true,
@@ -66,6 +104,7 @@ it('three sites share a CDN, serve all of it, and replace a site that dies', opt
       ['tokyo (site)', true],
     ],
   );
+  await assertSitePort(t, fleet, newYork);
   await assertAgreement(t, fleet.monitors, legacy);
 
   const cache = cacheName('edge-sao-paulo-01');
@@ -85,6 +124,7 @@ it('three sites share a CDN, serve all of it, and replace a site that dies', opt
   await fleet.untilPolled({ 'new-york': 'new-york sao-paulo sydney', london: 'frankfurt london tokyo' });
   await fleet.untilEqual('london reachable, tokyo unreachable', () => statesAt(newYork));
   await assertAgreement(t, fleet.running, legacy);
+  await assertSharedLimit(cdn, fleet, legacy);
 });
 
 it('sites are added and removed, disagree, and lose a path or a monitor', options, async (t) => {
@@ -157,6 +197,13 @@ it('sites are added and removed, disagree, and lose a path or a monitor', option
     reportTime('the takeover of a silent site', performance.now() - cutMs);
     balancer.isCut = false;
     await fleet.untilPolled(SHARES);
+  });
+
+  await t.test('a URL that leads to another site is named', async () => {
+    list(SITES, { 'distributed_polling.site.tokyo': fleet.balancers.get('london')?.url });
+    await fleet.untilEqual('london reachable, tokyo unreachable', () => statesAt(newYork));
+    const { others } = (await viewOf(newYork)).site;
+    assert.match(others[1]?.error ?? '', /this is the URL of site "london", not of "tokyo"/);
   });
 
   await t.test('a site that is no longer listed hands over, and goes on serving', async () => {
