@@ -200,7 +200,7 @@ it('sites are added and removed, disagree, and lose a path or a monitor', option
   });
 
   await t.test('a URL that leads to another site is named', async () => {
-    list(SITES, { 'distributed_polling.site.tokyo': fleet.balancers.get('london')?.url });
+    list(SITES, { 'distributed_polling.site.tokyo': `https://127.0.0.1:${london.sitePort}` });
     await fleet.untilEqual('london reachable, tokyo unreachable', () => statesAt(newYork));
     const { others } = (await viewOf(newYork)).site;
     assert.match(others[1]?.error ?? '', /this is the URL of site "london", not of "tokyo"/);
