@@ -1,3 +1,4 @@
+import type { CachegroupName } from '../common/ids.ts';
 import type { PayloadFormatName } from './payloads.ts';
 import {
   topologiesOf,
@@ -85,7 +86,10 @@ export interface PollIntervals {
   readonly keepAlive: boolean;
 }
 
-/** Parameters of `rascal.properties` that all cache profiles share. */
+/** Parameters of a profile by name, such as `health.fall`. */
+export type ProfileParameters = Readonly<Record<string, number | string>>;
+
+/** Parameters of `rascal.properties` in a cache profile. */
 export interface ProfileSettings {
   readonly connectionTimeoutMs: number;
   readonly historyCount: number;
@@ -95,6 +99,16 @@ export interface ProfileSettings {
   readonly pollingType: 'http' | 'noop';
   /** Overrides the usual URL of the format. */
   readonly pollingUrl?: string;
+  /** Any further parameters. */
+  readonly parameters?: ProfileParameters;
+}
+
+/** Settings beyond the profile that all caches share. */
+export interface OtherProfiles {
+  /** The caches of these cachegroups get their own profile, in which these settings replace the shared ones. */
+  readonly cachegroupProfiles?: ReadonlyMap<CachegroupName, Partial<ProfileSettings>>;
+  /** Further parameters of `rascal-config.txt` in the monitors' profile. Traffic Ops sends them in `config`. */
+  readonly monitorParameters?: ProfileParameters;
 }
 
 /** The content of the monitoring document. */
@@ -120,8 +134,11 @@ export function buildMonitoring(
   { cachegroups, caches, monitors, deliveryServices }: MonitoringParts,
   profile: Partial<ProfileSettings>,
   intervals: Partial<PollIntervals>,
+  { cachegroupProfiles, monitorParameters }: OtherProfiles = {},
 ): MonitoringDocument {
-  const profiles = new Map(caches.map((cache) => [cache.profile, profileRecord(cache, profile)]));
+  const profileOf = (cache: WorldCache): ProfileRecord =>
+    profileRecord(cache, { ...profile, ...cachegroupProfiles?.get(cache.cachegroup) });
+  const profiles = new Map(caches.map((cache) => [cache.profile, profileOf(cache)]));
   return {
     trafficServers: caches.map(trafficServer),
     trafficMonitors: monitors.map((monitor) => ({
@@ -154,6 +171,7 @@ export function buildMonitoring(
       'peers.polling.interval': intervals.peers ?? 3000,
       'tm.polling.interval': intervals.trafficOps ?? 5000,
       ...(intervals.keepAlive === false ? { 'health.polling.keepalive': 'false' } : {}),
+      ...asSent(monitorParameters),
     },
     topologies: topologiesOf(deliveryServices),
   };
@@ -195,6 +213,17 @@ function profileRecord(cache: WorldCache, settings: Partial<ProfileSettings>): P
       ...Object.fromEntries(
         Object.entries(thresholds).map(([stat, value]) => [`health.threshold.${stat}`, value]),
       ),
+      ...asSent(settings.parameters),
     },
   };
+}
+
+/** Traffic Ops stores every value as a string, and sends only whole numbers as numbers. */
+function asSent(parameters: ProfileParameters = {}): ProfileParameters {
+  return Object.fromEntries(
+    Object.entries(parameters).map(([name, value]) => {
+      const text = String(value);
+      return [name, /^[+-]?\d+$/.test(text) ? Number(text) : text];
+    }),
+  );
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bodyOf, type PayloadValues, payloadWriter } from './payloads.ts';
+import { ResponseCounter } from './response-counter.ts';
 
 // Larger than a double can hold exactly: every digit must arrive.
 const bytesOut = 18_446_744_073_709_551_613n;
@@ -14,6 +15,7 @@ const values: PayloadValues = {
   bytesIn,
   bytesOut,
   remapHosts: ['edge-1.live.cdn.test', 'edge.images.cdn.test'],
+  responses: new ResponseCounter(bytesOut, { kbps: 0, errorShare: 0.001 }, 0).countsAt(0, 2),
   extraStats: 100,
 };
 const remapOutBytes = 'plugin.remap_stats.edge-1.live.cdn.test.out_bytes';
@@ -48,7 +50,7 @@ test('astats JSON: health polls are short, full ones have everything', () => {
   const full = JSON.parse(text('astats', false, true));
   assert.deepEqual(short.ats, { server: '9.2.4' });
   assert.deepEqual(short.system, full.system);
-  assert.equal(Object.keys(full.ats).length, 100 + 2 * 6 + 2);
+  assert.equal(Object.keys(full.ats).length, 100 + 2 * 6 + 4);
   assert.equal(full.ats['proxy.process.http.current_client_connections'], 12);
   checkNetDev(full.system['proc.net.dev']);
   assert.equal(full.system['inf.name'], 'bond0');
@@ -96,4 +98,15 @@ test('transactions of a delivery service add up', () => {
   const status = (name: string) => Number(ats[`plugin.remap_stats.edge.images.cdn.test.status_${name}`]);
   const all = ['2xx', '3xx', '4xx', '5xx'].reduce((sum, name) => sum + status(name), 0);
   assert.ok(Math.abs(all - Number(bytesOut / 2n / 50_000n)) <= 4);
+});
+
+test('response totals are in every poll of stats_over_http, but only in stat polls of astats', () => {
+  for (const name of ['proxy.process.http.5xx_responses', 'proxy.process.http.completed_requests']) {
+    for (const csv of [false, true]) {
+      assert.ok(text('stats_over_http', csv, false).includes(name));
+      assert.ok(text('stats_over_http', csv, true).includes(name));
+      assert.ok(!text('astats', csv, false).includes(name));
+      assert.ok(text('astats', csv, true).includes(name));
+    }
+  }
 });

@@ -1,3 +1,5 @@
+import type { ResponseCounts } from './response-counter.ts';
+
 /** The writer of a format; Varnish has no CSV. */
 export function payloadWriter(format: PayloadFormatName, csv: boolean): PayloadWriter {
   switch (format) {
@@ -25,6 +27,8 @@ export interface PayloadValues {
   readonly bytesOut: bigint;
   /** The host names under which delivery services are counted. Each gets an equal share of the bytes. */
   readonly remapHosts: readonly string[];
+  /** The responses of each of those shares. */
+  readonly responses: ResponseCounts;
   /** The number of additional statistics in a full payload. */
   readonly extraStats: number;
 }
@@ -80,20 +84,31 @@ function bulkStats(
   return bulk;
 }
 
-/** The remap plugin's counters for each delivery service, formatted by `write`. */
-function remapStats(
-  { remapHosts, bytesIn, bytesOut }: PayloadValues,
+/** The number of equal parts of a cache's traffic. A mid has no delivery services, and so one part. */
+export const trafficShares = (remapHosts: readonly string[]): number => Math.max(1, remapHosts.length);
+
+/** The cache's total responses, which are the sums of the remap plugin's counters. */
+function responseTotals(
+  { remapHosts, responses }: PayloadValues,
   write: (name: string, value: bigint) => string,
 ): string {
-  const shares = BigInt(Math.max(1, remapHosts.length));
+  const shares = BigInt(trafficShares(remapHosts));
+  const completed = responses.status2xx + responses.status3xx + responses.status4xx + responses.status5xx;
+  return (
+    write('proxy.process.http.completed_requests', completed * shares) +
+    write('proxy.process.http.5xx_responses', responses.status5xx * shares)
+  );
+}
+
+/** The remap plugin's counters for each delivery service, formatted by `write`. */
+function remapStats(
+  { remapHosts, bytesIn, bytesOut, responses }: PayloadValues,
+  write: (name: string, value: bigint) => string,
+): string {
+  const shares = BigInt(trafficShares(remapHosts));
   const inBytes = bytesIn / shares;
   const outBytes = bytesOut / shares;
-  // A transaction averages 50 kB. In 1,000 responses, 20 are redirects, 5 client errors and 1 a server error.
-  const transactions = outBytes / 50_000n;
-  const status3xx = transactions / 50n;
-  const status4xx = transactions / 200n;
-  const status5xx = transactions / 1000n;
-  const status2xx = transactions - status3xx - status4xx - status5xx;
+  const { status2xx, status3xx, status4xx, status5xx } = responses;
   let text = '';
   for (const host of remapHosts) {
     const prefix = `plugin.remap_stats.${host}.`;
@@ -124,7 +139,7 @@ const contentTypeCsv = 'text/csv';
 /** `astats` as JSON: `{"ats":{…},"system":{…}}`. */
 const astatsJson: PayloadWriter = (values, full) => {
   const traffic = full
-    ? `${remapStats(values, jsonEntry)}"proxy.process.http.current_client_connections":${values.connections},`
+    ? `${remapStats(values, jsonEntry)}${responseTotals(values, jsonEntry)}"proxy.process.http.current_client_connections":${values.connections},`
     : '';
   const system =
     `"server":"9.2.4"},"system":{"inf.name":"${values.interfaceName}","inf.speed":${values.speedMbps},` +
@@ -142,7 +157,7 @@ const astatsJson: PayloadWriter = (values, full) => {
 /** `astats` as CSV, which cannot express `notAvailable`. */
 export const astatsCsv: PayloadWriter = (values, full) => {
   const traffic = full
-    ? `${remapStats(values, csvLine)}proxy.process.http.current_client_connections,${values.connections}\n`
+    ? `${remapStats(values, csvLine)}${responseTotals(values, csvLine)}proxy.process.http.current_client_connections,${values.connections}\n`
     : '';
   const system =
     `inf.name,${values.interfaceName}\ninf.speed,${values.speedMbps}\n` +
@@ -164,7 +179,7 @@ const statsOverHttpJson: PayloadWriter = (values, full) => {
     : '';
   return {
     contentType: 'text/json',
-    head: `{"global":{${traffic}`,
+    head: `{"global":{${traffic}${responseTotals(values, textEntry)}`,
     bulk: full ? bulkStats('json', values.extraStats, jsonEntry) : null,
     tail: `${systemStats(values, textEntry)}"server":"9.2.4"}}`,
   };
@@ -177,7 +192,7 @@ const statsOverHttpCsv: PayloadWriter = (values, full) => {
     : '';
   return {
     contentType: 'text/csv',
-    head: traffic,
+    head: traffic + responseTotals(values, csvLine),
     bulk: full ? bulkStats('csv', values.extraStats, csvLine) : null,
     tail: systemStats(values, csvLine),
   };

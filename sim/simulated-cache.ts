@@ -1,5 +1,6 @@
 import type { CacheName } from '../common/ids.ts';
-import { type Payload, type PayloadFormatName, payloadWriter } from './payloads.ts';
+import { type Payload, type PayloadFormatName, payloadWriter, trafficShares } from './payloads.ts';
+import { ResponseCounter } from './response-counter.ts';
 
 /** The way a cache responds. Everything but `healthy` is a fault that a monitor must survive. */
 export type Behaviour =
@@ -44,6 +45,8 @@ export interface CacheState {
   readonly loadAverage: number;
   /** Outgoing traffic, a whole number. Incoming traffic is a tenth of it. */
   readonly kbps: number;
+  /** The share of client responses that are 5xx, from 0 to 1. */
+  readonly errorShare: number;
   /** The speed of the network interface. */
   readonly speedMbps: number;
   readonly notAvailable: boolean;
@@ -74,6 +77,7 @@ export interface CacheDescription {
 const initialState: CacheState = {
   loadAverage: 0.22,
   kbps: 800_000,
+  errorShare: 0.001,
   speedMbps: 20_000,
   notAvailable: false,
   latencyMs: 0,
@@ -95,12 +99,14 @@ export class SimulatedCache {
   #state: CacheState;
   readonly #bytesOut: TrafficCounter;
   readonly #bytesIn: TrafficCounter;
+  readonly #responses: ResponseCounter;
 
   constructor(description: CacheDescription, state: Partial<CacheState>, startBytes: bigint, nowMs: number) {
     this.description = description;
     this.#state = checked({ ...initialState, format: description.format, ...state });
     this.#bytesOut = new TrafficCounter(startBytes, this.#state.kbps, nowMs);
     this.#bytesIn = new TrafficCounter(startBytes / 10n, Math.floor(this.#state.kbps / 10), nowMs);
+    this.#responses = new ResponseCounter(startBytes, this.#state, nowMs);
   }
 
   get state(): CacheState {
@@ -112,6 +118,7 @@ export class SimulatedCache {
     this.#state = checked({ ...this.#state, ...patch });
     this.#bytesOut.setRate(this.#state.kbps, nowMs);
     this.#bytesIn.setRate(Math.floor(this.#state.kbps / 10), nowMs);
+    this.#responses.setRate(this.#state, nowMs);
   }
 
   /** The body of a correct answer at `nowMs`. */
@@ -129,6 +136,7 @@ export class SimulatedCache {
         extraStats: state.extraStats,
         bytesIn: this.#bytesIn.bytesAt(nowMs),
         bytesOut: this.#bytesOut.bytesAt(nowMs),
+        responses: this.#responses.countsAt(nowMs, trafficShares(remapHosts)),
       },
       full,
     );
@@ -139,6 +147,9 @@ export class SimulatedCache {
 function checked(state: CacheState): CacheState {
   if (!Number.isSafeInteger(state.kbps) || state.kbps < 0) {
     throw new RangeError(`kbps must be a whole number, zero or more, not ${state.kbps}`);
+  }
+  if (!(state.errorShare >= 0 && state.errorShare <= 1)) {
+    throw new RangeError(`errorShare must be from 0 to 1, not ${state.errorShare}`);
   }
   return state;
 }

@@ -98,3 +98,21 @@ test('an OFFLINE cache is only in the server list', () => {
   assert.ok(!(name in world.snapshot.contentServers));
   assert.equal(world.servers.find((server) => server.hostName === name)?.status, 'OFFLINE');
 });
+
+test('further parameters reach their profiles, and only whole numbers are numbers', () => {
+  const { monitoring, caches } = buildWorld({
+    cachePort: 80,
+    profile: { historyCount: 2, parameters: { 'health.fall': '3', 'health.errors.max.percent': 2.5 } },
+    cachegroupProfiles: new Map([[cachegroupName('london'), { parameters: { 'health.rise': 2 } }]]),
+    monitorParameters: { 'health.min.available.percent': 50 },
+  });
+  const valuesIn = (cachegroup: string) => {
+    const cache = caches.find((one) => one.cachegroup === cachegroup);
+    const { parameters } = monitoring.profiles.find(({ name }) => name === cache?.profile) ?? {};
+    const names = ['history.count', 'health.fall', 'health.errors.max.percent', 'health.rise'];
+    return names.map((name) => parameters?.[name]);
+  };
+  assert.deepEqual(valuesIn('tokyo'), [2, 3, '2.5', undefined]);
+  assert.deepEqual(valuesIn('london'), [2, undefined, undefined, 2]);
+  assert.equal(monitoring.config['health.min.available.percent'], 50);
+});

@@ -9,6 +9,7 @@ import { buildCrConfig, type CrConfigDocument } from './crconfig-document.ts';
 import {
   buildMonitoring,
   type MonitoringDocument,
+  type OtherProfiles,
   type PollIntervals,
   type ProfileSettings,
 } from './monitoring-document.ts';
@@ -27,7 +28,7 @@ import {
 } from './world-parts.ts';
 
 /** The shape of a simulated CDN. Everything except `cachePort` has a default. */
-export interface WorldOptions {
+export interface WorldOptions extends OtherProfiles {
   /** Port of every cache that `ports` does not name. */
   readonly cachePort: number;
   readonly ports?: ReadonlyMap<CacheName, number>;
@@ -101,7 +102,7 @@ export function buildWorld(options: WorldOptions): World {
   return {
     ...parts,
     caches,
-    monitoring: buildMonitoring(parts, options.profile ?? {}, options.intervals ?? {}),
+    monitoring: buildMonitoring(parts, options.profile ?? {}, options.intervals ?? {}, options),
     snapshot: buildCrConfig(parts, options.date ?? 1_700_000_000),
     servers: buildServerList({ ...parts, caches }),
   };
@@ -132,13 +133,14 @@ function placeCache(
   const formats = options.formats ?? ['astats'];
   const format = formats[index % formats.length] ?? 'astats';
   const services = group.tier === 'EDGE' ? deliveryServicesOf(deliveryServices, group.cachegroup) : [];
+  const ownProfile = options.cachegroupProfiles?.has(group.cachegroup) ? `_${group.cachegroup}` : '';
   return {
     name,
     fqdn: `${name}.${cdnDomain}`,
     cachegroup: group.cachegroup,
     type: group.tier,
     status: options.statuses?.get(name) ?? 'REPORTED',
-    profile: `${group.tier}_${format.toUpperCase()}`,
+    profile: `${group.tier}_${format}${ownProfile}`.toUpperCase(),
     format,
     address: options.oneAddress ?? loopbackAddress(index),
     address6: options.ipv6 === true ? '::1' : '',
