@@ -14,6 +14,7 @@ interface Ops {
 
 interface Monitoring {
   readonly config: Readonly<Record<string, number>>;
+  readonly profiles: readonly { readonly parameters: Readonly<Record<string, unknown>> | null }[];
   readonly trafficServers: readonly {
     readonly hostname: string;
     readonly port: number;
@@ -31,6 +32,11 @@ const answer = await fetch(`${ops.url}/api/5.0/cdns/${ops.cdnName}/configs/monit
 const monitoring = ((await answer.json()) as { response: Monitoring }).response;
 
 const interval = (monitoring.config['heartbeat.polling.interval'] ?? 1000) * 0.97;
+const isAstats = monitoring.profiles[0]?.parameters?.['health.polling.format'] === 'astats';
+const path = isAstats ? '/_astats?application=system&inf.name=bond0' : '/_stats';
+const [section, speed] = isAstats
+  ? ['system', 'inf.speed']
+  : ['global', 'plugin.system_stats.net.bond0.speed'];
 const caches = monitoring.trafficServers;
 const states = new Map<string, boolean>();
 caches.forEach(({ hostname, port, interfaces }, index) => {
@@ -38,12 +44,9 @@ caches.forEach(({ hostname, port, interfaces }, index) => {
   const client = new Client(`http://${address}:${port}`, { pipelining: 1, keepAliveTimeout: 60_000 });
   const poll = async (): Promise<void> => {
     try {
-      const { body } = await client.request({
-        path: '/_astats?application=system&inf.name=bond0',
-        method: 'GET',
-      });
-      const sample = (await body.json()) as { system: Record<string, number> };
-      states.set(hostname, (sample.system['inf.speed'] ?? 0) > 0);
+      const { body } = await client.request({ path, method: 'GET' });
+      const sample = (await body.json()) as Record<string, Record<string, number | string>>;
+      states.set(hostname, Number(sample[section]?.[speed]) > 0);
     } catch {
       states.set(hostname, false);
     }

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { NginxCaches } from './nginx-caches.ts';
-import { measurePollCost, type PollCost } from './poll-cost.ts';
+import { chosenProfile, measurePollCost, type PollCost } from './poll-cost.ts';
 import { requestRate, startServing } from './serve-rate.ts';
 import { measureStatCost, STAT_WINDOW } from './stat-cost.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
@@ -11,6 +11,8 @@ import { measureVerdictLatency } from './verdict-latency.ts';
 /** One of the two checkouts, with its own simulated caches and port. */
 interface Side {
   readonly root: string;
+  /** True for this checkout. */
+  readonly isOwn: boolean;
   readonly caches: number;
   readonly nginx: NginxCaches;
   readonly port: number;
@@ -28,8 +30,11 @@ const inTurn =
   (measure: (side: Side) => Promise<number>): Round =>
   async (first, second) => [await measure(first), await measure(second)];
 
-const pollCost = ({ root, caches, nginx, port }: Side): Promise<PollCost> =>
-  measurePollCost('monitor', caches, nginx, port, { warmupMs: 15_000, measureMs: 15_000 }, root);
+const pollCost = ({ root, caches, nginx, port }: Side, profile = chosenProfile()): Promise<PollCost> =>
+  measurePollCost('monitor', caches, nginx, port, { warmupMs: 15_000, measureMs: 15_000, ...profile }, root);
+
+const protectionMicroseconds = async (side: Side): Promise<number> =>
+  (await pollCost(side, { ...chosenProfile(), isProtected: side.isOwn })).microseconds;
 
 const statMicroseconds = async ({ root, caches, nginx, port }: Side): Promise<number> =>
   (await measureStatCost(caches, nginx, port, STAT_WINDOW, root)).microseconds;
@@ -63,6 +68,7 @@ const serveRates: Round = async (first, second) => {
 
 const comparisons: ReadonlyMap<string, { readonly unit: string; readonly run: Round }> = new Map([
   ['poll', { unit: 'µs CPU per poll', run: atOnce(async (side) => (await pollCost(side)).microseconds) }],
+  ['protection', { unit: 'µs CPU per poll', run: atOnce(protectionMicroseconds) }],
   ['resident', { unit: 'MB resident', run: atOnce(async (side) => (await pollCost(side)).residentMb) }],
   ['stats', { unit: 'µs CPU per poll', run: atOnce(statMicroseconds) }],
   ['serve', { unit: 'responses a second', run: serveRates }],
@@ -85,14 +91,15 @@ const comparison = comparisons.get(name);
 if (comparison === undefined)
   throw new Error(`unknown comparison "${name}": ${[...comparisons.keys()].join(', ')}`);
 
-const sideOf = async (root: string, cachePort: number, port: number): Promise<Side> => ({
+const sideOf = async (root: string, isOwn: boolean, cachePort: number, port: number): Promise<Side> => ({
   root,
+  isOwn,
   caches: Number(caches),
   nginx: await NginxCaches.start(cachePort),
   port,
 });
-const other = await sideOf(resolve(folder), 18_100, 18_120);
-const own = await sideOf(dirname(import.meta.dirname), 18_110, 18_130);
+const other = await sideOf(resolve(folder), false, 18_100, 18_120);
+const own = await sideOf(dirname(import.meta.dirname), true, 18_110, 18_130);
 
 try {
   const ratios: number[] = [];

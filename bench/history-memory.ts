@@ -37,7 +37,8 @@ export function measureHistoryMemory(count: number): void {
     for (const cache of caches) {
       const failure = `REPORTED - ${cache.monitored.name} ${step} ${'invalid JSON '.repeat(30)}`;
       const status = isAvailable ? 'REPORTED - available' : failure;
-      cache.verdict = {
+      cache.isAvailable = isAvailable;
+      cache.agreed = {
         isAvailable,
         ipv4Available: isAvailable,
         ipv6Available: false,

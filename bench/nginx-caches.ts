@@ -4,6 +4,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { bodyOf } from '../sim/payloads.ts';
+import { SimulatedCache } from '../sim/simulated-cache.ts';
 import { buildWorld } from '../sim/world.ts';
 
 const system = {
@@ -38,17 +40,26 @@ function allStats(second: number): Record<string, number> {
   return stats;
 }
 
+/** A short `stats_over_http` payload, with the system statistics and 2,000 responses a second. */
+function statsOverHttp(second: number): Buffer {
+  const [description] = buildWorld({ cachePort: 0, formats: ['stats_over_http'] }).caches;
+  if (description === undefined) throw new Error('the world is empty');
+  const cache = new SimulatedCache(description, {}, 143_283_576_747_316n, 0);
+  return bodyOf(cache.payload(second * 1000, false, false));
+}
+
 const configuration = (folder: string, port: number, statusPort: number): string => `
 daemon off; master_process off; pid ${folder}/nginx.pid; error_log ${folder}/error.log; worker_rlimit_nofile 100000;
 events { worker_connections 60000; }
 http {
   access_log off; keepalive_requests 100000000; keepalive_timeout 600s; default_type text/json; types {}
-  open_file_cache max=${SECONDS + 16} inactive=600s;
+  open_file_cache max=${2 * SECONDS + 16} inactive=600s;
   client_body_temp_path ${folder}/b; proxy_temp_path ${folder}/p; fastcgi_temp_path ${folder}/f;
   uwsgi_temp_path ${folder}/u; scgi_temp_path ${folder}/s;
   map $msec $second { "~(?<last>[0-9][0-9])[.]" $last; }
   server { listen 0.0.0.0:${port} backlog=65535; root ${folder}; 
     location = /_astats { if ($arg_application = "system") { rewrite ^ /health.json last; } rewrite ^ /stats-$second.json last; }
+    location = /_stats { rewrite ^ /global-$second.json last; }
     location / {} }
   server { listen 127.0.0.1:${statusPort}; location / { stub_status; } }
 }`;
@@ -72,8 +83,9 @@ export class NginxCaches {
     const folder = await mkdtemp(join(tmpdir(), 'bench-caches-'));
     await writeFile(join(folder, 'health.json'), JSON.stringify({ ats: {}, system }));
     for (let second = 0; second < SECONDS; second++) {
-      const file = join(folder, `stats-${String(second).padStart(2, '0')}.json`);
-      await writeFile(file, JSON.stringify({ ats: allStats(second), system }));
+      const file = (kind: string): string => join(folder, `${kind}-${String(second).padStart(2, '0')}.json`);
+      await writeFile(file('stats'), JSON.stringify({ ats: allStats(second), system }));
+      await writeFile(file('global'), statsOverHttp(second));
     }
     await writeFile(join(folder, 'nginx.conf'), configuration(folder, port, port + 1));
     const args = ['-c', join(folder, 'nginx.conf'), '-e', join(folder, 'error.log')];

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { recommendedParameters } from '../sim/router/busy-cachegroups.ts';
 import { MonitorUnderTest, type Program } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
 import { cpuSeconds, residentMb } from './process-usage.ts';
@@ -18,7 +19,24 @@ export interface Window {
   readonly measureMs: number;
 }
 
+/** The profile of the polled caches. */
+export interface PolledProfile {
+  readonly format: 'astats' | 'stats_over_http';
+  /** Sets all five parameters of docs/protection.md. */
+  readonly isProtected: boolean;
+}
+
 const INTERVAL_MS = 1000;
+
+const allProtections = { ...recommendedParameters, 'health.errors.max.percent': 10 };
+
+/** Reads BENCH_FORMAT and BENCH_PROTECTION. */
+export function chosenProfile(): PolledProfile {
+  const format = process.env['BENCH_FORMAT'] ?? 'astats';
+  if (format !== 'astats' && format !== 'stats_over_http')
+    throw new Error(`BENCH_FORMAT must be astats or stats_over_http, not "${format}"`);
+  return { format, isProtected: process.env['BENCH_PROTECTION'] === 'yes' };
+}
 
 /**
  * Measures the cost of polling the health of each cache once a second.
@@ -29,20 +47,27 @@ export async function measurePollCost(
   caches: number,
   nginx: NginxCaches,
   port: number,
-  window: Window,
+  { warmupMs, measureMs, format, isProtected }: Window & PolledProfile,
   root?: string,
 ): Promise<PollCost> {
   const tested = await MonitorUnderTest.start(
     program,
     port,
-    { cachePort: nginx.port, edges: caches, cachegroups: 12, intervals: { health: INTERVAL_MS } },
+    {
+      cachePort: nginx.port,
+      edges: caches,
+      cachegroups: 12,
+      intervals: { health: INTERVAL_MS },
+      formats: [format],
+      profile: { parameters: isProtected ? allProtections : {} },
+    },
     { stat_polling: false },
     root,
   );
   try {
-    await sleep(window.warmupMs);
+    await sleep(warmupMs);
     const before = { cpu: cpuSeconds(tested.pid), answered: await nginx.answered(), time: performance.now() };
-    await sleep(window.measureMs);
+    await sleep(measureMs);
     const elapsedMs = performance.now() - before.time;
     // The request for nginx's count is counted too.
     const polls = (await nginx.answered()) - before.answered - 1;

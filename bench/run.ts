@@ -1,4 +1,4 @@
-// npm run bench [-- poll stats serve latency assign blocks sizing soak lost share sites operator memory ui] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll stats serve latency assign blocks sizing soak lost overload share sites operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
 import { measureHistoryMemory } from './history-memory.ts';
@@ -6,7 +6,8 @@ import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
 import { measureOperator } from './operator-scale.ts';
-import { measurePollCost, type PollCost } from './poll-cost.ts';
+import { measureOverload } from './overload.ts';
+import { chosenProfile, measurePollCost, type PollCost } from './poll-cost.ts';
 import { measureAssignmentBlock, measureBlocks, measureSize, measureSoak, type Scenario } from './scale.ts';
 import { measureServeRate } from './serve-rate.ts';
 import {
@@ -27,6 +28,7 @@ const SIZES = [500, 2000, 8000];
 const window = { warmupMs: 8000, measureMs: 12_000 };
 
 async function pollCosts(): Promise<void> {
+  const options = { ...window, ...chosenProfile() };
   const nginx = await NginxCaches.start(CACHE_PORT);
   try {
     console.log(
@@ -34,8 +36,8 @@ async function pollCosts(): Promise<void> {
     );
     console.log('| --- | --- | --- | --- | --- | --- |');
     for (const caches of SIZES) {
-      const bare = await measurePollCost('bare', caches, nginx, MONITOR_PORT, window);
-      const ours = await measurePollCost('monitor', caches, nginx, MONITOR_PORT, window);
+      const bare = await measurePollCost('bare', caches, nginx, MONITOR_PORT, options);
+      const ours = await measurePollCost('monitor', caches, nginx, MONITOR_PORT, options);
       console.log(row(bare, ours));
     }
   } finally {
@@ -199,6 +201,16 @@ async function lostCaches(): Promise<void> {
   }
 }
 
+function overload(): Promise<void> {
+  return measureOverload({
+    loadPercents: (process.env['BENCH_LOADS'] ?? '80,90,100,110,120').split(',').map(Number),
+    minimumPercent: Number(process.env['BENCH_PERCENT'] ?? 75),
+    historyCount: Number(process.env['BENCH_HISTORY'] ?? 5),
+    hasStatistics: process.env['BENCH_STATISTICS'] === 'yes',
+    measureMs: Number(process.env['BENCH_SECONDS'] ?? 150) * 1000,
+  });
+}
+
 /** Runs a measurement for each size in BENCH_CACHES, without and with statistics, or as BENCH_STATISTICS says. */
 async function forEachSize(
   sizes: string,
@@ -249,6 +261,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['sizing', sizing],
   ['soak', () => forEachSize('1000', (scenario) => measureSoak(scenario, 30), 'yes')],
   ['lost', lostCaches],
+  ['overload', overload],
   ['share', sharedGroup],
   ['sites', siteTraffic],
   ['operator', () => measureOperator(200, 5000)],
@@ -257,7 +270,18 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
 ]);
 
 /** These run only when named: they take minutes each and need an idle host. */
-const onRequest = ['blocks', 'sizing', 'soak', 'lost', 'share', 'sites', 'operator', 'memory', 'ui'];
+const onRequest = [
+  'blocks',
+  'sizing',
+  'soak',
+  'lost',
+  'overload',
+  'share',
+  'sites',
+  'operator',
+  'memory',
+  'ui',
+];
 
 const all = [...measurements.keys()].filter((name) => !onRequest.includes(name));
 const chosen = process.argv.length > 2 ? process.argv.slice(2) : all;

@@ -50,4 +50,5 @@ export const slowTitles: Readonly<Record<string, readonly string[]>> = {
     'is readable in dark colours',
     'keeps the selected colours',
   ],
+  'sim/demo.itest.ts': ['the demo of overload'],
 };

@@ -95,6 +95,10 @@ export class CacheFarm {
     return this.#entry(name).cache;
   }
 
+  has(name: CacheName): boolean {
+    return this.#entries.has(name);
+  }
+
   /** All caches, in the order in which they were added. */
   caches(): SimulatedCache[] {
     return [...this.#entries.values()].map((entry) => entry.cache);

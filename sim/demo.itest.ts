@@ -166,3 +166,25 @@ test('the demo with sites says that it needs openssl', async (t) => {
   assert.match(output, /^--sites needs openssl/);
   assert.deepEqual(leftBehind, []);
 });
+
+suite('the demo of overload', { concurrency: true }, () => {
+  const form = ['--overload'];
+
+  test('kills a cache in each cachegroup', async (t) => {
+    const { code, output } = await runDemo(t, {
+      form,
+      onOutput: (text, kill) => text.includes(' die\n') && kill('SIGINT'),
+    });
+    assert.equal(code, 0, output);
+    assert.match(output, /router +london: 8 of 8 caches available/);
+    assert.match(output, /edge-new-york-04 and edge-london-04 die/);
+  });
+
+  test('ends after --seconds with the totals', async (t) => {
+    const { code, output, leftBehind, port } = await runDemo(t, { form, args: ['--seconds', '1'] });
+    assert.equal(code, 0, output);
+    assert.match(output, /total +new-york: \d+ % of the demand carried/);
+    assert.deepEqual(leftBehind, []);
+    await monitorIsGone(port);
+  });
+});

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { handleHelpAndVersion, moduleFile, type Program } from '../common/program-info.ts';
 import { showGroups } from './demo/groups.ts';
+import { showOverload } from './demo/overload.ts';
 import type { DemoContext } from './demo/run-scenario.ts';
 import { showOneMonitor } from './demo/single-monitor.ts';
 import { showSites } from './demo/sites.ts';
@@ -23,6 +24,8 @@ While it runs, k kills a group and b brings it back.
   --legacy       one monitor that polls the whole CDN
   --sites        three sites that share the CDN over mutual TLS; c cuts one off and b
                  reconnects it (needs openssl)
+  --overload     traffic follows the verdicts, and a cache dies in two busy cachegroups, of
+                 which one is protected (ignores --caches and --seed)
   --seconds N    end N seconds after the monitors are ready (default: run until Ctrl-C)
   --caches N     edges in 12 cities, beside 6 mids (default 60)
   --seed N       seed of the simulated failures (default 1)
@@ -39,6 +42,7 @@ async function demo(ending: AbortController): Promise<number> {
     options: {
       legacy: { type: 'boolean', default: false },
       sites: { type: 'boolean', default: false },
+      overload: { type: 'boolean', default: false },
       seconds: { type: 'string' },
       caches: { type: 'string' },
       seed: { type: 'string' },
@@ -46,7 +50,8 @@ async function demo(ending: AbortController): Promise<number> {
       monitor: { type: 'string' },
     },
   });
-  if (values.legacy && values.sites) throw new Error('--legacy and --sites cannot be combined');
+  const forms = (['legacy', 'sites', 'overload'] as const).filter((form) => values[form]);
+  if (forms.length > 1) throw new Error(`--${forms.join(' and --')} cannot be combined`);
   const edges = numberOption('--caches', values.caches, 60);
   let port = numberOption('--port', values.port, 8080);
   const folder = mkdtempSync(join(tmpdir(), 'simulated-cdn-'));
@@ -79,6 +84,7 @@ async function demo(ending: AbortController): Promise<number> {
   };
   try {
     if (values.sites) return await showSites(context);
+    if (values.overload) return await showOverload(context);
     return await (values.legacy ? showOneMonitor(context) : showGroups(context));
   } finally {
     removeFolder();

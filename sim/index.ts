@@ -9,6 +9,8 @@ export {
   type ReconcileResult,
 } from './demo/local-operator.ts';
 export { type MonitorFiles, writeMonitorFiles } from './monitor-process.ts';
+export { type RouterOptions, SimulatedRouter } from './router/simulated-router.ts';
+export type { CachegroupTraffic, RoutedCache } from './router/traffic-model.ts';
 export {
   planScenario,
   playScenario,

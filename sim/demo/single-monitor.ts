@@ -1,6 +1,7 @@
 import { monitorName } from '../../common/ids.ts';
 import { MonitorProcess, writeMonitorFiles } from '../monitor-process.ts';
-import { SimulatedCdn } from '../simulated-cdn.ts';
+import { SimulatedCdn, type SimulatedCdnOptions } from '../simulated-cdn.ts';
+import type { WorldMonitor } from '../world-parts.ts';
 import { MonitorView, Narrator } from './narrator.ts';
 import { type DemoContext, localMonitor, narrateScenario, untilReady } from './run-scenario.ts';
 
@@ -8,9 +9,26 @@ const READY_TIMEOUT_MS = 60_000;
 
 /** Runs one monitor that polls the whole CDN. Resolves with the exit code. */
 export async function showOneMonitor(context: DemoContext): Promise<number> {
+  const server = await demoMonitor(context);
+  return runOneMonitor(context, server, context.cdnWith([server]), (cdn, url) => {
+    const narrator = new Narrator((line) => console.log(line), performance.now());
+    const monitors = [{ name: 'monitor', view: new MonitorView(url) }];
+    return narrateScenario(cdn, narrator, () => monitors, context);
+  });
+}
+
+export const demoMonitor = async (context: DemoContext): Promise<WorldMonitor> =>
+  localMonitor(monitorName('tm-demo'), 'new-york', await context.nextPort());
+
+/** Starts a CDN and its monitor, and runs `show` once the monitor is ready. Resolves with the exit code. */
+export async function runOneMonitor(
+  context: DemoContext,
+  server: WorldMonitor,
+  options: SimulatedCdnOptions,
+  show: (cdn: SimulatedCdn, monitorUrl: string) => Promise<void>,
+): Promise<number> {
   const { ending } = context;
-  const server = localMonitor(monitorName('tm-demo'), 'new-york', await context.nextPort());
-  const cdn = await SimulatedCdn.start(context.cdnWith([server]));
+  const cdn = await SimulatedCdn.start(options);
   try {
     const files = await writeMonitorFiles(context.folder, cdn.trafficOps, server);
     const monitor = new MonitorProcess(context.main, files);
@@ -29,8 +47,7 @@ export async function showOneMonitor(context: DemoContext): Promise<number> {
       if (lost === null && !ending.signal.aborted) {
         const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
         console.log(`It knows all caches after ${seconds} s.\n\n${instructions(url)}`);
-        const narrator = new Narrator((line) => console.log(line), performance.now());
-        await narrateScenario(cdn, narrator, () => [{ name: 'monitor', view }], context);
+        await show(cdn, url);
       }
       if (lost === null) return 0;
       console.error(`\nThe monitor ${lost}. Its last output:\n${monitor.lastOutput || '(no output)'}`);
