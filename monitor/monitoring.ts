@@ -13,9 +13,11 @@ import type { MonitorLogs } from './log/logs.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
 import type { CachePlan } from './pipeline/cache-plan.ts';
+import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
 import { Peering } from './pipeline/peering.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
+import { Protecting } from './pipeline/protecting.ts';
 import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
 import type { ConnectionOptions } from './poll/cache-connection.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
@@ -53,6 +55,7 @@ export class Monitoring {
   readonly states: CacheStates;
   readonly peering: Peering;
   readonly combined: CombinedStates;
+  readonly protecting: Protecting;
   readonly history = new CdnHistory();
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
@@ -79,6 +82,7 @@ export class Monitoring {
       onEvent,
       (state, timeMs) => this.combined.localChanged(state, timeMs),
       () => this.#gate.update(),
+      () => this.peering.waitingReason() === null && (this.distributed?.hasAskedGroups ?? true),
     );
     this.peering = new Peering({
       userAgent,
@@ -90,7 +94,10 @@ export class Monitoring {
         if (this.distributed !== null && change.caches.length > 0) notifyPeers();
       },
       onResult: (polled) => this.distributed?.memberPolled(polled),
-      onCaches: (peer, caches, timeMs) => this.distributed?.memberReported(peer, caches, timeMs),
+      onCaches: (peer, caches, timeMs) => {
+        this.states.adoptHoldsOf(caches, timeMs);
+        this.distributed?.memberReported(peer, caches, timeMs);
+      },
       onFault,
     });
     this.combined = new CombinedStates({
@@ -100,6 +107,8 @@ export class Monitoring {
       onEvent,
       onChange: (cache, timeMs) => this.history.cacheChanged(cache, this.peering.states.available, timeMs),
     });
+    const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
+    this.protecting = new Protecting(this.states, this.combined, holdFile);
     this.distributed = distributedPolling
       ? new DistributedMode({
           ...options,
@@ -195,12 +204,19 @@ export class Monitoring {
     );
   }
 
+  /** Call it before the first snapshot. */
+  async start(): Promise<void> {
+    await this.protecting.start();
+    await this.distributed?.start();
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.polling.stop();
     this.extraPolls.stop();
     this.peering.stop();
     await this.distributed?.stop();
+    await this.protecting.stop();
   }
 
   get #polledElsewhere(): ReadonlySet<CacheName> {
@@ -252,6 +268,7 @@ export class Monitoring {
     const elsewhere = this.#polledElsewhere;
     const own = targets.filter(({ cache }) => !elsewhere.has(cache));
     const others = targets.filter(({ cache }) => elsewhere.has(cache));
+    this.protecting.restoreHolds();
     return this.polling.apply(caches, { own, others });
   }
 

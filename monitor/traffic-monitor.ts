@@ -116,7 +116,7 @@ export class TrafficMonitor {
       await this.#serving.listenToSites(site.listener, this.#siteFiles.current.pem);
     this.#serving.sendMetrics(this.#settings);
     await this.#authorities.follow(this.#settings.monitor.cachePollingCaFile);
-    await this.#monitoring.distributed?.start();
+    await this.#monitoring.start();
     this.#snapshots.feed.start();
     this.#credentials.start();
   }
@@ -197,6 +197,7 @@ export class TrafficMonitor {
       identity,
       states: monitoring.states,
       combined: monitoring.combined,
+      outliers: monitoring.protecting.outliers,
       peering: monitoring.peering,
       groups: monitoring.distributed,
       otherMonitors: monitoring.distributed?.exchange ?? null,

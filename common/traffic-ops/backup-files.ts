@@ -199,7 +199,8 @@ async function touchIfPresent(file: string, size: number): Promise<boolean> {
   return true;
 }
 
-async function replaceFile(file: string, content: Buffer): Promise<void> {
+/** Replaces a file in one step where that is possible, so that a crash leaves the old or the new content. */
+export async function replaceFile(file: string, content: Buffer): Promise<void> {
   // Replace the target of a symbolic link, not the link.
   const target = await realpath(file).catch(() => file);
   const found = await stat(target).catch(() => undefined);

@@ -16,7 +16,7 @@ import type {
   NetworkInterface,
   Profile,
 } from './monitoring.ts';
-import type { CacheParameter } from './parameters.ts';
+import { type CacheParameter, PROTECTION_PARAMETERS } from './parameters.ts';
 import { decodeThresholds } from './thresholds.ts';
 
 /** Decodes one element of `trafficServers`. @throws FieldError */
@@ -161,6 +161,11 @@ export function decodeProfile(profile: Fields): Profile {
     throw wrongType(placeOf(key), value, 'a number');
   };
 
+  const protection = PROTECTION_PARAMETERS.filter((key) => parameters.has(key)).map((key) => [
+    key,
+    parameters.get(key),
+  ]);
+
   return {
     name: profileName(name),
     type: profile.string('type'),
@@ -170,5 +175,6 @@ export function decodeProfile(profile: Fields): Profile {
     connectionTimeoutMs: integerPart('health.connection.timeout'),
     historyCount: integerPart('history.count'),
     thresholds: decodeThresholds(parameters, placeOf),
+    ...(protection.length > 0 && { protection: Object.fromEntries(protection) }),
   };
 }

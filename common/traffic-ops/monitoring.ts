@@ -7,7 +7,7 @@ import type {
   ProfileName,
 } from '../ids.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
-import type { MonitorParameters } from './parameters.ts';
+import type { MonitorParameters, ProtectionParameter } from './parameters.ts';
 
 /**
  * The decoded monitoring config (`cdns/{cdn}/configs/monitoring`). Values are as Traffic Ops sent them; the
@@ -97,6 +97,8 @@ export interface Profile {
   readonly historyCount: number;
   /** `health.threshold.<stat>` in the order of the document. */
   readonly thresholds: readonly Threshold[];
+  /** The values as given, so that an invalid one does not refuse the config. Absent if none is set. */
+  readonly protection?: Readonly<Partial<Record<ProtectionParameter, unknown>>>;
 }
 
 export type Comparator = '=' | '>' | '<' | '>=' | '<=';

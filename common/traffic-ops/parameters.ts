@@ -13,6 +13,7 @@ export const MONITOR_PARAMETERS = [
   'health.polling.keepalive',
   'stat.polling.keepalive',
   'peer.polling.keepalive',
+  'health.min.available.percent',
 ] as const;
 
 /** Prefix of the monitor parameters that list cachegroups. The name of a monitor group or a site follows. */
@@ -24,6 +25,15 @@ export const SITE_PREFIX = 'distributed_polling.site.';
 /** Prefix of threshold parameters. A statistic's name follows. */
 export const THRESHOLD_PREFIX = 'health.threshold.';
 
+/** The parameters of the caches' profiles that docs/protection.md explains. */
+export const PROTECTION_PARAMETERS = [
+  'health.min.available.percent',
+  'health.fall',
+  'health.rise',
+  'health.hold.max.ms',
+  'health.errors.max.percent',
+] as const;
+
 /** Parameters of the caches' profiles, config file `rascal.properties`. */
 export const CACHE_PARAMETERS = [
   'health.polling.url',
@@ -31,10 +41,12 @@ export const CACHE_PARAMETERS = [
   'health.polling.type',
   'health.connection.timeout',
   'history.count',
+  ...PROTECTION_PARAMETERS,
 ] as const;
 
 export type MonitorParameter = (typeof MONITOR_PARAMETERS)[number];
 export type CacheParameter = (typeof CACHE_PARAMETERS)[number];
+export type ProtectionParameter = (typeof PROTECTION_PARAMETERS)[number];
 export type ParameterValue = number | string | boolean;
 
 /** All parameters of the monitors' profile, including unused ones. */

@@ -204,6 +204,10 @@ export class DistributedMode {
     return this.#groups.waitingReason() ?? this.exchange?.waitingReason() ?? null;
   }
 
+  get hasAskedGroups(): boolean {
+    return this.#groups.waitingReason() === null;
+  }
+
   async stop(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
     await this.#groups.stop();

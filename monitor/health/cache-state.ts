@@ -2,6 +2,7 @@
 import type { GroupName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { reachedFrom } from './cause.ts';
+import type { Hold } from './hold.ts';
 import type { PollResults } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import type { PollerName } from './parsed-poll.ts';
@@ -23,6 +24,14 @@ export interface CacheState {
   readonly decisiveMs: number;
   /** Empty unless this monitor polls the cache. */
   readonly polls: PollResults;
+  /** The share of 5xx from 0 to 1, as measured here or by the monitor that polls it. Null if it is unknown. */
+  readonly errorShare: number | null;
+  /** The latest hold, which may have ended. */
+  readonly hold: Hold | null;
+  /** The family that needs more polls in a row to change the verdict. Normally null. */
+  readonly undecidedFamily: Family | null;
+  /** Returns true if `health.fall` lets the next poll over a family fail without consequences. */
+  toleratesFailure(family: Family): boolean;
 }
 
 export type VerdictSource =

@@ -1,41 +1,37 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import {
   type CacheState,
+  hasOwnVerdict,
   isKnown,
   isPolledLocally,
   needsMorePolls,
   type Phase,
   type VerdictSource,
 } from './cache-state.ts';
+import type { ResponseCounts } from './error-window.ts';
 import type { AvailabilityEvent } from './events.ts';
+import { type Hold, parseHold } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
+import { statusText } from './status-text.ts';
 import {
   type Ownership,
   type PollEffect,
   type PollingRules,
+  type ReceivedVerdict,
   type SettledVerdict,
   TrackedCache,
 } from './tracked-cache.ts';
 import type { Verdict } from './verdict.ts';
 
 /** The part of a snapshot that the health protocol needs. */
-export interface HealthConfig extends Omit<PollingRules, 'hasSharedPolling'> {
+export interface HealthConfig extends Omit<PollingRules, 'hasSharedPolling' | 'hasAskedPeers'> {
   readonly monitoredCaches: readonly MonitoredCache[];
   readonly deliveryServices: readonly DeliveryServiceId[];
   /** Caches that should be polled but cannot be, each with the reason. */
   readonly unpollable: ReadonlyMap<CacheName, string>;
   /** Caches that other monitors poll and report. Empty in legacy mode. */
   readonly polledElsewhere: ReadonlySet<CacheName>;
-}
-
-/** Another monitor's verdict on a cache. Times are in ms since the epoch. */
-export interface ReceivedVerdict {
-  readonly verdict: Verdict;
-  readonly lastPollMs: number | null;
-  /** The name of the monitor or group, or null if the cache's status alone decides. */
-  readonly from: string | null;
-  readonly receivedMs: number;
 }
 
 /**
@@ -48,7 +44,7 @@ export class CacheStates {
   #sorted: readonly TrackedCache[] = [];
   #polledLocally: readonly CacheState[] = [];
   #configured: readonly CacheState[] = [];
-  #rules: PollingRules = { protocol: 'both', gatedBy: 'health', hasSharedPolling: false };
+  #rules: PollingRules;
   #unpollable: ReadonlyMap<CacheName, string> = new Map();
   #unknownCount = 0;
   #unpolledCount = 0;
@@ -65,12 +61,15 @@ export class CacheStates {
   /**
    * @param onVerdict called when `record` or `receive` changes a verdict, but not when `apply` does
    * @param onProgress called when a poll or a report leaves the readiness gate less to wait for
+   * @param hasAskedPeers see `PollingRules`
    */
   constructor(
     onEvent: (event: AvailabilityEvent) => void,
     onVerdict: (state: CacheState, timeMs: number) => void,
     onProgress: () => void = () => {},
+    hasAskedPeers: () => boolean = () => true,
   ) {
+    this.#rules = { protocol: 'both', gatedBy: 'health', hasSharedPolling: false, hasAskedPeers };
     this.#onEvent = onEvent;
     this.#onVerdict = onVerdict;
     this.#onProgress = onProgress;
@@ -102,7 +101,7 @@ export class CacheStates {
     const cache = this.#states.get(name);
     if (cache?.acceptsReports !== true) return;
     const { phase, verdict } = cache;
-    cache.receive(received.verdict, received.lastPollMs, this.#receivedSource(received));
+    cache.receive(received, this.#receivedSource(received));
     this.#verdictChanged(cache, verdict, received.receivedMs);
     this.#phaseChanged(cache, phase);
   }
@@ -151,8 +150,40 @@ export class CacheStates {
     const cache = this.#states.get(name);
     if (cache === undefined) return;
     const { phase } = cache;
-    cache.markPolled();
+    cache.markPolled(this.#rules);
     this.#phaseChanged(cache, phase);
+  }
+
+  /** Continues a hold from before this monitor's start, if it has no verdict of its own on the cache yet. */
+  adoptHold(name: CacheName, hold: Hold | null): void {
+    const cache = this.#states.get(name);
+    if (cache !== undefined && needsMorePolls(cache)) cache.adoptHold(hold);
+  }
+
+  /** Like `adoptHold`, for the holds in another monitor's verdicts. */
+  adoptHoldsOf(verdicts: Iterable<readonly [CacheName, Verdict]>, nowMs: number): void {
+    if (this.isLocalComplete) return;
+    for (const [name, verdict] of verdicts)
+      if (!verdict.isAvailable) this.adoptHold(name, parseHold(statusText(verdict), nowMs));
+  }
+
+  /** Adds the response counters that a stat poll has summed over the delivery services. */
+  countResponses(name: CacheName, counts: ResponseCounts, monotonicMs: number): void {
+    const cache = this.#states.get(name);
+    if (cache !== undefined && cache.polls.stat.last !== null)
+      cache.polls.countResponses('stat', counts, monotonicMs);
+  }
+
+  /** Restarts the measurement of a cache's share of 5xx. */
+  forgetErrors(name: CacheName): void {
+    const polls = this.#states.get(name)?.polls;
+    if (polls?.errors) polls.errors = null;
+  }
+
+  /** Holds a cache for the finding `errors`, if this monitor's polls decide on it. */
+  eject(name: CacheName, errors: string, nowMs: number): void {
+    const cache = this.#states.get(name);
+    if (cache !== undefined && hasOwnVerdict(cache)) cache.eject(errors, nowMs);
   }
 
   get(name: CacheName): CacheState | undefined {

@@ -1,9 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Sample } from '../parse/sample.ts';
+import { ErrorWindow, type ResponseCounts, responseCounts } from './error-window.ts';
 import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
+import { FAILED, PASSED } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
+import { Streak } from './streak.ts';
 import { firstRawViolation, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
 import type { PollEvaluation } from './verdict.ts';
@@ -17,6 +20,8 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   readonly capacityKbps: number;
   /** Client connections as last reported by the cache, or 0 if it does not report them. */
   readonly connections: number;
+  /** The 5xx responses to clients, or null if the payloads do not count them. */
+  readonly errors: Pick<ErrorWindow, 'share' | 'intervalMs'> | null;
 }
 
 /** The results of one poller for one cache. */
@@ -55,8 +60,8 @@ const MAX_HEALTH_RATE_ERROR = 1 / 24;
 /** Published statistics follow the traffic closely, as in the Go monitor, at the cost of precision. */
 const STAT_AVERAGING: Averaging = { polls: 1, error: 1 / 3 };
 
-/** A payload threshold violation expires after this many failed stat polls in a row (D35). */
-const VIOLATION_EXPIRY_POLLS = 3;
+/** A payload threshold violation (D35) or a share of 5xx expires after this many failed polls in a row. */
+const EXPIRY_POLLS = 3;
 
 /** The last result stays valid for this many intervals while this monitor cannot send polls (D153). */
 const MAX_UNSENT_INTERVALS = 10;
@@ -79,6 +84,11 @@ export class LocalPolls implements PollResults {
   rawViolation: Violation | null = null;
   capacityKbps = 0;
   connections = 0;
+  errors: ErrorWindow | null = null;
+  /** Only one poller feeds `errors`, because their answers may arrive out of order. */
+  #errorsFrom: PollerName = 'stat';
+  /** The stat polls that pass or violate the payload thresholds. Null without protection. */
+  #rawStreak: Streak | null = null;
 
   /** Stores a poll, and returns its findings. */
   record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
@@ -88,12 +98,23 @@ export class LocalPolls implements PollResults {
     return outcome;
   }
 
+  /** Adds the response counters of a poll. Health polls take precedence if they have them. */
+  countResponses(poller: PollerName, counts: ResponseCounts | null, monotonicMs: number): void {
+    const from = poller === 'health' ? (counts === null ? 'stat' : 'health') : this.#errorsFrom;
+    if (from !== this.#errorsFrom) this.errors = null;
+    this.#errorsFrom = from;
+    if (poller !== from || counts === null) return;
+    if (this.errors === null) this.errors = new ErrorWindow(counts, monotonicMs);
+    else this.errors.add(counts, monotonicMs);
+  }
+
   /** Drops the results that do not hold under a new config of the cache. */
   reconfigure(before: MonitoredCache, now: MonitoredCache): void {
     if (!isSameMachine(before, now)) {
       // The next successful poll counts as the first one.
       this.health = { ...this.health, vitals: null, goodPolls: 0 };
       this.stat = { ...this.stat, vitals: null, goodPolls: 0 };
+      this.errors = null;
     }
     // Failing stat polls would never clear a violation of the old thresholds.
     if (this.rawViolation !== null && !isDeepStrictEqual(before.rawThresholds, now.rawThresholds))
@@ -119,12 +140,26 @@ export class LocalPolls implements PollResults {
       isAnswering: true,
     };
     // Health polls lack these statistics, so the result stays until the next stat poll (D35).
-    if (poller === 'stat') this.rawViolation = firstRawViolation(cache.rawThresholds, sample.stats);
+    if (poller === 'stat') this.#checkRawThresholds(cache, sample);
+    this.countResponses(poller, responseCounts(sample.stats), monotonicMs);
     this.capacityKbps = fastestInterfaceKbps(sample) ?? this.capacityKbps;
     this.connections = clientConnections(sample) ?? this.connections;
     const { notAvailable } = sample;
     const queryTimeMs = Math.trunc(durationMs);
     return { kind: 'vitals', vitals, notAvailable, rawViolation: this.rawViolation, queryTimeMs };
+  }
+
+  /** `fall` and `rise` count stat polls here, because health polls only repeat the result. */
+  #checkRawThresholds({ rawThresholds, protection }: MonitoredCache, { stats }: Sample): void {
+    const found = firstRawViolation(rawThresholds, stats);
+    if (protection !== undefined) {
+      const [from, to] = [this.rawViolation === null ? PASSED : FAILED, found === null ? PASSED : FAILED];
+      const isFirst = this.#rawStreak === null;
+      this.#rawStreak ??= new Streak();
+      this.#rawStreak.add(to);
+      if (!isFirst && !this.#rawStreak.isEnough(from, to, protection)) return;
+    }
+    this.rawViolation = found;
   }
 
   #recordFailure(poll: ParsedPoll, error: string): void {
@@ -138,7 +173,9 @@ export class LocalPolls implements PollResults {
       failures,
       isAnswering: failures === 1 && before.isAnswering && before.answeredOver !== family,
     };
-    if (poller === 'stat' && failures >= VIOLATION_EXPIRY_POLLS) this.rawViolation = null;
+    if (failures < EXPIRY_POLLS) return;
+    if (poller === 'stat') this.rawViolation = null;
+    if (poller === this.#errorsFrom) this.errors = null;
   }
 }
 

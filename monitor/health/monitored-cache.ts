@@ -10,6 +10,7 @@ import {
   type Threshold,
 } from '../../common/traffic-ops/monitoring.ts';
 import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
+import { type Protection, protectionOf } from './protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from './thresholds.ts';
 import type { HealthRules } from './verdict.ts';
 
@@ -25,6 +26,8 @@ export interface MonitoredCache extends HealthRules {
   readonly deliveryServices: readonly DeliveryServiceId[];
   /** Set if the cache belongs to another group, so that polls may cross a long and lossy link. */
   readonly isFar?: true;
+  /** Absent if its profile and the monitors' profile turn on no protection. */
+  readonly protection?: Protection;
 }
 
 /** Looks up the settings of `server`. A `historyPolls` of 0 means the profile's `history.count`. */
@@ -38,10 +41,12 @@ export function planMonitoredCache(
   const addresses = findServiceAddresses(server);
   const { computed, withoutBandwidth, raw } = profile === undefined ? NO_THRESHOLDS : thresholdsOf(profile);
   const monitoredInterfaces = monitoredInterfacesOf(server);
+  const type = parseCacheType(server.type);
+  const protection = profile && protectionOf(profile, config, type === 'EDGE');
   return {
     name: server.name,
     status: parseServerStatus(server.status),
-    type: parseCacheType(server.type),
+    type,
     server,
     pollingUrl: profile?.pollingUrl ?? null,
     computedThresholds: monitoredInterfaces.length === 0 ? withoutBandwidth : computed,
@@ -51,6 +56,7 @@ export function planMonitoredCache(
     hasIpv4: addresses.ipv4 !== null,
     hasIpv6: addresses.ipv6 !== null,
     deliveryServices,
+    ...(protection && { protection }),
   };
 }
 

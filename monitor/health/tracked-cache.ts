@@ -14,13 +14,18 @@ import {
   type VerdictSource,
 } from './cache-state.ts';
 import { isBandwidthOverload } from './cause.ts';
+import { Damping, isProtected } from './damping.ts';
 import { type AvailabilityEvent, pollEvent } from './events.ts';
 import { type FamilyLoss, familyChange } from './family-events.ts';
+import { type Hold, nextHold, parseHold } from './hold.ts';
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
+import { despiteOverload } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
+import { statusText } from './status-text.ts';
 import {
+  checkPoll,
   judge,
   onlineVerdict,
   outOfService,
@@ -37,6 +42,18 @@ export interface PollingRules {
   readonly gatedBy: PollerName;
   /** True once other monitors have polled any cache. A takeover of all caches does not reset it. */
   readonly hasSharedPolling: boolean;
+  /** Returns false until all other monitors have had the chance to pass on their holds. */
+  readonly hasAskedPeers: () => boolean;
+}
+
+/** Another monitor's verdict on a cache. Times are in ms since the epoch. */
+export interface ReceivedVerdict {
+  readonly verdict: Verdict;
+  readonly lastPollMs: number | null;
+  /** The name of the monitor or group, or null if the cache's status alone decides. */
+  readonly from: string | null;
+  readonly receivedMs: number;
+  readonly errorShare?: number | undefined;
 }
 
 /** Whose job it is to poll a cache. */
@@ -56,7 +73,7 @@ export interface SettledVerdict extends Pick<CacheState, 'upFrom' | 'lastPollMs'
 }
 
 export interface PollEffect {
-  /** True if the cache went up or down, or the network path to it was lost or restored. */
+  /** True if the cache went up or down, was overloaded and died or vice versa, or its path was lost or restored. */
   readonly hasChanged: boolean;
   readonly event: AvailabilityEvent | null;
 }
@@ -90,6 +107,9 @@ export class TrackedCache implements CacheState {
   #wasOutdated = false;
   /** True if the last health poll was an undecided failure. */
   #wasUndecided = false;
+  /** Null unless a protected cache is polled here or held. */
+  #damping: Damping | null = null;
+  #reportedErrorShare: number | null = null;
 
   constructor(monitored: MonitoredCache) {
     this.monitored = monitored;
@@ -103,6 +123,8 @@ export class TrackedCache implements CacheState {
     nowMs: number,
   ): AvailabilityEvent | null {
     if (this.polls !== NO_POLLS) this.polls.reconfigure(this.monitored, monitored);
+    // A change of status applies immediately, and so lifts a hold.
+    if (!isProtected(monitored)) this.#damping = null;
     this.monitored = monitored;
     const last = lastEvaluation(this.polls);
     this.assign(ownership);
@@ -128,6 +150,36 @@ export class TrackedCache implements CacheState {
     this.polls = NO_POLLS;
     this.upFrom = NO_LOST_PATH;
     this.#familyLoss = null;
+    this.#damping = this.hold && new Damping(this.hold);
+  }
+
+  get errorShare(): number | null {
+    return hasOwnVerdict(this) ? (this.polls.errors?.share ?? null) : this.#reportedErrorShare;
+  }
+
+  get hold(): Hold | null {
+    return this.#damping?.hold ?? null;
+  }
+
+  get undecidedFamily(): Family | null {
+    return this.#damping?.undecidedFamily ?? null;
+  }
+
+  toleratesFailure(family: Family): boolean {
+    const { monitored } = this;
+    return isProtected(monitored) && this.#damped.toleratesFailure(monitored, family, this.verdict);
+  }
+
+  /** Continues a hold from before a restart or a handover, unless this monitor's own polls decide already. */
+  adoptHold(hold: Hold | null): void {
+    if (hold === null || !this.acceptsReports || !isProtected(this.monitored)) return;
+    if (hold.untilMs > (this.hold?.untilMs ?? 0)) this.#damped.hold = hold;
+  }
+
+  /** Holds the cache for its errors, from its next poll on. */
+  eject(errors: string, nowMs: number): void {
+    const { monitored } = this;
+    if (isProtected(monitored)) this.#damped.hold = nextHold(this.hold, errors, monitored, nowMs);
   }
 
   get acceptsPolls(): boolean {
@@ -140,37 +192,44 @@ export class TrackedCache implements CacheState {
 
   /** Stores a poll, and updates the verdict unless there is a better source. Needs `acceptsPolls`. */
   record(poll: ParsedPoll, rules: PollingRules): PollEffect {
-    const { poller } = poll;
+    const { poller, family } = poll;
+    const cache = this.monitored;
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
     const isFirst = this.polls[poller].last === null;
-    const measured = this.polls.record(this.monitored, poll);
+    const measured = this.polls.record(cache, poll);
     // The first answer after an outage may have waited for the network, so its duration says nothing.
     const evaluation =
       this.#wasUndecided && measured.kind === 'vitals' ? { ...measured, queryTimeMs: 0 } : measured;
     if (poller === 'health') this.#wasUndecided = poll.isUndecided === true;
     const isUndecided = poll.isUndecided === true;
-    const hasVerdict = !isUndecided || this.verdict !== null;
-    if (needsMorePolls(this) && hasVerdict && this.#hasEnoughPolls(poller, evaluation, isFirst, rules))
-      this.phase = nextPhase(this.phase, 'enough-polls');
-
     const isOutdated = this.#isOutdated(poll);
     if (poller === 'health') this.#wasOutdated = isOutdated;
-    const keepsReport = this.phase === 'taking-over' && this.source?.kind === 'received' && !isUndecided;
     const effective = withHealthVitals(this.polls, poller, evaluation);
-    if (isOutdated || keepsReport || defersToHealthPolls(this, poller, effective)) return NO_EFFECT;
+    const finding = isProtected(cache)
+      ? { cache, family, cause: checkPoll(cache, effective), before: this.verdict }
+      : null;
+    const decides =
+      !isOutdated &&
+      !defersToHealthPolls(this, poller, effective) &&
+      (finding === null || this.#damped.decides(finding, this.phase === 'starting'));
+
+    const hasVerdict = !isUndecided || this.verdict !== null;
+    if (needsMorePolls(this) && hasVerdict && this.#hasEnoughPolls(poller, evaluation, isFirst, rules))
+      this.#endWait(rules);
+    const keepsReport = this.phase === 'taking-over' && this.source?.kind === 'received' && !isUndecided;
+    if (!decides || keepsReport) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
     if (isUndecided) return NO_EFFECT;
 
-    const { family } = poll;
     this.lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
     this.#judgedStartMs[family] = startMs(poll);
     const upFrom = this.upFrom[family] === null ? this.upFrom : { ...this.upFrom, [family]: null };
-    return this.#publish(
-      poll,
-      judge(this.monitored, family, effective, this.verdict, rules.protocol),
-      upFrom,
-    );
+    const verdict =
+      finding === null
+        ? judge(cache, family, effective, this.verdict, rules.protocol)
+        : this.#damped.judge(finding, rules.protocol, poll.endMs);
+    return this.#publish(poll, verdict, upFrom);
   }
 
   /** Takes the verdict that all monitors' polls give after an undecided poll. Needs `acceptsPolls`. */
@@ -183,20 +242,35 @@ export class TrackedCache implements CacheState {
   }
 
   /** Notes that the statistics have had enough successful stat polls. */
-  markPolled(): void {
-    if (!this.#isWaitingForRates) this.phase = nextPhase(this.phase, 'enough-polls');
+  markPolled(rules: PollingRules): void {
+    if (needsMorePolls(this) && !this.#isWaitingForRates) this.#endWait(rules);
   }
 
   /**
    * Adopts another monitor's verdict. A cache that Traffic Ops has taken out of service stays down, even if the
    * other monitor has not seen that change yet. Needs `acceptsReports`.
    */
-  receive(verdict: Verdict, lastPollMs: number | null, source: VerdictSource): void {
+  receive({ verdict, lastPollMs, receivedMs, errorShare }: ReceivedVerdict, source: VerdictSource): void {
+    if (verdict.isAvailable && !this.acceptsPolls) this.#damping = null;
+    else if (isProtected(this.monitored)) this.adoptHold(parseHold(statusText(verdict), receivedMs));
+    this.#reportedErrorShare = errorShare ?? null;
     this.phase = nextPhase(this.phase, 'report');
     this.source = source;
     this.lastPollMs = lastPollMs;
     const isInService = this.monitored.status === 'REPORTED';
     this.#setVerdict(isInService ? sharedVerdict(verdict) : outOfService(this.monitored, verdict));
+  }
+
+  /** Makes this monitor's polls decide, unless that would cut `health.fall` or another monitor's hold short. */
+  #endWait({ hasAskedPeers }: PollingRules): void {
+    const { maxHoldMs = 0, maxErrorPercent = 0 } = this.monitored.protection ?? {};
+    if (this.undecidedFamily === null && (maxHoldMs + maxErrorPercent === 0 || hasAskedPeers()))
+      this.phase = nextPhase(this.phase, 'enough-polls');
+  }
+
+  get #damped(): Damping {
+    this.#damping ??= new Damping(null);
+    return this.#damping;
   }
 
   /**
@@ -253,8 +327,13 @@ export class TrackedCache implements CacheState {
     // A lost path gets an event too: the cache stays up, but the network needs fixing.
     const hasPathChanged = (family: Family): boolean =>
       (upFrom[family] === null) !== (this.upFrom[family] === null);
+    const isUsable = (one: Verdict | null): boolean =>
+      one !== null && despiteOverload(one, this.monitored).isAvailable;
     const hasChanged =
-      this.#isAvailable !== verdict.isAvailable || hasPathChanged('ipv4') || hasPathChanged('ipv6');
+      this.#isAvailable !== verdict.isAvailable ||
+      hasPathChanged('ipv4') ||
+      hasPathChanged('ipv6') ||
+      (!verdict.isAvailable && isProtected(this.monitored) && isUsable(this.verdict) !== isUsable(verdict));
     const buildEvent = (): AvailabilityEvent => pollEvent(this.monitored, poll, verdict);
     const { loss, event } = familyChange(this.#familyLoss, poll.family, this.verdict, verdict, buildEvent);
     this.#familyLoss = loss;

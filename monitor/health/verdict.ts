@@ -79,7 +79,18 @@ export function judge(
   protocol: PollingProtocol,
 ): Verdict {
   const cause = checkPoll(cache, evaluation);
-  const ok = isGood(cause);
+  return verdictAfter(cache, family, isGood(cause), cause, previous, protocol);
+}
+
+/** The second half of `judge`: sets the flags after a poll that has passed or not. */
+export function verdictAfter(
+  cache: HealthRules,
+  family: Family,
+  ok: boolean,
+  cause: Cause,
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Verdict {
   const last = cache.status === 'REPORTED' || cache.status === 'ONLINE' ? previous : null;
   const { only, appliesToBoth } = POLLING_PROTOCOLS[protocol];
   const other = (before: boolean | undefined) => (appliesToBoth ? ok : only === null && (before ?? false));

@@ -99,8 +99,8 @@ function kindOf({ verdict, monitored, state }: CombinedCache): ChangeKind | null
 }
 
 /** A verdict that peers have overridden still carries the local reason, so that text is replaced. */
-function reasonOf({ verdict, isAvailable, state }: CombinedCache): string {
-  const isPeersVerdict = isAvailable && state.verdict?.isAvailable !== true;
+function reasonOf({ verdict, isAvailable, state, kept }: CombinedCache): string {
+  const isPeersVerdict = isAvailable && kept === null && state.verdict?.isAvailable !== true;
   return isPeersVerdict ? 'a peer sees it available' : statusText(verdict);
 }
 

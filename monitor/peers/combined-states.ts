@@ -3,9 +3,12 @@ import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
+import { parseHold } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import { clearedText, combine, detectedText, isDisputed } from './combine.ts';
+import { KeptVerdict, Minimums, verdictIfKept } from './minimum.ts';
 import type { PeerAnswer } from './peer-answer.ts';
 import type { PeerChange, PeerStates, Since } from './peer-states.ts';
 
@@ -21,7 +24,13 @@ const NO_TIMES: readonly number[] = [];
 export class CombinedCache {
   readonly state: CacheState;
   /** The combined verdict, or null if no monitor has polled the cache yet. */
-  verdict: Verdict | null = null;
+  agreed: Verdict | null = null;
+  /** Its verdict if a minimum applies, or null unless it is merely overloaded. */
+  ifKept: Verdict | null = null;
+  /** Set while a minimum keeps it available. */
+  kept: KeptVerdict | null = null;
+  /** The availability that routers get. */
+  isAvailable = false;
   /** The time of the last change of availability, or null while there is no verdict. */
   since: Since | null = null;
   /** True if peers have overridden the local verdict. */
@@ -45,8 +54,15 @@ export class CombinedCache {
     return this.state.lastPollMs;
   }
 
-  get isAvailable(): boolean {
-    return this.verdict?.isAvailable ?? false;
+  /** The verdict that routers get, or null if no monitor has polled the cache yet. */
+  get verdict(): Verdict | null {
+    return this.kept?.verdict ?? this.agreed;
+  }
+
+  /** The reason for the hold that keeps it unavailable, or null if there is none. */
+  get heldFor(): 'overload' | 'errors' | null {
+    const hold = this.isAvailable ? null : parseHold(statusText(this.agreed), 0);
+    return hold && (hold.errors === null ? 'overload' : 'errors');
   }
 
   /** Returns the number of availability changes in the last 15 minutes, up to 16. */
@@ -77,7 +93,8 @@ export interface CombinedOptions {
 
 /**
  * Holds the combined states, which are published to routers. A change in the local verdict or in a peer's
- * opinion recombines only the affected cache. Only `apply` iterates over all caches.
+ * opinion recombines only the affected cache. Only `apply` iterates over all caches. The minimums come last, so
+ * peers never see them.
  */
 export class CombinedStates {
   /** The availability of delivery services, combined with that of the peers. */
@@ -89,6 +106,7 @@ export class CombinedStates {
   readonly #onChange: CombinedOptions['onChange'];
   #caches = new Map<CacheName, CombinedCache>();
   #sorted: readonly CombinedCache[] = [];
+  #minimums = new Minimums<CombinedCache>([]);
   #protocol: HealthProtocol = 'optimistic';
   #revision = 0;
 
@@ -114,7 +132,8 @@ export class CombinedStates {
       return known?.state === state ? known : new CombinedCache(state);
     });
     this.#caches = new Map(this.#sorted.map((cache) => [cache.monitored.name, cache]));
-    for (const cache of this.#sorted) this.#combine(cache, nowMs);
+    this.#minimums = new Minimums(this.#sorted);
+    this.#update(this.#sorted, nowMs);
     const available = this.#sorted.filter(({ isAvailable }) => isAvailable).map(({ monitored }) => monitored);
     this.localServices.apply(deliveryServices, available, nowMs);
     this.#revision++;
@@ -122,12 +141,12 @@ export class CombinedStates {
 
   /** Recombines a cache whose local verdict has changed. */
   localChanged({ monitored: { name } }: CacheState, timeMs: number): void {
-    this.#recombine(name, timeMs);
+    this.#recombine([name], timeMs);
   }
 
   /** Recombines the caches on which a peer's opinion has changed. */
   peersChanged({ caches, deliveryServices }: PeerChange, timeMs: number): void {
-    for (const name of caches) this.#recombine(name, timeMs);
+    this.#recombine(caches, timeMs);
     if (deliveryServices.length > 0) this.#revision++;
   }
 
@@ -145,16 +164,43 @@ export class CombinedStates {
     return this.#revision;
   }
 
-  #recombine(name: CacheName, timeMs: number): void {
-    const cache = this.#caches.get(name);
-    if (cache === undefined) return;
-    const wasAvailable = cache.isAvailable;
-    this.#combine(cache, timeMs);
-    if (cache.isAvailable !== wasAvailable)
-      this.localServices.cacheChanged(cache.monitored, cache.isAvailable, timeMs);
+  #recombine(names: readonly CacheName[], timeMs: number): void {
+    const caches = names.flatMap((name) => this.#caches.get(name) ?? []);
+    for (const { monitored, isAvailable } of this.#update(caches, timeMs))
+      this.localServices.cacheChanged(monitored, isAvailable, timeMs);
   }
 
-  #combine(cache: CombinedCache, timeMs: number): void {
+  /** Combines all caches before it applies the minimums. Returns the caches whose availability has changed. */
+  #update(caches: readonly CombinedCache[], timeMs: number): readonly CombinedCache[] {
+    const changed = new Set(caches.filter((cache) => this.#combine(cache, timeMs)));
+    const crossing = this.#minimums.update(caches);
+    return [...caches, ...crossing].filter((cache) => {
+      const wasAvailable = cache.isAvailable;
+      const hasChanged = this.#keep(cache, timeMs) || changed.has(cache);
+      changed.delete(cache);
+      cache.isAvailable = cache.kept !== null || cache.agreed?.isAvailable === true;
+      if (cache.agreed !== null && (cache.since === null || cache.isAvailable !== wasAvailable))
+        cache.markChange(timeMs, cache.since === null);
+      if (hasChanged) this.#onChange?.(cache, timeMs);
+      return cache.isAvailable !== wasAvailable;
+    });
+  }
+
+  /** Applies the minimums to a cache. Returns true if that changes its verdict. */
+  #keep(cache: CombinedCache, timeMs: number): boolean {
+    const { ifKept, kept: before } = cache;
+    const pool = this.#minimums.keeperOf(cache);
+    cache.kept = pool && ifKept && new KeptVerdict(pool, ifKept);
+    if (cache.kept === before) return false;
+    this.#revision++;
+    if (before === null) this.#emit(cache, cache.verdict, statusText(cache.verdict), timeMs);
+    else if (cache.kept === null)
+      this.#emit(cache, cache.verdict, `${statusText(cache.verdict)}; no longer kept available`, timeMs);
+    return true;
+  }
+
+  /** Returns true if the combined verdict or `isDisputed` has changed. */
+  #combine(cache: CombinedCache, timeMs: number): boolean {
     const { state } = cache;
     const local = state.verdict;
     // Traffic Ops decides whether a cache is in service, and peers may have an older snapshot.
@@ -164,17 +210,16 @@ export class CombinedStates {
     const verdict = combine(local, opinions, this.#protocol, (opinion) =>
       this.#peers.reporterOf(name, opinion),
     );
-    const before = cache.verdict;
-    if (!sameVerdict(cache.verdict ?? DOWN, verdict ?? DOWN)) {
-      cache.verdict = verdict;
+    const before = cache.agreed;
+    if (!sameVerdict(before ?? DOWN, verdict ?? DOWN)) {
+      cache.agreed = verdict;
       this.#revision++;
-    } else cache.verdict ??= verdict;
-    if (cache.verdict !== null && cache.isAvailable !== before?.isAvailable)
-      cache.markChange(timeMs, before === null);
-    this.#setOverridden(cache, local !== null && cache.isAvailable !== local.isAvailable, timeMs);
+    } else cache.agreed ??= verdict;
+    cache.ifKept = verdictIfKept(cache, local, opinions, this.#protocol);
+    this.#setOverridden(cache, local !== null && verdict?.isAvailable !== local.isAvailable, timeMs);
     const wasDisputed = cache.isDisputed;
     cache.isDisputed = isDisputed(local, opinions);
-    if (cache.verdict !== before || cache.isDisputed !== wasDisputed) this.#onChange?.(cache, timeMs);
+    return cache.agreed !== before || cache.isDisputed !== wasDisputed;
   }
 
   /**
@@ -183,12 +228,16 @@ export class CombinedStates {
   #setOverridden(cache: CombinedCache, isOverridden: boolean, timeMs: number): void {
     if (cache.isOverridden === isOverridden) return;
     cache.isOverridden = isOverridden;
-    const { monitored, verdict } = cache;
-    const view = { cache: monitored.name, local: cache.state.verdict, peers: this.#peers.available };
+    const view = { cache: cache.monitored.name, local: cache.state.verdict, peers: this.#peers.available };
+    const text = isOverridden ? detectedText(view, this.#protocol) : clearedText(view, this.#protocol);
+    this.#emit(cache, cache.agreed, text, timeMs);
+  }
+
+  #emit({ monitored }: CombinedCache, verdict: Verdict | null, description: string, timeMs: number): void {
     const { isAvailable, ipv4Available, ipv6Available } = verdict ?? DOWN;
     this.#onEvent({
       timeMs,
-      description: isOverridden ? detectedText(view, this.#protocol) : clearedText(view, this.#protocol),
+      description,
       name: monitored.name,
       type: eventTypeOf(monitored.type),
       isAvailable,

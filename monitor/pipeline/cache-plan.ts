@@ -11,6 +11,7 @@ import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
 import { type MonitoredCache, planMonitoredCache } from '../health/monitored-cache.ts';
+import { protectionWarnings } from '../health/protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/thresholds.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
@@ -66,6 +67,8 @@ export function planHealth(
       ...unpollableWarnings(plan.unpollable),
       ...plan.warnings,
       ...uncheckedThresholds(monitoring, statPolling),
+      ...protectionWarnings(monitoring),
+      ...uncountedErrors(monitoring, monitoredCaches, statPolling),
       ...unmeasuredWarnings(unmeasuredCaches(monitoring, monitoredCaches)),
     ],
   };
@@ -83,6 +86,21 @@ function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: 
     }
   }
   return warnings;
+}
+
+function uncountedErrors(
+  { profiles }: Snapshot['monitoring'],
+  monitoredCaches: readonly MonitoredCache[],
+  statPolling: boolean,
+): readonly string[] {
+  const limited = monitoredCaches.filter(({ protection }) => (protection?.maxErrorPercent ?? 0) > 0);
+  return [...new Set(limited.map(({ server }) => server.profile))].flatMap((name) => {
+    const format = profiles.get(name)?.pollingFormat || 'astats';
+    const isAstats = format.startsWith('astats');
+    if (isAstats ? statPolling : format !== 'vstats' && format !== 'noop') return [];
+    const why = isAstats ? 'counts 5xx only in stat polls, and stat_polling is false' : 'does not count 5xx';
+    return [`profile "${name}": health.errors.max.percent is not checked: the format ${format} ${why}`];
+  });
 }
 
 /** Returns the caches that have a bandwidth threshold but no monitored interface. */

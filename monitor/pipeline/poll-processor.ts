@@ -5,10 +5,10 @@ import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { finish, type Work } from '../../common/work.ts';
 import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
+import { needsOtherFamily, retryDelayMs } from '../health/early-polls.ts';
 import { isLastSentPollRecent } from '../health/local-polls.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
-import { hasLostFamily } from '../health/verdict.ts';
 import { RecentPolls } from '../history/recent-polls.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
@@ -120,7 +120,7 @@ export class PollProcessor {
   }
 
   #newPoller(poller: PollerName): CachePoller {
-    const { userAgent, secureContext, seed, review } = this.#options;
+    const { userAgent, secureContext, seed, review, states } = this.#options;
     const queue = new AnswerQueue((result) => parseResult(result, this.#shapes));
     return new CachePoller({
       userAgent,
@@ -132,7 +132,8 @@ export class PollProcessor {
       onResult: (result) =>
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
-      retriesRefusals: () => review !== null,
+      retriesRefusals: (cache, family) =>
+        review !== null && states.get(cache)?.toleratesFailure(family) !== true,
       onRetry:
         poller === 'health' && review !== null ? (cache, family) => review.retried(cache, family) : undefined,
     });
@@ -219,6 +220,7 @@ export class PollProcessor {
     const before = state.verdict;
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
+    if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
     if (poll.poller === 'stat') {
       // The statistics of a good answer take long, so `#handleQueued` records them in steps.
       if (outcome.kind === 'error') finish(this.#stats.record(poll, result.target.format));
@@ -226,9 +228,7 @@ export class PollProcessor {
     }
     const { verdict } = state;
     const { health } = state.polls;
-    // A dead cache stays up until both IP families have failed, so poll the other one now (D152).
-    if (outcome.kind === 'error' && poll.isUndecided !== true && hasLostFamily(before, verdict))
-      this.#pollers.health.pollSoon(cache);
+    if (needsOtherFamily(poll, before, state)) this.#pollers.health.pollSoon(cache);
     this.recent.record(cache, {
       timeMs: endMs,
       isAvailable: verdict?.isAvailable ?? false,
@@ -237,6 +237,14 @@ export class PollProcessor {
       kbpsOut: health.vitals?.kbpsOut ?? 0,
       durationMs,
     });
+  }
+
+  /** Sends an early health poll, unless a regular one has decided by then. */
+  #pollAgain(state: CacheState, durationMs: number): void {
+    const poll = (): void => {
+      if (state.undecidedFamily !== null) this.pollSoon(state.monitored.name, state.undecidedFamily);
+    };
+    setTimeout(poll, retryDelayMs(state.monitored, this.#intervalsMs.health, durationMs)).unref();
   }
 }
 

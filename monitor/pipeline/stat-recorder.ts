@@ -2,10 +2,12 @@ import type { CacheName } from '../../common/ids.ts';
 import type { Work } from '../../common/work.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
+import { responseCounts } from '../health/error-window.ts';
 import { MissingStatistics } from '../health/missing-statistics.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Statistics } from '../stats/statistics.ts';
+import { sumResponses } from '../stats/traffic-counters.ts';
 import type { CachePlan, PollShares } from './cache-plan.ts';
 import type { CostlyCaches } from './costly-caches.ts';
 
@@ -54,7 +56,11 @@ export class StatRecorder {
     if (outcome.kind === 'sample') this.#missing.check(state.monitored, outcome.sample);
     const vitals = state.polls.stat.isAnswering ? state.polls.stat.vitals : null;
     const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
-    const isEnough = yield* statistics.record(poll);
+    const isEnough = yield* statistics.record(poll, (counters) => {
+      // An astats payload may have only the counters of the delivery services.
+      if (outcome.kind === 'sample' && responseCounts(outcome.sample.stats) === null)
+        states.countResponses(cache, sumResponses(counters), polledMs);
+    });
     if (outcome.kind === 'error') return;
     if (isEnough) states.markPolled(cache);
     const omission = statistics.history.of(cache)?.truncationWarning ?? null;

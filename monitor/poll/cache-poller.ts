@@ -40,7 +40,7 @@ export interface PollerOptions {
   /** Counts the ticks for the metrics. */
   readonly ticks?: TickObserver;
   /** Returns true if a refusal counts only when it happens twice, half the timeout apart. Defaults to false. */
-  readonly retriesRefusals?: () => boolean;
+  readonly retriesRefusals?: (cache: CacheName, family: Family) => boolean;
   /** Called when a poll has had no response for half its timeout, and is sent again. */
   readonly onRetry?: ((cache: CacheName, family: Family) => void) | undefined;
   readonly secureContext?: ConnectionOptions['secureContext'];
@@ -213,7 +213,7 @@ export class CachePoller {
     { url, family }: Extract<Probe, { kind: 'http' }>,
     options: PollOptions,
   ): RetryingConnection {
-    const { onRetry } = this.#options;
+    const { onRetry, retriesRefusals } = this.#options;
     return new RetryingConnection({
       url,
       fqdn: target.fqdn,
@@ -225,7 +225,7 @@ export class CachePoller {
       maxBodyBytes: options.maxBodyBytes,
       keepAlive: keepsConnections(target, options),
       idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),
-      retriesRefusals: this.#options.retriesRefusals ?? (() => false),
+      retriesRefusals: () => retriesRefusals?.(target.cache, family) ?? false,
       onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,
       timers: this.#timers,

@@ -96,6 +96,7 @@ function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
       'health.polling.format': parameters.pollingFormat,
       'health.polling.type': parameters.pollingType,
       'history.count': parameters.historyCount,
+      ...parameters.protection,
       MinFreeKbps: int64(free?.value ?? 0),
       ...(byStat.length === 0 ? {} : { health_threshold: Object.fromEntries(byStat) }),
     },

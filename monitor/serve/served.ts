@@ -13,6 +13,7 @@ import type { PollerName } from '../health/parsed-poll.ts';
 import type { CdnHistory } from '../history/cdn-history.ts';
 import type { RecentPolls } from '../history/recent-polls.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
+import type { ErrorOutliers } from '../peers/error-outliers.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerContact, PeerStates } from '../peers/peer-states.ts';
 import type { Statistics } from '../stats/statistics.ts';
@@ -72,6 +73,7 @@ export interface Served {
   readonly states: CacheStates;
   /** The combined verdicts of this monitor and its peers. */
   readonly combined: CombinedStates;
+  readonly outliers: Pick<ErrorOutliers, 'get'>;
   readonly peering: ServedPeers;
   /** Null in legacy mode. */
   readonly groups: ServedGroups | null;

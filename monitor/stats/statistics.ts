@@ -21,7 +21,7 @@ import { type CacheReport, ReceivedReports } from './received-reports.ts';
 import { hasValues, ReceivedSums, type SummedReports } from './received-sums.ts';
 import { copyContribution } from './reporting-cache.ts';
 import { serviceConfigs } from './service-statistics.ts';
-import { hasTraffic, TrafficReader } from './traffic-counters.ts';
+import { hasTraffic, type TrafficCounters, TrafficReader } from './traffic-counters.ts';
 
 /** A finished stat poll with its parsed response. */
 export interface StatPoll {
@@ -109,7 +109,10 @@ export class Statistics {
   }
 
   /** Records a stat poll. Returns true if the cache has had enough polls for the readiness gate. */
-  *record({ cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll): Work<boolean> {
+  *record(
+    { cache, format, outcome, vitals, endMs, polledMs, durationMs }: StatPoll,
+    onCounters: (counters: TrafficCounters) => void = () => {},
+  ): Work<boolean> {
     if (outcome.kind === 'error') {
       this.history.addInfo(cache, buildStatInfo(endMs, durationMs, vitals, outcome.reason));
       if (vitals !== null) return true;
@@ -127,6 +130,7 @@ export class Statistics {
     if (history === null || !this.history.has(cache)) return true;
     this.history.addInfo(cache, buildStatInfo(timeMs, durationMs, vitals, null));
     const counted = this.#reader.read(format, sample, history, lookup);
+    onCounters(counted);
     // Both samples of a rate must use the same clock: the cache's or the monotonic one.
     const rateTimeMs = countersReadMs(sample, polledMs);
     const traffic = vitals !== null && hasTraffic(format) ? vitals.traffic : NO_TRAFFIC;

@@ -1,5 +1,6 @@
 import type { DeliveryServiceId } from '../../common/ids.ts';
 import { finish, type Work } from '../../common/work.ts';
+import type { ResponseCounts } from '../health/error-window.ts';
 import { fastestInterfaceKbps } from '../health/sample-values.ts';
 import type { Sample } from '../parse/sample.ts';
 import { counters, type DeliveryServiceLookup } from './delivery-service-lookup.ts';
@@ -136,4 +137,20 @@ function add(counts: Uint32Array, offset: number, high: number, low: number): vo
   const lowSum = (counts[offset + 1] ?? 0) + low;
   counts[offset + 1] = lowSum;
   counts[offset] = (counts[offset] ?? 0) + high + (lowSum >= LIMB ? 1 : 0);
+}
+
+const ERRORS = counters.indexOf('status_5xx');
+const STATUSES = counters.flatMap((name, index) => (name.startsWith('status_') ? [index] : []));
+
+/** Sums the responses of all delivery services. */
+export function sumResponses({ counts }: TrafficCounters): ResponseCounts {
+  let [all, errors] = [0, 0];
+  for (let start = 0; start < counts.length; start += COUNTS_PER_SERVICE) {
+    for (const counter of STATUSES) {
+      const count = (counts[start + 2 * counter] ?? 0) * LIMB + (counts[start + 2 * counter + 1] ?? 0);
+      all += count;
+      if (counter === ERRORS) errors += count;
+    }
+  }
+  return { all, errors };
 }

@@ -8,6 +8,7 @@ import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { PeerOpinion } from '../../peers/peer-answer.ts';
 import type { PollReview, Response } from '../../pipeline/poll-review.ts';
 import { CheckRequests } from './check-requests.ts';
+import { Checker } from './checker.ts';
 import { Checks } from './checks.ts';
 import { NewestStatuses } from './newest-statuses.ts';
 import { NEVER, type Observer } from './observation.ts';
@@ -18,8 +19,8 @@ import { OlderMonitors, type SecondOpinions } from './older-monitors.ts';
 import { OtherSites, type SitesConfig } from './other-sites.ts';
 import { OwnNetwork } from './own-network.ts';
 import { type OwnPoll, OwnPolls } from './own-polls.ts';
-import { checkResult, scheduledResult } from './poll-results.ts';
-import { type ExtraPollResult, Probes, type ProbeTarget, type SendPoll } from './probes.ts';
+import { scheduledResult } from './poll-results.ts';
+import { Probes, type ProbeTarget, type SendPoll } from './probes.ts';
 import type { Report, ReportRequest } from './report-format.ts';
 import { mergeReport, writeReport } from './reports.ts';
 import type { VerdictRules } from './timing.ts';
@@ -139,10 +140,18 @@ export class CdnVerdicts implements PollReview {
         if (isChange) notifyPeers();
       },
     });
+    const checker = new Checker({
+      ...options,
+      own: this.#own,
+      probes: this.#probes,
+      config: () => this.#config,
+      isCurrent: (address) => this.#addressOf(address.cache.name, address.family) === address,
+      onResponse: (address, poll, isUsable) => this.#recordResponse(address, poll, isUsable, now()),
+    });
     this.#checks = new Checks({
       maxRunning: MAX_CHECKS,
       isWitness: ({ path }) => observers.isWitness(this.#self, path),
-      start: (address, done) => this.#check(address, done),
+      start: (address, done) => checker.start(address, done),
     });
   }
 
@@ -167,7 +176,8 @@ export class CdnVerdicts implements PollReview {
 
   retried(cache: CacheName, family: Family): void {
     const address = this.#addressOf(cache, family);
-    if (address !== undefined && family !== this.#config?.missingFamily) this.#own.retried(address);
+    if (address === undefined || family === this.#config?.missingFamily) return;
+    if (!address.cache.state.toleratesFailure(family)) this.#own.retried(address);
   }
 
   polled(poll: ParsedPoll, response: Response): void {
@@ -363,32 +373,5 @@ export class CdnVerdicts implements PollReview {
     this.#checks.run(own, config.intervalMs, nowMs);
     this.#older.ask(older, config.intervalMs, nowMs);
     if (isWaiting || this.#own.isUnsure) this.#options.pollMonitors();
-  }
-
-  #check(address: Address, done: () => void): void {
-    const { sendPoll, pollSoon, now, wallNow } = this.#options;
-    const { cache, family } = address;
-    if (isPolledLocally(cache.state)) {
-      pollSoon(cache.name, family);
-      done();
-      return;
-    }
-    // Another monitor's request may arrive before the news of its failure.
-    if (now() < address.deadlineMs || !address.needsChecks) this.#probes.pollElsewhere(cache);
-    const isCurrent = (): boolean =>
-      this.#addressOf(cache.name, family) === address && !isPolledLocally(cache.state);
-    const onRetry = (): void => {
-      if (isCurrent()) this.#own.retried(address);
-    };
-    const record = (poll: ExtraPollResult | null): void => {
-      done();
-      if (poll === null || this.#config === null || !isCurrent()) return;
-      const result = checkResult(address, poll.evaluation, this.#config.pollingProtocol);
-      this.#recordResponse(address, poll, result.result !== 'failed' && poll.response === 'some', now());
-      this.#own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
-    };
-    const problem = this.#config?.unpollable.get(cache.name);
-    if (problem === undefined) sendPoll({ cache: cache.name, family, isProbe: false, onRetry }, record);
-    else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
   }
 }

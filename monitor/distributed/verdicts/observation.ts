@@ -46,6 +46,8 @@ export interface Observation {
   readonly sinceMs: number | null;
   /** The published `lastPoll`, on the observer's wall clock. */
   readonly lastPollMs: number | null;
+  /** The share of 5xx from 0 to 1. Absent if it is unknown. */
+  readonly errorShare?: number | undefined;
   /** Orders the observations of one observer, which may arrive over several routes. */
   readonly sequence: number;
   /** The time at which this monitor learned that the result had changed. */

@@ -2,6 +2,7 @@ import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.t
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import { isOverload } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
 import { isAnswer, NEVER, type Observation } from './observation.ts';
 import { pathKey } from './observers.ts';
@@ -150,6 +151,7 @@ const differs = (a: Observation, b: Observation): boolean =>
   a.isConfirmed !== b.isConfirmed ||
   a.isScheduled !== b.isScheduled ||
   hasLatePoll(a) !== hasLatePoll(b) ||
+  (a.result === 'unhealthy' && isOverload(a.verdict.cause) !== isOverload(b.verdict.cause)) ||
   (a.result === 'healthy' && !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
 
 const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;

@@ -19,7 +19,7 @@ import {
 } from './timing.ts';
 
 export interface ObservedCachesOptions {
-  readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'settle'>;
+  readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'settle' | 'adoptHoldsOf'>;
   readonly observers: Observers;
   readonly self: () => Observer;
   readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
@@ -87,6 +87,10 @@ export class ObservedCaches {
       (cache.addresses as Address[]).push(address);
     }
     return address;
+  }
+
+  adoptHoldOf({ name }: ObservedCache, { verdict }: Observation): void {
+    this.#options.states.adoptHoldsOf([[name, verdict]], this.#options.wallNow());
   }
 
   /** Applies the rule to a cache, and publishes the result. */
@@ -285,10 +289,16 @@ export class ObservedCaches {
       // A starting monitor prefers its own first polls to an old state.
       if (row === 'waiting' && state.verdict !== null) return;
       if (state.phase === 'starting' && (row === 'unknown' || row === 'no-state')) return;
-      const { observer, lastPollMs, atMs } = latest.by;
+      const { observer, lastPollMs, atMs, errorShare } = latest.by;
       const from = observer.group === self.group ? observer.name : observer.group;
       const receivedMs = row === 'unknown' ? wallNow() - Math.round(nowMs - atMs) : wallNow();
-      states.receive(name, { verdict, lastPollMs, from, receivedMs });
+      states.receive(name, {
+        verdict,
+        lastPollMs,
+        from,
+        receivedMs,
+        errorShare: row === 'unknown' ? undefined : errorShare,
+      });
     }
   }
 }

@@ -1,3 +1,4 @@
+import { isProtected } from '../../health/damping.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
@@ -6,7 +7,8 @@ import type { OwnNetwork } from './own-network.ts';
 import { networkToleranceMs } from './timing.ts';
 
 /** A finished poll or check by this monitor. */
-export interface OwnPoll extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs'> {
+export interface OwnPoll
+  extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare'> {
   readonly response: Response;
   readonly durationMs: number;
 }
@@ -79,7 +81,7 @@ export class OwnPolls {
   }
 
   record(address: Address, poll: OwnPoll): void {
-    const { result, verdict, isScheduled, lastPollMs } = poll;
+    const { result, verdict, isScheduled, lastPollMs, errorShare } = poll;
     const { own } = address;
     const atMs = this.#options.now();
     let sinceMs: number | null = null;
@@ -87,7 +89,16 @@ export class OwnPolls {
     if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
     else this.forgetFailures(address);
     if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
-    this.#publish(address, { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs });
+    this.#publish(address, {
+      result,
+      verdict,
+      isScheduled,
+      isConfirmed,
+      atMs,
+      sinceMs,
+      lastPollMs,
+      errorShare,
+    });
   }
 
   /** Turns the last scheduled poll into a check, because this monitor has stopped polling the cache. */
@@ -138,9 +149,10 @@ export class OwnPolls {
     for (const one of cache.addresses) if (one !== address) this.#confirmLater(one, nowMs);
     if (needsProof) testNetwork(address);
     // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
+    const mayBeUp = ({ own }: Address): boolean =>
+      own?.result !== 'unhealthy' || isProtected(cache.state.monitored);
     const other = cache.addresses.find(
-      (one) =>
-        cache.families.includes(one.family) && !this.#failures.has(one) && one.own?.result !== 'unhealthy',
+      (one) => cache.families.includes(one.family) && !this.#failures.has(one) && mayBeUp(one),
     );
     const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
     if (failures.count === 1 && other !== undefined) pollAgain(other);
@@ -206,7 +218,7 @@ export class OwnPolls {
 
   #publish(address: Address, poll: Omit<Observation, 'observer' | 'sequence' | 'changedMs'>): void {
     const { self, now, onObservation } = this.#options;
-    const { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs } = poll;
+    const { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs, errorShare } = poll;
     // The clock makes the sequence continue after a restart.
     const sequence = Math.max(Math.round(now()), (address.own?.sequence ?? 0) + 1);
     const observer = self();
@@ -219,6 +231,7 @@ export class OwnPolls {
       atMs,
       sinceMs,
       lastPollMs,
+      errorShare,
       sequence,
       changedMs: NEVER,
     };

@@ -1,10 +1,18 @@
 /** Turns this monitor's polls and checks into the results that it reports. */
 import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { isProtected, levelOf, verdictAt } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
-import { DOWN, failureVerdict, judge, type PollEvaluation, type Verdict } from '../../health/verdict.ts';
+import {
+  checkPoll,
+  DOWN,
+  failureVerdict,
+  judge,
+  type PollEvaluation,
+  type Verdict,
+} from '../../health/verdict.ts';
 import type { Observation } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 
@@ -21,7 +29,7 @@ export function scheduledResult(
     pollingProtocol,
     missingFamily,
   }: { readonly pollingProtocol: PollingProtocol; readonly missingFamily: Family | null },
-): (Result & Pick<Observation, 'lastPollMs'>) | null {
+): (Result & Pick<Observation, 'lastPollMs' | 'errorShare'>) | null {
   const { family, outcome } = poll;
   const verdict = verdictInService(state, poll, own?.verdict ?? null, pollingProtocol);
   if (state.decisiveMs !== poll.monotonicMs || verdict === null) return null;
@@ -34,6 +42,7 @@ export function scheduledResult(
     result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy',
     verdict,
     lastPollMs: state.lastPollMs,
+    errorShare: state.errorShare ?? undefined,
   };
 }
 
@@ -48,7 +57,10 @@ export function checkResult(
       result: 'failed',
       verdict: failureVerdict(inService, family, evaluation.reason, null, protocol),
     };
-  const verdict = judge(inService, family, evaluation, null, protocol);
+  const cause = checkPoll(inService, evaluation);
+  const verdict = isProtected(inService)
+    ? verdictAt(levelOf(cause), { cache: inService, family, before: null }, cause, protocol)
+    : judge(inService, family, evaluation, null, protocol);
   return { result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy', verdict };
 }
 

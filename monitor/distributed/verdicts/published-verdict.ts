@@ -1,6 +1,9 @@
 /** Turns the rule's decisions into the verdict and the status text that routers get. */
 import type { GroupName } from '../../../common/ids.ts';
-import type { SecondOpinion } from '../../health/cause.ts';
+import { HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
+import { isProtected } from '../../health/damping.ts';
+import { parseHold } from '../../health/hold.ts';
+import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
 import { parseStatusText, statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import { isAnswer, type Observation } from './observation.ts';
@@ -51,8 +54,11 @@ function answeredElsewhere(by: Observation, failed: readonly Observation[], addr
   const down = `down from ${isSameGroup ? namesOf(failed.map(({ observer }) => observer.name)) : groupsOf(failed)}`;
   const from = isSameGroup ? name : group;
   if (by.result === 'healthy') return { upFrom: group, text: `${down}, up from ${from}` };
-  if (by.isScheduled && !address.observations.includes(by))
-    return { upFrom: null, text: `overloaded when it last answered; down from ${groupsOf(failed)}` };
+  if (by.isScheduled && !address.observations.includes(by)) {
+    const isEjected = parseHold(statusText(by.verdict), 0)?.errors != null;
+    const state = isEjected ? 'held for errors' : 'overloaded';
+    return { upFrom: null, text: `${state} when it last answered; down from ${groupsOf(failed)}` };
+  }
   const reason = statusText(by.verdict).replace(/^\w+ - /, '');
   return { upFrom: null, text: `${down}, unhealthy from ${from} (${reason})` };
 }
@@ -82,8 +88,18 @@ export function cacheVerdict(parts: readonly AddressVerdict[]): {
   const [ipv4Available, ipv6Available] = [ipv4.by.result === 'healthy', ipv6.by.result === 'healthy'];
   const latest = one.by.atMs >= other.by.atMs ? one : other;
   const isAvailable = ipv4Available || ipv6Available;
-  return {
-    latest,
-    verdict: sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: latest.verdict.cause }),
-  };
+  const verdict = sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: latest.verdict.cause });
+  const { monitored } = latest.address.cache.state;
+  if (!isProtected(monitored)) return { latest, verdict };
+  const isOverloaded = ({ by, address }: AddressVerdict): boolean =>
+    by.result === 'unhealthy' && levelOver(by.verdict, address.family, monitored) === OVERLOADED;
+  const overload = [latest, one, other].find(isOverloaded)?.verdict.cause;
+  // A good poll over one family may still name an overload of the other that has ended since.
+  if (overload === undefined)
+    return {
+      latest,
+      verdict: isOverload(verdict.cause) ? { ...verdict, cause: isAvailable ? HEALTHY : NO_CAUSE } : verdict,
+    };
+  const usable = { ipv4Available: isOverloaded(ipv4), ipv6Available: isOverloaded(ipv6) };
+  return { latest, verdict: withOverload(verdict, overload, usable, monitored) };
 }

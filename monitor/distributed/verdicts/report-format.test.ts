@@ -26,7 +26,7 @@ describe('a report', () => {
 
   it('may lack the snapshot, and have additional members and row elements', () => {
     const { snapshot: _, ...short } = report;
-    const extended = { ...report, future: 1, ...withObservation([...observation, 'future']) };
+    const extended = { ...report, future: 1, ...withObservation([...observation, 1, 'future']) };
     for (const one of [report, short, extended]) assert.deepEqual(readReport(one), one);
   });
 

@@ -94,6 +94,7 @@ export type ObservationRow = readonly [
   sinceAgeMs: number | null,
   lastPoll: number | null,
   sequence: number,
+  errorsPerMille?: number,
 ];
 
 /** `LAST_STATE` marks the observation behind a state that no monitor can confirm now. */
@@ -155,6 +156,7 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
     orNull(age),
     orNull(integer),
     integer,
+    optional(age),
   );
   return checked(value, {
     cdn: text,

@@ -1,6 +1,7 @@
 /** Writes what this monitor knows into a report, and reads the reports of others. */
 import { type CacheName, cacheName, groupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { parseHold } from '../../health/hold.ts';
 import { parseStatusText, statusText } from '../../health/status-text.ts';
 import { sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import { NEVER, type Observation, type Observer } from './observation.ts';
@@ -46,7 +47,7 @@ export function writeReport(
     const { isAvailable, ipv4Available, ipv6Available } = one.verdict;
     const add = (): number =>
       verdicts.push([isAvailable, ipv4Available, ipv6Available, statusText(one.verdict)]) - 1;
-    return [
+    const row = [
       indexes.get(one.observer) ?? 0,
       getOrCreate(verdictIndexes, one.verdict, add),
       flagsOf(one) | extraFlags,
@@ -54,7 +55,8 @@ export function writeReport(
       ageOrNull(one.sinceMs),
       one.lastPollMs === null ? null : Math.round(one.lastPollMs - timeMs),
       one.sequence - timeMs,
-    ];
+    ] as const;
+    return one.errorShare === undefined ? row : [...row, Math.round(1000 * one.errorShare)];
   };
 
   const rows: CacheRow[] = [];
@@ -70,6 +72,13 @@ export function writeReport(
         const isNews =
           isChanged && (one.isScheduled || one.result !== 'failed' || one.changedMs >= request.cursor);
         if ((isNews || groups.has(one.observer.group)) && !isAsking(one.observer)) sent.push(rowOf(one, 0));
+        // The asking monitor may have restarted and forgotten its hold.
+        else if (
+          one.result === 'unhealthy' &&
+          isAsking(one.observer) &&
+          parseHold(statusText(one.verdict), timeMs)
+        )
+          sent.push(rowOf(one, FLAGS.LAST_STATE));
       }
       const { row, by } = address.decision;
       if (request.isWhole && row === 'unknown' && by !== null) sent.push(rowOf(by, FLAGS.LAST_STATE));
@@ -153,6 +162,7 @@ export function mergeReport(
     since,
     lastPoll,
     sequence,
+    errorsPerMille,
   ]: ObservationRow): Observation => ({
     observer: monitors[monitor] as Observer,
     result: flags & FLAGS.FAILED ? 'failed' : flags & FLAGS.UNHEALTHY ? 'unhealthy' : 'healthy',
@@ -162,6 +172,7 @@ export function mergeReport(
     atMs: sentMs - age,
     sinceMs: timeOf(since),
     lastPollMs: lastPoll === null ? null : report.timeMs + lastPoll,
+    errorShare: errorsPerMille === undefined ? undefined : Math.min(1, errorsPerMille / 1000),
     sequence: report.timeMs + sequence,
     changedMs: NEVER,
   });
@@ -177,6 +188,7 @@ export function mergeReport(
     for (const row of rows) {
       const one = observationOf(row);
       const { observer, isScheduled, result } = one;
+      if (result === 'unhealthy') caches.adoptHoldOf(cache, one);
       if (row[2] & FLAGS.LAST_STATE) address.offerLastState(one);
       else if (observer !== self) {
         if (address.add(one, self.group, nowMs)) changed.add(observer.group);

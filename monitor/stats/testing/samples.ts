@@ -86,7 +86,7 @@ export function monitoredWith({
 
 export function stateWith(monitored: MonitoredCache, isAvailable: boolean): CacheState {
   const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause: NO_CAUSE };
-  return { ...new TrackedCache(monitored), verdict };
+  return Object.assign(new TrackedCache(monitored), { verdict });
 }
 
 export function serviceWith(xmlId: string, parts: Partial<ServiceConfig> = {}): ServiceConfig {

@@ -1,0 +1,95 @@
+import type { CacheName } from '../../../common/ids.ts';
+import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
+import { isPolledLocally } from '../../health/cache-state.ts';
+import { isProtected, levelOf } from '../../health/damping.ts';
+import { levelOver } from '../../health/overload.ts';
+import { Streak } from '../../health/streak.ts';
+import { checkPoll, type PollEvaluation } from '../../health/verdict.ts';
+import { isAnswer } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+import type { OwnPolls } from './own-polls.ts';
+import { checkResult } from './poll-results.ts';
+import type { ExtraPollResult, Probes, SendPoll } from './probes.ts';
+
+export interface CheckerOptions {
+  readonly own: OwnPolls;
+  readonly probes: Probes;
+  readonly now: () => number;
+  readonly wallNow: () => number;
+  readonly sendPoll: SendPoll;
+  readonly pollSoon: (cache: CacheName, family: Family) => void;
+  readonly config: () => {
+    readonly pollingProtocol: PollingProtocol;
+    readonly unpollable: ReadonlyMap<CacheName, string>;
+  } | null;
+  /** Returns false once a new config has dropped the address. */
+  readonly isCurrent: (address: Address) => boolean;
+  readonly onResponse: (address: Address, poll: ExtraPollResult, isUsable: boolean) => void;
+}
+
+/** Polls a cache for the monitors that cannot reach it, and records the result. */
+export class Checker {
+  readonly #options: CheckerOptions;
+  /** The checks in a row of each protected address. */
+  readonly #streaks = new WeakMap<Address, Streak>();
+
+  constructor(options: CheckerOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `done` when the check has ended. */
+  start(address: Address, done: () => void): void {
+    const { own, probes, sendPoll, pollSoon, now, wallNow, config, onResponse } = this.#options;
+    const { cache, family } = address;
+    if (isPolledLocally(cache.state)) {
+      pollSoon(cache.name, family);
+      done();
+      return;
+    }
+    // Another monitor's request may arrive before the news of its failure.
+    if (now() < address.deadlineMs || !address.needsChecks) probes.pollElsewhere(cache);
+    const isCurrent = (): boolean => this.#options.isCurrent(address) && !isPolledLocally(cache.state);
+    const onRetry = (): void => {
+      if (isCurrent() && !this.#toleratesFailure(address)) own.retried(address);
+    };
+    const record = (poll: ExtraPollResult | null): void => {
+      done();
+      const protocol = config()?.pollingProtocol;
+      if (poll === null || protocol === undefined || !isCurrent()) return;
+      const result = checkResult(address, poll.evaluation, protocol);
+      onResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
+      if (this.#decides(address, poll.evaluation))
+        own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
+    };
+    const problem = config()?.unpollable.get(cache.name);
+    if (problem === undefined) sendPoll({ cache: cache.name, family, isProbe: false, onRetry }, record);
+    else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
+  }
+
+  /**
+   * Applies `health.fall` and `health.rise`. A failure waits only while this monitor's checks keep the cache up,
+   * because the owner has already waited for its own.
+   */
+  #decides(address: Address, evaluation: PollEvaluation): boolean {
+    const { monitored, verdict } = address.cache.state;
+    if (!isProtected(monitored) || verdict === null) return true;
+    const cause = checkPoll(monitored, evaluation);
+    const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
+    const streak = this.#streaks.get(address) ?? new Streak();
+    this.#streaks.set(address, streak);
+    streak.add(to);
+    if (cause.kind === 'not-available' || (to < from && !isAnswering(address))) return true;
+    return streak.isEnough(from, to, monitored.protection);
+  }
+
+  #toleratesFailure(address: Address): boolean {
+    const { monitored, verdict } = address.cache.state;
+    if (!isProtected(monitored) || !isAnswering(address)) return false;
+    const level = levelOver(verdict, address.family, monitored);
+    return this.#streaks.get(address)?.toleratesFailure(level, monitored.protection) ?? false;
+  }
+}
+
+/** Returns true if this monitor's last check was answered and has not expired. */
+const isAnswering = ({ own, observations }: Address): boolean =>
+  own !== null && isAnswer(own) && observations.includes(own);

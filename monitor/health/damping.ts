@@ -1,0 +1,127 @@
+import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Cause, PollCause } from './cause.ts';
+import { type Hold, holdText, isActive, nextHold, remainingHold } from './hold.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
+import {
+  despiteOverload,
+  FAILED,
+  hasSameFamilies,
+  isOverload,
+  type Level,
+  levelOver,
+  OVERLOADED,
+  PASSED,
+  withOverload,
+} from './overload.ts';
+import type { Protection } from './protection.ts';
+import { parseStatusText, statusText } from './status-text.ts';
+import { Streak } from './streak.ts';
+import { isGood, type Verdict, verdictAfter } from './verdict.ts';
+
+export type ProtectedCache = MonitoredCache & { readonly protection: Protection };
+
+/** Returns true if a cache is in service and has any protection. */
+export const isProtected = (cache: MonitoredCache): cache is ProtectedCache =>
+  cache.protection !== undefined && cache.status === 'REPORTED';
+
+/** What one poll found, and the verdict before it. */
+export interface Finding {
+  readonly cache: ProtectedCache;
+  readonly family: Family;
+  readonly cause: PollCause;
+  readonly before: Verdict | null;
+}
+
+export const levelOf = (cause: PollCause): Level =>
+  isGood(cause) ? PASSED : isOverload(cause) ? OVERLOADED : FAILED;
+
+/** Slows down the changes of one cache's verdict: it waits for `fall` or `rise` polls, and keeps holds. */
+export class Damping {
+  /** The latest hold. It stays after its end, so that a repeat is held for longer. */
+  hold: Hold | null;
+  readonly #ipv4 = new FamilyPolls();
+  readonly #ipv6 = new FamilyPolls();
+
+  constructor(hold: Hold | null) {
+    this.hold = hold;
+  }
+
+  /** The family whose latest poll was too little to change the verdict, or null if there is none. */
+  get undecidedFamily(): Family | null {
+    return this.#ipv4.isUndecided ? 'ipv4' : this.#ipv6.isUndecided ? 'ipv6' : null;
+  }
+
+  /**
+   * Counts a poll, and returns true if it may change the verdict.
+   *
+   * @param isStarting true while the verdict is not served yet. An overload then counts immediately, because
+   *   the first poll has no rate and always passes.
+   */
+  decides({ cache, family, cause, before }: Finding, isStarting: boolean): boolean {
+    const polls = this.#pollsOver(family);
+    const [from, to] = [levelOver(before, family, cache), levelOf(cause)];
+    // The cache asks for this itself, so neither its start nor its end waits.
+    const isRequest = cause.kind === 'not-available';
+    const isFirstAnswer = to !== FAILED && (isStarting || (!polls.hasDecided && to > from));
+    polls.add(to);
+    polls.isUndecided =
+      !isRequest && !isFirstAnswer && !polls.isEnough(polls.level(from), to, cache.protection);
+    if (!polls.isUndecided) polls.hasDecided = !isRequest;
+    return !polls.isUndecided;
+  }
+
+  /** Returns true if the next poll over a family may fail without changing the verdict. */
+  toleratesFailure(cache: ProtectedCache, family: Family, verdict: Verdict | null): boolean {
+    const polls = this.#pollsOver(family);
+    return polls.toleratesFailure(polls.level(levelOver(verdict, family, cache)), cache.protection);
+  }
+
+  /** Returns the verdict after a poll that decides, and starts or prolongs the hold after an overload. */
+  judge(finding: Finding, protocol: PollingProtocol, nowMs: number): Verdict {
+    const { cache, cause } = finding;
+    const level = levelOf(cause);
+    this.hold &&= remainingHold(this.hold, cache.protection, nowMs);
+    // A slow poll says more about one network path than about the cache.
+    const isSlow = cause.kind === 'threshold' && cause.violation.stat === 'queryTime';
+    const isEjected = isActive(this.hold, nowMs) && this.hold.errors !== null;
+    if (level === OVERLOADED && cache.protection.maxHoldMs > 0 && !isSlow && !isEjected)
+      this.hold = nextHold(this.hold, null, cache, nowMs);
+    if (level === FAILED || !isActive(this.hold, nowMs)) return verdictAt(level, finding, cause, protocol);
+    const reason =
+      this.hold.errors === null
+        ? level === OVERLOADED && statusText({ cause })
+        : `REPORTED - ${this.hold.errors}`;
+    const text = `${reason ? `${reason}; ` : 'REPORTED - '}${holdText(this.hold, nowMs)}`;
+    return verdictAt(isEjected ? FAILED : OVERLOADED, finding, parseStatusText(text), protocol);
+  }
+
+  #pollsOver(family: Family): FamilyPolls {
+    return family === 'ipv4' ? this.#ipv4 : this.#ipv6;
+  }
+}
+
+class FamilyPolls extends Streak {
+  /** False until a poll has decided. Until then one answer is enough to come up, but it takes `fall` failures. */
+  hasDecided = false;
+  isUndecided = false;
+
+  /** Returns the level that the next poll is compared with. */
+  level(served: Level): Level {
+    return this.hasDecided || served !== FAILED ? served : PASSED;
+  }
+}
+
+/** Like `judge`, but the verdict also says over which families the cache is merely overloaded. */
+export function verdictAt(
+  level: Level,
+  { cache, family, before }: Omit<Finding, 'cause'>,
+  cause: Cause,
+  protocol: PollingProtocol,
+): Verdict {
+  const verdict = verdictAfter(cache, family, level === PASSED, cause, before, protocol);
+  const usableBefore = before && despiteOverload(before, cache);
+  if (level !== OVERLOADED && usableBefore === before) return verdict;
+  const usable = verdictAfter(cache, family, level !== FAILED, cause, usableBefore, protocol);
+  if (hasSameFamilies(usable, verdict)) return verdict;
+  return withOverload(verdict, level === OVERLOADED ? cause : (before?.cause ?? cause), usable, cache);
+}

@@ -1,0 +1,34 @@
+/** Decides when a cache is polled before its regular time. */
+import type { CacheState } from './cache-state.ts';
+import { isProtected } from './damping.ts';
+import type { MonitoredCache } from './monitored-cache.ts';
+import { despiteOverload } from './overload.ts';
+import type { ParsedPoll } from './parsed-poll.ts';
+import { hasLostFamily, type Verdict } from './verdict.ts';
+
+/**
+ * Returns true if the other IP family should be polled now: a dead cache stays up until both have failed (D152).
+ * With protection, this includes a cache that is kept available, is ejected, or asks not to be used.
+ */
+export function needsOtherFamily(
+  { outcome, isUndecided }: ParsedPoll,
+  before: Verdict | null,
+  { monitored, verdict }: CacheState,
+): boolean {
+  if (isUndecided === true || verdict === before) return false;
+  if (!isProtected(monitored)) return outcome.kind === 'error' && hasLostFamily(before, verdict);
+  return hasLostFamily(
+    before && despiteOverload(before, monitored),
+    verdict && despiteOverload(verdict, monitored),
+  );
+}
+
+/**
+ * Returns the time from an undecided poll to the next one. The polls are spread, so that they outlast a short
+ * fault, and those of both families together fit into one interval.
+ */
+export function retryDelayMs(cache: MonitoredCache, intervalMs: number, pollDurationMs: number): number {
+  const { fall = 1, rise = 1 } = cache.protection ?? {};
+  const polls = (Math.max(fall, rise) + 1) * (cache.hasIpv4 && cache.hasIpv6 ? 2 : 1);
+  return Math.max(0, intervalMs / polls - pollDurationMs);
+}

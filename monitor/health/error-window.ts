@@ -1,0 +1,59 @@
+/** Measures the share of 5xx among the responses that a cache sends to its clients. */
+import type { PayloadStats } from '../parse/payload-stats.ts';
+import { parseStatNumber } from './thresholds.ts';
+
+/** Cumulative counters. */
+export interface ResponseCounts {
+  readonly all: number;
+  readonly errors: number;
+}
+
+/** Returns Traffic Server's own counters, or null if the payload lacks them. */
+export function responseCounts(stats: PayloadStats): ResponseCounts | null {
+  const all = parseStatNumber(stats.get('proxy.process.http.completed_requests'));
+  const errors = all === null ? null : parseStatNumber(stats.get('proxy.process.http.5xx_responses'));
+  return all === null || errors === null || !Number.isFinite(all + errors) ? null : { all, errors };
+}
+
+/** Fewer responses give no share, so that a handful of errors means nothing. */
+const MIN_RESPONSES = 100;
+
+/** A step is at least as long as Traffic Server takes to refresh its counters, and ends even without traffic. */
+const MIN_STEP_MS = 5000;
+const MAX_STEP_MS = 60_000;
+
+interface Reading extends ResponseCounts {
+  readonly timeMs: number;
+}
+
+/** A window over the last complete step and the current one. */
+export class ErrorWindow {
+  /** From 0 to 1, or null if the window has too few responses. */
+  share: number | null = null;
+  /** The time between the last two readings. */
+  intervalMs = 0;
+  #start: Reading;
+  #step: Reading;
+  #lastMs: number;
+
+  /** @param timeMs on the monotonic clock */
+  constructor(counts: ResponseCounts, timeMs: number) {
+    this.#start = this.#step = { ...counts, timeMs };
+    this.#lastMs = timeMs;
+  }
+
+  add({ all, errors }: ResponseCounts, timeMs: number): void {
+    const step = this.#step;
+    const ageMs = timeMs - step.timeMs;
+    // The counters start again when the cache restarts.
+    const hasRestarted = all < step.all || errors < step.errors;
+    if (hasRestarted || ageMs >= (all - step.all >= MIN_RESPONSES ? MIN_STEP_MS : MAX_STEP_MS)) {
+      this.#step = { all, errors, timeMs };
+      this.#start = hasRestarted ? this.#step : step;
+    }
+    const responses = all - this.#start.all;
+    this.share = responses < MIN_RESPONSES ? null : Math.min(1, (errors - this.#start.errors) / responses);
+    this.intervalMs = timeMs - this.#lastMs;
+    this.#lastMs = timeMs;
+  }
+}

@@ -1,0 +1,96 @@
+/** Keeps a cache out for a while after it was overloaded or served errors. */
+import type { CacheName } from '../../common/ids.ts';
+import { stableHash } from '../../common/strings.ts';
+import type { Protection } from './protection.ts';
+
+/** The latest of a series of holds. Times are in ms since the epoch. */
+export interface Hold {
+  /** The finding about 5xx responses, or null if the cache is held for overload. */
+  readonly errors: string | null;
+  /** The number of holds in the series, and the start of the first. */
+  readonly count: number;
+  readonly firstMs: number;
+  readonly untilMs: number;
+}
+
+/** A series ends when the cache has been back for this long. */
+const FORGET_MS = 10 * 60_000;
+
+const FIRST_OVERLOAD_HOLD_MS = 15_000;
+const FIRST_ERROR_HOLD_MS = 30_000;
+
+/** The limit for holds after errors if `health.hold.max.ms` is not set. */
+const MAX_ERROR_HOLD_MS = 300_000;
+
+export const isActive = (hold: Hold | null, nowMs: number): hold is Hold =>
+  hold !== null && nowMs < hold.untilMs;
+
+/** Returns the longest hold of this kind, or 0 if the profile has none. */
+function limitMs(errors: Hold['errors'], { maxHoldMs, maxErrorPercent }: Protection): number {
+  if (errors === null) return maxHoldMs;
+  return maxErrorPercent === 0 ? 0 : maxHoldMs || MAX_ERROR_HOLD_MS;
+}
+
+/** Returns the hold after a new finding. A finding during a hold prolongs it, and one after it is a repeat. */
+export function nextHold(
+  before: Hold | null,
+  errors: Hold['errors'],
+  { name, protection }: { readonly name: CacheName; readonly protection: Protection },
+  nowMs: number,
+): Hold {
+  const series = before !== null && (before.errors === null) === (errors === null) ? before : null;
+  const count = (series?.count ?? 0) + (isActive(series, nowMs) ? 0 : 1);
+  const limit = limitMs(errors, protection);
+  // A low limit still leaves room for three repeats.
+  const firstMs = errors === null ? Math.min(FIRST_OVERLOAD_HOLD_MS, limit / 8) : FIRST_ERROR_HOLD_MS;
+  // The name spreads the returns of a cachegroup, and gives all monitors the same time.
+  const spread = errors === null ? 1 - stableHash(name) / 2 ** 33 : 1;
+  const durationMs = spread * Math.min(limit, firstMs * 2 ** (count - 1));
+  return { errors, count, firstMs: series?.firstMs ?? nowMs, untilMs: nowMs + Math.round(durationMs) };
+}
+
+/**
+ * Returns what is left of a hold, or null if its series has ended. It never outlasts the limit, even if that
+ * was lowered, the clock was set back, or the hold comes from a monitor with another time.
+ */
+export function remainingHold(hold: Hold, protection: Protection, nowMs: number): Hold | null {
+  const limit = limitMs(hold.errors, protection);
+  if (limit === 0 || nowMs - hold.untilMs > FORGET_MS) return null;
+  return hold.untilMs > nowMs + limit ? { ...hold, untilMs: nowMs + limit } : hold;
+}
+
+const ORDINALS = 'first second third fourth fifth sixth seventh eighth ninth tenth'.split(' ');
+
+/** Returns a text such as `held until 03:12:45 UTC, third overload in 10 min`. */
+export function holdText({ errors, count, firstMs, untilMs }: Hold, nowMs: number): string {
+  const noun = errors === null ? 'overload' : 'ejection';
+  const nth = count <= ORDINALS.length ? `${ORDINALS[count - 1]} ${noun}` : `${noun} ${count}`;
+  const span = count === 1 ? '' : ` in ${Math.max(1, Math.ceil((nowMs - firstMs) / 60_000))} min`;
+  const time = new Date(Math.round(untilMs / 1000) * 1000).toISOString().slice(11, 19);
+  return `held until ${time} UTC, ${nth}${span}`;
+}
+
+const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
+
+/** Returns a text such as `share of 5xx too high (42 % > 10 %, cachegroup 0.1 %)`. */
+export const errorsText = (share: number, limitPercent: number, typicalShare: number): string =>
+  `share of 5xx too high (${percent(share)} > ${limitPercent} %, cachegroup ${percent(typicalShare)})`;
+
+const HOLD =
+  /^REPORTED - (?:(share of 5xx too high \([^()]{1,80}\)); |(?:[^;]+; )*?)held until (\d\d):(\d\d):(\d\d) UTC, (?:([a-z]+) )?(?:overload|ejection)(?: (\d{1,9}))?(?: in (\d{1,9}) min)?/;
+
+const DAY_MS = 86_400_000;
+
+/** Reads the hold in a status text, or returns null if there is none. Monitors pass holds on in this way. */
+export function parseHold(status: string, nowMs: number): Hold | null {
+  const found = HOLD.exec(status);
+  if (found === null) return null;
+  const [, errors = null, hours, minutes, seconds, ordinal = '', number, spanMinutes = 0] = found;
+  const timeOfDayMs = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
+  return {
+    errors,
+    count: Math.max(1, Number(number ?? ORDINALS.indexOf(ordinal) + 1)),
+    firstMs: nowMs - Number(spanMinutes) * 60_000,
+    untilMs: timeOfDayMs + Math.round((nowMs - timeOfDayMs) / DAY_MS) * DAY_MS,
+  };
+}

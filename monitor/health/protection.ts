@@ -1,0 +1,108 @@
+/** Reads the parameters of docs/protection.md. */
+import type { MonitoringConfig, Profile } from '../../common/traffic-ops/monitoring.ts';
+import type { ProtectionParameter } from '../../common/traffic-ops/parameters.ts';
+
+/** How a cache is protected from its health checks. A value of 0 turns its rule off. */
+export interface Protection {
+  /** Overloaded caches stay available if fewer than this share of the cachegroup pass their thresholds. */
+  readonly minPercent: number;
+  /** The same for all edge caches of the CDN. */
+  readonly cdnMinPercent: number;
+  /** The polls in a row that it takes to go down, and to come back. */
+  readonly fall: number;
+  readonly rise: number;
+  readonly maxHoldMs: number;
+  readonly maxErrorPercent: number;
+}
+
+export const NO_PROTECTION: Protection = {
+  minPercent: 0,
+  cdnMinPercent: 0,
+  fall: 1,
+  rise: 1,
+  maxHoldMs: 0,
+  maxErrorPercent: 0,
+};
+
+interface Range {
+  readonly min: number;
+  readonly max: number;
+  readonly isWhole: boolean;
+}
+
+const PERCENT: Range = { min: 0, max: 100, isWhole: false };
+const POLLS: Range = { min: 1, max: 100, isWhole: true };
+
+/** The status gives the end of a hold without a date, so it must be well below twelve hours away. */
+const MAX_HOLD_MS = 6 * 3_600_000;
+
+const PARAMETERS: readonly (readonly [ProtectionParameter, keyof Protection, Range])[] = [
+  ['health.min.available.percent', 'minPercent', PERCENT],
+  ['health.fall', 'fall', POLLS],
+  ['health.rise', 'rise', POLLS],
+  ['health.hold.max.ms', 'maxHoldMs', { min: 0, max: MAX_HOLD_MS, isWhole: true }],
+  ['health.errors.max.percent', 'maxErrorPercent', PERCENT],
+];
+
+/** The protections of a profile's edge caches and of its other caches. Undefined means none. */
+interface ProfileProtection {
+  readonly edge: Protection | undefined;
+  readonly other: Protection | undefined;
+  readonly warnings: readonly string[];
+}
+
+/** Thousands of caches share a profile, so they share these objects. */
+const known = new WeakMap<Profile, ProfileProtection>();
+
+/** Returns the protection of a cache, or undefined if all its rules are off. */
+export const protectionOf = (
+  profile: Profile,
+  config: MonitoringConfig,
+  isEdge: boolean,
+): Protection | undefined => readProfile(profile, config)[isEdge ? 'edge' : 'other'];
+
+/** Returns a warning for each value that is ignored. */
+export function protectionWarnings(config: MonitoringConfig): readonly string[] {
+  const warnings: string[] = [];
+  readCdnMinimum(config, (warning) => warnings.push(warning));
+  return [...warnings, ...[...config.profiles.values()].flatMap((one) => readProfile(one, config).warnings)];
+}
+
+function readProfile(profile: Profile, config: MonitoringConfig): ProfileProtection {
+  const cdnMinPercent = readCdnMinimum(config, () => {});
+  let found = known.get(profile);
+  if (found !== undefined && (found.edge?.cdnMinPercent ?? 0) === cdnMinPercent) return found;
+  const warnings: string[] = [];
+  const own = { ...NO_PROTECTION };
+  for (const [name, key, range] of PARAMETERS) {
+    const warn = (warning: string): void => void warnings.push(`profile "${profile.name}": ${warning}`);
+    own[key] = readNumber(name, profile.protection?.[name], range, warn);
+  }
+  const isOn = PARAMETERS.some(([, key]) => own[key] !== NO_PROTECTION[key]);
+  const other = isOn ? own : undefined;
+  found = { edge: cdnMinPercent > 0 ? { ...own, cdnMinPercent } : other, other, warnings };
+  known.set(profile, found);
+  return found;
+}
+
+function readCdnMinimum({ parameters }: MonitoringConfig, warn: (warning: string) => void): number {
+  const name = 'health.min.available.percent';
+  return readNumber(name, parameters.get(name), PERCENT, (text) => warn(`the monitors' profile: ${text}`));
+}
+
+/** Traffic Ops sends anything but a whole number as a string. */
+const DECIMAL = /^\s*(\d+(?:\.\d+)?)\s*(%?)\s*$/;
+
+/** Returns the lowest value, which turns the rule off, if the parameter is missing or invalid. */
+function readNumber(name: string, given: unknown, range: Range, warn: (warning: string) => void): number {
+  const { min, max, isWhole } = range;
+  if (given === undefined) return min;
+  const [, digits, percentSign] = (typeof given === 'string' && DECIMAL.exec(given)) || [];
+  const value = typeof given === 'number' ? given : percentSign && isWhole ? Number.NaN : Number(digits);
+  if (value >= min && value <= max && (!isWhole || Number.isInteger(value))) return value;
+  const wanted = `${isWhole ? 'a whole number' : 'a number'} from ${min} to ${max}`;
+  warn(
+    `${name} is ${JSON.stringify(given).slice(0, 100)}, so it is ignored; set it in Traffic Ops to ${wanted}`,
+  );
+  return min;
+}
