@@ -9,6 +9,7 @@ import {
 } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { type Random, seededRandom } from '../../../sim/seeded-random.ts';
+import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
 import type { VerdictRules } from '../verdicts/timing.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
@@ -24,6 +25,7 @@ export interface CdnOptions extends Partial<VerdictRules> {
   readonly roundTripMs?: number;
   readonly timeoutMs?: number;
   readonly families?: readonly Family[];
+  readonly protection?: Partial<Protection>;
   readonly seed?: number;
 }
 
@@ -45,6 +47,7 @@ export class SimulatedCdn implements World {
   readonly groupsPerSite: number;
   readonly timeoutMs: number;
   readonly families: readonly Family[];
+  readonly protection: Protection | undefined;
   readonly caches: readonly SimulatedCache[];
   /** Dead monitors stay in the list until they are started again. */
   readonly monitors: SimulatedMonitor[] = [];
@@ -68,6 +71,7 @@ export class SimulatedCdn implements World {
       roundTripMs = 300,
       timeoutMs = 2000,
       families = ['ipv4'],
+      protection,
       seed = 1,
       ...rules
     } = options;
@@ -76,6 +80,7 @@ export class SimulatedCdn implements World {
     this.groupsPerSite = groupsPerSite;
     this.timeoutMs = timeoutMs;
     this.families = families;
+    this.protection = protection && { ...NO_PROTECTION, ...protection };
     this.roundTripMs = (site, other) => (site === other ? 2 : roundTripMs);
     this.caches = Object.entries(groups).flatMap(([site, { cachegroups }]) =>
       Object.entries(cachegroups).flatMap(([cachegroup, length]) =>

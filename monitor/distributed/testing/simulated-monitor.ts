@@ -1,30 +1,18 @@
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import {
-  type CacheName,
-  cachegroupName,
-  type GroupName,
-  type MonitorName,
-  monitorName,
-} from '../../../common/ids.ts';
+import { type CacheName, type GroupName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
-import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
+import { type CacheState, hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
+import { needsOtherFamily, retryDelayMs } from '../../health/early-polls.ts';
 import { LocalPolls } from '../../health/local-polls.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { ReadinessGate } from '../../health/readiness-gate.ts';
-import {
-  configOf,
-  failedPoll,
-  goodPoll,
-  monitoredCache,
-  sampleOf,
-  serverOf,
-} from '../../health/testing/builders.ts';
-import { DOWN } from '../../health/verdict.ts';
+import { configOf } from '../../health/testing/builders.ts';
+import { DOWN, type Verdict } from '../../health/verdict.ts';
 import { CombinedStates } from '../../peers/combined-states.ts';
+import { ErrorOutliers, REVIEW_MS } from '../../peers/error-outliers.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import { PEERS, PeerStates } from '../../peers/peer-states.ts';
 import { markFarCaches } from '../group-plan.ts';
@@ -34,12 +22,10 @@ import { CdnVerdicts, TICK_MS } from '../verdicts/cdn-verdicts.ts';
 import type { SendPoll } from '../verdicts/probes.ts';
 import type { Report } from '../verdicts/report-format.ts';
 import { SimulatedLink, SPACING_MS } from './simulated-link.ts';
-import { SimulatedConnection, type SimulatedResult } from './simulated-polls.ts';
+import { parsedPoll, SimulatedConnection } from './simulated-polls.ts';
 import { sitePlanOf } from './simulated-sites.ts';
+import { monitoredCachesOf, snapshotOf } from './simulated-snapshot.ts';
 import type { SimulatedCache, SimulatedSnapshot, World, WorldMonitor } from './world.ts';
-
-const UNHEALTHY = { ...sampleOf(), notAvailable: true };
-const SAMPLES = { healthy: sampleOf(), overloaded: UNHEALTHY, full: UNHEALTHY };
 
 interface Schedule {
   readonly cache: SimulatedCache;
@@ -59,6 +45,7 @@ export class SimulatedMonitor implements WorldMonitor {
   /** Caches that were logged because their new owner does not report them. */
   readonly overdue: CacheName[] = [];
   readonly states: CacheStates;
+  readonly outliers: ErrorOutliers;
   readonly verdicts: CdnVerdicts;
   readonly ownership: CacheOwnership;
   readonly #cdn: World;
@@ -83,7 +70,9 @@ export class SimulatedMonitor implements WorldMonitor {
       () => {},
       (state, ms) => this.#combined.localChanged(state, ms),
       () => this.#gate.update(),
+      () => waiting() === null,
     );
+    this.outliers = new ErrorOutliers(states);
     this.states = states;
     this.#combined = new CombinedStates({
       ...{
@@ -132,38 +121,18 @@ export class SimulatedMonitor implements WorldMonitor {
     }
     this.every(TICK_MS, () => this.verdicts.tick());
     this.every(1000, () => this.#tick());
+    if (cdn.protection)
+      this.every(REVIEW_MS, () => this.outliers.review(this.#combined.sorted, now(), now()));
     this.pollMonitors();
   }
 
   apply(assignment: AssignmentDocument, own: SimulatedSnapshot): void {
     this.#applyAgain = () => this.apply(assignment, own);
     const { rules, clock, families, timeoutMs, caches } = this.#cdn;
-    const servers = caches
-      .filter(({ name }) => own.statuses.get(name) !== 'missing')
-      .map(({ name, cachegroup }) =>
-        serverOf({
-          name,
-          cachegroup: cachegroupName(cachegroup),
-          status: own.statuses.get(name) ?? 'REPORTED',
-        }),
-      );
-    const snapshot = {
-      crConfig: { stats: { date: own.date } },
-      monitoring: { caches: new Map(servers.map((one) => [one.name, one])) },
-    };
     const sites = this.#sitesOf(assignment);
     const document = sites?.document ?? { ...assignment, group: this.group };
     const otherGroups = document.groups.filter(({ isSite }) => !isSite).length - 1;
-    const all = [
-      ...this.verdicts.statuses.apply(snapshot as unknown as Snapshot).monitoring.caches.values(),
-    ].map((server) =>
-      monitoredCache({
-        name: server.name,
-        server,
-        status: server.status as 'REPORTED',
-        hasIpv6: families.includes('ipv6'),
-      }),
-    );
+    const all = monitoredCachesOf(this.#cdn, this.verdicts.statuses.apply(snapshotOf(this.#cdn, own)));
     const monitoredCaches = markFarCaches(all, document);
     const times = {
       startTimeoutMs: 4 * rules.intervalMs,
@@ -214,6 +183,10 @@ export class SimulatedMonitor implements WorldMonitor {
 
   isAvailable(cache: CacheName): boolean {
     return this.#combined.get(cache)?.isAvailable ?? false;
+  }
+
+  verdictOn(cache: CacheName): Verdict {
+    return this.#combined.get(cache)?.verdict ?? DOWN;
   }
 
   polls(cache: CacheName): boolean {
@@ -281,6 +254,7 @@ export class SimulatedMonitor implements WorldMonitor {
       this.#members.record({ peer, endMs: nowMs, monotonicMs: nowMs, outcome }),
       nowMs,
     );
+    if (typeof raw !== 'string') this.states.adoptHoldsOf(raw.caches, nowMs);
     const hasMoved =
       this.#cutOffReason === null &&
       this.ownership.memberPolled(peer, typeof raw === 'string' ? raw : 'answered', nowMs);
@@ -342,13 +316,21 @@ export class SimulatedMonitor implements WorldMonitor {
     const family = families[schedule.turn++ % families.length] ?? 'ipv4';
     const onRetry = (): void => void (this.polls(cache.name) && this.verdicts.retried(cache.name, family));
     schedule.isRunning = true;
-    this.#connection('poll', cache, family).fetch('if-open', onRetry, (result) => {
+    const state = this.states.get(cache.name) as CacheState;
+    const retries = state.toleratesFailure(family) ? 'if-silent' : 'if-open';
+    this.#connection('poll', cache, family).fetch(retries, onRetry, (result) => {
       schedule.isRunning = false;
       if (!this.polls(cache.name)) return;
-      const parsed = this.#parsed(cache.name, family, result);
+      const parsed = parsedPoll(cache, family, result, this.#cdn.clock.nowMs);
+      const before = state.verdict;
       const poll: ParsedPoll = this.verdicts.isUndecided(parsed) ? { ...parsed, isUndecided: true } : parsed;
       if (this.states.record(poll)) this.#announce();
       this.verdicts.polled(poll, result.response);
+      if (needsOtherFamily(poll, before, state))
+        this.#pollSoon(cache.name, family === 'ipv4' ? 'ipv6' : 'ipv4');
+      if (state.undecidedFamily === null) return;
+      const delayMs = retryDelayMs(state.monitored, this.#cdn.rules.intervalMs, poll.durationMs);
+      this.after(delayMs, () => state.undecidedFamily && this.#pollSoon(cache.name, state.undecidedFamily));
     });
   }
 
@@ -362,7 +344,13 @@ export class SimulatedMonitor implements WorldMonitor {
       const seen = result.result === 'full' ? { ...result, result: 'healthy' as const } : result;
       done(
         monitored
-          ? { ...result, evaluation: new LocalPolls().record(monitored, this.#parsed(name, family, seen)) }
+          ? {
+              ...result,
+              evaluation: new LocalPolls().record(
+                monitored,
+                parsedPoll(cache, family, seen, this.#cdn.clock.nowMs),
+              ),
+            }
           : null,
       );
     });
@@ -374,10 +362,5 @@ export class SimulatedMonitor implements WorldMonitor {
       `${purpose} ${cache.name} ${family}`,
       () => new SimulatedConnection(this.#cdn, this, cache, family),
     );
-  }
-
-  #parsed(cache: CacheName, family: Family, { result, durationMs }: SimulatedResult): ParsedPoll {
-    const poll = { cache, family, endMs: this.#cdn.clock.nowMs, durationMs };
-    return result === 'error' ? failedPoll(poll) : goodPoll(poll, SAMPLES[result]);
   }
 }

@@ -1,4 +1,6 @@
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { failedPoll, goodPoll, sampleOf } from '../../health/testing/builders.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import type { SimulatedCache, World, WorldMonitor } from './world.ts';
 
@@ -6,6 +8,20 @@ export interface SimulatedResult {
   readonly result: 'healthy' | 'overloaded' | 'full' | 'error';
   readonly response: Response;
   readonly durationMs: number;
+}
+
+const UNHEALTHY = { ...sampleOf(), notAvailable: true };
+const SAMPLES = { healthy: sampleOf(), overloaded: UNHEALTHY, full: UNHEALTHY };
+
+export function parsedPoll(
+  { name: cache, sample }: SimulatedCache,
+  family: Family,
+  { result, durationMs }: SimulatedResult,
+  endMs: number,
+): ParsedPoll {
+  const poll = { cache, family, endMs, durationMs };
+  if (result === 'error') return failedPoll(poll);
+  return goodPoll(poll, (result === 'healthy' && sample?.()) || SAMPLES[result]);
 }
 
 /** Polls one cache as `RetryingConnection` does. A request that meets a silent path is lost for good. */
@@ -23,9 +39,10 @@ export class SimulatedConnection {
     this.#family = family;
   }
 
-  /** @param retries whether a silent request is retried after half the timeout; a refused one is unless `never` */
+  /** @param retries whether a silent request is retried after half the timeout; a refused one is unless `never`
+   *   or `if-silent` */
   fetch(
-    retries: 'always' | 'if-open' | 'never',
+    retries: 'always' | 'if-open' | 'if-silent' | 'never',
     onRetry: () => void,
     done: (result: SimulatedResult) => void,
   ): void {
@@ -43,7 +60,9 @@ export class SimulatedConnection {
     const first = this.#send(this.#isOpen);
     const isRetried =
       retries !== 'never' &&
-      (first === null ? retries === 'always' || this.#isOpen : first.response === 'none');
+      (first === null
+        ? retries === 'always' || this.#isOpen
+        : first.response === 'none' && retries !== 'if-silent');
     if (!isRetried) wait(first, timeoutMs);
     else
       this.#monitor.after(timeoutMs / 2, () => {

@@ -3,6 +3,8 @@ import type { AssignmentDocument } from '../../../common/assignment/document.ts'
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { Random } from '../../../sim/seeded-random.ts';
+import type { Protection } from '../../health/protection.ts';
+import type { Sample } from '../../parse/sample.ts';
 import type { PeerAnswer } from '../../peers/peer-answer.ts';
 import type { CdnVerdicts } from '../verdicts/cdn-verdicts.ts';
 import type { Report } from '../verdicts/report-format.ts';
@@ -16,6 +18,8 @@ export interface SimulatedCache {
   readonly site: string;
   /** `full`: over its bandwidth limit, which only scheduled polls measure. */
   state: 'healthy' | 'overloaded' | 'full' | 'silent' | 'refusing' | 'erroring';
+  /** What it answers while it is `healthy`. A load above 25 violates its threshold. */
+  sample?: () => Sample;
 }
 
 export type PathState = 'open' | 'silent' | 'refused' | 'forbidden';
@@ -32,6 +36,7 @@ export interface World {
   readonly rules: VerdictRules;
   readonly timeoutMs: number;
   readonly families: readonly Family[];
+  readonly protection: Protection | undefined;
   readonly caches: readonly SimulatedCache[];
   readonly monitors: readonly WorldMonitor[];
   readonly document: AssignmentDocument;

@@ -1,0 +1,194 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName } from '../../../common/ids.ts';
+import { randomRuns } from '../../../common/testing/full-run.ts';
+import type { Protection } from '../../health/protection.ts';
+import { statusText } from '../../health/status-text.ts';
+import { sampleOf } from '../../health/testing/builders.ts';
+import { assertDown, forbidDown, kill, started } from '../testing/scenarios.ts';
+import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
+import type { SimulatedCache } from '../testing/world.ts';
+
+const BOTH = ['ipv4', 'ipv6'] as const;
+const groupsOf = (members: number) => ({
+  emea: { members, cachegroups: { lon: 4 } },
+  amer: { members: 1, cachegroups: { nyc: 1 } },
+  apac: { members: 1, cachegroups: { tyo: 1 } },
+});
+
+const SETUPS: Readonly<Record<string, Partial<CdnOptions>>> = {
+  'redundancy All': { groups: groupsOf(2) },
+  'redundancy 1 and both IP families': { groups: groupsOf(2), redundancy: 1, families: BOTH },
+  'redundancy 2, pessimistic': { groups: groupsOf(3), redundancy: 2, protocol: 'pessimistic' },
+  'one member': { groups: groupsOf(1) },
+  sites: { groups: groupsOf(2), groupsPerSite: 2 },
+};
+
+const SEEDS = randomRuns(1, 20).numRuns;
+const FIRST = cacheName('lon-0');
+const first = ({ caches }: SimulatedCdn) => caches[0] as SimulatedCache;
+
+function setLoad({ caches }: SimulatedCdn, count: number, load: number): void {
+  const sample = sampleOf({ loadAverages: [load, 0, 0] });
+  for (const cache of caches.slice(0, count)) cache.sample = () => sample;
+}
+
+/** Runs until every monitor that serves has this verdict on the first cache, and returns the time it took. */
+function msUntil(cdn: SimulatedCdn, isAvailable: boolean): number {
+  for (let ms = 0; ms < 600_000; ms += 100) {
+    if (cdn.alive.every((one) => !one.answers || one.isAvailable(FIRST) === isAvailable)) return ms;
+    cdn.run(100);
+  }
+  throw new Error(`the first cache never becomes ${isAvailable ? 'available' : 'unavailable'}`);
+}
+
+/** Fails if a monitor that serves has the first cache available within this time. */
+function staysDown(cdn: SimulatedCdn, ms: number): void {
+  for (let left = ms; left > 0; left -= 100)
+    for (const one of cdn.run(100).alive)
+      assert.ok(!one.answers || !one.isAvailable(FIRST), `${one.name} has it up, ${left} ms early`);
+}
+
+/** Each cache gets 1,000 requests a second while routers see it available. */
+function serveErrors(cdn: SimulatedCdn, shareOf: (cache: SimulatedCache) => number): void {
+  for (const cache of cdn.caches) {
+    let [all, errors, lastMs] = [0, 0, cdn.clock.nowMs];
+    cache.sample = () => {
+      const requests = cdn.alive.at(-1)?.isAvailable(cache.name) ? cdn.clock.nowMs - lastMs : 0;
+      [all, errors, lastMs] = [all + requests, errors + requests * shareOf(cache), cdn.clock.nowMs];
+      const stats = {
+        'proxy.process.http.completed_requests': all,
+        'proxy.process.http.5xx_responses': errors,
+      };
+      return sampleOf({ stats });
+    };
+  }
+}
+
+for (const [setup, options] of Object.entries(SETUPS)) {
+  describe(`protection with ${setup}`, () => {
+    type Start = (protection?: Partial<Protection>) => SimulatedCdn;
+    const scenario = (title: string, play: (start: Start) => void): void =>
+      void it(title, () => {
+        for (let seed = 1; seed <= SEEDS; seed++)
+          play((protection) =>
+            started(new SimulatedCdn({ groups: {}, ...options, seed, ...(protection && { protection }) })),
+          );
+      });
+
+    scenario('keeps the same caches on every monitor, but not one that dies', (start) => {
+      const cdn = start({ minPercent: 75 });
+      setLoad(cdn, 1, 30);
+      assertDown(cdn.run(10_000), ['lon-0']);
+      setLoad(cdn, 3, 30);
+      forbidDown(cdn.run(10_000));
+      for (const monitor of cdn.run(20_000).alive) {
+        const { ipv4Available, ipv6Available, ...verdict } = monitor.verdictOn(FIRST);
+        assert.match(statusText(verdict), /kept available: only 1 of 4 caches/);
+        assert.deepEqual([ipv4Available, ipv6Available], [true, cdn.families.length === 2]);
+      }
+      cdn.onVerdict = () => {};
+      first(cdn).state = 'silent';
+      assertDown(cdn.run(9000), ['lon-0']);
+      first(cdn).state = 'healthy';
+      setLoad(cdn, 3, 1);
+      setLoad(cdn, 1, 30);
+      assertDown(cdn.run(10_000), ['lon-0']);
+    });
+
+    scenario('applies the minimum of the CDN across groups, also with a link that fails one way', (start) => {
+      const cdn = start({ cdnMinPercent: 30 });
+      cdn.canConnect = (from, to) => from.group !== 'apac' || to.group !== 'emea';
+      setLoad(cdn, 4, 30);
+      assertDown(cdn.run(15_000), ['lon-0', 'lon-1', 'lon-2', 'lon-3']);
+      setLoad(cdn, 6, 30);
+      assertDown(cdn.run(15_000), []);
+    });
+
+    for (const state of ['erroring', 'refusing', 'silent'] as const) {
+      scenario(`ignores a cache that is ${state} for less than health.fall polls`, (start) => {
+        const cdn = start({ fall: 3 });
+        forbidDown(cdn);
+        for (let round = 0; round < 8; round++) {
+          first(cdn).state = state;
+          cdn.run(state === 'silent' ? 3000 : 700);
+          first(cdn).state = 'healthy';
+          cdn.run(6700);
+        }
+      });
+    }
+
+    for (const state of ['erroring', 'refusing'] as const) {
+      scenario(`adds less than one interval for a cache that is ${state}`, (start) => {
+        const [plain = 0, damped = 0] = [start({ fall: 1 }), start({ fall: 3 })].map((cdn) => {
+          first(cdn).state = state;
+          return msUntil(cdn, false);
+        });
+        assert.ok(damped < plain + 3000, `${plain} and ${damped} ms`);
+      });
+    }
+
+    scenario('does not take a cache back for single answers, not even to a check', (start) => {
+      const cdn = start({ rise: 3 });
+      first(cdn).state = 'erroring';
+      msUntil(cdn, false);
+      for (let round = 0; round < 8; round++) {
+        staysDown(cdn, 4000);
+        first(cdn).state = 'healthy';
+        staysDown(cdn, 700);
+        first(cdn).state = 'erroring';
+      }
+      first(cdn).state = 'healthy';
+      assert.ok(msUntil(cdn, true) < 7000);
+    });
+
+    const faults: Readonly<Record<string, (cdn: SimulatedCdn) => void>> = {
+      'a restart of each member': (cdn) => {
+        for (const monitor of cdn.alive.filter(({ group }) => group === 'emea')) {
+          monitor.isAlive = false;
+          staysDown(cdn.start(), 12_000);
+        }
+      },
+      'a failover and its end': (cdn) => {
+        kill(cdn, 'emea');
+        staysDown(cdn, 35_000);
+        cdn.start();
+      },
+    };
+    for (const [fault, cause] of Object.entries(faults)) {
+      scenario(`keeps a hold through ${fault}`, (start) => {
+        const cdn = start({ maxHoldMs: 600_000 });
+        for (let round = 0; round < 4; round++) {
+          msUntil(cdn, true);
+          setLoad(cdn.run(7000), 1, 30);
+          setLoad(cdn.run(7000), 1, 1);
+        }
+        // The fourth hold lasts between one and two minutes.
+        const startMs = cdn.clock.nowMs;
+        cause(cdn);
+        staysDown(cdn, startMs + 55_000 - cdn.clock.nowMs);
+        assert.ok(msUntil(cdn, true) < 75_000);
+      });
+    }
+
+    scenario('ejects only one of two bad caches, shows the other everywhere, and tries again', (start) => {
+      const cdn = start({ maxErrorPercent: 10 });
+      serveErrors(cdn, ({ name }) => (name === 'lon-0' || name === 'lon-1' ? 0.9 : 0));
+      assertDown(cdn.run(30_000), ['lon-0']);
+      for (const { outliers } of cdn.alive) assert.equal(outliers.get(cacheName('lon-1'))?.typicalShare, 0);
+      serveErrors(cdn, () => 0);
+      assertDown(cdn.run(40_000), []);
+    });
+
+    scenario('ejects nothing for a broken origin', (start) => {
+      const cdn = start({ maxErrorPercent: 10 });
+      let share = 0;
+      serveErrors(cdn, () => share);
+      forbidDown(cdn.run(15_000));
+      share = 0.8;
+      cdn.run(30_000);
+      share = 0;
+      cdn.run(30_000);
+    });
+  });
+}

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName } from '../../common/ids.ts';
+import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
+
+const outliers = ({ caches, first }: ProtectedCdn) =>
+  caches.map(({ monitored }) => monitored.name).filter((name) => first.outliers.get(name) !== null);
+
+describe('a cache with far more 5xx than its cachegroup', () => {
+  it('is found without any parameter, and stays available', () => {
+    const cdn = new ProtectedCdn({}).set(firstOf('a', 8), { errorShare: 0.01 });
+    cdn.set(['a0'], { errorShare: 0.5 }).set(['a1'], { errorShare: 0.07 }).run(30);
+    assert.deepEqual([outliers(cdn), cdn.down], [['a0'], []]);
+    const { share, typicalShare } = cdn.first.outliers.get(cacheName('a0')) ?? {};
+    assert.deepEqual([share, typicalShare], [0.5, 0.01]);
+    assert.deepEqual(outliers(cdn.set(['a0'], { errorShare: 0 }).run(10)), []);
+  });
+});
+
+for (const [monitors, protocol] of [
+  [1, 'optimistic'],
+  [2, 'optimistic'],
+  [2, 'pessimistic'],
+] as const) {
+  describe(`health.errors.max.percent 10, with ${monitors} ${protocol} monitors`, () => {
+    const start = (more = {}) => new ProtectedCdn({ monitors, protocol, maxErrorPercent: 10, ...more });
+    const neverEjects = (cdn: ProtectedCdn) => cdn.run(120, () => assert.deepEqual(cdn.down, []));
+
+    it('ejects a cache for longer each time, and takes it back when it is repaired', () => {
+      const cdn = start({ cachegroups: { a: 3 } })
+        .run(10)
+        .set(['a0'], { errorShare: 1 });
+      const cycle = () => [cdn.runUntil('a0', false), cdn.runUntil('a0', true)];
+      // The first second of each hold passes before the next poll.
+      assert.deepEqual([cycle(), cycle(), cycle()].flat(), [12, 29, 12, 59, 12, 119]);
+      cdn.runUntil('a0', false);
+      assert.match(
+        cdn.status('a0'),
+        /^REPORTED - share of 5xx too high \(100 % > 10 %, cachegroup 0 %\); held until 03:\d\d:\d\d UTC, fourth ejection in 5 min$/,
+      );
+      cdn.set(['a0'], { errorShare: 0 }).runUntil('a0', true);
+      neverEjects(cdn);
+    });
+
+    it('ejects nothing for a broken origin, even if one cache shows it first', () => {
+      neverEjects(start().set(['a0'], { errorShare: 0.6 }).run(7).set(firstOf('a', 8), { errorShare: 0.6 }));
+    });
+
+    it('ejects nothing for a handful of requests, a short burst, or a share below the limit', () => {
+      const cdn = start().run(10).set(['a0'], { errorShare: 1, requestsPerSecond: 0.5 });
+      cdn.set(['a1'], { errorShare: 0.09 }).set(['a2'], { errorShare: 1 });
+      neverEjects(cdn.run(2).set(['a2'], { errorShare: 0 }));
+    });
+
+    for (const [size, most] of [
+      [1, 0],
+      [2, 1],
+      [8, 1],
+      [20, 2],
+    ] as const) {
+      it(`lets a bad object that moves on take out ${most} of ${size} caches`, () => {
+        const cdn = start({ cachegroups: { a: size } });
+        const all = firstOf('a', size);
+        let mostDown = 0;
+        cdn.run(150, () => {
+          const { down } = cdn;
+          mostDown = Math.max(mostDown, down.length);
+          cdn
+            .set(all, { errorShare: 0 })
+            .set(all.filter((name) => !down.includes(name)).slice(0, 1), { errorShare: 0.3 });
+        });
+        assert.equal(mostDown, most);
+      });
+    }
+
+    it('chooses the cache that serves only errors, and a minimum does not keep it', () => {
+      const cdn = start({ minPercent: 100 }).set(['a0'], { errorShare: 0.2 }).set(['a5'], { errorShare: 1 });
+      assert.deepEqual(cdn.run(20).down, ['a5']);
+      assert.deepEqual(cdn.set(firstOf('a', 8), { answer: 'overloaded' }).run(2).down, ['a5']);
+    });
+  });
+}
+
+it('continues an ejection after a restart', () => {
+  const cdn = new ProtectedCdn({ monitors: 2, maxErrorPercent: 10 }).set(['a0'], { errorShare: 1 });
+  cdn.runUntil('a0', false);
+  const monitor = cdn.restart(1);
+  cdn.run(20, () => assert.deepEqual(cdn.down, ['a0']));
+  assert.equal(cdn.status('a0', monitor), cdn.status('a0'));
+});

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName } from '../../common/ids.ts';
+import { NO_PROTECTION } from '../health/protection.ts';
+import { parseStatusText, statusText } from '../health/status-text.ts';
+import { DOWN } from '../health/verdict.ts';
+import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
+
+const TOO_HIGH = 'loadavg too high (30.00 > 25.00)';
+const overloaded = { answer: 'overloaded' } as const;
+
+for (const [monitors, protocol] of [
+  [1, 'optimistic'],
+  [3, 'optimistic'],
+  [3, 'pessimistic'],
+] as const) {
+  describe(`a minimum of 75 %, with ${monitors} ${protocol} monitors`, () => {
+    const start = (more = {}) => new ProtectedCdn({ monitors, protocol, minPercent: 75, ...more });
+
+    it('keeps all overloaded caches once too few pass, and ends by itself', () => {
+      const cdn = start().set(['a0', 'a1'], overloaded).run(1);
+      assert.deepEqual(cdn.down, ['a0', 'a1']);
+      cdn.set(['a2', 'a3'], overloaded).run(60, () => assert.deepEqual(cdn.down, []));
+      for (const monitor of cdn.monitors) {
+        const kept = `REPORTED - kept available: only 4 of 8 caches pass their thresholds; ${TOO_HIGH}`;
+        assert.equal(cdn.status('a0', monitor), kept);
+        const raw = monitor.raw?.caches.get(cacheName('a0'));
+        assert.deepEqual([raw?.isAvailable, statusText(raw)], [false, `REPORTED - ${TOO_HIGH}`]);
+      }
+      cdn.set(['a1', 'a2', 'a3'], { answer: 'good' }).run(1);
+      assert.deepEqual(cdn.down, ['a0']);
+    });
+
+    it('never keeps a cache that is dead, notAvailable or ADMIN_DOWN', () => {
+      const cdn = start().set(firstOf('a', 8), overloaded).run(1);
+      cdn.set(['a0'], { answer: 'dead' }).set(['a1'], { answer: 'not-available' });
+      assert.deepEqual(cdn.configure(['a2'], { status: 'ADMIN_DOWN' }).run(1).down, ['a0', 'a1', 'a2']);
+      assert.match(cdn.status('a3'), /only 0 of 7 caches/);
+    });
+
+    it('keeps only the IP families that answer, whichever was polled last', () => {
+      const cdn = start({ hasIpv6: true }).set(firstOf('a', 8), overloaded);
+      cdn
+        .set(['a0'], { answer: (_: string, family: string) => (family === 'ipv6' ? 'dead' : 'overloaded') })
+        .run(2);
+      cdn.run(6, () => assert.deepEqual([cdn.down, cdn.flags('a0'), cdn.flags('a1')], [[], '4', '46']));
+      assert.match(cdn.status('a0'), /; overloaded on IPv4$/);
+      assert.deepEqual(cdn.set(['a0', 'a1'], { answer: 'dead' }).run(2).down, ['a0', 'a1']);
+    });
+
+    it('keeps both families from the first overloaded poll', () => {
+      const cdn = start({ hasIpv6: true }).set(firstOf('a', 8), overloaded);
+      cdn.run(3, () => assert.equal(cdn.flags('a0'), '46'));
+      cdn.set(firstOf('a', 8), { answer: 'good' }).run(3, () => assert.equal(cdn.flags('a0'), '46'));
+      assert.equal(cdn.status('a0'), 'REPORTED - available');
+    });
+  });
+}
+
+describe('a minimum', () => {
+  it('changes nothing where it is not set', () => {
+    const cdn = new ProtectedCdn({ hasIpv6: true }).set(firstOf('a', 8), overloaded).run(2);
+    assert.deepEqual([cdn.down, cdn.status('a0')], [firstOf('a', 8), `REPORTED - ${TOO_HIGH}`]);
+  });
+
+  it('counts dead caches against the cachegroup, and ONLINE ones not at all', () => {
+    const cdn = new ProtectedCdn({ minPercent: 75 }).set(['a0', 'a1'], { answer: 'dead' });
+    assert.deepEqual(cdn.set(['a2'], overloaded).run(1).down, ['a0', 'a1']);
+    assert.deepEqual(cdn.configure(['a0', 'a1'], { status: 'ONLINE' }).down, ['a2']);
+  });
+
+  it("follows each cache's own profile, and a new snapshot immediately", () => {
+    const cdn = new ProtectedCdn({ minPercent: 75 }).set(firstOf('a', 4), overloaded).run(1);
+    const withPercent = (minPercent: number) => ({ protection: { ...NO_PROTECTION, minPercent } });
+    assert.deepEqual(cdn.configure(['a0'], withPercent(0)).configure(['a1'], withPercent(50)).down, [
+      'a0',
+      'a1',
+    ]);
+    assert.deepEqual(cdn.set(['a7'], { answer: 'dead' }).run(1).down, ['a0', 'a7']);
+  });
+
+  it('for the CDN lets one cachegroup spill, but survives a mistyped threshold', () => {
+    const cdn = new ProtectedCdn({ cachegroups: { a: 2, b: 2, c: 2, mid: 2 }, cdnMinPercent: 50 });
+    cdn.configure(['mid0', 'mid1'], { type: 'MID', protection: NO_PROTECTION });
+    assert.deepEqual(cdn.set(['a0', 'a1'], overloaded).run(1).down, ['a0', 'a1']);
+    const all = cdn.caches.map(({ monitored }) => monitored.name);
+    cdn.configure(all, { computedThresholds: [{ stat: 'loadavg', comparator: '>', value: 50 }] }).run(1);
+    assert.deepEqual(cdn.down, ['mid0', 'mid1']);
+    assert.match(
+      cdn.status('b0'),
+      /kept available: only 0 of 6 edge caches of the CDN pass their thresholds/,
+    );
+  });
+
+  it('logs its start and its end, and counts no change for a cache that stays available', () => {
+    const cdn = new ProtectedCdn({ cachegroups: { a: 2 }, minPercent: 100 });
+    cdn.first.events.length = 0;
+    cdn.set(['a0'], overloaded).run(5).set(['a0'], { answer: 'good' }).run(1);
+    assert.deepEqual(
+      cdn.first.events.filter((event) => event.includes('kept')),
+      [
+        `a0: REPORTED - kept available: only 1 of 2 caches pass their thresholds; ${TOO_HIGH}`,
+        'a0: REPORTED - available; no longer kept available',
+      ],
+    );
+    assert.equal(cdn.first.combined.get(cacheName('a0'))?.changes, 0);
+  });
+
+  for (const [protocol, down] of [
+    ['optimistic', []],
+    ['pessimistic', ['a0']],
+  ] as const) {
+    it(`treats a cache that one ${protocol} monitor cannot reach like the protocol does`, () => {
+      const cdn = new ProtectedCdn({ monitors: 2, protocol, minPercent: 75 }).set(
+        firstOf('a', 8),
+        overloaded,
+      );
+      cdn.set(['a0'], { answer: (monitor: string) => (monitor === 'tm-0' ? 'dead' : 'overloaded') }).run(1);
+      assert.deepEqual(cdn.down, down);
+    });
+  }
+
+  it('reads the overloads of a Go peer', () => {
+    const cdn = new ProtectedCdn({ cachegroups: { a: 2 }, monitors: 2, minPercent: 75 });
+    cdn.set(['a0', 'a1'], { answer: 'dead' }).run(1);
+    const opinion = (text: string) => ({ ...DOWN, cause: parseStatusText(text), lastPollMs: null });
+    const caches = new Map([
+      [cacheName('a0'), opinion('REPORTED - available; eth0: maximum bandwidth exceeded')],
+      [cacheName('a1'), opinion(`REPORTED - ${TOO_HIGH}; eth1: not found in polled data`)],
+    ]);
+    cdn.first.hear('tm-1', { caches, deliveryServices: new Map() }, cdn.nowMs);
+    assert.deepEqual([cdn.flags('a0'), cdn.flags('a1')], ['4', '']);
+  });
+});

@@ -1,0 +1,241 @@
+/** Monitors in legacy mode and their caches, on an injected clock, for the tests of docs/protection.md. */
+import { cachegroupName, cacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { HealthProtocol } from '../../config/settings.ts';
+import { CacheStates } from '../../health/cache-states.ts';
+import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
+import { parseStatusText, statusText } from '../../health/status-text.ts';
+import {
+  configOf,
+  failedPoll,
+  goodPoll,
+  monitoredCache,
+  sampleOf,
+  serverOf,
+} from '../../health/testing/builders.ts';
+import { DOWN } from '../../health/verdict.ts';
+import { CombinedStates } from '../combined-states.ts';
+import { ErrorOutliers } from '../error-outliers.ts';
+import type { PeerAnswer } from '../peer-answer.ts';
+import { PEERS, PeerStates } from '../peer-states.ts';
+
+export type Answer = 'good' | 'overloaded' | 'dead' | 'not-available';
+
+export const LOAD_LIMIT = { stat: 'loadavg', comparator: '<', value: 25 } as const;
+
+export class TestCache {
+  monitored: MonitoredCache;
+  answer: Answer | ((monitor: string, family: Family) => Answer) = 'good';
+  /** It gets its requests only while routers see it available. */
+  requestsPerSecond = 1000;
+  errorShare = 0;
+  readonly #counts = { all: 0, errors: 0 };
+
+  constructor(monitored: MonitoredCache) {
+    this.monitored = monitored;
+  }
+
+  serve(): void {
+    this.#counts.all += this.requestsPerSecond;
+    this.#counts.errors += this.requestsPerSecond * this.errorShare;
+  }
+
+  poll(monitor: string, family: Family, endMs: number): ParsedPoll {
+    const answer = typeof this.answer === 'string' ? this.answer : this.answer(monitor, family);
+    const poll = { cache: this.monitored.name, family, endMs };
+    if (answer === 'dead') return failedPoll(poll);
+    const stats = {
+      'proxy.process.http.completed_requests': String(Math.round(this.#counts.all)),
+      'proxy.process.http.5xx_responses': String(Math.round(this.#counts.errors)),
+    };
+    const loadAverages = [answer === 'overloaded' ? 30 : 1, 1, 1] as const;
+    return goodPoll(poll, sampleOf({ loadAverages, notAvailable: answer === 'not-available', stats }));
+  }
+}
+
+export class TestMonitor {
+  readonly name: MonitorName;
+  readonly events: string[] = [];
+  readonly peers = new PeerStates<MonitorName>(PEERS, () => {});
+  readonly states: CacheStates;
+  readonly combined: CombinedStates;
+  readonly outliers: ErrorOutliers;
+  /** While it is false, the polls of its peers have no result yet. */
+  hearsPeers = true;
+
+  constructor(name: string) {
+    this.name = monitorName(name);
+    const onEvent = (event: { name: string; description: string }): void =>
+      void this.events.push(`${event.name}: ${event.description}`);
+    const hasAskedPeers = (): boolean => this.peers.sorted.every(({ lastMs }) => lastMs !== null);
+    this.states = new CacheStates(
+      onEvent,
+      (state, ms) => this.combined.localChanged(state, ms),
+      undefined,
+      hasAskedPeers,
+    );
+    const deliveryServices = new DeliveryServiceStates(() => {});
+    this.combined = new CombinedStates({
+      peers: this.peers,
+      deliveryServices,
+      isDistributed: false,
+      onEvent,
+    });
+    this.outliers = new ErrorOutliers(this.states);
+  }
+
+  /** Its answer to `?raw`, which has only texts, or null while it is starting. */
+  get raw(): PeerAnswer | null {
+    const caches = this.states.sorted.map(({ monitored, verdict, lastPollMs }) => {
+      const cause = parseStatusText(statusText(verdict));
+      return [monitored.name, { ...(verdict ?? DOWN), cause, lastPollMs }] as const;
+    });
+    return this.states.isLocalComplete ? { caches: new Map(caches), deliveryServices: new Map() } : null;
+  }
+
+  hear(peer: string, answer: PeerAnswer | null, nowMs: number): void {
+    const outcome =
+      answer === null ? ({ kind: 'error', reason: '503' } as const) : ({ kind: 'answer', answer } as const);
+    const polled = { peer: monitorName(peer), endMs: nowMs, monotonicMs: nowMs, outcome };
+    this.combined.peersChanged(this.peers.record(polled), nowMs);
+    this.states.adoptHoldsOf(answer?.caches ?? [], nowMs);
+  }
+}
+
+export interface ProtectedCdnOptions extends Partial<Protection> {
+  /** The number of caches in each cachegroup. Those of `a` are called `a0`, `a1` and so on. */
+  readonly cachegroups?: Readonly<Record<string, number>>;
+  readonly monitors?: number;
+  readonly protocol?: HealthProtocol;
+  readonly hasIpv6?: boolean;
+}
+
+/** Each monitor polls each cache and each peer once a second. */
+export class ProtectedCdn {
+  nowMs = Date.UTC(2026, 0, 1, 3);
+  readonly caches: readonly TestCache[];
+  readonly monitors: TestMonitor[];
+  readonly #protocol: HealthProtocol;
+
+  /** The monitors have their verdicts when it returns. */
+  constructor(options: ProtectedCdnOptions) {
+    const {
+      cachegroups = { a: 8 },
+      monitors = 1,
+      protocol = 'optimistic',
+      hasIpv6 = false,
+      ...values
+    } = options;
+    const protection =
+      Object.keys(values).length === 0 ? {} : { protection: { ...NO_PROTECTION, ...values } };
+    this.#protocol = protocol;
+    this.caches = Object.entries(cachegroups).flatMap(([cachegroup, length]) =>
+      Array.from({ length }, (_, index) => {
+        const server = serverOf({ name: `${cachegroup}${index}`, cachegroup: cachegroupName(cachegroup) });
+        const rules = { computedThresholds: [LOAD_LIMIT], hasIpv6, ...protection };
+        return new TestCache(monitoredCache({ name: server.name, server, ...rules }));
+      }),
+    );
+    this.monitors = Array.from({ length: monitors }, (_, index) => new TestMonitor(`tm-${index}`));
+    this.configure([], {}).run(4);
+  }
+
+  get first(): TestMonitor {
+    return this.monitors[0] as TestMonitor;
+  }
+
+  /** Applies a snapshot in which these caches are changed. */
+  configure(names: readonly string[], changes: Partial<MonitoredCache>): this {
+    for (const cache of this.#named(names)) cache.monitored = { ...cache.monitored, ...changes };
+    for (const monitor of this.monitors) this.#apply(monitor);
+    return this;
+  }
+
+  set(
+    names: readonly string[],
+    changes: Partial<Pick<TestCache, 'answer' | 'errorShare' | 'requestsPerSecond'>>,
+  ): this {
+    for (const cache of this.#named(names)) Object.assign(cache, changes);
+    return this;
+  }
+
+  restart(index: number): TestMonitor {
+    const monitor = new TestMonitor(`tm-${index}`);
+    this.monitors[index] = monitor;
+    this.#apply(monitor);
+    return monitor;
+  }
+
+  /** @param afterEach called after each second */
+  run(seconds: number, afterEach: () => void = () => {}): this {
+    for (let left = seconds; left > 0; left--) {
+      this.nowMs += 1000;
+      for (const cache of this.caches)
+        if (this.first.combined.get(cache.monitored.name)?.isAvailable) cache.serve();
+      for (const monitor of this.monitors) this.#poll(monitor);
+      for (const monitor of this.monitors.filter(({ hearsPeers }) => hearsPeers)) {
+        for (const peer of this.monitors) if (peer !== monitor) monitor.hear(peer.name, peer.raw, this.nowMs);
+        monitor.outliers.review(monitor.combined.sorted, this.nowMs, this.nowMs);
+      }
+      afterEach();
+    }
+    return this;
+  }
+
+  /** Runs until a cache has this availability, and returns the seconds that it took. */
+  runUntil(name: string, isAvailable: boolean): number {
+    for (let seconds = 0; seconds < 3600; seconds++) {
+      if (this.down.includes(name) !== isAvailable) return seconds;
+      this.run(1);
+    }
+    throw new Error(`${name} never becomes ${isAvailable ? 'available' : 'unavailable'}`);
+  }
+
+  /** The caches that routers see down. @throws if the monitors that serve disagree on any flag */
+  get down(): readonly string[] {
+    const serving = this.monitors.filter(({ states }) => states.isComplete);
+    const views = serving.map((monitor) =>
+      this.caches.map(({ monitored }) => this.flags(monitored.name, monitor)).join(),
+    );
+    if (new Set(views).size !== 1) throw new Error(`the monitors disagree: ${views.join(' | ')}`);
+    const caches = serving[0]?.combined.sorted ?? [];
+    return caches.filter(({ isAvailable }) => !isAvailable).map(({ monitored }) => monitored.name);
+  }
+
+  /** Returns the families over which a cache is served: `4`, `6`, `46` or an empty string. */
+  flags(name: string, monitor = this.first): string {
+    const { ipv4Available, ipv6Available } = monitor.combined.get(cacheName(name))?.verdict ?? DOWN;
+    return `${ipv4Available ? 4 : ''}${ipv6Available ? 6 : ''}`;
+  }
+
+  status(name: string, monitor = this.first): string {
+    return statusText(monitor.combined.get(cacheName(name))?.verdict);
+  }
+
+  #named(names: readonly string[]): readonly TestCache[] {
+    return this.caches.filter(({ monitored }) => names.includes(monitored.name));
+  }
+
+  #apply({ name, states, peers, combined }: TestMonitor): void {
+    states.apply(configOf(this.caches.map(({ monitored }) => monitored)), this.nowMs);
+    peers.apply(
+      this.monitors.map((one) => one.name).filter((one) => one !== name),
+      60_000,
+    );
+    combined.apply(states.sorted, [], this.#protocol, this.nowMs);
+  }
+
+  #poll({ name, states }: TestMonitor): void {
+    for (const cache of this.caches) {
+      const family = cache.monitored.hasIpv6 && this.nowMs % 2000 === 0 ? 'ipv6' : 'ipv4';
+      states.record(cache.poll(name, family, this.nowMs));
+    }
+  }
+}
+
+/** Returns the names of the first caches of a cachegroup. */
+export const firstOf = (cachegroup: string, length: number): string[] =>
+  Array.from({ length }, (_, index) => `${cachegroup}${index}`);
