@@ -115,6 +115,20 @@ it('a lost path is between a group and a cachegroup, and counts once for all mon
   });
 });
 
+it('kept, held and outlier caches count once for all monitors that serve', { skip }, (t) => {
+  const seen = (caches: number, gate: number): Scraped => ({
+    tm_gate_open: gate,
+    'tm_cachegroup_caches_kept{cachegroup="paris",scope="cdn"}': caches,
+    'tm_cachegroup_caches_held{cachegroup="rome",reason="errors"}': caches,
+    'tm_outlier_cache_error_ratio{cachegroup="rome",cache="edge-1"}': caches / 4,
+  });
+  assertShown(t, [seen(1, 1), seen(1, 1), seen(3, 0)], {
+    'Which caches are kept available?': { '{cachegroup="paris",scope="cdn"}': 1 },
+    'Which caches are held?': { '{cachegroup="rome",reason="errors"}': 1 },
+    'Which caches serve errors?': { '{cache="edge-1"}': 0.25 },
+  });
+});
+
 it('each site has its own revisions, and a rejected certificate is not shown as a partition', {
   skip,
 }, (t) => {

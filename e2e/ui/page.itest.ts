@@ -228,9 +228,21 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     assert.match((await rows(page).first().textContent()) ?? '', /^!Up.*down from emea, up from amer/);
     assert.deepEqual(await faintTexts(page, 4.5), []);
     await rows(page).first().click();
-    await page.locator('#drawer-body .path-lost', { hasText: 'while group amer reaches it' }).waitFor();
+    await page.locator('#drawer-body .note', { hasText: 'while group amer reaches it' }).waitFor();
     await page.unrouteAll({ behavior: 'wait' });
     await notice.waitFor({ state: 'hidden' });
+    await page.close();
+  });
+
+  await t.test('marks kept caches, and links to them from a notice', async () => {
+    const { page } = await open();
+    const reason = 'REPORTED - kept available: only 2 of 4 caches pass their thresholds';
+    await replaceCells(page, { keptBy: 'cachegroup', own: false, reason });
+    await page.reload();
+    await page.locator('#notice-kept a').click();
+    await until('only they are listed', async () => (await rows(page).count()) === 2);
+    assert.match((await rows(page).first().textContent()) ?? '', /^!Kept.*kept available: only 2 of 4/);
+    await page.unrouteAll({ behavior: 'wait' });
     await page.close();
   });
 

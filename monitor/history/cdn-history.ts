@@ -29,12 +29,13 @@ export class CdnHistory {
     const log = (kind: ChangeKind, reason: string): void =>
       this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
     const kind = kindOf(cache);
-    if (kind !== null && kind !== (this.#notUp.get(name) ?? 'up')) {
+    const before = this.#notUp.get(name) ?? 'up';
+    if (kind !== null && kind !== before) {
       const isFirst = cache.changes === 0 && !this.#notUp.has(name);
       if (kind === 'up') this.#notUp.delete(name);
       else this.#notUp.set(name, kind);
-      if (!isFirst || kind !== 'out')
-        log(isFirst && kind === 'down' ? 'already-down' : kind, reasonOf(cache));
+      const reason = before === 'kept' && kind !== 'out' ? noLongerKept(reasonOf(cache)) : reasonOf(cache);
+      if (!isFirst || kind !== 'out') log(isFirst && kind === 'down' ? 'already-down' : kind, reason);
     }
     if (cache.isDisputed === this.#disputed.has(name)) return;
     if (cache.isDisputed) {
@@ -83,6 +84,13 @@ export class CdnHistory {
     return known === undefined ? null : sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
   }
 
+  /** Returns since when a minimum has kept a cache available, or null if none does. */
+  keptSince(name: CacheName): Since | null {
+    if (this.#notUp.get(name) !== 'kept') return null;
+    const start = this.log.ofCache(name).findLast(({ kind }) => kind === 'kept');
+    return start === undefined ? null : { timeMs: start.timeMs, isLonger: false };
+  }
+
   /** Drops all other caches. Their changes stay in the CDN-wide log. */
   keepOnly(caches: { has(name: string): boolean }): void {
     keepOnly(this.#notUp, caches);
@@ -92,8 +100,9 @@ export class CdnHistory {
 }
 
 /** Returns null if the cache has no verdict. */
-function kindOf({ verdict, monitored, state }: CombinedCache): ChangeKind | null {
+function kindOf({ verdict, monitored, state, kept }: CombinedCache): ChangeKind | null {
   if (verdict === null) return null;
+  if (kept !== null) return 'kept';
   if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';
   return monitored.status === 'REPORTED' ? 'down' : 'out';
 }
@@ -102,6 +111,11 @@ function kindOf({ verdict, monitored, state }: CombinedCache): ChangeKind | null
 function reasonOf({ verdict, isAvailable, state, kept }: CombinedCache): string {
   const isPeersVerdict = isAvailable && kept === null && state.verdict?.isAvailable !== true;
   return isPeersVerdict ? 'a peer sees it available' : statusText(verdict);
+}
+
+function noLongerKept(reason: string): string {
+  const cause = reason.replace(/^REPORTED - /, '');
+  return `REPORTED - no longer kept available; ${cause === 'available' ? 'it passes its thresholds' : cause}`;
 }
 
 function disputeText({ monitored, state }: CombinedCache, peers: readonly PeerState<string>[]): string {

@@ -6,9 +6,11 @@ import { keepOnly } from '../../common/maps.ts';
  * - `already-down`: it was down when this monitor first saw it.
  * - `out`: Traffic Ops took the cache out of service.
  * - `path-lost`: only another group reaches the cache.
+ * - `kept`: it is overloaded, but a minimum keeps it available. The next change ends that.
  * - `disputed`, `agreed`: monitors started or stopped disagreeing.
  */
-export type ChangeKind = 'down' | 'already-down' | 'up' | 'out' | 'path-lost' | 'disputed' | 'agreed';
+export type ChangeKind =
+  'down' | 'already-down' | 'up' | 'out' | 'path-lost' | 'kept' | 'disputed' | 'agreed';
 
 export type SubjectKind = 'cache' | 'service' | 'peer' | 'group';
 

@@ -5,6 +5,7 @@ import { float64, int64 } from '../health/go-numbers.ts';
 import { statusText } from '../health/status-text.ts';
 import { interfaceVitals, type Vitals } from '../health/vitals.ts';
 import { objectParts } from './http/pieces.ts';
+import { type Marks, type MarksOf, NO_MARKS } from './protection-marks.ts';
 
 /**
  * Writes `/api/cache-statuses`.
@@ -14,10 +15,14 @@ import { objectParts } from './http/pieces.ts';
 export const cacheStatusParts = (
   caches: readonly CacheState[],
   capacityKbps: (state: CacheState) => number,
+  marksOf: MarksOf = () => NO_MARKS,
 ): Iterable<string> =>
-  objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, capacityKbps(state))]);
+  objectParts(caches, (state) => [
+    state.monitored.name,
+    cacheStatus(state, capacityKbps(state), marksOf(state)),
+  ]);
 
-function cacheStatus(state: CacheState, capacityKbps: number): Record<string, unknown> {
+function cacheStatus(state: CacheState, capacityKbps: number, marks: Marks): Record<string, unknown> {
   const { monitored, verdict } = state;
   const { health, stat } = state.polls;
   const vitals = currentVitals(state);
@@ -29,7 +34,7 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
     stat_time_ms: Math.round(stat.goodDurationMs),
     stat_span_ms: Math.round(stat.spanMs),
     health_span_ms: Math.round(health.spanMs),
-    status: localStatusText(state),
+    status: shownStatusText(state, marks),
     status_poller: judgedBy(state) ?? 'unknown',
     bandwidth_kbps: vitals?.kbpsOut ?? 0,
     bandwidth_capacity_kbps: capacityKbps,
@@ -49,6 +54,10 @@ function cacheStatus(state: CacheState, capacityKbps: number): Record<string, un
 /** Returns the published reason for the verdict; empty if there is no verdict yet. */
 export const localStatusText = ({ monitored, verdict }: CacheState): string =>
   monitored.status === 'ONLINE' ? 'ONLINE - available' : statusText(verdict);
+
+/** Like `localStatusText`, but it says so if a minimum keeps the cache available. */
+export const shownStatusText = (state: CacheState, { kept }: Marks): string =>
+  kept === null ? localStatusText(state) : statusText(kept.verdict);
 
 /** The published status of one configured interface. */
 export interface InterfaceStatus {

@@ -154,6 +154,7 @@ function routesWith(statPolling: boolean, isPolled: boolean) {
     },
     states,
     combined: states.combined,
+    outliers: { get: () => null },
     peering: { states: peers, quorumProblem: () => null },
     groups: null,
     otherMonitors: null,

@@ -28,6 +28,7 @@ import { versionText } from './identity.ts';
 import { monitorGroups, withContacts } from './monitor-groups.ts';
 import { peerStates } from './peer-states.ts';
 import { processStats } from './process-stats.ts';
+import { marksOf } from './protection-marks.ts';
 import type { Served } from './served.ts';
 import { servedCache } from './statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
@@ -57,7 +58,9 @@ export function createRoutes(served: Served): readonly Route[] {
   const crStates = (query: Query): ResponseBody =>
     (query.has('raw') ? raw : query.has('local') && served.groups !== null ? local : all).current();
   const statusesBody = stateBody(() =>
-    encodeInSlices(cacheStatusParts(states.configured, values.goCapacityOf)),
+    encodeInSlices(
+      cacheStatusParts(states.configured, values.goCapacityOf, (state) => marksOf(served, state)),
+    ),
   );
   const events = new CachedResponse({
     urgent: () => served.events.revision,

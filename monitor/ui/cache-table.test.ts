@@ -210,7 +210,8 @@ describe('an update of the table', () => {
 it('caches are counted by condition and by cachegroup', () => {
   const { all, numbers, cachegroups: groups, types } = countCaches(four.all);
   assert.equal(all, 4);
-  assert.deepEqual(numbers, { down: 1, waiting: 1, out: 1, available: 1, disputed: 0, 'path-lost': 0 });
+  const rare = { disputed: 0, 'path-lost': 0, kept: 0, held: 0, errors: 0 };
+  assert.deepEqual(numbers, { down: 1, waiting: 1, out: 1, available: 1, ...rare });
   assert.deepEqual(groups.get('london'), { all: 3, available: 1, down: 0 });
   assert.deepEqual(groups.get('paris'), { all: 1, available: 0, down: 1 });
   assert.deepEqual(types, ['EDGE', 'MID']);

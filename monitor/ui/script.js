@@ -60,7 +60,7 @@ let pollers = pollersOf(null);
 const pollerOf = (/** @type {string} */ cachegroup) => pollers.get(cachegroup) ?? '';
 
 /** These columns sort in descending order first, because their largest values matter most. */
-const largestFirst = ['loadAverage', 'kbps', 'use', 'connections', 'healthMs', 'tps'];
+const largestFirst = ['loadAverage', 'kbps', 'use', 'errorShare', 'connections', 'healthMs', 'tps'];
 
 /** @param {SortKey} sort the current key reverses the order */
 function sortBy(sort) {

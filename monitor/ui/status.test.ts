@@ -8,6 +8,7 @@ const healthy = {
   cdn: 'cdn',
   caches,
   disputed: 0,
+  protection: { kept: 0, held: 0, outliers: 0 },
   snapshot: { source: 'traffic-ops', dateMs: 0, acceptedMs: 0 },
   closedBecause: null,
   quorumProblem: null,
@@ -25,6 +26,7 @@ const cases: [
 ][] = [
   [{}, {}, 'good cdn'],
   [{ caches: { ...caches, down: 2 }, disputed: 1 }, {}, 'bad 2 down · 1 disputed · cdn'],
+  [{ protection: { kept: 4, held: 0, outliers: 1 } }, {}, 'warn 4 kept · 1 with 5xx · cdn'],
   [{}, { servicesDown: 1 }, 'bad 1 service down · cdn'],
   [{ quorumProblem: 'too few' }, {}, 'bad no quorum · cdn'],
   [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],

@@ -1,7 +1,9 @@
 /** Types for the web UI's JSDoc comments. This file is not sent to the browser. */
 
+import type { Protection } from '../health/protection.ts';
 import type { CachePoint } from '../history/trends.ts';
 
+export type { Protection } from '../health/protection.ts';
 export type { Change, ChangeKind, SubjectKind } from '../history/change-log.ts';
 export type { Incident } from '../history/incidents.ts';
 export type { CachePoint, CdnPoint } from '../history/trends.ts';
@@ -14,9 +16,9 @@ export type Condition = 'available' | 'down' | 'waiting' | 'out';
 
 /**
  * Filters for caches. `disputed`: this monitor and its peers do not all have the same verdict. `path-lost`: only
- * another group reaches the cache.
+ * another group reaches the cache. `errors`: it serves far more 5xx than its cachegroup, or is ejected for that.
  */
-export type Pickable = Condition | 'disputed' | 'path-lost';
+export type Pickable = Condition | 'disputed' | 'path-lost' | 'kept' | 'held' | 'errors';
 
 /** The start of a state. `isLonger` means that it began before the monitor first saw it. */
 export interface Since {
@@ -37,6 +39,13 @@ export interface Cache {
   isDisputed: boolean;
   /** The group that reaches this available cache when its own group cannot, otherwise null. */
   upFrom: string | null;
+  /** The scope of the minimum that keeps it available. */
+  keptBy: 'cachegroup' | 'cdn' | null;
+  heldFor: 'overload' | 'errors' | null;
+  /** The share of 5xx from 0 to 1, or null if it is unknown. */
+  errorShare: number | null;
+  /** The cachegroup's share. Null unless this cache is far worse, or ejected. */
+  typicalErrorShare: number | null;
   /** The time since which routers get this verdict, in ms since 1970, or null if there is none yet. */
   sinceMs: number | null;
   /** True if it was already in this state when this monitor first saw it. */
@@ -81,6 +90,7 @@ export type SortKey =
   | 'loadAverage'
   | 'kbps'
   | 'use'
+  | 'errorShare'
   | 'connections'
   | 'healthMs'
   | 'polledBy';
@@ -148,6 +158,7 @@ export interface Overview {
   snapshot: { source: string; dateMs: number | null; acceptedMs: number | null } | null;
   caches: { all: number; available: number; down: number; outOfService: number; unpolled: number };
   disputed: number;
+  protection: { kept: number; held: number; outliers: number };
   /** The age of the latest poll result or verdict, or null if there was none. */
   lastResultAgeMs: number | null;
   pollTimeoutMs: number;
@@ -213,7 +224,7 @@ export interface PollerDetail {
 }
 
 /** `/api/cache`. */
-export interface CacheDetail {
+export interface CacheDetail extends Pick<Cache, 'keptBy' | 'errorShare' | 'typicalErrorShare'> {
   name: string;
   fqdn: string;
   port: number;
@@ -244,6 +255,8 @@ export interface CacheDetail {
   health: PollerDetail;
   stat: PollerDetail;
   thresholds: { stat: string; comparator: string; value: number }[];
+  protection: Protection | null;
+  hold: { reason: 'overload' | 'errors'; untilMs: number; count: number } | null;
   interfaces: {
     name: string;
     isMonitored: boolean;

@@ -2,7 +2,7 @@
  * Limits the series of `tm_delivery_service_down`. TrafficMonitorDeliveryServicesDown uses the same number.
  */
 export const MAX_NAMED_SERVICES = 50;
-/** Limits the series of `tm_flapping_cache_changes`. */
+/** Limits the series of `tm_flapping_cache_changes` and `tm_outlier_cache_error_ratio`. */
 export const MAX_NAMED_CACHES = 20;
 /** A cache flaps if its availability has changed this often in 15 minutes. One or two reboots stay below. */
 export const FLAPPING_CHANGES = 6;
@@ -71,6 +71,25 @@ export const METRICS = {
   ),
   tm_flapping_cache_changes: gauge(
     `Changes in 15 minutes, up to 16, of the first ${MAX_NAMED_CACHES} flapping caches by name.`,
+    'cache',
+    'cachegroup',
+  ),
+  tm_cachegroup_caches_kept: gauge(
+    'Overloaded caches that a minimum keeps available. `scope` is cachegroup or cdn. Absent if none.',
+    'cachegroup',
+    'scope',
+  ),
+  tm_cachegroup_caches_held: gauge(
+    'Caches that a hold keeps unavailable. `reason` is overload, or errors for ejected caches. Absent if none.',
+    'cachegroup',
+    'reason',
+  ),
+  tm_cachegroup_error_outliers: gauge(
+    'Caches that serve far more 5xx than their cachegroup, or are ejected for that. Absent if none.',
+    'cachegroup',
+  ),
+  tm_outlier_cache_error_ratio: gauge(
+    `Share of 5xx of the first ${MAX_NAMED_CACHES} such caches by name. An ejected cache keeps its last share.`,
     'cache',
     'cachegroup',
   ),
@@ -192,6 +211,7 @@ export const CACHE_METRICS = {
   tm_cache_available: cacheGauge('1 if available in CrStates.'),
   tm_cache_load_average: cacheGauge('One-minute load average. Absent while polls fail.'),
   tm_cache_bandwidth_kbps: cacheGauge('Outgoing traffic. Absent while polls fail.'),
+  tm_cache_error_ratio: cacheGauge('Share of 5xx among its responses to clients. Absent if unknown.'),
   tm_cache_poll_duration_seconds: cacheGauge('Duration of the last health poll, successful or not.'),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId, groupName, monitorName } from '../../../common/ids.ts';
+import { DOWN } from '../../health/verdict.ts';
+import { KeptVerdict, Pool } from '../../peers/minimum.ts';
 import { NO_ANSWER } from '../../peers/peer-answer.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../../testing/configs.ts';
 import { checkTable } from '../testing/checked-table.ts';
@@ -344,7 +346,14 @@ describe('metrics of single caches', () => {
 
 describe('the declared metrics', () => {
   it('are those that are served, each with its type, and with its own labels only', async () => {
-    const text = await textOfAll(registryOf(wholeMonitor, true));
+    const monitor = wholeMonitor();
+    Object.defineProperty(monitor.caches[0], 'errorShare', { value: 0.5 });
+    const marksOf: MonitorState['marksOf'] = () => ({
+      kept: new KeptVerdict(new Pool('cdn'), DOWN),
+      hold: { reason: 'errors', untilMs: NOW_MS, count: 1 },
+      outlier: { share: 0.5, typicalShare: 0 },
+    });
+    const text = await textOfAll(registryOf(() => ({ ...monitor, marksOf }), true));
     for (const [name, { type, labels, help }] of Object.entries({ ...METRICS, ...CACHE_METRICS })) {
       assert.ok(text.includes(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`), name);
       const lines = linesOf(text, name);

@@ -4,6 +4,7 @@ import type { PollerName } from '../../health/parsed-poll.ts';
 import type { PollCounters } from '../../poll/poll-counters.ts';
 import type { Reply } from '../http/reply.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
+import { marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { bandwidthKbps, sharedValues } from '../totals.ts';
 import { isFamilyDown } from './aggregates.ts';
@@ -123,6 +124,7 @@ export function monitorState(
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(combined.get(monitored.name), family, monitor.cachePollingProtocol),
     isOverridden: ({ monitored }) => combined.get(monitored.name)?.isOverridden ?? false,
+    marksOf: (state) => marksOf(served, state),
     recentChanges: ({ monitored }) => combined.get(monitored.name)?.recentChanges(nowMs) ?? 0,
     peers: peering.states.sorted,
     groups: groupState(served, nowMs),

@@ -15,6 +15,7 @@ import { currentVitals } from '../cache-statuses.ts';
 import { findLostPaths } from '../distributed/lost-paths.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
+import { type MarksOf, roundedShare } from '../protection-marks.ts';
 import {
   assignedServices,
   type CachegroupSums,
@@ -29,6 +30,7 @@ import {
   MAX_NAMED_SERVICES,
   type MetricName,
 } from './definitions.ts';
+import { protectionValues } from './protection.ts';
 import { flag, type MetricValue, one } from './text.ts';
 
 /** The state behind the metrics of distributed mode. */
@@ -70,6 +72,7 @@ export interface MonitorState {
   readonly isAvailable: (cache: CacheState) => boolean;
   readonly isFamilyDown: (cache: CacheState, family: Family) => boolean;
   readonly isOverridden: (cache: CacheState) => boolean;
+  readonly marksOf: MarksOf;
   /** Returns the number of its availability changes in CrStates in the last 15 minutes. Default: 0. */
   readonly recentChanges?: (cache: CacheState) => number;
   readonly peers: readonly PeerState<string>[];
@@ -176,6 +179,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_flapping_cache_changes: flapping.named.flatMap((cache) =>
       one(changesOf(cache), { cache: cache.monitored.name, cachegroup: cache.monitored.server.cachegroup }),
     ),
+    ...protectionValues(monitor.caches, monitor.marksOf),
     tm_caches_unpolled: total(({ unknown }) => unknown),
     tm_caches_polled_here: total(({ direct }) => direct),
 
@@ -304,6 +308,7 @@ const readings: Readonly<Record<CacheMetricName, Reading>> = {
   tm_cache_available: (cache, isAvailable) => (isAvailable(cache) ? 1 : 0),
   tm_cache_load_average: (cache) => currentVitals(cache)?.loadAverage ?? null,
   tm_cache_bandwidth_kbps: (cache) => currentVitals(cache)?.kbpsOut ?? null,
+  tm_cache_error_ratio: ({ errorShare }) => errorShare && roundedShare(errorShare),
   tm_cache_poll_duration_seconds: ({ polls: { health } }) =>
     health.last === null ? null : health.last.durationMs / 1000,
 };

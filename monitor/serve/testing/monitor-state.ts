@@ -3,6 +3,7 @@ import { PollCounters } from '../../poll/poll-counters.ts';
 import { cacheServer, snapshotOf, statesOf } from '../../testing/configs.ts';
 import { isFamilyDown } from '../metrics/aggregates.ts';
 import type { MonitorState } from '../metrics/values.ts';
+import { NO_MARKS } from '../protection-marks.ts';
 
 export const NOW_MS = Date.UTC(2026, 4, 7, 4, 5, 6);
 
@@ -35,6 +36,7 @@ export function monitorOf(
     isOverridden: ({ monitored }) => states.combined.get(monitored.name)?.isOverridden ?? false,
     isFamilyDown: ({ monitored }, family) =>
       isFamilyDown(states.combined.get(monitored.name), family, 'both'),
+    marksOf: () => NO_MARKS,
     peers: [],
     groups: null,
     quorum: true,

@@ -7,11 +7,12 @@ import { interfaceVitals } from '../../health/vitals.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
-import { currentVitals, interfaceStatus, localStatusText } from '../cache-statuses.ts';
+import { currentVitals, interfaceStatus, localStatusText, shownStatusText } from '../cache-statuses.ts';
 import { upFromOf } from '../distributed/lost-paths.ts';
 import { arrayParts } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
+import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
 
 /** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
 export const cacheTableFields = [
@@ -33,6 +34,10 @@ export const cacheTableFields = [
   'lastPollMs',
   'reason',
   'upFrom',
+  'keptBy',
+  'heldFor',
+  'errorShare',
+  'typicalErrorShare',
 ] as const;
 
 /** The state that routers get. `unknown`: no monitor has polled the cache yet, or it is OFFLINE. */
@@ -42,10 +47,11 @@ export interface CacheTableSource {
   readonly caches: readonly CacheState[];
   /** Returns the verdict that routers get. */
   readonly isAvailable: (state: CacheState) => boolean;
-  /** Returns the time since which routers get this verdict, or null if there is none yet. */
+  /** Returns the time since which routers get this verdict or it is kept, or null if there is no verdict yet. */
   readonly sinceOf: (state: CacheState) => Since | null;
   /** Returns true if this monitor and its peers disagree about the cache. Default: false. */
   readonly isDisputed?: (state: CacheState) => boolean;
+  readonly marksOf: MarksOf;
   readonly capacityKbps: (state: CacheState) => number;
   /** Returns the outgoing traffic that other monitors report for the cache, or null if they report none. */
   readonly reportedKbps: (state: CacheState) => number | null;
@@ -56,7 +62,7 @@ export interface CacheTableSource {
  * index into a list, so 5,000 caches take half a megabyte and a browser parses them in milliseconds.
  */
 export function cacheTable(source: CacheTableSource): string {
-  const { caches, isAvailable, sinceOf, isDisputed, capacityKbps, reportedKbps } = source;
+  const { caches, isAvailable, sinceOf, isDisputed, marksOf, capacityKbps, reportedKbps } = source;
   const disputed: string[] = [];
   const cachegroups = new Map<string, number>();
   const rows = caches.map((state) => {
@@ -64,6 +70,9 @@ export function cacheTable(source: CacheTableSource): string {
     const { health } = state.polls;
     const vitals = currentVitals(state);
     const since = sinceOf(state);
+    const marks = marksOf(state);
+    const families = marks.kept?.verdict ?? verdict;
+    const { errorShare, typicalErrorShare } = errorShares(state, marks);
     const { cachegroup } = monitored.server;
     if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
     if (isDisputed?.(state)) disputed.push(monitored.name);
@@ -78,21 +87,31 @@ export function cacheTable(source: CacheTableSource): string {
       since?.timeMs ?? null,
       since?.isLonger ?? false,
       // Null if the cache has no such address.
-      monitored.hasIpv4 ? (verdict?.ipv4Available ?? false) : null,
-      monitored.hasIpv6 ? (verdict?.ipv6Available ?? false) : null,
+      monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
+      monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
       vitals?.loadAverage ?? null,
       isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : reportedKbps(state),
       capacityKbps(state),
       vitals === null ? null : state.polls.connections,
       Math.round(health.goodDurationMs),
       state.lastPollMs,
-      localStatusText(state),
+      shownStatusText(state, marks),
       // The group that reaches the cache while its own group cannot, or null.
       upFromOf(state),
+      marks.kept?.pool.scope ?? null,
+      marks.hold?.reason ?? null,
+      errorShare,
+      typicalErrorShare,
     ];
   });
   return JSON.stringify({ fields: cacheTableFields, cachegroups: [...cachegroups.keys()], rows, disputed });
 }
+
+/** Only outliers and ejected caches have a typical share. */
+const errorShares = ({ errorShare }: CacheState, { outlier }: Marks) => ({
+  errorShare: outlier === null ? errorShare && roundedShare(errorShare) : roundedShare(outlier.share),
+  typicalErrorShare: outlier && roundedShare(outlier.typicalShare),
+});
 
 function tableState({ verdict }: CacheState, isAvailable: boolean): TableState {
   if (isAvailable) return 'available';
@@ -126,6 +145,7 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
   const { health, stat } = state.polls;
   const { server } = monitored;
   const vitals = currentVitals(state);
+  const marks = source.marksOf(state);
   return json(
     JSON.stringify({
       name: monitored.name,
@@ -163,6 +183,10 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
       health: pollerDetail(health),
       stat: pollerDetail(stat),
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
+      protection: monitored.protection ?? null,
+      keptBy: marks.kept?.pool.scope ?? null,
+      hold: marks.hold,
+      ...errorShares(state, marks),
       interfaces: server.interfaces.map((each) => interfaceDetail(each, state)),
     }),
   );

@@ -4,6 +4,7 @@ import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
+import type { MarksOf } from '../protection-marks.ts';
 
 /** The input of `/api/overview`. */
 export interface Overview {
@@ -25,6 +26,7 @@ export interface CountedCaches {
   readonly isAvailable: (state: CacheState) => boolean;
   /** Returns true if this monitor and its peers disagree about a cache. */
   readonly isDisputed: (state: CacheState) => boolean;
+  readonly marksOf: MarksOf;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
   readonly nowMs: number;
@@ -33,6 +35,8 @@ export interface CountedCaches {
 export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capacityKbps'> {
   readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
   readonly disputed: number;
+  /** An ejected cache counts both as held and as an outlier. */
+  readonly protection: Readonly<Record<'kept' | 'held' | 'outliers', number>>;
   /** The age of the last poll or received verdict when the caches were counted, or null if there was none. */
   readonly lastResultAgeMs: number | null;
 }
@@ -79,11 +83,16 @@ function dateMs(date: unknown): number | null {
 
 /** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
 export function countCaches(source: CountedCaches): CacheCounts {
-  const { isAvailable, isDisputed, bandwidthKbps, capacityKbps, nowMs } = source;
+  const { isAvailable, isDisputed, marksOf, bandwidthKbps, capacityKbps, nowMs } = source;
   const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
+  const protection = { kept: 0, held: 0, outliers: 0 };
   let [disputed, lastResultMs] = [0, 0];
   for (const state of source.caches) {
     if (isDisputed(state)) disputed++;
+    const { kept, hold, outlier } = marksOf(state);
+    if (kept !== null) protection.kept++;
+    if (hold !== null) protection.held++;
+    if (outlier !== null) protection.outliers++;
     lastResultMs = Math.max(lastResultMs, lastResultOf(state));
     if (isAvailable(state)) caches.available++;
     else if (state.verdict === null) caches.unpolled++;
@@ -91,7 +100,7 @@ export function countCaches(source: CountedCaches): CacheCounts {
     else caches.outOfService++;
   }
   const lastResultAgeMs = lastResultMs === 0 ? null : Math.max(0, Math.round(nowMs - lastResultMs));
-  return { caches, disputed, lastResultAgeMs, bandwidthKbps, capacityKbps };
+  return { caches, disputed, protection, lastResultAgeMs, bandwidthKbps, capacityKbps };
 }
 
 /** Returns the local time of the last poll or received verdict, or 0 if there was none. */

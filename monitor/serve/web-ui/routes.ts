@@ -5,6 +5,7 @@ import { type BodySource, CachedResponse } from '../http/cached-response.ts';
 import { encodeInSlices } from '../http/pieces.ts';
 import { json } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
+import { type MarksOf, marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { reportedKbps, type SharedValues } from '../totals.ts';
 import { type CacheTableSource, cacheDetail, cacheHistory, cacheIndexParts, cacheTable } from './caches.ts';
@@ -22,6 +23,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   const boot = `p${identity.startedMs.toString(36)}`;
   const isDisputed = ({ monitored }: CacheState): boolean =>
     combined.get(monitored.name)?.isDisputed ?? false;
+  const marks: MarksOf = (state) => marksOf(served, state);
   const throttle = new TableThrottle();
   const version = (): number => {
     const verdicts =
@@ -35,7 +37,8 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     caches: states.configured,
     isAvailable,
     isDisputed,
-    sinceOf: ({ monitored }) => combined.get(monitored.name)?.since ?? null,
+    marksOf: marks,
+    sinceOf: ({ monitored: { name } }) => cdnHistory.keptSince(name) ?? combined.get(name)?.since ?? null,
     capacityKbps,
     reportedKbps: (state) => reportedKbps(served, state),
   });
@@ -71,6 +74,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       caches: states.sorted,
       isAvailable,
       isDisputed,
+      marksOf: marks,
       bandwidthKbps: Number(values.bandwidthKbps()),
       capacityKbps: values.capacityKbps(),
       nowMs: Date.now(),

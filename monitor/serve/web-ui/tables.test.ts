@@ -17,6 +17,7 @@ import {
 } from '../../testing/configs.ts';
 import type { Reply } from '../http/reply.ts';
 import { parseQuery } from '../http/url.ts';
+import { NO_MARKS } from '../protection-marks.ts';
 import { cacheDetail, cacheHistory, cacheTable } from './caches.ts';
 import { type ServiceTableSource, serviceTableParts } from './delivery-services.ts';
 import { type CountedCaches, countCaches, type Overview, overviewText } from './overview.ts';
@@ -52,6 +53,7 @@ const isAvailable = ({ verdict }: CacheState): boolean => verdict?.isAvailable ?
 /** The input of the tables, except the caches. */
 const seen = {
   isAvailable,
+  marksOf: () => NO_MARKS,
   sinceOf: () => ({ timeMs: T, isLonger: true }),
   capacityKbps: (state: CacheState): number => state.polls.capacityKbps,
   /** 16 Mbps for caches that other monitors poll. */
@@ -100,6 +102,10 @@ describe('the table of caches', () => {
       lastPollMs: T + 2000,
       reason: 'REPORTED - available',
       upFrom: null,
+      keptBy: null,
+      heldFor: null,
+      errorShare: null,
+      typicalErrorShare: null,
     });
     assert.deepEqual(table.cachegroups, ['cg-1']);
   });
@@ -316,16 +322,13 @@ describe('the table of delivery services', () => {
 
 it('if many caches of a delivery service are down, only the first ones are named', () => {
   const names = Array.from({ length: 9 }, (_, index) => `edge-${index}`);
-  const states = statesOf({
-    deliveryServices: ['demo'],
-    caches: [
-      cacheServer('down-on-purpose', { status: 'ADMIN_DOWN', deliveryServices: [demo] }),
-      ...names.map((name) => cacheServer(name, { deliveryServices: [demo] })),
-    ],
-  });
+  const caches = [
+    cacheServer('down-on-purpose', { status: 'ADMIN_DOWN', deliveryServices: [demo] }),
+    ...names.map((name) => cacheServer(name, { deliveryServices: [demo] })),
+  ];
   const table = serviceTable({
     ids: [demo],
-    caches: states.sorted,
+    caches: statesOf({ deliveryServices: ['demo'], caches }).sorted,
     isCacheAvailable: () => false,
     isAvailable: () => false,
     statistics: () => undefined,
@@ -364,7 +367,7 @@ describe('the overview', () => {
         quorumProblem: null,
         healthIntervalMs: 6000,
         caches: sixCaches().sorted,
-        isAvailable,
+        ...seen,
         isDisputed: () => false,
         bandwidthKbps: 16_000,
         capacityKbps: 20_000_000,

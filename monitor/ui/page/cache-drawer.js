@@ -2,7 +2,8 @@
  * The side panel with the details of one cache.
  * @import { Cache, CacheDetail, CacheHistory, Change, GroupMember, HistoryPoll, PeerStates } from '../types.ts'
  */
-import { wordsOf } from './caches-view.js';
+import { hasWarning } from './cache-table.js';
+import { conditionWords, withOutlierText, wordsOf } from './caches-view.js';
 import { byId, element, replaceChanged, setText } from './dom.js';
 import {
   ago,
@@ -22,6 +23,7 @@ import { drawPolls, drawTrend } from './history-charts.js';
 import { asIncident, changeWords, incidentTexts } from './incidents.js';
 import { monitorNow, Reader, read } from './monitor-api.js';
 import { writeState } from './page-state.js';
+import { errorPercent, protectionList, protectionNotes } from './protection.js';
 import { silenceLinks } from './silence.js';
 
 /** A link leads to the remaining events. */
@@ -115,7 +117,7 @@ export class CacheDrawer {
     replaceChanged(byId('drawer-body'), [
       ...summaryOf(detail, this.#options.cacheOf(name)),
       section('Recent polls', ...(history === null ? noResponse() : this.#drawPolls(detail, history.polls))),
-      section('Verdicts', opinionTable(listVerdicts(detail, reports))),
+      section('Verdicts', opinionTable(listVerdicts(detail, reports), detail.keptBy !== null)),
       section('Events', ...(changes === null ? noResponse() : eventsOf(name, changes))),
       section('History', ...(history === null ? noResponse() : drawTrend(history.trend))),
       section('Interfaces', ...interfacesOf(detail)),
@@ -166,22 +168,30 @@ const noResponse = () => [element('p', { class: 'quiet' }, 'The monitor did not 
 function summaryOf(detail, row) {
   const condition = row?.condition ?? 'waiting';
   const upFrom = row?.upFrom ?? null;
-  const { sign, word } = wordsOf({ condition, upFrom });
+  const { sign, word } = row === undefined ? conditionWords.waiting : wordsOf(row);
+  const notes = [
+    ...(upFrom === null ? [] : [pathLostText(upFrom)]),
+    ...protectionNotes(detail, monitorNow()),
+  ];
   const reason = detail.own === null ? 'not polled by this monitor' : shortReason(detail.own.reason);
   const share = shareOf(detail.kbps, detail.capacityKbps);
   const silences =
-    condition === 'down'
+    condition === 'down' || detail.keptBy !== null || detail.typicalErrorShare !== null
       ? [...silenceLinks('cache', detail.name), ...silenceLinks('cachegroup', detail.cachegroup)]
       : [];
   return [
     element(
       'p',
-      { class: 'verdict', 'data-condition': condition, 'data-path-lost': String(upFrom !== null) },
+      {
+        class: 'verdict',
+        'data-condition': condition,
+        'data-warning': String(row !== undefined && hasWarning(row)),
+      },
       element('span', { class: 'badge' }, `${sign} ${word}`),
       ` ${sinceText(detail)}${detail.status}`,
     ),
-    element('p', { class: 'reason' }, row?.reason ? shortReason(row.reason) : reason),
-    ...(upFrom === null ? [] : [element('p', { class: 'path-lost' }, pathLostText(upFrom))]),
+    element('p', { class: 'reason' }, row?.reason ? withOutlierText(row, shortReason(row.reason)) : reason),
+    ...notes.map((note) => element('p', { class: 'note' }, note)),
     ...(silences.length === 0 ? [] : [element('p', { class: 'links' }, ...silences)]),
     element(
       'dl',
@@ -189,6 +199,7 @@ function summaryOf(detail, row) {
       ...pair('Load', decimal(detail.loadAverage, 2)),
       ...pair('Sending', bitRate(detail.kbps)),
       ...pair('Use', percent(share)),
+      ...pair('5xx', errorPercent(detail.errorShare)),
       ...pair('Clients', count(detail.connections)),
     ),
   ];
@@ -241,6 +252,7 @@ function factsOf(detail, poller) {
     ...(poller === '' ? [] : pair('Polled by', `group ${poller}`)),
     ...pair('Type, profile', `${detail.type}, ${detail.profile}`),
     ...pair('Thresholds', thresholds.join(', ') || 'none'),
+    ...pair('Protection', protectionList(detail.protection).join(', ') || 'none'),
     ...pair('Serves', detail.deliveryServices.join(', ') || 'no delivery service'),
   );
 }
@@ -321,9 +333,10 @@ export function listVerdicts({ name, isAvailable, own }, reports) {
   return [{ who: 'Reported to routers', isAvailable, ipv4: false, ipv6: false }, ...opinions];
 }
 
-/** @param {readonly OpinionRow[]} opinions */
-function opinionTable(opinions) {
-  const reported = opinions[0]?.isAvailable ?? null;
+/** @param {readonly OpinionRow[]} opinions @param {boolean} isKept */
+function opinionTable(opinions, isKept) {
+  // A kept cache is reported available although the monitors see it down.
+  const reported = isKept ? null : (opinions[0]?.isAvailable ?? null);
   const rows = opinions.map(({ who, isAvailable, ipv4, ipv6 }, index) => {
     const differs = index > 0 && isAvailable !== null && reported !== null && isAvailable !== reported;
     const state = isAvailable === null ? 'none' : isAvailable ? 'up' : 'down';
@@ -337,7 +350,7 @@ function opinionTable(opinions) {
         isAvailable === null ? 'no data' : isAvailable ? '✓ available' : '✕ down',
       ),
       element('td', {}, index === 0 || isAvailable === null ? '' : families(ipv4, ipv6)),
-      element('td', {}, differs ? 'differs' : ''),
+      element('td', {}, differs ? 'differs' : isKept && index === 0 ? 'kept' : ''),
     );
   });
   return element(

@@ -4,6 +4,7 @@
  * @import { Cache, CacheFilter, CacheIndexDocument, CacheTableDocument, Condition, Pickable, SortKey } from '../types.ts'
  */
 import { shareOf, wordsIn } from './format.js';
+import { isOutlier } from './protection.js';
 import { ageRank, sortedBy } from './sorting.js';
 
 /** Worst first. */
@@ -48,7 +49,10 @@ export class CacheTable {
       const status = String(cell(row, 'status'));
       const condition = conditionOf(cell(row, 'state'), status);
       const own = cell(row, 'own');
-      const isDisputed = disputes.has(name) || (own !== null && own !== (condition === 'available'));
+      const keptBy = cell(row, 'keptBy') ?? null;
+      const typicalErrorShare = cell(row, 'typicalErrorShare') ?? null;
+      const isOverruled = keptBy === null && own !== null && own !== (condition === 'available');
+      const isDisputed = disputes.has(name) || isOverruled;
       const upFrom = condition === 'available' ? (cell(row, 'upFrom') ?? null) : null;
       const cache = known ?? newCache(name);
       if (known !== undefined && known.condition !== condition) cache.changedMs = nowMs;
@@ -61,12 +65,23 @@ export class CacheTable {
         cache.status !== status ||
         cache.isDisputed !== isDisputed ||
         cache.upFrom !== upFrom ||
+        isOutlier(cache) !== (typicalErrorShare !== null) ||
         cache.type !== type
       ) {
-        const marks = `${isDisputed ? 'disputed' : ''} ${upFrom === null ? '' : 'path lost'}`;
+        const marks = [
+          isDisputed && 'disputed',
+          upFrom !== null && 'path lost',
+          typicalErrorShare !== null && '5xx',
+        ]
+          .filter(Boolean)
+          .join(' ');
         cache.searched = `${name} ${cachegroup} ${type} ${status} ${reason} ${marks}`.toLowerCase();
       }
       Object.assign(cache, { cachegroup, type, status, condition, own, isDisputed, upFrom, reason });
+      cache.keptBy = keptBy;
+      cache.heldFor = cell(row, 'heldFor') ?? null;
+      cache.errorShare = cell(row, 'errorShare') ?? null;
+      cache.typicalErrorShare = typicalErrorShare;
       cache.sinceMs = cell(row, 'sinceMs');
       cache.isLonger = cell(row, 'isLonger');
       cache.ipv4 = cell(row, 'ipv4');
@@ -94,6 +109,10 @@ function newCache(name) {
     own: null,
     isDisputed: false,
     upFrom: null,
+    keptBy: null,
+    heldFor: null,
+    errorShare: null,
+    typicalErrorShare: null,
     sinceMs: null,
     isLonger: false,
     ipv4: null,
@@ -111,10 +130,26 @@ function newCache(name) {
 }
 
 /** @param {Cache} cache @param {Pickable} picked */
-function matchesState({ condition, isDisputed, upFrom }, picked) {
-  if (picked === 'disputed') return isDisputed;
-  return picked === 'path-lost' ? upFrom !== null : condition === picked;
+function matchesState(cache, picked) {
+  switch (picked) {
+    case 'disputed':
+      return cache.isDisputed;
+    case 'path-lost':
+      return cache.upFrom !== null;
+    case 'kept':
+      return cache.keptBy !== null;
+    case 'held':
+      return cache.heldFor !== null;
+    case 'errors':
+      return isOutlier(cache);
+    default:
+      return cache.condition === picked;
+  }
 }
+
+/** Returns true if a cache is available but needs attention. @param {Cache} cache */
+export const hasWarning = (cache) =>
+  cache.condition === 'available' && (cache.upFrom !== null || cache.keptBy !== null || isOutlier(cache));
 
 /**
  * Returns the caches that pass the filter, sorted as it specifies.
@@ -158,9 +193,8 @@ export const sinceOf = ({ sinceMs, isLonger }) => (sinceMs === null ? null : { t
 function sortValue(key, pollerOf) {
   switch (key) {
     case 'condition':
-      // Disputed and path-lost caches sort before other available ones.
-      return ({ condition, isDisputed, upFrom }) =>
-        RANK[condition] - (isDisputed ? 0.5 : upFrom !== null ? 0.25 : 0);
+      // Disputed caches and those with a warning sort before other available ones.
+      return (cache) => RANK[cache.condition] - (cache.isDisputed ? 0.5 : hasWarning(cache) ? 0.25 : 0);
     case 'since':
       return (cache) => ageRank(sinceOf(cache));
     case 'use':
@@ -176,14 +210,28 @@ function sortValue(key, pollerOf) {
  * @param {readonly Cache[]} caches */
 export function countCaches(caches) {
   /** @type {Record<Pickable, number>} */
-  const numbers = { down: 0, waiting: 0, out: 0, available: 0, disputed: 0, 'path-lost': 0 };
+  const numbers = {
+    down: 0,
+    waiting: 0,
+    out: 0,
+    available: 0,
+    disputed: 0,
+    'path-lost': 0,
+    kept: 0,
+    held: 0,
+    errors: 0,
+  };
   /** @type {Map<string, { all: number, available: number, down: number }>} */
   const cachegroups = new Map();
   const types = new Set();
-  for (const { condition, isDisputed, upFrom, cachegroup, type } of caches) {
+  for (const cache of caches) {
+    const { condition, isDisputed, upFrom, keptBy, heldFor, cachegroup, type } = cache;
     numbers[condition]++;
     if (isDisputed) numbers.disputed++;
     if (upFrom !== null) numbers['path-lost']++;
+    if (keptBy !== null) numbers.kept++;
+    if (heldFor !== null) numbers.held++;
+    if (isOutlier(cache)) numbers.errors++;
     types.add(type);
     const group = cachegroups.get(cachegroup) ?? { all: 0, available: 0, down: 0 };
     cachegroups.set(cachegroup, group);

@@ -5,11 +5,15 @@
 import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.js';
 import { CachesView, conditionWords } from './caches-view.js';
 import { byId, element, placeInOrder, replaceChanged, setAttribute, setText } from './dom.js';
-import { count, lastingText } from './format.js';
+import { count, lastingText, listOf } from './format.js';
 import { monitorNow, Reader } from './monitor-api.js';
 import { initialState, writeState } from './page-state.js';
+import { keptNotice, outlierNotice } from './protection.js';
 import { conditionOfService } from './services-view.js';
 import { silenceLinks } from './silence.js';
+
+/** These filters stay hidden until a cache matches. */
+const RARE_FILTERS = /** @type {const} */ (['path-lost', 'kept', 'held', 'errors']);
 
 export class CachesPanel {
   table = new CacheTable();
@@ -88,8 +92,20 @@ export class CachesPanel {
       state.ds === '' ? counts.cachegroups : this.#countsOfService().cachegroups,
       state.cachegroup,
     );
-    byId('notice-path-lost').hidden = counts.numbers['path-lost'] === 0;
-    setText(byId('lost-paths'), lostPathText(this.table.all, pollerOf));
+    this.#drawNotices();
+  }
+
+  #drawNotices() {
+    const { all } = this.table;
+    const texts = {
+      'path-lost': lostPathText(all, this.#options.pollerOf),
+      kept: keptNotice(all),
+      errors: outlierNotice(all),
+    };
+    for (const [name, text] of Object.entries(texts)) {
+      byId(`notice-${name}`).hidden = text === '';
+      setText(byId(`about-${name}`), text);
+    }
   }
 
   #countsOfService() {
@@ -100,8 +116,8 @@ export class CachesPanel {
   #drawCounts() {
     const { numbers } = this.#state.ds === '' ? this.counts : this.#countsOfService();
     for (const [picked, number] of Object.entries(numbers)) setText(byId(`count-${picked}`), String(number));
-    // Lost paths are rare, so their filter stays hidden until there is one.
-    byId('show-path-lost').hidden = numbers['path-lost'] === 0 && this.#state.condition !== 'path-lost';
+    for (const rare of RARE_FILTERS)
+      byId(`show-${rare}`).hidden = numbers[rare] === 0 && this.#state.condition !== rare;
   }
 
   /** Shows one line each for the selected delivery service and cachegroup. */
@@ -222,9 +238,6 @@ class TroubledGroups {
   }
 }
 
-/** The notice names only this many cachegroups. */
-const MAX_NAMES = 5;
-
 /**
  * Returns the notice about caches that only another group reaches: one sentence per pair of groups.
  * @param {readonly Cache[]} caches @param {(cachegroup: string) => string} pollerOf
@@ -248,11 +261,4 @@ export function lostPathText(caches, pollerOf) {
       return `${between}: ${number} of ${listOf([...path.cachegroups].sort())}.`;
     })
     .join(' ');
-}
-
-/** @param {readonly string[]} names */
-function listOf(names) {
-  const left = names.length - MAX_NAMES;
-  const first = names.slice(0, MAX_NAMES).join(', ');
-  return left > 0 ? `${first} and ${left} more` : first;
 }

@@ -2,7 +2,7 @@
  * Renders the header and rows of the table of caches.
  * @import { Cache, Condition, Since, SortKey } from '../types.ts'
  */
-import { sinceOf } from './cache-table.js';
+import { hasWarning, sinceOf } from './cache-table.js';
 import { byId, element, meter, setAttribute, setMeter, setText } from './dom.js';
 import {
   bitRate,
@@ -15,6 +15,7 @@ import {
   shortReason,
 } from './format.js';
 import { monitorNow } from './monitor-api.js';
+import { errorPercent, isOutlier, outlierText } from './protection.js';
 import { VirtualList } from './virtual-list.js';
 
 /**
@@ -28,9 +29,14 @@ export const conditionWords = {
   available: { sign: '✓', word: 'Up' },
 };
 
-/** @param {Pick<Cache, 'condition' | 'upFrom'>} cache */
-export const wordsOf = ({ condition, upFrom }) =>
-  upFrom === null ? conditionWords[condition] : { ...conditionWords[condition], sign: '!' };
+const holdWords = { overload: 'Held', errors: 'Ejected' };
+
+/** @param {Cache} cache */
+export function wordsOf(cache) {
+  const { sign, word } = conditionWords[cache.condition];
+  if (cache.heldFor !== null) return { sign, word: holdWords[cache.heldFor] };
+  return { sign: hasWarning(cache) ? '!' : sign, word: cache.keptBy === null ? word : 'Kept' };
+}
 
 /** @type {readonly { key: SortKey | '', name: string, title: string, className: string }[]} */
 const columns = [
@@ -49,6 +55,12 @@ const columns = [
     className: 'c-kbps num',
   },
   { key: 'use', name: 'Use', title: 'utilization of the fastest interface', className: 'c-use num' },
+  {
+    key: 'errorShare',
+    name: '5xx',
+    title: 'share of 5xx among its responses to clients',
+    className: 'c-errors num',
+  },
   { key: 'connections', name: 'Conns', title: 'connected clients', className: 'c-conns num' },
   { key: '', name: 'v4 v6', title: 'available over IPv4 and IPv6', className: 'c-families' },
   {
@@ -137,6 +149,7 @@ export class CachesView {
     const kbps = cell('c-kbps num');
     const use = meter(null, 'use');
     cell('c-use num', use);
+    const errors = cell('c-errors num');
     const connections = cell('c-conns num');
     const [v4, v6] = [element('span'), element('span')];
     cell('c-families', v4, v6);
@@ -150,7 +163,8 @@ export class CachesView {
       shown = cache;
       const words = wordsOf(cache);
       setAttribute(node, 'data-condition', cache.condition);
-      setAttribute(node, 'data-path-lost', String(cache.upFrom !== null));
+      setAttribute(node, 'data-warning', String(hasWarning(cache)));
+      setAttribute(node, 'data-outlier', String(isOutlier(cache)));
       setAttribute(node, 'data-disputed', String(cache.isDisputed));
       setAttribute(node, 'data-fresh', String(Date.now() - cache.changedMs < FLASH_MS));
       setText(sign, words.sign);
@@ -160,11 +174,12 @@ export class CachesView {
       setText(group, cache.cachegroup);
       setText(poller, this.#options.pollerOf(cache.cachegroup));
       setText(type, cache.type);
-      setText(reason, reasonOf(cache));
-      setAttribute(reason, 'title', cache.reason);
+      setText(reason, withOutlierText(cache, reasonOf(cache)));
+      setAttribute(reason, 'title', withOutlierText(cache, cache.reason));
       setText(load, decimal(cache.loadAverage, 2));
       setText(kbps, bitRate(cache.kbps));
       setMeter(use, shareOf(cache.kbps, cache.capacityKbps));
+      setText(errors, errorPercent(cache.errorShare));
       setText(connections, count(cache.connections));
       showFamily(v4, 'IPv4', cache.ipv4);
       showFamily(v6, 'IPv6', cache.ipv6);
@@ -181,9 +196,16 @@ export function showSince(target, since) {
   setAttribute(target, 'title', since === null ? '' : `since ${before}${dateAndTime(since.timeMs)}`);
 }
 
+/** Puts the finding on an outlier first. @param {Cache} cache @param {string} reason */
+export function withOutlierText(cache, reason) {
+  const finding = outlierText(cache);
+  if (finding === '') return reason;
+  return shortReason(reason) === 'available' ? finding : `${finding}; ${reason}`;
+}
+
 /** @param {Cache} cache */
-function reasonOf({ condition, status, reason, isDisputed, own }) {
-  if (isDisputed) {
+function reasonOf({ condition, status, reason, isDisputed, own, keptBy }) {
+  if (isDisputed && keptBy === null) {
     const isUp = own ?? condition === 'available';
     const overruled = own !== null && own !== (condition === 'available');
     const others = `${overruled ? 'peers see' : 'a peer sees'} it ${isUp ? 'down' : 'available'}`;

@@ -60,6 +60,9 @@ export const cacheColumns = (pollerOf) => ({
   IPv4: ({ ipv4 }) => ipv4,
   IPv6: ({ ipv6 }) => ipv6,
   'poll (ms)': ({ healthMs }) => healthMs,
+  'kept by': ({ keptBy }) => keptBy,
+  'held for': ({ heldFor }) => heldFor,
+  'share of 5xx': ({ errorShare }) => errorShare,
 });
 
 /** @type {Columns<DeliveryService>} */

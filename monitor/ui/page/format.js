@@ -37,6 +37,15 @@ export const count = (value) => (value === null ? '–' : whole.format(value));
  */
 export const plural = (value, noun) => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 
+const MAX_NAMES = 5;
+
+/** Lists the first names, and counts the rest: `a, b and 3 more`.
+ * @param {readonly string[]} first @param {number} [all] */
+export function listOf(first, all = first.length) {
+  const shown = first.slice(0, MAX_NAMES);
+  return shown.join(', ') + (all > shown.length ? ` and ${count(all - shown.length)} more` : '');
+}
+
 /** The words of a search, in lower case. @param {string} text */
 export const wordsIn = (text) => text.toLowerCase().split(/\s+/).filter(Boolean);
 

@@ -4,7 +4,7 @@
  * @import { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts'
  */
 import { element, placeInOrder, replaceChanged, setAttribute } from './dom.js';
-import { count, dateAndTime, eventReason, eventSign, shortReason, wordsIn } from './format.js';
+import { count, dateAndTime, eventReason, eventSign, listOf, shortReason, wordsIn } from './format.js';
 
 /** @typedef {{ id: string, count: number, changes: readonly Change[] }} OpenIncident */
 
@@ -101,6 +101,7 @@ export const changeWords = {
   up: { sign: '▲', word: 'up', condition: 'available' },
   out: { sign: '–', word: 'out of service', condition: 'out' },
   'path-lost': { sign: '!', word: 'path lost', condition: 'waiting' },
+  kept: { sign: '!', word: 'kept available', condition: 'waiting' },
   disputed: { sign: '≠', word: 'disputed', condition: 'waiting' },
   agreed: { sign: '=', word: 'agreed', condition: 'out' },
 };
@@ -108,16 +109,14 @@ export const changeWords = {
 /** @type {Record<SubjectKind, string>} */
 const nouns = { cache: 'cache', service: 'delivery service', peer: 'peer', group: 'group' };
 
-/** @param {readonly string[]} first @param {number} all */
-const listOf = (first, all) =>
-  first.join(', ') + (all > first.length ? ` and ${count(all - first.length)} more` : '');
+const KEPT = /^kept available: /;
 
 /** Returns the texts for an incident's line. @param {Incident} incident */
 export function incidentTexts({ subject, kind, count: all, cachegroups, first }) {
   const names = first.map(({ name }) => name);
-  const reasons = new Set(first.map(({ reason }) => shortReason(reason)));
-  const [reason = ''] = reasons;
   const { word } = changeWords[kind];
+  const reasons = new Set(first.map(({ reason }) => shortReason(reason).replace(KEPT, '')));
+  const [reason = ''] = reasons;
   const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : nouns[subject];
   if (all === 1) {
     const what =
@@ -158,6 +157,13 @@ const subjects = new Map([
   ['DISTRIBUTED_PEER', 'group'],
 ]);
 
+/** @param {MonitorEvent} event @returns {ChangeKind} */
+function kindOf(event) {
+  if (!event.isAvailable) return 'down';
+  if (KEPT.test(eventReason(event.description))) return 'kept';
+  return eventSign(event) === '!' ? 'path-lost' : 'up';
+}
+
 /**
  * Converts this monitor's own event log to changes and applies the filters.
  * @param {readonly MonitorEvent[]} events @param {PageState} state
@@ -168,14 +174,12 @@ export function loggedChanges(events, { eventCache, cachegroup, event: text }, c
   return events
     .map((event) => {
       const subject = subjects.get(event.type) ?? 'cache';
-      /** @type {ChangeKind} */
-      const kind = !event.isAvailable ? 'down' : eventSign(event) === '!' ? 'path-lost' : 'up';
       return {
         timeMs: event.time * 1000,
         subject,
         name: event.name,
         cachegroup: subject === 'cache' ? cachegroupOf(event.name) : null,
-        kind,
+        kind: kindOf(event),
         reason: eventReason(event.description),
         incident: `${event.time}-${event.index}`,
       };

@@ -7,7 +7,17 @@
 export const views = ['caches', 'services', 'groups', 'events', 'trends', 'routes'];
 
 /** @type {readonly Pickable[]} */
-export const pickables = ['down', 'waiting', 'out', 'available', 'disputed', 'path-lost'];
+export const pickables = [
+  'down',
+  'waiting',
+  'out',
+  'available',
+  'disputed',
+  'path-lost',
+  'kept',
+  'held',
+  'errors',
+];
 
 /** @type {readonly SortKey[]} */
 export const sortKeys = [
@@ -20,6 +30,7 @@ export const sortKeys = [
   'loadAverage',
   'kbps',
   'use',
+  'errorShare',
   'connections',
   'healthMs',
   'polledBy',

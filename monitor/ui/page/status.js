@@ -84,7 +84,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }) {
   if (overview.snapshot === null) return status('unknown', ['no configuration']);
   if (hasNoResults(overview)) return status('unknown', ['no new polls']);
   if (overview.closedBecause !== null) return status('unknown', ['not ready']);
-  const { caches, disputed, quorumProblem, usingDummyTO, trafficOpsError } = overview;
+  const { caches, disputed, protection, quorumProblem, usingDummyTO, trafficOpsError } = overview;
   const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead').length ?? 0;
   const lostSites = lostSitesOf(groups).length;
   const lostPeers = lostPeersOf(groups).length;
@@ -98,6 +98,8 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }) {
   const warnings = [
     caches.all === 0 && 'no caches',
     caches.unpolled > 0 && `${count(caches.unpolled)} waiting`,
+    protection.kept > 0 && `${count(protection.kept)} kept`,
+    protection.outliers > 0 && `${count(protection.outliers)} with 5xx`,
     disputed > 0 && `${count(disputed)} disputed`,
     lostPeers > 0 && `${plural(lostPeers, 'peer')} lost`,
     (usingDummyTO || trafficOpsError !== null) && 'old snapshot',

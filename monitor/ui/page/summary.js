@@ -21,7 +21,7 @@ export class Summary {
 
   /** @param {Overview} overview */
   show(overview) {
-    const { caches, bandwidthKbps, capacityKbps, snapshot, nowMs } = overview;
+    const { caches, protection, bandwidthKbps, capacityKbps, snapshot, nowMs } = overview;
     this.#overview = overview;
     // Nothing is known without a snapshot, and zeros would look like a healthy CDN.
     const known = (/** @type {number} */ value) => (snapshot === null ? null : value);
@@ -35,16 +35,16 @@ export class Summary {
     setText(byId('caches-available'), count(known(caches.available)));
     setText(byId('caches-all'), count(known(caches.all)));
     const rest = [
+      protection.held > 0 ? `(${count(protection.held)} held)` : '',
+      protection.kept > 0 ? `${count(protection.kept)} kept` : '',
       caches.unpolled > 0 ? `${count(caches.unpolled)} waiting` : '',
       caches.outOfService > 0 ? `${count(caches.outOfService)} out of service` : '',
     ];
     const none = snapshot === null ? NO_CONFIGURATION : caches.all === 0 ? 'no caches' : 'none down';
     setText(byId('caches-down'), caches.down === 0 ? none : `${count(caches.down)} down`);
     setText(byId('caches-rest'), rest.filter(Boolean).join(' · '));
-    this.#setLevel(
-      'tile-caches',
-      caches.down > 0 ? 'bad' : caches.unpolled > 0 || caches.available === 0 ? 'warn' : 'good',
-    );
+    const hasWarning = caches.unpolled + protection.kept + protection.outliers > 0 || caches.available === 0;
+    this.#setLevel('tile-caches', caches.down > 0 ? 'bad' : hasWarning ? 'warn' : 'good');
     for (const [id, part] of /** @type {const} */ ([
       ['share-available', caches.available],
       ['share-down', caches.down],

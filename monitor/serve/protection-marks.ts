@@ -1,0 +1,53 @@
+/** What the rules of docs/protection.md do to a cache now, for the routes and the metrics. */
+import type { CacheState } from '../health/cache-state.ts';
+import { type Hold, parseHold } from '../health/hold.ts';
+import { statusText } from '../health/status-text.ts';
+import type { Outlier } from '../peers/error-outliers.ts';
+import type { KeptVerdict } from '../peers/minimum.ts';
+import type { Served } from './served.ts';
+
+export interface Marks {
+  /** Set while a minimum keeps the cache available. */
+  readonly kept: KeptVerdict | null;
+  /** The hold that keeps it unavailable. */
+  readonly hold: (Pick<Hold, 'untilMs' | 'count'> & { readonly reason: 'overload' | 'errors' }) | null;
+  /** Set if it serves far more 5xx than its cachegroup. An ejected cache has the shares from its ejection. */
+  readonly outlier: Outlier | null;
+}
+
+export const NO_MARKS: Marks = { kept: null, hold: null, outlier: null };
+
+export type MarksOf = (state: CacheState) => Marks;
+
+/** Returns `NO_MARKS` itself for a cache that has none. */
+export function marksOf(
+  { combined, outliers }: Pick<Served, 'combined' | 'outliers'>,
+  { monitored: { name } }: CacheState,
+  now: () => number = Date.now,
+): Marks {
+  const cache = combined.get(name);
+  if (cache === undefined) return NO_MARKS;
+  if (cache.isAvailable) {
+    const outlier = outliers.get(name);
+    return cache.kept === null && outlier === null ? NO_MARKS : { kept: cache.kept, hold: null, outlier };
+  }
+  const hold = parseHold(statusText(cache.verdict), now());
+  if (hold === null) return NO_MARKS;
+  const { errors, untilMs, count } = hold;
+  return {
+    kept: null,
+    hold: { reason: errors === null ? 'overload' : 'errors', untilMs, count },
+    outlier: errors === null ? null : sharesIn(errors),
+  };
+}
+
+const SHARES = /\((\d+(?:\.\d+)?) % > .*, cachegroup (\d+(?:\.\d+)?) %\)/;
+
+/** Reads `errorsText`. An ejected cache has no traffic to measure, so only its status still has the shares. */
+function sharesIn(errors: string): Outlier | null {
+  const [, share, typical] = SHARES.exec(errors) ?? [];
+  return share === undefined ? null : { share: Number(share) / 100, typicalShare: Number(typical) / 100 };
+}
+
+/** Rounds a share to a hundredth of a percent, which keeps documents short. */
+export const roundedShare = (share: number): number => Math.round(10_000 * share) / 10_000;

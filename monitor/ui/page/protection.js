@@ -1,0 +1,80 @@
+/**
+ * The texts about kept, held and outlier caches; see docs/protection.md.
+ * @import { Cache, CacheDetail, Protection } from '../types.ts'
+ */
+import { count, duration, listOf, moment, percent, plural, roughly } from './format.js';
+
+/** Returns true if a cache serves far more 5xx than its cachegroup, or is ejected for that. @param {Cache} cache */
+export const isOutlier = ({ typicalErrorShare }) => typicalErrorShare !== null;
+
+/** Like `percent`, but a share that would round to 0.0 is not shown as if it were none. @param {number | null} share */
+export const errorPercent = (share) =>
+  share !== null && share > 0 && share < 0.0005 ? '< 0.1 %' : percent(share);
+
+/** Returns the finding on an available outlier, or an empty string. An ejected cache has it in its status.
+ * @param {Cache} cache */
+export const outlierText = ({ condition, errorShare, typicalErrorShare }) =>
+  typicalErrorShare === null || condition !== 'available'
+    ? ''
+    : `5xx far above its cachegroup (${errorPercent(errorShare)}, cachegroup ${errorPercent(typicalErrorShare)})`;
+
+/** Returns the notice about kept caches, or an empty string if there are none. @param {readonly Cache[]} caches */
+export function keptNotice(caches) {
+  const kept = caches.filter(({ keptBy }) => keptBy !== null);
+  if (kept.length === 0) return '';
+  const cachegroups = [...new Set(kept.map(({ cachegroup }) => cachegroup))].sort();
+  const why = kept.some(({ keptBy }) => keptBy === 'cdn')
+    ? 'Too few edge caches of the whole CDN pass their thresholds: check for a mistyped one.'
+    : 'Too few caches there pass their thresholds.';
+  const are = kept.length === 1 ? 'is' : 'are';
+  return `${plural(kept.length, 'overloaded cache')} ${are} kept available in ${listOf(cachegroups)}. ${why}`;
+}
+
+/** Returns the notice about outliers, or an empty string if there are none. @param {readonly Cache[]} caches */
+export function outlierNotice(caches) {
+  const names = caches
+    .filter(isOutlier)
+    .map(
+      ({ name, errorShare, heldFor }) =>
+        `${name} (${errorPercent(errorShare)}${heldFor === null ? '' : ', ejected'})`,
+    );
+  return names.length === 0 ? '' : `Far more 5xx than the rest of the cachegroup: ${listOf(names)}.`;
+}
+
+/** Returns what happens next to a protected cache, one sentence or two per rule.
+ * @param {Pick<CacheDetail, 'keptBy' | 'hold' | 'typicalErrorShare' | 'protection'>} detail @param {number} nowMs */
+export function protectionNotes({ keptBy, hold, typicalErrorShare, protection }, nowMs) {
+  if (hold !== null) {
+    const left = hold.untilMs > nowMs ? `, in ${roughly(hold.untilMs - nowMs)}` : '';
+    const end = `at ${moment(hold.untilMs, nowMs)} UTC${left}`;
+    return [
+      hold.reason === 'errors'
+        ? `It gets another try ${end}.`
+        : `It returns ${end}, if it passes its thresholds until then.`,
+    ];
+  }
+  const limit = protection?.maxErrorPercent ?? 0;
+  const ejection =
+    limit === 0
+      ? 'It stays in service, because health.errors.max.percent is not set.'
+      : `It will be ejected above ${limit} % of 5xx, unless too many caches of its cachegroup already are.`;
+  const pool = keptBy === 'cdn' ? 'edge caches of the CDN' : 'caches of its cachegroup';
+  return [
+    ...(keptBy === null ? [] : [`It is overloaded, but routers use it until enough ${pool} pass again.`]),
+    ...(typicalErrorShare === null ? [] : [ejection]),
+  ];
+}
+
+/** Lists the protections that are on. @param {Protection | null} protection */
+export function protectionList(protection) {
+  if (protection === null) return [];
+  const { minPercent, cdnMinPercent, fall, rise, maxHoldMs, maxErrorPercent } = protection;
+  return [
+    minPercent > 0 && `minimum of ${minPercent} % in the cachegroup`,
+    cdnMinPercent > 0 && `minimum of ${cdnMinPercent} % in the CDN`,
+    fall > 1 && `down after ${count(fall)} bad polls`,
+    rise > 1 && `up after ${count(rise)} good polls`,
+    maxHoldMs > 0 && `holds of up to ${duration(maxHoldMs).replace(/ 0 \w+$/, '')}`,
+    maxErrorPercent > 0 && `ejection above ${maxErrorPercent} % of 5xx`,
+  ].filter((text) => text !== false);
+}
