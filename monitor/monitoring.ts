@@ -106,6 +106,7 @@ export class Monitoring {
       isDistributed: distributedPolling,
       onEvent,
       onChange: (cache, timeMs) => this.history.cacheChanged(cache, this.peering.states.available, timeMs),
+      endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
     });
     const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
     this.protecting = new Protecting(this.states, this.combined, holdFile);

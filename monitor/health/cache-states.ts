@@ -10,7 +10,7 @@ import {
 } from './cache-state.ts';
 import type { ResponseCounts } from './error-window.ts';
 import type { AvailabilityEvent } from './events.ts';
-import { type Hold, parseHold } from './hold.ts';
+import { type Hold, type HoldReason, parseHold } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { statusText } from './status-text.ts';
@@ -184,6 +184,11 @@ export class CacheStates {
   eject(name: CacheName, errors: string, nowMs: number): void {
     const cache = this.#states.get(name);
     if (cache !== undefined && hasOwnVerdict(cache)) cache.eject(errors, nowMs);
+  }
+
+  /** Ends a cache's hold from its next poll on, if it has this reason. It still counts as a repeat. */
+  endHold(name: CacheName, reason: HoldReason, nowMs: number): void {
+    this.#states.get(name)?.endHold(reason, nowMs);
   }
 
   get(name: CacheName): CacheState | undefined {

@@ -14,7 +14,7 @@ import {
   withOverload,
 } from './overload.ts';
 import type { Protection } from './protection.ts';
-import { parseStatusText, statusText } from './status-text.ts';
+import { parseStatusText, reasonText } from './status-text.ts';
 import { Streak } from './streak.ts';
 import { isGood, type Verdict, verdictAfter } from './verdict.ts';
 
@@ -63,9 +63,12 @@ export class Damping {
     // The cache asks for this itself, so neither its start nor its end waits.
     const isRequest = cause.kind === 'not-available';
     const isFirstAnswer = to !== FAILED && (isStarting || (!polls.hasDecided && to > from));
+    const [wasUndecided, level] = [polls.isUndecided, polls.level(from)];
     polls.add(to);
-    polls.isUndecided =
-      !isRequest && !isFirstAnswer && !polls.isEnough(polls.level(from), to, cache.protection);
+    polls.isUndecided = !isRequest && !isFirstAnswer && !polls.isEnough(level, to, cache.protection);
+    // A cache that has just lost one family need not fail `fall` more polls over the other.
+    if (wasUndecided && !polls.isUndecided && to < level)
+      this.#pollsOver(family === 'ipv4' ? 'ipv6' : 'ipv4').continueFrom(polls);
     if (!polls.isUndecided) polls.hasDecided = !isRequest;
     return !polls.isUndecided;
   }
@@ -86,13 +89,7 @@ export class Damping {
     const isEjected = isActive(this.hold, nowMs) && this.hold.errors !== null;
     if (level === OVERLOADED && cache.protection.maxHoldMs > 0 && !isSlow && !isEjected)
       this.hold = nextHold(this.hold, null, cache, nowMs);
-    if (level === FAILED || !isActive(this.hold, nowMs)) return verdictAt(level, finding, cause, protocol);
-    const reason =
-      this.hold.errors === null
-        ? level === OVERLOADED && statusText({ cause })
-        : `REPORTED - ${this.hold.errors}`;
-    const text = `${reason ? `${reason}; ` : 'REPORTED - '}${holdText(this.hold, nowMs)}`;
-    return verdictAt(isEjected ? FAILED : OVERLOADED, finding, parseStatusText(text), protocol);
+    return protectedVerdict(finding, this.hold, protocol, nowMs);
   }
 
   #pollsOver(family: Family): FamilyPolls {
@@ -111,8 +108,25 @@ class FamilyPolls extends Streak {
   }
 }
 
-/** Like `judge`, but the verdict also says over which families the cache is merely overloaded. */
-export function verdictAt(
+/** Like `judge`, but it keeps a held cache down, and says over which families a cache is merely overloaded. */
+export function protectedVerdict(
+  finding: Finding,
+  hold: Hold | null,
+  protocol: PollingProtocol,
+  nowMs: number,
+): Verdict {
+  const { cause } = finding;
+  const level = levelOf(cause);
+  if (!isActive(hold, nowMs) || (level === FAILED && hold.errors === null))
+    return verdictAt(level, finding, cause, protocol);
+  const [held, reason] = [holdText(hold, nowMs), level === PASSED ? null : reasonText(cause)];
+  // An ejection comes first in any case, so that a failing IP family does not hide it.
+  const parts = hold.errors === null ? [reason, held] : [hold.errors, held, reason];
+  const text = `REPORTED - ${parts.filter((part) => part !== null).join('; ')}`;
+  return verdictAt(hold.errors === null ? OVERLOADED : FAILED, finding, parseStatusText(text), protocol);
+}
+
+function verdictAt(
   level: Level,
   { cache, family, before }: Omit<Finding, 'cause'>,
   cause: Cause,

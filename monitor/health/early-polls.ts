@@ -23,12 +23,12 @@ export function needsOtherFamily(
   );
 }
 
-/**
- * Returns the time from an undecided poll to the next one. The polls are spread, so that they outlast a short
- * fault, and those of both families together fit into one interval.
- */
-export function retryDelayMs(cache: MonitoredCache, intervalMs: number, pollDurationMs: number): number {
-  const { fall = 1, rise = 1 } = cache.protection ?? {};
-  const polls = (Math.max(fall, rise) + 1) * (cache.hasIpv4 && cache.hasIpv6 ? 2 : 1);
-  return Math.max(0, intervalMs / polls - pollDurationMs);
+/** Returns the time from an undecided poll to the next. The polls span most of an interval, to outlast a short fault. */
+export function retryDelayMs(
+  { protection }: MonitoredCache,
+  intervalMs: number,
+  pollDurationMs: number,
+): number {
+  const { fall = 1, rise = 1 } = protection ?? {};
+  return Math.max(0, intervalMs / (Math.max(fall, rise) + 1) - pollDurationMs);
 }

@@ -32,28 +32,30 @@ export class ErrorWindow {
   share: number | null = null;
   /** The time between the last two readings. */
   intervalMs = 0;
+  /** False if the newest responses have far fewer errors than the window, as after a short burst. */
+  isLasting = true;
   #start: Reading;
   #step: Reading;
-  #lastMs: number;
+  #last: Reading;
 
   /** @param timeMs on the monotonic clock */
   constructor(counts: ResponseCounts, timeMs: number) {
-    this.#start = this.#step = { ...counts, timeMs };
-    this.#lastMs = timeMs;
+    this.#start = this.#step = this.#last = { ...counts, timeMs };
   }
 
   add({ all, errors }: ResponseCounts, timeMs: number): void {
-    const step = this.#step;
+    const [step, last] = [this.#step, this.#last];
+    this.#last = { all, errors, timeMs };
     const ageMs = timeMs - step.timeMs;
     // The counters start again when the cache restarts.
-    const hasRestarted = all < step.all || errors < step.errors;
+    const hasRestarted = all < last.all || errors < last.errors;
     if (hasRestarted || ageMs >= (all - step.all >= MIN_RESPONSES ? MIN_STEP_MS : MAX_STEP_MS)) {
-      this.#step = { all, errors, timeMs };
+      this.#step = this.#last;
       this.#start = hasRestarted ? this.#step : step;
     }
     const responses = all - this.#start.all;
     this.share = responses < MIN_RESPONSES ? null : Math.min(1, (errors - this.#start.errors) / responses);
-    this.intervalMs = timeMs - this.#lastMs;
-    this.#lastMs = timeMs;
+    this.intervalMs = timeMs - last.timeMs;
+    if (all > last.all) this.isLasting = (errors - last.errors) / (all - last.all) >= (this.share ?? 0) / 2;
   }
 }

@@ -2,6 +2,8 @@
 import type { CacheName } from '../../common/ids.ts';
 import { stableHash } from '../../common/strings.ts';
 import type { Protection } from './protection.ts';
+import { statusText } from './status-text.ts';
+import type { Verdict } from './verdict.ts';
 
 /** The latest of a series of holds. Times are in ms since the epoch. */
 export interface Hold {
@@ -12,6 +14,10 @@ export interface Hold {
   readonly firstMs: number;
   readonly untilMs: number;
 }
+
+export type HoldReason = 'overload' | 'errors';
+
+export const reasonOf = ({ errors }: Hold): HoldReason => (errors === null ? 'overload' : 'errors');
 
 /** A series ends when the cache has been back for this long. */
 const FORGET_MS = 10 * 60_000;
@@ -94,3 +100,10 @@ export function parseHold(status: string, nowMs: number): Hold | null {
     untilMs: timeOfDayMs + Math.round((nowMs - timeOfDayMs) / DAY_MS) * DAY_MS,
   };
 }
+
+/** Returns true if a verdict says that the cache is held for its errors. */
+export const isEjection = (verdict: Verdict): boolean => parseHold(statusText(verdict), 0)?.errors != null;
+
+/** Returns true if a verdict says that the cache passes its thresholds, and is only held. */
+export const isOnlyHeld = (verdict: Verdict): boolean =>
+  statusText(verdict).startsWith('REPORTED - held until ');

@@ -21,7 +21,7 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   /** Client connections as last reported by the cache, or 0 if it does not report them. */
   readonly connections: number;
   /** The 5xx responses to clients, or null if the payloads do not count them. */
-  readonly errors: Pick<ErrorWindow, 'share' | 'intervalMs'> | null;
+  readonly errors: Pick<ErrorWindow, 'share' | 'intervalMs' | 'isLasting'> | null;
 }
 
 /** The results of one poller for one cache. */

@@ -95,9 +95,8 @@ export function parseStatusText(text: string): Cause {
   return { kind: 'reported', text, isBandwidthOverload: isOverload, upFrom: UP_FROM.exec(text)?.[1] ?? null };
 }
 
-/** Returns true if a verdict rests on rates, statistics or a hold, which a single health poll does not show. */
+/** Returns true if a verdict rests on rates or on statistics, which a single health poll does not show. */
 export function needsMeasuring(verdict: { readonly cause: Cause }): boolean {
   const stats = [...statusText(verdict).matchAll(VIOLATED_STAT)].map(([, stat = '']) => stat);
-  const isMeasured = isBandwidthOverload(verdict.cause) || stats.some((stat) => !isComputedStat(stat));
-  return isMeasured || statusText(verdict).includes(' held until ');
+  return isBandwidthOverload(verdict.cause) || stats.some((stat) => !isComputedStat(stat));
 }

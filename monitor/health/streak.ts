@@ -15,6 +15,11 @@ export class Streak {
     this.#answered = continued(this.#answered, level !== FAILED);
   }
 
+  continueFrom(other: Streak): void {
+    this.#passed = other.#passed;
+    this.#answered = other.#answered;
+  }
+
   /** Returns true if the polls so far are enough to move the cache to the level of the latest one. */
   isEnough(from: Level, to: Level, { fall, rise }: Needed): boolean {
     if (to < from) return -(from === PASSED ? this.#passed : this.#answered) >= fall;

@@ -17,7 +17,7 @@ import { isBandwidthOverload } from './cause.ts';
 import { Damping, isProtected } from './damping.ts';
 import { type AvailabilityEvent, pollEvent } from './events.ts';
 import { type FamilyLoss, familyChange } from './family-events.ts';
-import { type Hold, nextHold, parseHold } from './hold.ts';
+import { type Hold, type HoldReason, isActive, nextHold, parseHold, reasonOf } from './hold.ts';
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
@@ -188,6 +188,11 @@ export class TrackedCache implements CacheState {
 
   get acceptsReports(): boolean {
     return !hasOwnVerdict(this) && this.phase !== 'online';
+  }
+
+  endHold(reason: HoldReason, nowMs: number): void {
+    const { hold } = this;
+    if (isActive(hold, nowMs) && reasonOf(hold) === reason) this.#damped.hold = { ...hold, untilMs: nowMs };
   }
 
   /** Stores a poll, and updates the verdict unless there is a better source. Needs `acceptsPolls`. */

@@ -3,7 +3,7 @@ import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
-import { parseHold } from '../health/hold.ts';
+import { type HoldReason, isOnlyHeld, parseHold, reasonOf } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
@@ -60,9 +60,9 @@ export class CombinedCache {
   }
 
   /** The reason for the hold that keeps it unavailable, or null if there is none. */
-  get heldFor(): 'overload' | 'errors' | null {
+  get heldFor(): HoldReason | null {
     const hold = this.isAvailable ? null : parseHold(statusText(this.agreed), 0);
-    return hold && (hold.errors === null ? 'overload' : 'errors');
+    return hold && reasonOf(hold);
   }
 
   /** Returns the number of availability changes in the last 15 minutes, up to 16. */
@@ -89,6 +89,8 @@ export interface CombinedOptions {
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called when a combined verdict, its reason or `isDisputed` changes. */
   readonly onChange?: (cache: CombinedCache, timeMs: number) => void;
+  /** Called to end the hold of a cache that passes its thresholds when a minimum stops keeping it. */
+  readonly endHold?: (cache: CacheName, timeMs: number) => void;
 }
 
 /**
@@ -104,17 +106,19 @@ export class CombinedStates {
   readonly #peers: PeerStates<string>;
   readonly #onEvent: (event: AvailabilityEvent) => void;
   readonly #onChange: CombinedOptions['onChange'];
+  readonly #endHold: CombinedOptions['endHold'];
   #caches = new Map<CacheName, CombinedCache>();
   #sorted: readonly CombinedCache[] = [];
   #minimums = new Minimums<CombinedCache>([]);
   #protocol: HealthProtocol = 'optimistic';
   #revision = 0;
 
-  constructor({ peers, deliveryServices, isDistributed, onEvent, onChange }: CombinedOptions) {
+  constructor({ peers, deliveryServices, isDistributed, onEvent, onChange, endHold }: CombinedOptions) {
     this.#peers = peers;
     this.localServices = deliveryServices;
     this.#onEvent = onEvent;
     this.#onChange = onChange;
+    this.#endHold = endHold;
     this.deliveryServices = new CombinedServices(deliveryServices, peers, isDistributed);
   }
 
@@ -189,7 +193,12 @@ export class CombinedStates {
   /** Applies the minimums to a cache. Returns true if that changes its verdict. */
   #keep(cache: CombinedCache, timeMs: number): boolean {
     const { ifKept, kept: before } = cache;
-    const pool = this.#minimums.keeperOf(cache);
+    let pool = this.#minimums.keeperOf(cache);
+    // It has passed with its traffic, so it stays until the monitors that poll it have ended their holds.
+    if (pool === null && before !== null && ifKept !== null && isOnlyHeld(ifKept)) {
+      pool = before.pool;
+      this.#endHold?.(cache.monitored.name, timeMs);
+    }
     cache.kept = pool && ifKept && new KeptVerdict(pool, ifKept);
     if (cache.kept === before) return false;
     this.#revision++;

@@ -34,6 +34,7 @@ describe('health.fall 3 and health.rise 2', () => {
     ['leave a cache alone that fails every other poll', 'dgdgdgdg', '++++++++'],
     ['apply notAvailable and its end immediately', 'ngng', '-+-+'],
     ['let a kept cache fail twice', 'oooddodddoo', '++++++++--+', { minPercent: 100 }],
+    ['take a cache down over both IP families', 'dddddd', '+++++-', { hasIpv6: true }],
     ['count each IP family alone', 'ddddddgggg', '+++++---++', { hasIpv6: true }],
   ] as const) {
     for (const monitors of [1, 2])
@@ -119,6 +120,24 @@ describe('health.hold.max.ms', () => {
     assert.deepEqual(cdn.set(['a2'], { answer: 'dead' }).run(1).down, ['a2']);
     assert.match(cdn.status('a0'), /^REPORTED - kept available: only 5 of 8 caches .*; held until /);
   });
+
+  for (const [monitors, protocol, hasIpv6] of [
+    [1, 'optimistic', true],
+    [2, 'optimistic', false],
+    [2, 'pessimistic', false],
+  ] as const) {
+    it(`takes no cache out when a minimum ends, with ${monitors} ${protocol} monitors`, () => {
+      const cdn = start({ monitors, protocol, hasIpv6, cdnMinPercent: 50 }).set(firstOf('a', 8), {
+        answer: 'overloaded',
+      });
+      cdn.run(20).set(firstOf('a', 8), { answer: 'good' });
+      cdn.run(16, () => assert.deepEqual(cdn.down, []));
+      assert.deepEqual(
+        new Set(firstOf('a', 8).map((name) => cdn.status(name))),
+        new Set(['REPORTED - available']),
+      );
+    });
+  }
 
   it('holds no cache that was only dead or slow', () => {
     const cdn = start();

@@ -73,8 +73,34 @@ for (const [monitors, protocol] of [
       });
     }
 
-    it('chooses the cache that serves only errors, and a minimum does not keep it', () => {
-      const cdn = start({ minPercent: 100 }).set(['a0'], { errorShare: 0.2 }).set(['a5'], { errorShare: 1 });
+    it('ejects nothing for a burst that stays in the window of a quiet cache', () => {
+      const cdn = start().set(firstOf('a', 8), { requestsPerSecond: 8 }).run(30);
+      neverEjects(cdn.set(['a0'], { errorShare: 1 }).run(4).set(['a0'], { errorShare: 0 }));
+    });
+
+    it('counts an ejected cache while it fails over one IP family or both', () => {
+      const answer = (_: string, family: string) => (family === 'ipv6' ? 'dead' : 'good');
+      const cdn = start({ hasIpv6: true })
+        .set(firstOf('a', 8), { answer })
+        .set(['a0', 'a1'], { errorShare: 1 });
+      const onlyFirstIsEjected = () => {
+        assert.deepEqual(cdn.down, ['a0']);
+        assert.match(cdn.status('a0'), /^REPORTED - share of 5xx too high/);
+      };
+      cdn.runUntil('a0', false);
+      cdn.run(10, onlyFirstIsEjected).set(['a0'], { answer: 'dead' }).run(15, onlyFirstIsEjected);
+    });
+
+    it('takes an ejected cache back when the last other one dies', () => {
+      const cdn = start({ cachegroups: { a: 2 } }).set(['a0'], { errorShare: 0.3 });
+      cdn.runUntil('a0', false);
+      assert.deepEqual(cdn.set(['a1'], { answer: 'dead' }).run(2).down, ['a1']);
+    });
+
+    it('chooses the worst cache, and a minimum does not keep it', () => {
+      const cdn = start({ minPercent: 100 })
+        .set(['a0'], { errorShare: 0.2 })
+        .set(['a5'], { errorShare: 0.6 });
       assert.deepEqual(cdn.run(20).down, ['a5']);
       assert.deepEqual(cdn.set(firstOf('a', 8), { answer: 'overloaded' }).run(2).down, ['a5']);
     });

@@ -2,7 +2,7 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { errorsText } from '../health/hold.ts';
+import { errorsText, isActive } from '../health/hold.ts';
 import type { CombinedCache } from './combined-states.ts';
 
 /** Shares are from 0 to 1. */
@@ -28,10 +28,13 @@ const CONFIRM_MS = 10_000;
 /** At most a tenth of a cachegroup is ejected, or one cache, because the errors of a bad object move on. */
 const MAX_EJECTED_SHARE = 0.1;
 
+/** Shares that differ by less than this factor may differ only by chance. */
+const SIMILAR_FACTOR = 1.6;
+
 /** Call `review` this often. */
 export const REVIEW_MS = 1000;
 
-type States = Pick<CacheStates, 'eject' | 'forgetErrors'>;
+type States = Pick<CacheStates, 'eject' | 'endHold' | 'forgetErrors'>;
 
 export class ErrorOutliers {
   readonly #states: States;
@@ -58,6 +61,9 @@ export class ErrorOutliers {
       const suspects = this.#suspectsIn(cachegroup, nowMs);
       for (const suspect of suspects) all.set(suspect.cache.monitored.name, suspect);
       if (suspects.length > 0) this.#eject(suspects, cachegroup, wallMs);
+      // An ejection needs a better cache to take the traffic.
+      if (!cachegroup.some(({ isAvailable }) => isAvailable))
+        for (const { monitored } of cachegroup) this.#states.endHold(monitored.name, 'errors', wallMs);
     }
     this.#suspects = all;
   }
@@ -82,20 +88,19 @@ export class ErrorOutliers {
     return measured
       .filter(({ cache, share }) => share > FACTOR * typicalShare + marginOf(cache))
       .map(({ cache, share }) => {
-        const sinceMs = this.#suspects.get(cache.monitored.name)?.sinceMs ?? nowMs;
-        const waitMs = Math.max(CONFIRM_MS, 2 * (cache.state.polls.errors?.intervalMs ?? 0));
-        return { cache, share, typicalShare, sinceMs, isConfirmed: nowMs - sinceMs >= waitMs };
+        const { sinceMs = nowMs, isConfirmed = false } = this.#suspects.get(cache.monitored.name) ?? {};
+        const { intervalMs = 0, isLasting = true } = cache.state.polls.errors ?? {};
+        const isDue = isLasting && nowMs - sinceMs >= Math.max(CONFIRM_MS, 2 * intervalMs);
+        return { cache, share, typicalShare, sinceMs, isConfirmed: isConfirmed || isDue };
       });
   }
 
   /** A cache that peers keep available is ejected again, so its hold runs from when it loses its traffic. */
   #eject(suspects: readonly Suspect[], cachegroup: readonly CombinedCache[], wallMs: number): void {
-    const ejected = cachegroup.filter(({ heldFor }) => heldFor === 'errors').length;
+    const ejected = cachegroup.filter((cache) => isEjected(cache, wallMs)).length;
     const room = Math.max(1, Math.floor(MAX_EJECTED_SHARE * cachegroup.length)) - ejected;
-    const chosen = suspects
-      .filter(({ cache, share }) => limitOf(cache) > 0 && 100 * share > limitOf(cache))
-      .sort(byUrgency)
-      .slice(0, Math.max(0, room));
+    const tooHigh = suspects.filter(({ cache, share }) => limitOf(cache) > 0 && 100 * share > limitOf(cache));
+    const chosen = worstFirst(tooHigh).slice(0, Math.max(0, room));
     for (const { cache, share, typicalShare, isConfirmed } of chosen) {
       if (isConfirmed)
         this.#states.eject(cache.monitored.name, errorsText(share, limitOf(cache), typicalShare), wallMs);
@@ -107,10 +112,19 @@ const limitOf = ({ monitored }: CombinedCache): number => monitored.protection?.
 
 const marginOf = (cache: CombinedCache): number => Math.min(MARGIN_PERCENT, limitOf(cache) || 100) / 100;
 
-/** All monitors must choose the same caches, although they measure slightly different shares. */
-const byUrgency = (a: Suspect, b: Suspect): number =>
-  Number(b.share > 2 / 3) - Number(a.share > 2 / 3) ||
-  (a.cache.monitored.name < b.cache.monitored.name ? -1 : 1);
+/** Its own hold counts too, because the status of an ejected cache that fails may have only the error. */
+const isEjected = ({ isAvailable, heldFor, state: { hold } }: CombinedCache, wallMs: number): boolean =>
+  heldFor === 'errors' || (!isAvailable && isActive(hold, wallMs) && hold.errors !== null);
+
+/** Similar shares are sorted by name, so that monitors with slightly different ones choose the same caches. */
+function worstFirst(suspects: readonly Suspect[]): readonly Suspect[] {
+  const worst = suspects.reduce((most, { share }) => Math.max(most, share), 0);
+  const rankOf = ({ share }: Suspect): number =>
+    Math.floor(Math.log(worst / share) / Math.log(SIMILAR_FACTOR));
+  return suspects.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || (a.cache.monitored.name < b.cache.monitored.name ? -1 : 1),
+  );
+}
 
 function reportedByCachegroup(caches: readonly CombinedCache[]): readonly (readonly CombinedCache[])[] {
   const cachegroups = new Map<CachegroupName, CombinedCache[]>();

@@ -82,6 +82,7 @@ export class SimulatedMonitor implements WorldMonitor {
         onEvent: () => {},
       },
       onChange: ({ monitored, isAvailable }) => cdn.onVerdict(this, monitored.name, isAvailable),
+      endHold: (cache, timeMs) => states.endHold(cache, 'overload', timeMs),
     });
     this.verdicts = new CdnVerdicts({
       ...{ self: name, states, now, wallNow: now },

@@ -56,7 +56,7 @@ export class Checker {
       done();
       const protocol = config()?.pollingProtocol;
       if (poll === null || protocol === undefined || !isCurrent()) return;
-      const result = checkResult(address, poll.evaluation, protocol);
+      const result = checkResult(address, poll.evaluation, protocol, wallNow());
       onResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
       if (this.#decides(address, poll.evaluation))
         own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });

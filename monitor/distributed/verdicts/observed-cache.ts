@@ -2,7 +2,7 @@ import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.t
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import { isOverload } from '../../health/overload.ts';
+import { levelOver } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
 import { isAnswer, NEVER, type Observation } from './observation.ts';
 import { pathKey } from './observers.ts';
@@ -127,13 +127,22 @@ export class Address {
     if (known !== undefined && !isNewer(next, known)) return false;
     const isChange =
       nowMs < this.deadlineMs ||
-      (known === undefined ? next.observer.group === own || !isRoutine(next) : differs(next, known));
+      (known === undefined
+        ? next.observer.group === own || !isRoutine(next)
+        : differs(next, known) || this.#hasOtherLevel(next, known));
     next.changedMs = isChange ? nowMs : (known?.changedMs ?? NEVER);
     this.observations =
       known === undefined ? [...this.observations, next] : this.observations.with(index, next);
     if (isAnswer(next) && !next.observer.isOlder) this.answeredMs = Math.max(this.answeredMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
     return isChange;
+  }
+
+  /** Returns true if only one of two unhealthy results is an overload, which a minimum may keep. */
+  #hasOtherLevel(a: Observation, b: Observation): boolean {
+    const { monitored } = this.cache.state;
+    if (a.result !== 'unhealthy' || monitored.protection === undefined) return false;
+    return levelOver(a.verdict, this.family, monitored) !== levelOver(b.verdict, this.family, monitored);
   }
 }
 
@@ -151,7 +160,6 @@ const differs = (a: Observation, b: Observation): boolean =>
   a.isConfirmed !== b.isConfirmed ||
   a.isScheduled !== b.isScheduled ||
   hasLatePoll(a) !== hasLatePoll(b) ||
-  (a.result === 'unhealthy' && isOverload(a.verdict.cause) !== isOverload(b.verdict.cause)) ||
   (a.result === 'healthy' && !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
 
 const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;

@@ -1,7 +1,7 @@
 /** Turns this monitor's polls and checks into the results that it reports. */
 import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
-import { isProtected, levelOf, verdictAt } from '../../health/damping.ts';
+import { isProtected, protectedVerdict } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
@@ -46,10 +46,12 @@ export function scheduledResult(
   };
 }
 
+/** A check keeps the hold that the owner has reported. */
 export function checkResult(
   { cache, family }: Address,
   evaluation: PollEvaluation,
   protocol: PollingProtocol,
+  wallMs: number,
 ): Result {
   const inService = { ...cache.state.monitored, status: 'REPORTED' } as const;
   if (evaluation.kind === 'error')
@@ -59,7 +61,7 @@ export function checkResult(
     };
   const cause = checkPoll(inService, evaluation);
   const verdict = isProtected(inService)
-    ? verdictAt(levelOf(cause), { cache: inService, family, before: null }, cause, protocol)
+    ? protectedVerdict({ cache: inService, family, cause, before: null }, cache.state.hold, protocol, wallMs)
     : judge(inService, family, evaluation, null, protocol);
   return { result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy', verdict };
 }

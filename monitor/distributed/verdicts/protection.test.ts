@@ -105,6 +105,15 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       assertDown(cdn.run(15_000), []);
     });
 
+    scenario('takes no held cache out when a mistyped threshold is corrected', (start) => {
+      const cdn = start({ cdnMinPercent: 50, maxHoldMs: 300_000 });
+      setLoad(cdn, 6, 30);
+      forbidDown(cdn.run(15_000));
+      setLoad(cdn, 6, 1);
+      for (const monitor of cdn.run(25_000).alive)
+        assert.equal(statusText(monitor.verdictOn(FIRST)), 'REPORTED - available');
+    });
+
     for (const state of ['erroring', 'refusing', 'silent'] as const) {
       scenario(`ignores a cache that is ${state} for less than health.fall polls`, (start) => {
         const cdn = start({ fall: 3 });
@@ -192,3 +201,82 @@ for (const [setup, options] of Object.entries(SETUPS)) {
     });
   });
 }
+
+describe('protection while a path fails', () => {
+  const start = (protection: Partial<Protection>, more: Partial<CdnOptions> = {}) =>
+    started(new SimulatedCdn({ groups: groupsOf(1), protection, ...more }));
+  const cutOwnerOff = (cdn: SimulatedCdn): void => {
+    cdn.pathOf = ({ group }, { name }) => (group === 'emea' && name === FIRST ? 'silent' : 'open');
+  };
+  const during = (cdn: SimulatedCdn, state: SimulatedCache['state'], ms: number): void => {
+    first(cdn).state = state;
+    cdn.run(ms);
+    first(cdn).state = 'healthy';
+  };
+
+  it('lets no other group overtake health.fall while polls hang', () => {
+    const cdn = start({ fall: 5 });
+    forbidDown(cdn);
+    for (let round = 0; round < 4; round++) during(cdn.run(6700), 'silent', 8000);
+  });
+
+  it('applies health.fall to the checks that keep a cache up', () => {
+    const cdn = start({ fall: 3 });
+    cutOwnerOff(cdn);
+    forbidDown(cdn);
+    for (const state of ['erroring', 'silent', 'silent', 'silent'] as const)
+      during(cdn.run(20_300), state, 5500);
+    cdn.onVerdict = () => {};
+    first(cdn).state = 'erroring';
+    assertDown(cdn.run(15_000), ['lon-0']);
+  });
+
+  it('lets checks keep a hold until its end, also after the cache was dead', () => {
+    const cdn = start({ maxHoldMs: 600_000 });
+    for (let round = 0; round < 4; round++) {
+      msUntil(cdn, true);
+      setLoad(cdn.run(7000), 1, 30);
+      setLoad(cdn.run(7000), 1, 1);
+    }
+    cutOwnerOff(cdn);
+    during(cdn, 'erroring', 10_000);
+    staysDown(cdn, 45_000);
+    assert.ok(msUntil(cdn, true) < 75_000);
+  });
+
+  it('keeps a cache only over the family that answers', () => {
+    const cdn = start({ minPercent: 75 }, { families: BOTH });
+    cdn.pathOf = (_, { name }, family) => (name === FIRST && family === 'ipv6' ? 'forbidden' : 'open');
+    setLoad(cdn, 4, 30);
+    forbidDown(cdn.run(15_000));
+    for (const monitor of cdn.run(15_000).alive) {
+      const { ipv4Available, ipv6Available } = monitor.verdictOn(FIRST);
+      assert.deepEqual([ipv4Available, ipv6Available], [true, false]);
+    }
+  });
+
+  it('reports an ejection whichever family was polled last', () => {
+    const cdn = start({ maxErrorPercent: 10 }, { families: BOTH });
+    cdn.pathOf = (_from, _to, family) => (family === 'ipv6' ? 'forbidden' : 'open');
+    serveErrors(cdn, ({ name }) => (name === FIRST ? 1 : 0));
+    msUntil(cdn.run(10_000), false);
+    for (let seconds = 0; seconds < 12; seconds++)
+      for (const monitor of cdn.run(1000).alive)
+        assert.match(statusText(monitor.verdictOn(FIRST)), /share of 5xx/);
+  });
+
+  // In the simulation, an `overloaded` cache answers with notAvailable.
+  for (const state of ['erroring', 'overloaded'] as const) {
+    it(`takes a kept cache down as quickly as any other when it is ${state}`, () => {
+      for (let seed = 1; seed <= 5; seed++) {
+        const [healthy = 0, kept = 0] = [1, 30].map((load) => {
+          const cdn = start({ minPercent: 75 }, { families: BOTH, seed });
+          setLoad(cdn, 4, load);
+          first(cdn.run(10_000)).state = state;
+          return msUntil(cdn, false);
+        });
+        assert.ok(kept <= healthy + 500, `${healthy} and ${kept} ms`);
+      }
+    });
+  }
+});

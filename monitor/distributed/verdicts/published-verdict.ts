@@ -1,8 +1,10 @@
 /** Turns the rule's decisions into the verdict and the status text that routers get. */
 import type { GroupName } from '../../../common/ids.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
 import { isProtected } from '../../health/damping.ts';
-import { parseHold } from '../../health/hold.ts';
+import { isEjection } from '../../health/hold.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
 import { parseStatusText, statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
@@ -55,8 +57,7 @@ function answeredElsewhere(by: Observation, failed: readonly Observation[], addr
   const from = isSameGroup ? name : group;
   if (by.result === 'healthy') return { upFrom: group, text: `${down}, up from ${from}` };
   if (by.isScheduled && !address.observations.includes(by)) {
-    const isEjected = parseHold(statusText(by.verdict), 0)?.errors != null;
-    const state = isEjected ? 'held for errors' : 'overloaded';
+    const state = isEjection(by.verdict) ? 'held for errors' : 'overloaded';
     return { upFrom: null, text: `${state} when it last answered; down from ${groupsOf(failed)}` };
   }
   const reason = statusText(by.verdict).replace(/^\w+ - /, '');
@@ -90,16 +91,24 @@ export function cacheVerdict(parts: readonly AddressVerdict[]): {
   const isAvailable = ipv4Available || ipv6Available;
   const verdict = sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: latest.verdict.cause });
   const { monitored } = latest.address.cache.state;
-  if (!isProtected(monitored)) return { latest, verdict };
-  const isOverloaded = ({ by, address }: AddressVerdict): boolean =>
-    by.result === 'unhealthy' && levelOver(by.verdict, address.family, monitored) === OVERLOADED;
-  const overload = [latest, one, other].find(isOverloaded)?.verdict.cause;
-  // A good poll over one family may still name an overload of the other that has ended since.
-  if (overload === undefined)
-    return {
-      latest,
-      verdict: isOverload(verdict.cause) ? { ...verdict, cause: isAvailable ? HEALTHY : NO_CAUSE } : verdict,
-    };
-  const usable = { ipv4Available: isOverloaded(ipv4), ipv6Available: isOverloaded(ipv6) };
-  return { latest, verdict: withOverload(verdict, overload, usable, monitored) };
+  const newestFirst = [latest, latest === one ? other : one];
+  return {
+    latest,
+    verdict: isProtected(monitored) ? withProtection(verdict, newestFirst, monitored) : verdict,
+  };
+}
+
+/** Puts an overload or an ejection over either family into the text, where the protections read it. */
+function withProtection(verdict: Verdict, parts: readonly AddressVerdict[], cache: MonitoredCache): Verdict {
+  const overloaded = parts.filter(
+    ({ by, address }) =>
+      by.result === 'unhealthy' && levelOver(by.verdict, address.family, cache) === OVERLOADED,
+  );
+  const has = (family: Family): boolean => overloaded.some(({ address }) => address.family === family);
+  const usable = { ipv4Available: has('ipv4'), ipv6Available: has('ipv6') };
+  if (overloaded[0] !== undefined) return withOverload(verdict, overloaded[0].verdict.cause, usable, cache);
+  // A poll over one family may still name an overload of the other that has ended since.
+  if (isOverload(verdict.cause)) return { ...verdict, cause: verdict.isAvailable ? HEALTHY : NO_CAUSE };
+  const ejected = verdict.isAvailable ? undefined : parts.find((part) => isEjection(part.verdict));
+  return ejected === undefined ? verdict : { ...verdict, cause: ejected.verdict.cause };
 }

@@ -82,6 +82,7 @@ export class TestMonitor {
       peers: this.peers,
       deliveryServices,
       isDistributed: false,
+      endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
       onEvent,
     });
     this.outliers = new ErrorOutliers(this.states);
