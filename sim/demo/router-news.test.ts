@@ -29,9 +29,16 @@ test('a line appears after a change or ten seconds, with the share since the pre
   assert.deepEqual(news.about(traffic(2, 68, 120), 12_000), line(2, 50));
 });
 
-test('the status of a protection is printed once for all caches that share it', () => {
-  const kept = 'REPORTED - loadavg too high; kept available: only 1 of 3 caches pass their thresholds';
-  const news = new RouterNews((name) => (name === 'a' ? 'REPORTED - available' : kept));
-  assert.deepEqual(news.about(traffic(3, 0, 0), 0).slice(1), [`b: ${kept}`]);
-  assert.deepEqual(news.about(traffic(3, 0, 0), 1000), []);
+test('a protection is printed when it starts and ends, however its details change', () => {
+  const kept = (second: number): string =>
+    `REPORTED - kept available: only 1 of 3 caches pass their thresholds; held until 03:12:${second} UTC`;
+  let status = kept(45);
+  const news = new RouterNews((name) => (name === 'a' ? 'REPORTED - available' : status));
+  const lines = (): string[] => news.about(traffic(3, 0, 0), 0);
+  assert.deepEqual(lines().slice(1), [`b: ${status}`]);
+  status = kept(47);
+  assert.deepEqual(lines(), []);
+  status = 'REPORTED - available';
+  assert.deepEqual(lines(), ['london: no cache is kept available or held any more']);
+  assert.deepEqual(lines(), []);
 });

@@ -45,18 +45,20 @@ export class RouterNews {
     ];
   }
 
-  /** Reports each new explanation of a protection once, with the first cache that has it. */
+  /** Shows one cache's status when a protection starts. Values and times in it change with every poll. */
   #protections({ cachegroup, caches }: CachegroupTraffic): string[] {
     const known = this.#notes.get(cachegroup);
     const notes = new Set<string>();
     const lines: string[] = [];
     for (const { name } of caches) {
       const status = this.#statusOf(name);
-      const note = /(kept available|held until).*/.exec(status)?.[0];
+      const note = /kept available[^;]*|held until/.exec(status)?.[0];
       if (note === undefined || notes.has(note)) continue;
       notes.add(note);
       if (!known?.has(note)) lines.push(`${name}: ${status}`);
     }
+    if (notes.size === 0 && known?.size)
+      lines.push(`${cachegroup}: no cache is kept available or held any more`);
     this.#notes.set(cachegroup, notes);
     return lines;
   }
