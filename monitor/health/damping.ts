@@ -39,8 +39,8 @@ export const levelOf = (cause: PollCause): Level =>
 export class Damping {
   /** The latest hold. It stays after its end, so that a repeat is held for longer. */
   hold: Hold | null;
-  readonly #ipv4 = new FamilyPolls();
-  readonly #ipv6 = new FamilyPolls();
+  #ipv4 = new FamilyPolls();
+  #ipv6 = new FamilyPolls();
 
   constructor(hold: Hold | null) {
     this.hold = hold;
@@ -71,6 +71,12 @@ export class Damping {
       this.#pollsOver(family === 'ipv4' ? 'ipv6' : 'ipv4').continueFrom(polls);
     if (!polls.isUndecided) polls.hasDecided = !isRequest;
     return !polls.isUndecided;
+  }
+
+  /** Forgets the polls over families that are no longer polled, which would stay undecided. */
+  keepOnly(isPolled: (family: Family) => boolean): void {
+    if (!isPolled('ipv4')) this.#ipv4 = new FamilyPolls();
+    if (!isPolled('ipv6')) this.#ipv6 = new FamilyPolls();
   }
 
   /** Returns true if the next poll over a family may fail without changing the verdict. */

@@ -82,6 +82,14 @@ const percent = (share: number): string => `${Number((100 * share).toFixed(1))} 
 export const errorsText = (share: number, limitPercent: number, typicalShare: number): string =>
   `share of 5xx too high (${percent(share)} > ${limitPercent} %, cachegroup ${percent(typicalShare)})`;
 
+const SHARES = /\((\d+(?:\.\d+)?) % > .*, cachegroup (\d+(?:\.\d+)?) %\)/;
+
+/** Reads `errorsText`. An ejected cache has no traffic to measure, so only its status still has the shares. */
+export function sharesIn(errors: string): { share: number; typicalShare: number } | null {
+  const [, share, typical] = SHARES.exec(errors) ?? [];
+  return share === undefined ? null : { share: Number(share) / 100, typicalShare: Number(typical) / 100 };
+}
+
 const HOLD =
   /^REPORTED - (?:(share of 5xx too high \([^()]{1,80}\)); |(?:[^;]+; )*?)held until (\d\d):(\d\d):(\d\d) UTC, (?:([a-z]+) )?(?:overload|ejection)(?: (\d{1,9}))?(?: in (\d{1,9}) min)?/;
 
@@ -107,3 +115,6 @@ export const isEjection = (verdict: Verdict): boolean => parseHold(statusText(ve
 /** Returns true if a verdict says that the cache passes its thresholds, and is only held. */
 export const isOnlyHeld = (verdict: Verdict): boolean =>
   statusText(verdict).startsWith('REPORTED - held until ');
+
+/** Removes the end of a hold from a status text, for a cache that is available all the same. */
+export const withoutHoldTime = (status: string): string => status.replace(/held until \S+ UTC, /, '');

@@ -128,7 +128,7 @@ export class TrackedCache implements CacheState {
     this.monitored = monitored;
     const last = lastEvaluation(this.polls);
     this.assign(ownership);
-    this.#forgetUnpolledPaths(protocol);
+    this.#forgetUnpolledFamilies(protocol);
     const problem = this.phase === 'unpollable' ? ownership.problem : null;
     if (this.phase === 'online' || problem !== null) {
       this.source = FROM_CONFIG;
@@ -350,16 +350,15 @@ export class TrackedCache implements CacheState {
       : NO_EFFECT;
   }
 
-  /** Clears `upFrom` for families that are not polled, because no poll would ever clear it. */
-  #forgetUnpolledPaths(protocol: PollingProtocol): void {
-    if (this.upFrom === NO_LOST_PATH) return;
+  /** Clears what is known about families that are not polled, because no poll would ever clear it. */
+  #forgetUnpolledFamilies(protocol: PollingProtocol): void {
     const { hasIpv4, hasIpv6 } = this.monitored;
-    const { only } = POLLING_PROTOCOLS[protocol];
+    const isPolled = (family: Family): boolean =>
+      (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
+    this.#damping?.keepOnly(isPolled);
+    if (this.upFrom === NO_LOST_PATH) return;
     const { ipv4, ipv6 } = this.upFrom;
-    this.upFrom = {
-      ipv4: hasIpv4 && only !== 'ipv6' ? ipv4 : null,
-      ipv6: hasIpv6 && only !== 'ipv4' ? ipv6 : null,
-    };
+    this.upFrom = { ipv4: isPolled('ipv4') ? ipv4 : null, ipv6: isPolled('ipv6') ? ipv6 : null };
   }
 
   /** Takes the cache down because of its config. Returns the event if it was up. */

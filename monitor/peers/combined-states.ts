@@ -109,7 +109,7 @@ export class CombinedStates {
   readonly #endHold: CombinedOptions['endHold'];
   #caches = new Map<CacheName, CombinedCache>();
   #sorted: readonly CombinedCache[] = [];
-  #minimums = new Minimums<CombinedCache>([]);
+  #minimums = new Minimums<CombinedCache>([], null);
   #protocol: HealthProtocol = 'optimistic';
   #revision = 0;
 
@@ -136,7 +136,7 @@ export class CombinedStates {
       return known?.state === state ? known : new CombinedCache(state);
     });
     this.#caches = new Map(this.#sorted.map((cache) => [cache.monitored.name, cache]));
-    this.#minimums = new Minimums(this.#sorted);
+    this.#minimums = new Minimums(this.#sorted, this.#minimums);
     this.#update(this.#sorted, nowMs);
     const available = this.#sorted.filter(({ isAvailable }) => isAvailable).map(({ monitored }) => monitored);
     this.localServices.apply(deliveryServices, available, nowMs);
@@ -152,6 +152,14 @@ export class CombinedStates {
   peersChanged({ caches, deliveryServices }: PeerChange, timeMs: number): void {
     this.#recombine(caches, timeMs);
     if (deliveryServices.length > 0) this.#revision++;
+  }
+
+  /** Ends the minimums whose time is up. */
+  tick(nowMs: number): void {
+    this.#recombine(
+      this.#minimums.expire(nowMs).map(({ monitored }) => monitored.name),
+      nowMs,
+    );
   }
 
   get(name: CacheName): CombinedCache | undefined {
@@ -177,7 +185,7 @@ export class CombinedStates {
   /** Combines all caches before it applies the minimums. Returns the caches whose availability has changed. */
   #update(caches: readonly CombinedCache[], timeMs: number): readonly CombinedCache[] {
     const changed = new Set(caches.filter((cache) => this.#combine(cache, timeMs)));
-    const crossing = this.#minimums.update(caches);
+    const crossing = this.#minimums.update(caches, timeMs);
     return [...caches, ...crossing].filter((cache) => {
       const wasAvailable = cache.isAvailable;
       const hasChanged = this.#keep(cache, timeMs) || changed.has(cache);
@@ -193,13 +201,13 @@ export class CombinedStates {
   /** Applies the minimums to a cache. Returns true if that changes its verdict. */
   #keep(cache: CombinedCache, timeMs: number): boolean {
     const { ifKept, kept: before } = cache;
-    let pool = this.#minimums.keeperOf(cache);
+    let keeper = this.#minimums.keeperOf(cache);
     // It has passed with its traffic, so it stays until the monitors that poll it have ended their holds.
-    if (pool === null && before !== null && ifKept !== null && isOnlyHeld(ifKept)) {
-      pool = before.pool;
+    if (keeper === null && before !== null && ifKept !== null && isOnlyHeld(ifKept)) {
+      keeper = before;
       this.#endHold?.(cache.monitored.name, timeMs);
     }
-    cache.kept = pool && ifKept && new KeptVerdict(pool, ifKept);
+    cache.kept = keeper && ifKept && new KeptVerdict(keeper, ifKept);
     if (cache.kept === before) return false;
     this.#revision++;
     if (before === null) this.#emit(cache, cache.verdict, statusText(cache.verdict), timeMs);

@@ -56,6 +56,15 @@ describe('health.fall 3 and health.rise 2', () => {
     assert.deepEqual(open, ['ipv4', 'ipv4', 'ipv4', 'ipv4', 'ipv6', null]);
   });
 
+  it('ask for no poll over an address that a snapshot has removed', () => {
+    const answer = (_: string, family: string) => (family === 'ipv6' ? 'dead' : 'good');
+    const cdn = start({ hasIpv6: true }).set(['a0'], { answer }).run(2);
+    const state = cdn.first.states.get(cacheName('a0'));
+    assert.equal(state?.undecidedFamily, 'ipv6');
+    cdn.configure(['a0'], { hasIpv6: false });
+    assert.equal(state?.undecidedFamily, null);
+  });
+
   for (const [answer, seconds, down] of [
     ['dead', 3, ['a0']],
     ['overloaded', 2, ['a0']],
@@ -118,7 +127,7 @@ describe('health.hold.max.ms', () => {
     const cdn = overloadOnce(start({ minPercent: 75 }), ['a0', 'a1']).run(1);
     assert.deepEqual(cdn.down, ['a0', 'a1']);
     assert.deepEqual(cdn.set(['a2'], { answer: 'dead' }).run(1).down, ['a2']);
-    assert.match(cdn.status('a0'), /^REPORTED - kept available: only 5 of 8 caches .*; held until /);
+    assert.match(cdn.status('a0'), /^REPORTED - kept available: only 5 of 8 caches .*; first overload$/);
   });
 
   for (const [monitors, protocol, hasIpv6] of [

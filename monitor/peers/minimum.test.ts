@@ -31,6 +31,25 @@ for (const [monitors, protocol] of [
       assert.deepEqual(cdn.down, ['a0']);
     });
 
+    it('stays for 5 minutes if its end overloads the others again and again', () => {
+      const cdn = start().set(['a0'], overloaded);
+      const others = firstOf('a', 8).slice(1);
+      const states: string[] = [];
+      const followVerdicts = () => {
+        const { down } = cdn;
+        cdn.set(others, { answer: down.includes('a0') ? 'overloaded' : 'good' });
+        states.push(down.length === 0 ? '+' : '-');
+      };
+      cdn.run(10, followVerdicts).configure([], {});
+      assert.match(
+        cdn.status('a0'),
+        /kept available: 7 of 8 caches pass their thresholds, but too few did in the last 5 min;/,
+      );
+      cdn.run(310, followVerdicts);
+      assert.equal(states.join(''), `-+-+-${'+'.repeat(301)}-${'+'.repeat(13)}`);
+      assert.equal(cdn.runUntil('a0', false), 289);
+    });
+
     it('never keeps a cache that is dead, notAvailable or ADMIN_DOWN', () => {
       const cdn = start().set(firstOf('a', 8), overloaded).run(1);
       cdn.set(['a0'], { answer: 'dead' }).set(['a1'], { answer: 'not-available' });

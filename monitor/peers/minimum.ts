@@ -1,12 +1,14 @@
-/** The rule of `health.min.available.percent`. It has no memory, so monitors with the same verdicts agree. */
+/** The rule of `health.min.available.percent`. */
 import type { CachegroupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { HealthProtocol } from '../config/settings.ts';
+import { withoutHoldTime } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { despiteOverload, hasSameFamilies, isOverload } from '../health/overload.ts';
 import { parseStatusText, statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
+import { MinimumState } from './minimum-state.ts';
 import type { PeerOpinion } from './peer-answer.ts';
 
 /** A cache as the rule sees it. */
@@ -41,8 +43,8 @@ export function verdictIfKept(
 export class Pool<Cache extends Member = Member> {
   readonly scope: 'cachegroup' | 'cdn';
   size = 0;
-  /** The minimums of its caches, which may have different profiles. */
-  readonly percents = new Set<number>();
+  /** Keyed by percent, because its caches may have different profiles. */
+  readonly minimums = new Map<number, MinimumState>();
   readonly failing = new Set<Cache>();
 
   constructor(scope: Pool['scope']) {
@@ -53,20 +55,37 @@ export class Pool<Cache extends Member = Member> {
     return this.size - this.failing.size;
   }
 
-  isBelow(percent: number, passing = this.passing): boolean {
-    return 100 * passing < percent * this.size;
+  /** Adds a minimum, with its state from the same pool in the previous snapshot. */
+  require(percent: number, before: Pool<Cache> | undefined): void {
+    getOrCreate(this.minimums, percent, () => before?.minimums.get(percent) ?? new MinimumState());
+  }
+
+  /** Returns true if a minimum has come into force or ended. */
+  review(nowMs: number): boolean {
+    let hasChanged = false;
+    for (const [percent, state] of this.minimums)
+      if (state.update(100 * this.passing < percent * this.size, nowMs)) hasChanged = true;
+    return hasChanged;
   }
 }
 
-/** The verdict on a cache that a minimum keeps available. */
-export class KeptVerdict {
+/** A minimum that is in force. */
+export interface Keeper {
   readonly pool: Pool;
+  readonly state: MinimumState;
+}
+
+/** The verdict on a cache that a minimum keeps available. */
+export class KeptVerdict implements Keeper {
+  readonly pool: Pool;
+  readonly state: MinimumState;
   readonly #ifKept: Verdict;
   #verdict: Verdict;
   #passing = -1;
 
-  constructor(pool: Pool, ifKept: Verdict) {
+  constructor({ pool, state }: Keeper, ifKept: Verdict) {
     this.pool = pool;
+    this.state = state;
     this.#ifKept = this.#verdict = ifKept;
   }
 
@@ -74,14 +93,18 @@ export class KeptVerdict {
   get text(): string {
     const { passing, size, scope } = this.pool;
     const caches = scope === 'cdn' ? 'edge caches of the CDN' : 'caches';
-    return `kept available: only ${passing} of ${size} ${caches} pass their thresholds`;
+    const share = `${passing} of ${size} ${caches} pass their thresholds`;
+    return `kept available: ${this.state.isMissed ? `only ${share}` : `${share}, but too few did in the last 5 min`}`;
   }
 
   /** It is built when it is read, because each change in a pool changes the text of all its kept caches. */
   get verdict(): Verdict {
     if (this.#passing !== this.pool.passing) {
       this.#passing = this.pool.passing;
-      const text = statusText(this.#ifKept).replace('REPORTED - ', () => `REPORTED - ${this.text}; `);
+      const text = withoutHoldTime(statusText(this.#ifKept)).replace(
+        'REPORTED - ',
+        `REPORTED - ${this.text}; `,
+      );
       this.#verdict = { ...this.#ifKept, cause: parseStatusText(text) };
     }
     return this.#verdict;
@@ -94,50 +117,58 @@ export class Minimums<Cache extends Member> {
   readonly #cdn = new Pool<Cache>('cdn');
 
   /** All caches count as passing until `update` is called for them. */
-  constructor(caches: readonly Cache[]) {
+  constructor(caches: readonly Cache[], before: Minimums<Cache> | null) {
     for (const { monitored } of caches) {
       const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
-      const create = (): Pool<Cache> => new Pool('cachegroup');
-      if (minPercent > 0)
-        getOrCreate(this.#cachegroups, monitored.server.cachegroup, create).percents.add(minPercent);
-      if (cdnMinPercent > 0) this.#cdn.percents.add(cdnMinPercent);
+      const { cachegroup } = monitored.server;
+      if (minPercent > 0) {
+        const pool = getOrCreate(this.#cachegroups, cachegroup, () => new Pool<Cache>('cachegroup'));
+        pool.require(minPercent, before === null ? undefined : before.#cachegroups.get(cachegroup));
+      }
+      if (cdnMinPercent > 0) this.#cdn.require(cdnMinPercent, before === null ? undefined : before.#cdn);
     }
     for (const { monitored } of caches) for (const pool of this.#poolsOf(monitored)) pool.size++;
   }
 
-  /** Counts caches whose verdicts have changed. Returns the caches of the pools that cross a minimum by that. */
-  update(caches: readonly Cache[]): readonly Cache[] {
-    if (this.#cachegroups.size + this.#cdn.percents.size === 0) return [];
-    const passingBefore = new Map<Pool<Cache>, number>();
+  /** Counts caches whose verdicts have changed. Returns the caches for which a minimum begins or ends by that. */
+  update(caches: readonly Cache[], nowMs: number): readonly Cache[] {
+    if (this.#cachegroups.size + this.#cdn.minimums.size === 0) return [];
+    const pools = new Set<Pool<Cache>>();
     for (const cache of caches) {
-      // A cache without a verdict counts as passing, or every start would cross the minimum.
+      // A cache without a verdict counts as passing, or every start would miss the minimum.
       const isFailing = cache.agreed?.isAvailable === false || cache.ifKept !== null;
       for (const pool of this.#poolsOf(cache.monitored)) {
-        getOrCreate(passingBefore, pool, () => pool.passing);
+        pools.add(pool);
         if (isFailing) pool.failing.add(cache);
         else pool.failing.delete(cache);
       }
     }
-    return [...passingBefore].flatMap(([pool, before]) =>
-      [...pool.percents].some((one) => pool.isBelow(one) !== pool.isBelow(one, before))
-        ? [...pool.failing]
-        : [],
-    );
+    return reviewed([...pools], nowMs);
   }
 
-  /** Returns the pool whose minimum keeps a cache available, or null if there is none. */
-  keeperOf({ monitored, ifKept }: Cache): Pool | null {
+  /** Returns the caches for which a minimum ends because its time is up. */
+  expire(nowMs: number): readonly Cache[] {
+    return reviewed([...this.#cachegroups.values(), this.#cdn], nowMs);
+  }
+
+  /** Returns the minimum that keeps a cache available, or null if there is none. */
+  keeperOf({ monitored, ifKept }: Cache): Keeper | null {
     if (ifKept === null) return null;
     const { minPercent = 0, cdnMinPercent = 0 } = monitored.protection ?? {};
-    const isBelow = (pool: Pool<Cache>): boolean =>
-      pool.isBelow(pool.scope === 'cdn' ? cdnMinPercent : minPercent);
-    return this.#poolsOf(monitored).find(isBelow) ?? null;
+    for (const pool of this.#poolsOf(monitored)) {
+      const state = pool.minimums.get(pool.scope === 'cdn' ? cdnMinPercent : minPercent);
+      if (state?.isInForce) return { pool, state };
+    }
+    return null;
   }
 
   #poolsOf({ status, type, server }: MonitoredCache): readonly Pool<Cache>[] {
     if (status !== 'REPORTED') return [];
     const cachegroup = this.#cachegroups.get(server.cachegroup);
-    const hasCdn = type === 'EDGE' && this.#cdn.percents.size > 0;
+    const hasCdn = type === 'EDGE' && this.#cdn.minimums.size > 0;
     return [...(cachegroup === undefined ? [] : [cachegroup]), ...(hasCdn ? [this.#cdn] : [])];
   }
 }
+
+const reviewed = <Cache extends Member>(pools: readonly Pool<Cache>[], nowMs: number): readonly Cache[] =>
+  pools.flatMap((pool) => (pool.review(nowMs) ? [...pool.failing] : []));

@@ -141,3 +141,16 @@ describe('a warning', () => {
     assert.deepEqual(others, []);
   });
 });
+
+it('warns about health.errors.max.percent where no poll counts 5xx', () => {
+  const warningsFor = (pollingFormat: string) => {
+    const profiles = [profileOf({ pollingFormat, protection: { 'health.errors.max.percent': 10 } })];
+    return warningsOf(monitoringOf({ caches: [serverOf()], profiles }));
+  };
+  const start = 'profile "EDGE1": health.errors.max.percent is not checked: the format';
+  assert.deepEqual(['', 'vstats', 'stats_over_http'].map(warningsFor), [
+    [`${start} astats counts 5xx only in stat polls, and stat_polling is false`],
+    [`${start} vstats does not count 5xx`],
+    [],
+  ]);
+});

@@ -145,3 +145,44 @@ describe('a report of other monitors on a cache', () => {
     });
   }
 });
+
+it('a cache is polled again after a part of the interval until health.fall has decided', async (t) => {
+  t.mock.method(net, 'connect', refused);
+  const { polling, states, apply } = pollingOf(t);
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  apply(at('192.0.2.1'), { intervalMs: 3_600_000, protection: { 'health.fall': 3 } });
+  // The real delay is a quarter of the interval, minus the duration of the poll.
+  const retries = () => timers.mock.calls.filter(({ arguments: [run] }) => run?.name === 'poll');
+  polling.pollSoon(edge1, 'ipv4');
+  for (const count of [1, 2]) {
+    await until('the poll has failed', () => retries().length === count);
+    const [run, delayMs = 0] = retries().at(-1)?.arguments ?? [];
+    assert.ok(delayMs > 800_000 && delayMs <= 900_000, `${delayMs} ms`);
+    assert.equal(states.get(edge1)?.verdict, null);
+    run?.();
+  }
+  await until('the cache is down', () => states.get(edge1)?.verdict?.isAvailable === false);
+  assert.equal(retries().length, 2);
+});
+
+it('stat polls measure 5xx from the delivery services if the payload has no totals', async (t) => {
+  let polls = 0;
+  const { port } = await httpServer(t, (request, response) => {
+    const isStatPoll = request.url?.includes('application=system') !== true;
+    if (isStatPoll) polls++;
+    const prefix = 'plugin.remap_stats.edge-1.demo.test.status_';
+    const ats = isStatPoll
+      ? { [`${prefix}2xx`]: 70 * polls, [`${prefix}4xx`]: 5 * polls, [`${prefix}5xx`]: 25 * polls }
+      : {};
+    const system = {
+      'inf.name': 'bond0',
+      'proc.net.dev': `bond0:${' 1'.repeat(16)}`,
+      'proc.loadavg': '1 1 1 1/1 1',
+    };
+    response.setHeader('Content-Type', 'application/json').end(JSON.stringify({ ats, system }));
+  });
+  const { states, apply } = pollingOf(t);
+  apply({ port, ...at('127.0.0.1') });
+  await until('there is a share', () => states.get(edge1)?.errorShare != null);
+  assert.equal(states.get(edge1)?.errorShare, 0.25);
+});

@@ -4,7 +4,7 @@ import type { CombinedStates } from '../peers/combined-states.ts';
 import { ErrorOutliers, REVIEW_MS } from '../peers/error-outliers.ts';
 import type { HoldFile, Holds } from './hold-file.ts';
 
-/** Runs the parts of docs/protection.md that no poll triggers: it compares shares of 5xx, and saves holds. */
+/** Runs the parts of docs/protection.md that no poll triggers: it ends minimums, compares 5xx and saves holds. */
 export class Protecting {
   readonly outliers: ErrorOutliers;
   readonly #states: CacheStates;
@@ -41,6 +41,7 @@ export class Protecting {
 
   #tick(): void {
     if (this.#states.isComplete) this.#stored = new Map();
+    this.#combined.tick(Date.now());
     this.outliers.review(this.#combined.sorted, monotonicNow(), Date.now());
     void this.#save();
   }

@@ -1,6 +1,6 @@
 /** What the rules of docs/protection.md do to a cache now, for the routes and the metrics. */
 import type { CacheState } from '../health/cache-state.ts';
-import { type Hold, parseHold } from '../health/hold.ts';
+import { type Hold, type HoldReason, parseHold, reasonOf, sharesIn } from '../health/hold.ts';
 import { statusText } from '../health/status-text.ts';
 import type { Outlier } from '../peers/error-outliers.ts';
 import type { KeptVerdict } from '../peers/minimum.ts';
@@ -10,7 +10,7 @@ export interface Marks {
   /** Set while a minimum keeps the cache available. */
   readonly kept: KeptVerdict | null;
   /** The hold that keeps it unavailable. */
-  readonly hold: (Pick<Hold, 'untilMs' | 'count'> & { readonly reason: 'overload' | 'errors' }) | null;
+  readonly hold: (Pick<Hold, 'untilMs' | 'count'> & { readonly reason: HoldReason }) | null;
   /** Set if it serves far more 5xx than its cachegroup. An ejected cache has the shares from its ejection. */
   readonly outlier: Outlier | null;
 }
@@ -36,17 +36,9 @@ export function marksOf(
   const { errors, untilMs, count } = hold;
   return {
     kept: null,
-    hold: { reason: errors === null ? 'overload' : 'errors', untilMs, count },
+    hold: { reason: reasonOf(hold), untilMs, count },
     outlier: errors === null ? null : sharesIn(errors),
   };
-}
-
-const SHARES = /\((\d+(?:\.\d+)?) % > .*, cachegroup (\d+(?:\.\d+)?) %\)/;
-
-/** Reads `errorsText`. An ejected cache has no traffic to measure, so only its status still has the shares. */
-function sharesIn(errors: string): Outlier | null {
-  const [, share, typical] = SHARES.exec(errors) ?? [];
-  return share === undefined ? null : { share: Number(share) / 100, typicalShare: Number(typical) / 100 };
 }
 
 /** Rounds a share to a hundredth of a percent, which keeps documents short. */

@@ -274,6 +274,7 @@ export class SimulatedMonitor implements WorldMonitor {
   }
 
   #tick(): void {
+    this.#combined.tick(this.#cdn.clock.nowMs);
     if (this.#cutOffReason !== null) return;
     const { hasChanged, overdue } = this.ownership.tick(this.#cdn.clock.nowMs);
     this.overdue.push(...overdue);

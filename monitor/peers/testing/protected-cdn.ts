@@ -179,6 +179,7 @@ export class ProtectedCdn {
       for (const monitor of this.monitors) this.#poll(monitor);
       for (const monitor of this.monitors.filter(({ hearsPeers }) => hearsPeers)) {
         for (const peer of this.monitors) if (peer !== monitor) monitor.hear(peer.name, peer.raw, this.nowMs);
+        monitor.combined.tick(this.nowMs);
         monitor.outliers.review(monitor.combined.sorted, this.nowMs, this.nowMs);
       }
       afterEach();

@@ -58,11 +58,15 @@ export function pollingOf(
   t.after(() => polling.stop());
   const { monitor } = settings({}, { statPolling: true });
   /** Applies a snapshot with this cache. The first poll is sent after the test yields to the event loop. */
-  const apply = (changes: Partial<CacheServer>, { isOwn = true, intervalMs = 10 } = {}): void => {
+  const apply = (
+    changes: Partial<CacheServer>,
+    { isOwn = true, intervalMs = 10, protection = {} } = {},
+  ): void => {
     const deliveryServices = [demo];
     const cache = cacheServer(edge1, { deliveryServices, ...changes });
     const snapshot = snapshotOf({ caches: [cache], deliveryServices });
     const { monitoring } = snapshot;
+    for (const profile of monitoring.profiles.values()) Object.assign(profile, { protection });
     const { health, targets } = planHealth(snapshot, monitor);
     const parameters = {
       ...pollingParameters(monitoring),

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId, groupName, monitorName } from '../../../common/ids.ts';
 import { DOWN } from '../../health/verdict.ts';
 import { KeptVerdict, Pool } from '../../peers/minimum.ts';
+import { MinimumState } from '../../peers/minimum-state.ts';
 import { NO_ANSWER } from '../../peers/peer-answer.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../../testing/configs.ts';
 import { checkTable } from '../testing/checked-table.ts';
@@ -349,7 +350,7 @@ describe('the declared metrics', () => {
     const monitor = wholeMonitor();
     Object.defineProperty(monitor.caches[0], 'errorShare', { value: 0.5 });
     const marksOf: MonitorState['marksOf'] = () => ({
-      kept: new KeptVerdict(new Pool('cdn'), DOWN),
+      kept: new KeptVerdict({ pool: new Pool('cdn'), state: new MinimumState() }, DOWN),
       hold: { reason: 'errors', untilMs: NOW_MS, count: 1 },
       outlier: { share: 0.5, typicalShare: 0 },
     });
