@@ -81,7 +81,7 @@ export class OwnPolls {
   }
 
   record(address: Address, poll: OwnPoll): void {
-    const { result, verdict, isScheduled, lastPollMs, errorShare } = poll;
+    const { result } = poll;
     const { own } = address;
     const atMs = this.#options.now();
     let sinceMs: number | null = null;
@@ -89,16 +89,7 @@ export class OwnPolls {
     if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
     else this.forgetFailures(address);
     if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
-    this.#publish(address, {
-      result,
-      verdict,
-      isScheduled,
-      isConfirmed,
-      atMs,
-      sinceMs,
-      lastPollMs,
-      errorShare,
-    });
+    this.#publish(address, { ...poll, isConfirmed, atMs, sinceMs });
   }
 
   /** Turns the last scheduled poll into a check, because this monitor has stopped polling the cache. */
