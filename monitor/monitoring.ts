@@ -93,7 +93,11 @@ export class Monitoring {
         // Other groups may poll any member for the verdicts of the whole group.
         if (this.distributed !== null && change.caches.length > 0) notifyPeers();
       },
-      onResult: (polled) => this.distributed?.memberPolled(polled),
+      onResult: (polled) => {
+        const stays = polled.outcome.kind === 'answer' ? polled.outcome.answer.stays : undefined;
+        if (stays !== undefined) this.combined.reviewMinimums(polled.endMs, stays);
+        this.distributed?.memberPolled(polled);
+      },
       onCaches: (peer, caches, timeMs) => {
         this.states.adoptHoldsOf(caches, timeMs);
         this.distributed?.memberReported(peer, caches, timeMs);
@@ -117,6 +121,7 @@ export class Monitoring {
           userAgent,
           startedMs: options.identity.startedMs,
           states: this.states,
+          minimums: this.combined,
           members: this.peering.states,
           cdn: () => this.#latest?.snapshot.cdn ?? null,
           sendPoll: (poll, done) => this.extraPolls.send(poll, done),

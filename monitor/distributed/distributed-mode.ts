@@ -31,7 +31,7 @@ import type { Report, ReportRequest } from './verdicts/report-format.ts';
 import type { VerdictsPlan } from './verdicts-plan.ts';
 
 export interface DistributedOptions
-  extends Pick<CdnVerdictsOptions, 'sendPoll' | 'pollSoon' | 'notifyPeers'> {
+  extends Pick<CdnVerdictsOptions, 'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers'> {
   readonly self: MonitorName;
   readonly settings: () => Settings;
   readonly userAgent: string;
@@ -98,6 +98,7 @@ export class DistributedMode {
       ...{
         self,
         states,
+        minimums: options.minimums,
         sendPoll: options.sendPoll,
         pollSoon: options.pollSoon,
         notifyPeers: options.notifyPeers,

@@ -9,6 +9,7 @@ import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import { clearedText, combine, detectedText, isDisputed } from './combine.ts';
 import { KeptVerdict, Minimums, verdictIfKept } from './minimum.ts';
+import type { Stay } from './minimum-state.ts';
 import type { PeerAnswer } from './peer-answer.ts';
 import type { PeerChange, PeerStates, Since } from './peer-states.ts';
 
@@ -96,7 +97,7 @@ export interface CombinedOptions {
 /**
  * Holds the combined states, which are published to routers. A change in the local verdict or in a peer's
  * opinion recombines only the affected cache. Only `apply` iterates over all caches. The minimums come last, so
- * peers never see them.
+ * they never change the verdicts that peers get.
  */
 export class CombinedStates {
   /** The availability of delivery services, combined with that of the peers. */
@@ -154,12 +155,18 @@ export class CombinedStates {
     if (deliveryServices.length > 0) this.#revision++;
   }
 
-  /** Ends the minimums whose time is up. */
-  tick(nowMs: number): void {
+  /** Ends the minimums whose time is up, and adopts those that stay in force on another monitor. */
+  reviewMinimums(nowMs: number, stays: readonly Stay[] = []): void {
+    const caches = this.#minimums.review(stays, nowMs);
     this.#recombine(
-      this.#minimums.expire(nowMs).map(({ monitored }) => monitored.name),
+      caches.map(({ monitored }) => monitored.name),
       nowMs,
     );
+  }
+
+  /** Returns the minimums that stay in force after relapses. Normally there are none. */
+  stays(nowMs: number): readonly Stay[] {
+    return this.#minimums.stays(nowMs);
   }
 
   get(name: CacheName): CombinedCache | undefined {

@@ -1,34 +1,50 @@
-/** A break in a minimum is a relapse if routers could see it, and it was short. */
-const MIN_BREAK_MS = 1000;
-const MAX_BREAK_MS = 120_000;
+/** A minimum that is missed again within this time of its end has relapsed. */
+const RELAPSE_MS = 120_000;
 
 /** After this many relapses in a row, the minimum stays in force for `STAY_MS` after it was last missed. */
 const RELAPSES = 2;
 const STAY_MS = 300_000;
 
 /**
- * Whether one minimum of one pool is in force. Normally that is exactly while it is missed, so monitors with the
- * same verdicts agree. But its end may itself overload the pool again, if the caches that go down are needed.
+ * A minimum that stays in force after relapses, as monitors tell each other. The cachegroup is empty for the
+ * CDN. The time is in ms since the epoch, so passing it on never prolongs it.
+ */
+export type Stay = readonly [cachegroup: string, percent: number, untilMs: number];
+
+/** Returns the valid stays in a member of another monitor's response. */
+export const readStays = (value: unknown): readonly Stay[] =>
+  (Array.isArray(value) ? value : []).filter(
+    (row) =>
+      Array.isArray(row) && typeof row[0] === 'string' && Number.isFinite(row[1]) && Number.isFinite(row[2]),
+  );
+
+/**
+ * Whether one minimum of one pool is in force. Normally that is exactly while it is missed. But its end may
+ * itself overload the pool again, if the caches that go down are needed.
  */
 export class MinimumState {
   isInForce = false;
   isMissed = false;
+  /** It stays in force until then, even if it is met. */
+  untilMs = 0;
   #relapses = 0;
-  /** The last time that it stopped being missed, and stopped being in force. */
-  #metMs = Number.NEGATIVE_INFINITY;
   #endedMs = Number.NEGATIVE_INFINITY;
 
   /** Returns true if `isInForce` has changed. */
   update(isMissed: boolean, nowMs: number): boolean {
-    if (this.isMissed && !isMissed) this.#metMs = nowMs;
+    const wasInForce = this.isInForce;
+    if (isMissed && !wasInForce) this.#relapses = nowMs - this.#endedMs > RELAPSE_MS ? 0 : this.#relapses + 1;
+    if ((isMissed || this.isMissed) && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
+    // The clock was set back.
+    if (this.untilMs > nowMs + 2 * STAY_MS) this.untilMs = 0;
     this.isMissed = isMissed;
-    const stays = this.isInForce && this.#relapses >= RELAPSES && Math.abs(nowMs - this.#metMs) < STAY_MS;
-    if ((isMissed || stays) === this.isInForce) return false;
-    this.isInForce = !this.isInForce;
-    const breakMs = nowMs - this.#endedMs;
-    if (!this.isInForce) this.#endedMs = nowMs;
-    else if (breakMs > MAX_BREAK_MS) this.#relapses = 0;
-    else if (breakMs >= MIN_BREAK_MS) this.#relapses++;
-    return true;
+    this.isInForce = isMissed || nowMs < this.untilMs;
+    if (wasInForce && !this.isInForce) this.#endedMs = nowMs;
+    return this.isInForce !== wasInForce;
+  }
+
+  /** Takes another monitor's stay, unless that monitor's clock is far ahead. */
+  adopt(untilMs: number, nowMs: number): void {
+    if (untilMs <= nowMs + 2 * STAY_MS) this.untilMs = Math.max(this.untilMs, untilMs);
   }
 }

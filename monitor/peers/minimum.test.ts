@@ -77,6 +77,17 @@ for (const [monitors, protocol] of [
 }
 
 describe('a minimum', () => {
+  it('that stays after relapses outlasts a restart of every monitor, and still ends on time', () => {
+    const cdn = new ProtectedCdn({ monitors: 2, minPercent: 75 }).set(['a0'], overloaded);
+    for (let round = 0; round < 3; round++)
+      cdn.set(['a1', 'a2'], overloaded).run(2).set(['a1', 'a2'], { answer: 'good' }).run(2);
+    for (const index of [0, 1]) {
+      cdn.restart(index);
+      cdn.run(10, () => assert.deepEqual(cdn.down, []));
+    }
+    assert.equal(cdn.runUntil('a0', false), 279);
+  });
+
   it('changes nothing where it is not set', () => {
     const cdn = new ProtectedCdn({ hasIpv6: true }).set(firstOf('a', 8), overloaded).run(2);
     assert.deepEqual([cdn.down, cdn.status('a0')], [firstOf('a', 8), `REPORTED - ${TOO_HIGH}`]);

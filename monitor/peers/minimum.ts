@@ -1,5 +1,5 @@
 /** The rule of `health.min.available.percent`. */
-import type { CachegroupName } from '../../common/ids.ts';
+import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import { withoutHoldTime } from '../health/hold.ts';
@@ -8,7 +8,7 @@ import { despiteOverload, hasSameFamilies, isOverload } from '../health/overload
 import { parseStatusText, statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
-import { MinimumState } from './minimum-state.ts';
+import { MinimumState, type Stay } from './minimum-state.ts';
 import type { PeerOpinion } from './peer-answer.ts';
 
 /** A cache as the rule sees it. */
@@ -146,8 +146,20 @@ export class Minimums<Cache extends Member> {
     return reviewed([...pools], nowMs);
   }
 
-  /** Returns the caches for which a minimum ends because its time is up. */
-  expire(nowMs: number): readonly Cache[] {
+  stays(nowMs: number): readonly Stay[] {
+    const stays: Stay[] = [];
+    for (const [name, { minimums }] of [...this.#cachegroups, ['', this.#cdn] as const])
+      for (const [percent, { untilMs }] of minimums)
+        if (untilMs > nowMs) stays.push([name, percent, untilMs]);
+    return stays;
+  }
+
+  /** Takes other monitors' stays. Returns the caches for which a minimum begins by that, or ends by time. */
+  review(stays: readonly Stay[], nowMs: number): readonly Cache[] {
+    for (const [name, percent, untilMs] of stays) {
+      const pool = name === '' ? this.#cdn : this.#cachegroups.get(cachegroupName(name));
+      pool?.minimums.get(percent)?.adopt(untilMs, nowMs);
+    }
     return reviewed([...this.#cachegroups.values(), this.#cdn], nowMs);
   }
 

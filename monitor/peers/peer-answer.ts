@@ -8,6 +8,7 @@ import type { Verdict } from '../health/verdict.ts';
 import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
 import { PayloadFields } from '../parse/payload-fields.ts';
 import { quotable, typeName, Unreadable, withPrefix } from '../parse/unreadable.ts';
+import { readStays, type Stay } from './minimum-state.ts';
 
 /** A peer's verdict on one cache. */
 export interface PeerOpinion extends Verdict {
@@ -20,6 +21,8 @@ export interface PeerAnswer {
   readonly caches: ReadonlyMap<CacheName, PeerOpinion>;
   /** The availability of each delivery service. */
   readonly deliveryServices: ReadonlyMap<DeliveryServiceId, boolean>;
+  /** Absent if there are none. */
+  readonly stays?: readonly Stay[];
 }
 
 /** The answer of a peer that has not responded, or whose response was unreadable. */
@@ -53,7 +56,8 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
     const read = (entry: PayloadFields): boolean => entry.boolean('isAvailable');
     services.set(deliveryServiceId(id), readEntry('deliveryServices', id, serviceEntries[id], read));
   }
-  return { caches, deliveryServices: services };
+  const stays = readStays(document.raw('stays'));
+  return { caches, deliveryServices: services, ...(stays.length > 0 && { stays }) };
 }
 
 function readEntry<T>(place: string, name: string, value: unknown, read: (entry: PayloadFields) => T): T {

@@ -41,7 +41,7 @@ export class Protecting {
 
   #tick(): void {
     if (this.#states.isComplete) this.#stored = new Map();
-    this.#combined.tick(Date.now());
+    this.#combined.reviewMinimums(Date.now());
     this.outliers.review(this.#combined.sorted, monotonicNow(), Date.now());
     void this.#save();
   }

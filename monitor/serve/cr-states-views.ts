@@ -1,6 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { CombinedStates } from '../peers/combined-states.ts';
+import type { Stay } from '../peers/minimum-state.ts';
 import type { CrStatesView } from './cr-states.ts';
 
 /** Selects the verdicts that other monitors get in distributed mode. */
@@ -31,7 +32,11 @@ export function crStatesViews(
   group: GroupVerdicts | null,
 ): CrStatesViews {
   if (group === null) {
-    const raw = viewOf(() => states.sorted, combined.localServices);
+    const raw = viewOf(
+      () => states.sorted,
+      combined.localServices,
+      () => combined.stays(Date.now()),
+    );
     return { all: combined, raw, local: combined };
   }
   const ownCaches = (): CrStatesView['sorted'] =>
@@ -48,9 +53,11 @@ export function crStatesViews(
 const viewOf = (
   sorted: () => CrStatesView['sorted'],
   deliveryServices: CrStatesView['deliveryServices'],
+  staysForPeers: () => readonly Stay[] = () => [],
 ): CrStatesView => ({
   get sorted() {
     return sorted();
   },
   deliveryServices,
+  staysForPeers,
 });

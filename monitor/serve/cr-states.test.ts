@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheName, deliveryServiceId } from '../../common/ids.ts';
+import { readPeerAnswer } from '../peers/peer-answer.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
 import {
   cacheServer,
@@ -157,4 +158,15 @@ describe('CrStates', () => {
       lastPoll: '0001-01-01T00:00:00Z',
     });
   });
+});
+
+it('a peer reads the minimums that stay in force, and skips invalid ones', () => {
+  const { sorted, deliveryServices } = statesOf({ caches: [cacheServer('edge-1')] }).combined;
+  const stays = [
+    ['köln "1"', 75, T],
+    ['', 50.5, T],
+  ] as const;
+  const body = new CrStatesWriter({ sorted, deliveryServices, staysForPeers: () => stays }).write();
+  assert.deepEqual(readPeerAnswer(body).stays, stays);
+  assert.equal(readPeerAnswer(Buffer.from('{"stays":[null,["a",75],[1,2,3]]}')).stays, undefined);
 });

@@ -2,6 +2,7 @@ import type { DeliveryServiceId } from '../../common/ids.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, type Verdict } from '../health/verdict.ts';
+import type { Stay } from '../peers/minimum-state.ts';
 import { htmlSafeString, rfc3339 } from './http/json-text.ts';
 
 /** The published state of one cache. */
@@ -21,6 +22,8 @@ export interface CrStatesView {
     readonly sorted: readonly DeliveryServiceId[];
     isAvailable(id: DeliveryServiceId): boolean;
   };
+  /** Only peers get these. */
+  readonly staysForPeers?: () => readonly Stay[];
 }
 
 /** A string with one character for each UTF-8 byte. It is quick to encode, and its length is its size. */
@@ -58,7 +61,9 @@ export class CrStatesWriter {
       (id) =>
         `${htmlSafeString(id)}:{"disabledLocations":[],"isAvailable":${deliveryServices.isAvailable(id)}}`,
     );
-    parts.push(byteString(`},"deliveryServices":{${services.join(',')}}}`));
+    const stays = this.#view.staysForPeers?.() ?? [];
+    const end = stays.length === 0 ? '}' : `,"stays":${JSON.stringify(stays)}}`;
+    parts.push(byteString(`},"deliveryServices":{${services.join(',')}}${end}`));
     return encode(parts);
   }
 

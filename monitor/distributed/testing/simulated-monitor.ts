@@ -85,7 +85,7 @@ export class SimulatedMonitor implements WorldMonitor {
       endHold: (cache, timeMs) => states.endHold(cache, 'overload', timeMs),
     });
     this.verdicts = new CdnVerdicts({
-      ...{ self: name, states, now, wallNow: now },
+      ...{ self: name, states, minimums: this.#combined, now, wallNow: now },
       ownersOf: (cachegroup) => this.ownership.responsibility?.groupsOf(cachegroup) ?? [],
       sendPoll: (poll, done) => this.#sendExtra(poll, done),
       pollSoon: (cache, family) => this.#pollSoon(cache, family),
@@ -274,7 +274,7 @@ export class SimulatedMonitor implements WorldMonitor {
   }
 
   #tick(): void {
-    this.#combined.tick(this.#cdn.clock.nowMs);
+    this.#combined.reviewMinimums(this.#cdn.clock.nowMs);
     if (this.#cutOffReason !== null) return;
     const { hasChanged, overdue } = this.ownership.tick(this.#cdn.clock.nowMs);
     this.overdue.push(...overdue);

@@ -5,6 +5,8 @@ import type { Family, PollingProtocol } from '../../../common/traffic-ops/pollin
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import type { CombinedStates } from '../../peers/combined-states.ts';
+import { readStays } from '../../peers/minimum-state.ts';
 import type { PeerOpinion } from '../../peers/peer-answer.ts';
 import type { PollReview, Response } from '../../pipeline/poll-review.ts';
 import { CheckRequests } from './check-requests.ts';
@@ -29,6 +31,7 @@ import { wantedChecks } from './wanted-checks.ts';
 export interface CdnVerdictsOptions {
   readonly self: MonitorName;
   readonly states: CacheStates;
+  readonly minimums: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
   readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
   /** The monotonic clock and the wall clock. */
   readonly now: () => number;
@@ -250,11 +253,13 @@ export class CdnVerdicts implements PollReview {
       nowMs,
       wallNow(),
     );
+    const stays = this.#options.minimums.stays(wallNow());
     const report = {
       version: 1,
       cdn: config.cdn,
       ...rows,
       ...(snapshot === null ? {} : { snapshot }),
+      ...(stays.length === 0 ? {} : { stays }),
     } as const;
     return this.sites.reportOut(report, request, this.#self, nowMs);
   }
@@ -270,13 +275,14 @@ export class CdnVerdicts implements PollReview {
     sentMs: number,
     arrivedMs: number,
   ): ReadonlyMap<CacheName, boolean> {
-    const { now, wallNow, onStatuses, notifyPeers } = this.#options;
+    const { now, wallNow, minimums, onStatuses, notifyPeers } = this.#options;
     const own = this.#self.group;
     const report = this.sites.reportIn(group, received, sentMs);
     if (group !== own) this.network.groupResponded(group, sentMs, arrivedMs);
     if (report.snapshot !== undefined && this.statuses.offer(report.snapshot, wallNow())) onStatuses(group);
     const nowMs = now();
     this.#updateSelf(nowMs);
+    if (report.stays !== undefined) minimums.reviewMinimums(wallNow(), readStays(report.stays));
     const { monitors, polled, changed } = mergeReport(this.#knowledge, report, sentMs, nowMs);
     for (const monitor of monitors) {
       this.network.cachesReached(monitor.respondedMs, nowMs);

@@ -105,6 +105,20 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       assertDown(cdn.run(15_000), []);
     });
 
+    scenario('agrees on a minimum that stays after relapses, also after restarts', (start) => {
+      const cdn = start({ minPercent: 75 });
+      for (let round = 0; round < 3; round++) {
+        setLoad(cdn, 2, 30);
+        setLoad(cdn.run(10_000), 2, 1);
+        setLoad(cdn, 1, 30);
+        cdn.run(10_000);
+      }
+      for (const monitor of cdn.alive) {
+        monitor.isAlive = false;
+        assertDown(cdn.start().run(12_000), []);
+      }
+    });
+
     scenario('takes no held cache out when a mistyped threshold is corrected', (start) => {
       const cdn = start({ cdnMinPercent: 50, maxHoldMs: 300_000 });
       setLoad(cdn, 6, 30);

@@ -43,6 +43,8 @@ export interface Report {
   readonly verdicts: readonly VerdictRow[];
   readonly caches: readonly CacheRow[];
   readonly snapshot?: SnapshotStatuses;
+  /** For `readStays`. Absent if there are none. */
+  readonly stays?: unknown;
   /** Only for another site. */
   readonly site?: AnsweringSite;
   /** Only within a site: the last request of each other site to any of its monitors. */

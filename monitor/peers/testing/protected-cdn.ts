@@ -102,6 +102,7 @@ export class TestMonitor {
       answer === null ? ({ kind: 'error', reason: '503' } as const) : ({ kind: 'answer', answer } as const);
     const polled = { peer: monitorName(peer), endMs: nowMs, monotonicMs: nowMs, outcome };
     this.combined.peersChanged(this.peers.record(polled), nowMs);
+    this.combined.reviewMinimums(nowMs, answer?.stays);
     this.states.adoptHoldsOf(answer?.caches ?? [], nowMs);
   }
 }
@@ -178,8 +179,14 @@ export class ProtectedCdn {
         if (this.first.combined.get(cache.monitored.name)?.isAvailable) cache.serve();
       for (const monitor of this.monitors) this.#poll(monitor);
       for (const monitor of this.monitors.filter(({ hearsPeers }) => hearsPeers)) {
-        for (const peer of this.monitors) if (peer !== monitor) monitor.hear(peer.name, peer.raw, this.nowMs);
-        monitor.combined.tick(this.nowMs);
+        for (const peer of this.monitors)
+          if (peer !== monitor)
+            monitor.hear(
+              peer.name,
+              peer.raw && { ...peer.raw, stays: peer.combined.stays(this.nowMs) },
+              this.nowMs,
+            );
+        monitor.combined.reviewMinimums(this.nowMs);
         monitor.outliers.review(monitor.combined.sorted, this.nowMs, this.nowMs);
       }
       afterEach();
