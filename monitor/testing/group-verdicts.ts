@@ -46,6 +46,7 @@ export function verdictsOf(
     ...{ self, states, ownersOf: () => [apac], now: monotonicNow, wallNow: Date.now },
     ...{ sendPoll: ignore, pollSoon: ignore, pollMonitors: ignore, notifyPeers: ignore, onStatuses: ignore },
     opinions,
+    minimums: states.combined,
   });
   verdicts.apply(groups.verdicts.config, groups.verdicts.polling);
 
