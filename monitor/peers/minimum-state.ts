@@ -30,8 +30,12 @@ export class MinimumState {
   #relapses = 0;
   #endedMs = Number.NEGATIVE_INFINITY;
 
-  /** Returns true if `isInForce` has changed. */
-  update(isMissed: boolean, nowMs: number): boolean {
+  /**
+   * Returns true if `isInForce` has changed.
+   *
+   * @param hasOverloads only called at its end, which can cause a relapse only if it takes a cache down
+   */
+  update(isMissed: boolean, hasOverloads: () => boolean, nowMs: number): boolean {
     const wasInForce = this.isInForce;
     if (isMissed && !wasInForce) this.#relapses = nowMs - this.#endedMs > RELAPSE_MS ? 0 : this.#relapses + 1;
     if ((isMissed || this.isMissed) && this.#relapses >= RELAPSES) this.untilMs = nowMs + STAY_MS;
@@ -39,7 +43,7 @@ export class MinimumState {
     if (this.untilMs > nowMs + 2 * STAY_MS) this.untilMs = 0;
     this.isMissed = isMissed;
     this.isInForce = isMissed || nowMs < this.untilMs;
-    if (wasInForce && !this.isInForce) this.#endedMs = nowMs;
+    if (wasInForce && !this.isInForce) this.#endedMs = hasOverloads() ? nowMs : Number.NEGATIVE_INFINITY;
     return this.isInForce !== wasInForce;
   }
 

@@ -88,6 +88,13 @@ describe('a minimum', () => {
     assert.equal(cdn.runUntil('a0', false), 279);
   });
 
+  it('counts no relapse if its end takes no cache down', () => {
+    const cdn = new ProtectedCdn({ minPercent: 75 });
+    for (const answer of ['dead', 'not-available', 'overloaded', 'overloaded'] as const)
+      cdn.set(firstOf('a', 8), { answer: 'good' }).run(2).set(firstOf('a', 3), { answer }).run(2);
+    assert.deepEqual(cdn.set(['a1', 'a2'], { answer: 'good' }).run(1).down, ['a0']);
+  });
+
   it('changes nothing where it is not set', () => {
     const cdn = new ProtectedCdn({ hasIpv6: true }).set(firstOf('a', 8), overloaded).run(2);
     assert.deepEqual([cdn.down, cdn.status('a0')], [firstOf('a', 8), `REPORTED - ${TOO_HIGH}`]);

@@ -62,9 +62,10 @@ export class Pool<Cache extends Member = Member> {
 
   /** Returns true if a minimum has come into force or ended. */
   review(nowMs: number): boolean {
+    const hasOverloads = (): boolean => [...this.failing].some(({ ifKept }) => ifKept !== null);
     let hasChanged = false;
     for (const [percent, state] of this.minimums)
-      if (state.update(100 * this.passing < percent * this.size, nowMs)) hasChanged = true;
+      if (state.update(100 * this.passing < percent * this.size, hasOverloads, nowMs)) hasChanged = true;
     return hasChanged;
   }
 }
