@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { NO_PROTECTION } from '../health/protection.ts';
-import { goodPoll, sampleOf } from '../health/testing/builders.ts';
+import { failedPoll, goodPoll, sampleOf } from '../health/testing/builders.ts';
 import { type Answer, firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
 
 const ANSWERS: Readonly<Record<string, Answer>> = {
@@ -34,13 +34,24 @@ describe('health.fall 3 and health.rise 2', () => {
     ['leave a cache alone that fails every other poll', 'dgdgdgdg', '++++++++'],
     ['apply notAvailable and its end immediately', 'ngng', '-+-+'],
     ['let a kept cache fail twice', 'oooddodddoo', '++++++++--+', { minPercent: 100 }],
-    ['take a cache down over both IP families', 'dddddd', '+++++-', { hasIpv6: true }],
     ['count each IP family alone', 'ddddddgggg', '+++++---++', { hasIpv6: true }],
   ] as const) {
     for (const monitors of [1, 2])
       it(`${what}, with ${monitors} monitors`, () =>
         assert.equal(play(start({ monitors, ...more }), answers), expected));
   }
+
+  it('need only one failure over the second IP family, unless that has answered meanwhile', () => {
+    const cdn = start({ hasIpv6: true });
+    const record = (cache: string, family: 'ipv4' | 'ipv6', poll = failedPoll) =>
+      cdn.first.states.record(poll({ cache, family, endMs: ++cdn.nowMs }));
+    for (const cache of ['a0', 'a1']) {
+      for (let polls = 0; polls < 3; polls++) record(cache, 'ipv4');
+      if (cache === 'a1') record(cache, 'ipv6', (poll) => goodPoll(poll));
+      record(cache, 'ipv6');
+    }
+    assert.deepEqual([cdn.flags('a0'), cdn.flags('a1')], ['', '6']);
+  });
 
   it('apply a change of status immediately', () => {
     const cdn = start();
@@ -147,6 +158,13 @@ describe('health.hold.max.ms', () => {
       );
     });
   }
+
+  it('ends with the minimum that has kept the cache, however long it is', () => {
+    const cdn = start({ minPercent: 75 });
+    holds(cdn, 3);
+    overloadOnce(cdn).set(['a1', 'a2'], { answer: 'dead' }).run(2);
+    assert.equal(cdn.set(['a1', 'a2'], { answer: 'good' }).run(2).status('a0'), 'REPORTED - available');
+  });
 
   it('holds no cache that was only dead or slow', () => {
     const cdn = start();

@@ -157,6 +157,16 @@ describe('a minimum', () => {
     });
   }
 
+  it('stops keeping an IP family that a pessimistic peer sees overloaded and then dead', () => {
+    const cdn = new ProtectedCdn({ monitors: 2, protocol: 'pessimistic', hasIpv6: true, minPercent: 100 });
+    const flagsAfter = (overIpv6: 'overloaded' | 'dead') => {
+      const answer = (monitor: string, family: string) =>
+        monitor === 'tm-1' && family === 'ipv6' ? overIpv6 : 'good';
+      return cdn.set(['a0'], { answer }).run(2).flags('a0');
+    };
+    assert.deepEqual([flagsAfter('overloaded'), flagsAfter('dead')], ['46', '4']);
+  });
+
   it('reads the overloads of a Go peer', () => {
     const cdn = new ProtectedCdn({ cachegroups: { a: 2 }, monitors: 2, minPercent: 75 });
     cdn.set(['a0', 'a1'], { answer: 'dead' }).run(1);

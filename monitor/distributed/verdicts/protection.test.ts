@@ -245,6 +245,21 @@ describe('protection while a path fails', () => {
     assertDown(cdn.run(15_000), ['lon-0']);
   });
 
+  it('lets no other group overtake health.fall while those checks hang', () => {
+    const cdn = start({ fall: 5 });
+    cutOwnerOff(cdn);
+    forbidDown(cdn);
+    for (let round = 0; round < 4; round++) during(cdn.run(30_700), 'silent', 8000);
+  });
+
+  it('ejects no second cache while the first is dead', () => {
+    const cdn = start({ maxErrorPercent: 10 });
+    serveErrors(cdn, ({ name }) => (name === FIRST || name === 'lon-1' ? 0.9 : 0));
+    msUntil(cdn, false);
+    first(cdn).state = 'erroring';
+    assertDown(cdn.run(20_000), ['lon-0']);
+  });
+
   it('lets checks keep a hold until its end, also after the cache was dead', () => {
     const cdn = start({ maxHoldMs: 600_000 });
     for (let round = 0; round < 4; round++) {
