@@ -17,7 +17,7 @@ import { HoldFile } from './pipeline/hold-file.ts';
 import { familiesOfHost } from './pipeline/host-families.ts';
 import { Peering } from './pipeline/peering.ts';
 import { PollProcessor } from './pipeline/poll-processor.ts';
-import { Protecting } from './pipeline/protecting.ts';
+import { ProtectionLoop } from './pipeline/protection-loop.ts';
 import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
 import type { ConnectionOptions } from './poll/cache-connection.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
@@ -55,7 +55,7 @@ export class Monitoring {
   readonly states: CacheStates;
   readonly peering: Peering;
   readonly combined: CombinedStates;
-  readonly protecting: Protecting;
+  readonly protectionLoop: ProtectionLoop;
   readonly history = new CdnHistory();
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
@@ -113,7 +113,7 @@ export class Monitoring {
       endHold: (cache, timeMs) => this.states.endHold(cache, 'overload', timeMs),
     });
     const holdFile = new HoldFile(() => settings().monitor.tmConfigBackupFile, logs.for('poll'));
-    this.protecting = new Protecting(this.states, this.combined, holdFile);
+    this.protectionLoop = new ProtectionLoop(this.states, this.combined, holdFile);
     this.distributed = distributedPolling
       ? new DistributedMode({
           ...options,
@@ -212,7 +212,7 @@ export class Monitoring {
 
   /** Call it before the first snapshot. */
   async start(): Promise<void> {
-    await this.protecting.start();
+    await this.protectionLoop.start();
     await this.distributed?.start();
   }
 
@@ -222,7 +222,7 @@ export class Monitoring {
     this.extraPolls.stop();
     this.peering.stop();
     await this.distributed?.stop();
-    await this.protecting.stop();
+    await this.protectionLoop.stop();
   }
 
   get #polledElsewhere(): ReadonlySet<CacheName> {
@@ -274,7 +274,7 @@ export class Monitoring {
     const elsewhere = this.#polledElsewhere;
     const own = targets.filter(({ cache }) => !elsewhere.has(cache));
     const others = targets.filter(({ cache }) => elsewhere.has(cache));
-    this.protecting.restoreHolds();
+    this.protectionLoop.restoreHolds();
     return this.polling.apply(caches, { own, others });
   }
 

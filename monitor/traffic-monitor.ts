@@ -197,7 +197,7 @@ export class TrafficMonitor {
       identity,
       states: monitoring.states,
       combined: monitoring.combined,
-      outliers: monitoring.protecting.outliers,
+      outliers: monitoring.protectionLoop.outliers,
       peering: monitoring.peering,
       groups: monitoring.distributed,
       otherMonitors: monitoring.distributed?.exchange ?? null,

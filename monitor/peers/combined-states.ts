@@ -3,7 +3,7 @@ import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
-import { type HoldReason, isOnlyHeld, parseHold, reasonOf } from '../health/hold.ts';
+import { isOnlyHeld } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
@@ -58,12 +58,6 @@ export class CombinedCache {
   /** The verdict that routers get, or null if no monitor has polled the cache yet. */
   get verdict(): Verdict | null {
     return this.kept?.verdict ?? this.agreed;
-  }
-
-  /** The reason for the hold that keeps it unavailable, or null if there is none. */
-  get heldFor(): HoldReason | null {
-    const hold = this.isAvailable ? null : parseHold(statusText(this.agreed), 0);
-    return hold && reasonOf(hold);
   }
 
   /** Returns the number of availability changes in the last 15 minutes, up to 16. */

@@ -2,7 +2,7 @@
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { errorsText, isActive } from '../health/hold.ts';
+import { errorsText, isActive, isEjection } from '../health/hold.ts';
 import type { CombinedCache } from './combined-states.ts';
 
 /** Shares are from 0 to 1. */
@@ -113,8 +113,9 @@ const limitOf = ({ monitored }: CombinedCache): number => monitored.protection?.
 const marginOf = (cache: CombinedCache): number => Math.min(MARGIN_PERCENT, limitOf(cache) || 100) / 100;
 
 /** Its own hold counts too, because the status of an ejected cache that fails may have only the error. */
-const isEjected = ({ isAvailable, heldFor, state: { hold } }: CombinedCache, wallMs: number): boolean =>
-  heldFor === 'errors' || (!isAvailable && isActive(hold, wallMs) && hold.errors !== null);
+const isEjected = ({ isAvailable, verdict, state: { hold } }: CombinedCache, wallMs: number): boolean =>
+  !isAvailable &&
+  ((verdict !== null && isEjection(verdict)) || (isActive(hold, wallMs) && hold.errors !== null));
 
 /** Similar shares are sorted by name, so that monitors with slightly different ones choose the same caches. */
 function worstFirst(suspects: readonly Suspect[]): readonly Suspect[] {

@@ -91,7 +91,7 @@ export class KeptVerdict implements Keeper {
   }
 
   /** A text such as `kept available: only 4 of 8 caches pass their thresholds`. */
-  get text(): string {
+  get #text(): string {
     const { passing, size, scope } = this.pool;
     const caches = scope === 'cdn' ? 'edge caches of the CDN' : 'caches';
     const share = `${passing} of ${size} ${caches} pass their thresholds`;
@@ -104,7 +104,7 @@ export class KeptVerdict implements Keeper {
       this.#passing = this.pool.passing;
       const text = withoutHoldTime(statusText(this.#ifKept)).replace(
         'REPORTED - ',
-        `REPORTED - ${this.text}; `,
+        `REPORTED - ${this.#text}; `,
       );
       this.#verdict = { ...this.#ifKept, cause: parseStatusText(text) };
     }

@@ -6,7 +6,7 @@ import { it, type TestContext } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import { ProtectedCdn } from '../peers/testing/protected-cdn.ts';
 import { HoldFile } from './hold-file.ts';
-import { Protecting } from './protecting.ts';
+import { ProtectionLoop } from './protection-loop.ts';
 
 function setUp(t: TestContext, name = 'tmconfig.backup') {
   const folder = mkdtempSync(join(tmpdir(), 'holds-'));
@@ -27,11 +27,11 @@ it('a monitor without peers continues its hold after a restart', async (t) => {
   const { open, warnings } = setUp(t);
   const cdn = withHold();
   const before = cdn.run(1).status('a0');
-  await new Protecting(cdn.first.states, cdn.first.combined, open()).stop();
+  await new ProtectionLoop(cdn.first.states, cdn.first.combined, open()).stop();
   const { states, combined } = cdn.restart(0);
-  const protecting = new Protecting(states, combined, open());
-  await protecting.start();
-  protecting.restoreHolds();
+  const protectionLoop = new ProtectionLoop(states, combined, open());
+  await protectionLoop.start();
+  protectionLoop.restoreHolds();
   assert.deepEqual([cdn.run(2).down, cdn.status('a0'), warnings], [['a0'], before, []]);
   assert.equal(cdn.runUntil('a0', true), 6);
 });

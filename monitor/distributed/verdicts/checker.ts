@@ -50,7 +50,7 @@ export class Checker {
     if (now() < address.deadlineMs || !address.needsChecks) probes.pollElsewhere(cache);
     const isCurrent = (): boolean => this.#options.isCurrent(address) && !isPolledLocally(cache.state);
     const onRetry = (): void => {
-      if (isCurrent() && !this.#toleratesFailure(address)) own.retried(address);
+      if (isCurrent()) own.retried(address);
     };
     const record = (poll: ExtraPollResult | null): void => {
       done();
@@ -80,13 +80,6 @@ export class Checker {
     streak.add(to);
     if (cause.kind === 'not-available' || (to < from && !isAnswering(address))) return true;
     return streak.isEnough(from, to, monitored.protection);
-  }
-
-  #toleratesFailure(address: Address): boolean {
-    const { monitored, verdict } = address.cache.state;
-    if (!isProtected(monitored) || !isAnswering(address)) return false;
-    const level = levelOver(verdict, address.family, monitored);
-    return this.#streaks.get(address)?.toleratesFailure(level, monitored.protection) ?? false;
   }
 }
 

@@ -5,7 +5,7 @@ import { ErrorOutliers, REVIEW_MS } from '../peers/error-outliers.ts';
 import type { HoldFile, Holds } from './hold-file.ts';
 
 /** Runs the parts of docs/protection.md that no poll triggers: it ends minimums, compares 5xx and saves holds. */
-export class Protecting {
+export class ProtectionLoop {
   readonly outliers: ErrorOutliers;
   readonly #states: CacheStates;
   readonly #combined: CombinedStates;
