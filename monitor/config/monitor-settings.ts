@@ -50,7 +50,7 @@ const siteOf = (values: MonitorValues): SiteSettings | null =>
         failoverMs: values.site_failover_ms,
       };
 
-const settingsOf = (values: MonitorValues): MonitorSettings => ({
+export const settingsOf = (values: MonitorValues): MonitorSettings => ({
   alertmanagerUrl: values.alertmanager_url,
   assignmentConfigMap: values.assignment_config_map,
   assignmentFile: values.assignment_file,

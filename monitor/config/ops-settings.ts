@@ -46,7 +46,7 @@ export const OPS_KEYS = {
 };
 
 /** The Go monitor prints this state with its settings, so it often gets copied into the file. */
-const IGNORED: ReadonlySet<string> = new Set(['usingdummyto']);
+export const IGNORED: ReadonlySet<string> = new Set(['usingdummyto']);
 
 /**
  * Parses `traffic_ops.cfg`. `file` is only used in messages.

@@ -67,7 +67,7 @@ export function urlMissing(file: string, { unknownKeys }: Parsed<OpsSettings>): 
 }
 
 /** Returns true if there are backup files from an earlier run, or a seed to create them from. */
-async function hasSnapshot(monitor: MonitorSettings): Promise<boolean> {
+export async function hasSnapshot(monitor: MonitorSettings): Promise<boolean> {
   if (monitor.snapshotSeedDir !== null) return true;
   const files = [monitor.crConfigBackupFile, monitor.tmConfigBackupFile];
   const found = await Promise.allSettled(files.map((file) => access(file)));

@@ -93,7 +93,7 @@ function nearest(key: string, file: SettingsFile): readonly string[] {
 }
 
 /** Counts the letters between the common prefix and the common suffix, in the longer string. */
-function differenceOf(a: string, b: string): number {
+export function differenceOf(a: string, b: string): number {
   const longer = Math.max(a.length, b.length);
   let start = 0;
   while (start < longer && a[start] === b[start]) start++;

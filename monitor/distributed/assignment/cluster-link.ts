@@ -92,7 +92,7 @@ export interface AssignmentFeedOptions {
 const TIMING: Partial<ReflectorTiming> = { watchSeconds: 25, idleMs: 60_000, backoffMaxMs: 5000 };
 
 /** Key of the document within the ConfigMap. */
-const KEY = 'assignment.json';
+export const KEY = 'assignment.json';
 
 /**
  * Watches the assignment document in a ConfigMap through the API, so a change arrives within milliseconds.

@@ -136,7 +136,7 @@ interface Certificate {
   readonly key: Buffer;
 }
 
-async function readCertificate(certFile: string, keyFile: string): Promise<Certificate> {
+export async function readCertificate(certFile: string, keyFile: string): Promise<Certificate> {
   try {
     const [cert, key] = await Promise.all([readFile(certFile), readFile(keyFile)]);
     // A certificate and a key that do not match must fail here, before anything changes.
