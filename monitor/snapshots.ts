@@ -63,6 +63,7 @@ export function buildFeedOptions(
       password: ops.password,
       insecure: ops.insecure,
       ca: ops.ca,
+      clientCertificate: ops.clientCertificate,
     },
     configuredCdn: ops.cdnName,
     monitorName: hasRecord({ monitor, ops }) ? shortHostname({ monitor, ops }) : '',

@@ -1,6 +1,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { monitorName } from '../common/ids.ts';
 import { messageOf, stackOf } from '../common/log.ts';
+import { checkReplacement } from '../common/traffic-ops/client-certificate.ts';
 import { CacheAuthorities } from './config/cache-authorities.ts';
 import { CredentialFiles } from './config/credential-files.ts';
 import { keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
@@ -125,6 +126,7 @@ export class TrafficMonitor {
   async reload(settings: Settings): Promise<void> {
     const key = keyNeedingRestart(this.#settings, settings);
     if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
+    checkReplacement(this.#settings.ops.clientCertificate, settings.ops.clientCertificate, Date.now());
     this.#logs.reopen(settings.monitor.logs);
     await this.#serving.listen(settings, await this.#pages(settings));
     this.#settings = settings;

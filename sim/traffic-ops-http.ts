@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 
 /** The two documents that a monitor fetches. */
@@ -24,15 +25,21 @@ export function hasSession(request: IncomingMessage, session: number, name = 'se
 /** Name and value of the cookie of a session. */
 export const cookieOf = (session: number, name: string): string => `mojolicious=${name}-${session}`;
 
-/** Returns true if a login body has these credentials. */
-export function isLogin(body: string, username: string, password: string): boolean {
+/** Returns the user and password in a login body, if it has them. */
+export function loginForm(body: string): { readonly u?: unknown; readonly p?: unknown } {
   try {
-    const login: unknown = JSON.parse(body);
-    if (typeof login !== 'object' || login === null || !('u' in login) || !('p' in login)) return false;
-    return login.u === username && login.p === password;
+    return JSON.parse(body) ?? {};
   } catch {
-    return false;
+    return {};
   }
+}
+
+/** Returns the only UID of the client's certificate, or null unless that chains to a trusted root. */
+export function certificateUser({ socket }: IncomingMessage): { user: string; serialNumber: string } | null {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return null;
+  const { subject, serialNumber } = socket.getPeerCertificate();
+  const user = subject?.['UID'];
+  return typeof user === 'string' ? { user, serialNumber } : null;
 }
 
 /** The answer of Traffic Ops to one request. */

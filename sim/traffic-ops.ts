@@ -1,4 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { CrConfigDocument } from './crconfig-document.ts';
 import { freePort, portOf } from './listening.ts';
 import type { MonitoringDocument } from './monitoring-document.ts';
@@ -6,13 +7,14 @@ import { inVersion4, type ServerRecord } from './server-list.ts';
 import {
   alertReply,
   bodyReply,
+  certificateUser,
   cookieOf,
   type DocumentName,
   documentNameOf,
   documentReply,
   hasSession,
-  isLogin,
   jsonReply,
+  loginForm,
   type Repetition,
   type Reply,
   repeatedRequest,
@@ -34,7 +36,17 @@ export interface TrafficOpsContent {
   readonly servers: readonly ServerRecord[];
 }
 
+/** The server's certificate and key, in PEM. */
+export interface TrafficOpsTls {
+  readonly cert: string;
+  readonly key: string;
+  /** The roots for the login with a client certificate. Without them, the server asks for no certificate. */
+  readonly clientCa?: string;
+}
+
 export interface TrafficOpsOptions {
+  /** Serves HTTPS instead of HTTP. */
+  readonly tls?: TrafficOpsTls;
   /** Defaults to 127.0.0.1. */
   readonly address?: string;
   /** Defaults to a free port. The port stays the same across mode changes. */
@@ -86,6 +98,8 @@ export class SimulatedTrafficOps {
   readonly failures = new Map<DocumentName, number>();
   /** Makes responses echo the request, unless null. */
   repetition: Repetition | null = null;
+  /** The serial number of the certificate in each login that was accepted because of it. */
+  readonly certificateLogins: string[] = [];
   #server: Server | null;
   #mode: TrafficOpsMode = 'up';
   #session = 1;
@@ -94,6 +108,7 @@ export class SimulatedTrafficOps {
   readonly #cookie: string;
   readonly #versions: readonly string[];
   readonly #etags: boolean;
+  readonly #tls: TrafficOpsTls | undefined;
   #changing: Promise<void> = Promise.resolve();
   #closed = false;
 
@@ -106,6 +121,7 @@ export class SimulatedTrafficOps {
     this.#cookie = options.cookie ?? 'session';
     this.#versions = options.versions ?? ['5.0', '4.1', '4.0'];
     this.#etags = options.etags ?? false;
+    this.#tls = options.tls;
     this.#content = content;
     this.#documents = documentsOf(content);
     server.on('request', (request, response) => this.#answer(request, response));
@@ -117,7 +133,7 @@ export class SimulatedTrafficOps {
     options: TrafficOpsOptions = {},
   ): Promise<SimulatedTrafficOps> {
     const trafficOps = new SimulatedTrafficOps(
-      await listen(options.address ?? LOOPBACK, options.port || (await freePort())),
+      await listen(options.address ?? LOOPBACK, options.port || (await freePort()), options.tls),
       content,
       options,
     );
@@ -126,7 +142,7 @@ export class SimulatedTrafficOps {
   }
 
   get url(): string {
-    return `http://${this.address}:${this.port}`;
+    return `${this.#tls ? 'https' : 'http'}://${this.address}:${this.port}`;
   }
 
   get mode(): TrafficOpsMode {
@@ -187,7 +203,7 @@ export class SimulatedTrafficOps {
   async #openOrClose(): Promise<void> {
     const open = this.#mode !== 'refuse' && !this.#closed;
     if (open && this.#server === null) {
-      this.#server = await listen(this.address, this.port);
+      this.#server = await listen(this.address, this.port, this.#tls);
       this.#server.on('request', (request, response) => this.#answer(request, response));
     } else if (!open && this.#server !== null) {
       const server = this.#server;
@@ -225,7 +241,7 @@ export class SimulatedTrafficOps {
       return alertReply(501, 'Requested API version is not supported by this server.');
     }
     if (route === 'ping') return bodyReply('{"ping":"pong"}');
-    if (route === 'user/login') return this.#login(request.method, body);
+    if (route === 'user/login') return this.#login(request, body);
     if (!hasSession(request, this.#session, this.#cookie)) {
       this.counts.unauthorized++;
       return alertReply(401, 'Unauthorized, please log in.');
@@ -240,12 +256,19 @@ export class SimulatedTrafficOps {
     return cookieOf(this.#session, this.#cookie);
   }
 
-  #login(method: string | undefined, body: string): Reply {
+  /** Like the real Traffic Ops, it tries the client certificate, and silently falls back to the body. */
+  #login(request: IncomingMessage, body: string): Reply {
     this.counts.login++;
-    const known = this.#mode !== 'deny-login' && isLogin(body, this.username, this.password);
-    if (method !== 'POST' || !known) {
+    const isAllowed = this.#mode !== 'deny-login' && request.method === 'POST';
+    const certificate = certificateUser(request);
+    const { u, p } = loginForm(body);
+    if (isAllowed && certificate?.user === this.username) {
+      this.certificateLogins.push(certificate.serialNumber);
+    } else if (!isAllowed || u !== this.username || p !== this.password) {
       this.counts.loginDenied++;
-      return alertReply(401, 'Invalid username or password.');
+      return u === '' || p === ''
+        ? alertReply(400, 'username and password are required')
+        : alertReply(401, 'Invalid username or password.');
     }
     const expires = new Date(Date.now() + 3_600_000).toUTCString();
     const cookie = `${this.#sessionCookie}; Path=/; Expires=${expires}; Max-Age=3600; HttpOnly`;
@@ -279,8 +302,11 @@ function documentsOf(content: TrafficOpsContent): Record<DocumentName, ServedDoc
   };
 }
 
-function listen(host: string, port: number): Promise<Server> {
-  const server = createServer({ keepAliveTimeout: 120_000 });
+function listen(host: string, port: number, tls?: TrafficOpsTls): Promise<Server> {
+  const options = { keepAliveTimeout: 120_000 };
+  // As with `"ClientAuth": 1` in cdn.conf, a bad client certificate does not fail the handshake.
+  const clients = { ca: tls?.clientCa, requestCert: tls?.clientCa !== undefined, rejectUnauthorized: false };
+  const server = tls ? createTlsServer({ ...options, ...tls, ...clients }) : createServer(options);
   return new Promise((resolve, reject) => {
     server.once('error', reject);
     server.listen({ port, host, exclusive: true }, () => {

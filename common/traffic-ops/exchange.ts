@@ -2,11 +2,13 @@ import http from 'node:http';
 import https from 'node:https';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import axios, { type AxiosResponse } from 'axios';
 import { requestProblem } from '../http/connections.ts';
 import { hostNames } from '../http/host-names.ts';
 import { trustContext } from '../http/trust.ts';
 import { withoutCredentials } from '../secrets.ts';
+import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
 import { decodeBody, MAX_RESPONSE_BYTES, ResponseTooLarge, receive } from './response-body.ts';
 
@@ -23,6 +25,8 @@ export interface HttpResponse {
   /** Returns the header, or undefined if it is absent. */
   header(name: string): string | undefined;
   readonly setCookies: readonly string[];
+  /** True if the server asked for a client certificate on this connection. */
+  readonly askedForCertificate: boolean;
 }
 
 export interface Request {
@@ -47,6 +51,12 @@ const UNKNOWN_AUTHORITY: ReadonlySet<string | undefined> = new Set([
 const TRUST_AUTHORITY =
   'its certificate authority is not trusted: add it as ca.crt, in Kubernetes to the ConfigMap in spec.trafficOps.caConfigMapRef (chart: trafficOps.ca or trafficOps.existingCaConfigMap), otherwise to the credentialsDir in traffic_ops.cfg';
 
+/** The TLS alerts of a server that verifies client certificates in the handshake, as OpenSSL words them. */
+const CERTIFICATE_ALERT = /alert (unknown ca|(?:bad|unsupported) certificate|certificate [a-z]+)/;
+
+const NEEDS_CERTIFICATE =
+  'the server requires a client certificate: set clientCertFile in traffic_ops.cfg, in Kubernetes spec.trafficOps.clientCertificateSecretRef (chart: trafficOps.clientCertificateSecret)';
+
 /**
  * If a name has several addresses, each but the last gets this share of the timeout to connect. With a 10 s
  * timeout that covers one lost packet, which TCP retransmits after a second.
@@ -64,6 +74,7 @@ export interface ExchangeOptions {
   readonly insecure: boolean;
   /** PEM of the authorities to trust instead of the system's. */
   readonly ca?: string | undefined;
+  readonly clientCertificate?: ClientCertificate | undefined;
   /** Covers the whole request: connect, headers and body. */
   readonly timeoutMs: number;
   /** The response size limit, before and after decompression. */
@@ -174,20 +185,31 @@ export class HttpExchange {
     const timeout = codeOf(error) === 'ETIMEDOUT' ? `timed out after ${seconds} s: ` : '';
     // No `cause`: an axios error contains the request with the password.
     const reason = requestProblem(error) || codeOf(error) || 'failed';
+    const alert = CERTIFICATE_ALERT.exec(reason)?.[1];
+    if (alert !== undefined) {
+      const { clientCertificate } = this.#options;
+      const why = clientCertificate ? refusalReason(clientCertificate, true, Date.now()) : NEEDS_CERTIFICATE;
+      return new TrafficOpsError('network', `${what}: TLS alert "${alert}"; ${why}`);
+    }
     const remedy = UNKNOWN_AUTHORITY.has(codeOf(error)) ? `; ${TRUST_AUTHORITY}` : '';
     return new TrafficOpsError('network', `${what}: ${timeout}${reason}${remedy}`);
   }
 }
 
-function newAgent(url: string, { insecure, ca, timeoutMs }: ExchangeOptions): http.Agent {
+function newAgent(url: string, { insecure, ca, clientCertificate, timeoutMs }: ExchangeOptions): http.Agent {
   const options = {
     keepAlive: true,
     lookup: hostNames.lookup,
     autoSelectFamilyAttemptTimeout: Math.ceil(timeoutMs * ATTEMPT_SHARE),
   };
   if (!/^https:/i.test(url)) return keepRemoteAddresses(new http.Agent(options));
-  const trust = insecure ? { rejectUnauthorized: false } : { secureContext: trustContext({ ca }) };
-  return keepRemoteAddresses(new https.Agent({ rejectUnauthorized: true, ...options, ...trust }));
+  const { cert, key } = clientCertificate ?? {};
+  const tls = insecure ? { cert, key } : { secureContext: trustContext({ ca, cert, key }) };
+  // In a resumed TLS session the server does not ask for the certificate, which would look like a wrong setup.
+  const sessions = clientCertificate === undefined ? {} : { maxCachedSessions: 0 };
+  return keepRemoteAddresses(
+    new https.Agent({ rejectUnauthorized: !insecure, ...options, ...tls, ...sessions }),
+  );
 }
 
 /** Node forgets the remote address when a connection ends, unless the property was read before. */
@@ -206,6 +228,7 @@ function headOf(response: AxiosResponse<Readable>): Omit<HttpResponse, 'body' | 
   return {
     status: response.status,
     remoteAddress: remoteAddressOf(response.request),
+    askedForCertificate: askedForCertificate(response.request),
     header: (name) => {
       const value: unknown = response.headers[name];
       return typeof value === 'string' ? value : undefined;
@@ -219,6 +242,13 @@ function remoteAddressOf(request: unknown): string {
   const { remoteAddress, remotePort } = request.socket ?? {};
   if (remoteAddress === undefined || remotePort === undefined) return '';
   return remoteAddress.includes(':') ? `[${remoteAddress}]:${remotePort}` : `${remoteAddress}:${remotePort}`;
+}
+
+/** A client learns the server's signature algorithms only from its request for a certificate. */
+function askedForCertificate(request: unknown): boolean {
+  const socket = request instanceof http.ClientRequest ? request.socket : null;
+  // A closed socket returns null, despite the type.
+  return socket instanceof TLSSocket && socket.getSharedSigalgs()?.length !== 0;
 }
 
 function isStaleConnection(error: unknown): boolean {

@@ -23,9 +23,9 @@ export class FeedReport {
   }
 
   /** The login failed, but the session with the previous credentials still works. */
-  newLoginFailed(problem: string, isRejected: boolean, delayMs: number): void {
+  newLoginFailed(problem: string, blamesPassword: boolean, delayMs: number): void {
     if (!this.#shouldLog('login', problem)) return;
-    const remedy = isRejected ? 'check username and password; ' : '';
+    const remedy = blamesPassword ? 'check username and password; ' : '';
     this.#log.error(
       `cannot log in to Traffic Ops with the current credentials: ${problem}; the old session stays in use until it expires; ${remedy}retrying in ${(delayMs / 1000).toFixed(1)} s`,
     );
@@ -42,8 +42,15 @@ export class FeedReport {
     );
   }
 
-  trafficOpsWorks(): void {
+  /** @param expiry why the client certificate is not valid now, or null */
+  trafficOpsWorks(expiry: string | null): void {
     if (this.#throttle.reset('traffic-ops')) this.#log.info('Traffic Ops works again');
+    if (expiry !== null)
+      this.warnOnce(
+        'certificate',
+        expiry,
+        'the session still works, but this certificate cannot start a new one',
+      );
   }
 
   accepted(snapshot: Snapshot): void {

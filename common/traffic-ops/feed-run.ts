@@ -5,6 +5,7 @@ import { loginDelayMs, mayUseDisk, pollIntervalMs } from './backoff.ts';
 import { type BackupDocuments, BackupFiles } from './backup-files.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
+import { validityProblem } from './client-certificate.ts';
 import { crConfigProblem } from './cr-config.ts';
 import { DecodeOnce } from './decode-once.ts';
 import { hasResponded, pauseAfter, retryAfterOf, SnapshotRejected, TrafficOpsError } from './errors.ts';
@@ -118,7 +119,8 @@ export class FeedRun {
         if (state.client !== undefined) {
           const polls = Math.max(1, Math.round(delayMs / this.#intervalMs));
           const isRejected = error instanceof TrafficOpsError && error.kind === 'login';
-          this.#report.newLoginFailed(problem, isRejected, polls * this.#intervalMs);
+          const blamesPassword = isRejected && this.#options.connection.clientCertificate === undefined;
+          this.#report.newLoginFailed(problem, blamesPassword, polls * this.#intervalMs);
           await this.#pollWithOldSession(polls);
           continue;
         }
@@ -154,8 +156,10 @@ export class FeedRun {
       await this.#fetchAndApply();
       this.#state.reachable = true;
       this.#state.lastError = null;
-      this.#state.observe(null, this.#clock.now());
-      this.#report.trafficOpsWorks();
+      // Traffic Ops extends a session with each request, so an expired certificate fails only the next login.
+      const expiry = validityProblem(this.#options.connection.clientCertificate, this.#clock.now());
+      this.#state.observe(expiry, this.#clock.now());
+      this.#report.trafficOpsWorks(expiry);
       return undefined;
     } catch (error) {
       if (this.#signal.aborted) return undefined;

@@ -3,6 +3,7 @@ import { topLevelValue } from '../json/document.ts';
 import { messageOf } from '../log.ts';
 import { withoutCredentials } from '../secrets.ts';
 import { retryAfterMs } from './backoff.ts';
+import { type ClientCertificate, refusalReason } from './client-certificate.ts';
 import { TrafficOpsError } from './errors.ts';
 import { HttpExchange, type HttpResponse, type Request } from './exchange.ts';
 import { GzippedDocument } from './gzipped-document.ts';
@@ -17,6 +18,8 @@ export interface Connection {
   readonly insecure: boolean;
   /** PEM of the authorities to trust, or undefined for the process defaults. */
   readonly ca?: string | undefined;
+  /** Traffic Ops tries it first, and then the user name and password, which may be empty. */
+  readonly clientCertificate?: ClientCertificate | undefined;
 }
 
 export interface SessionOptions {
@@ -93,7 +96,7 @@ export class TrafficOpsSession {
 
   /** @throws TrafficOpsError; of kind `login` if Traffic Ops answered but refused the login */
   async login(signal: AbortSignal): Promise<void> {
-    const { username, password } = this.#options.connection;
+    const { username, password, clientCertificate } = this.#options.connection;
     const request = { body: JSON.stringify({ u: username, p: password }), headers: {} };
     const { answer, url } = await this.#sendVersioned('POST', 'user/login', request, signal);
     const success = parseAlerts(answer.body).some(
@@ -102,6 +105,11 @@ export class TrafficOpsSession {
     if (answer.status < 300 && success) {
       this.#isLoggedIn = true;
       return;
+    }
+    // The status is 400 if there is no password to fall back to, and 401 if that is wrong too.
+    if (clientCertificate !== undefined && [400, 401].includes(answer.status)) {
+      const refusal = refusalReason(clientCertificate, answer.askedForCertificate, this.#options.now());
+      throw this.#failed('POST', url, answer, 'login', refusal);
     }
     const kind = answer.status === 501 ? 'status' : 'login';
     const isPage = answer.header('content-type')?.startsWith('text/html') === true;

@@ -1,5 +1,14 @@
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import {
+  type ClientCertificate,
+  certificateSummary,
+  checkReplacement,
+  type PemSource,
+  parseClientCertificate,
+  validityProblem,
+} from '../../common/traffic-ops/client-certificate.ts';
 import type { OpsSettings } from './settings.ts';
 import { readText, UNDECODABLE } from './text-file.ts';
 
@@ -35,6 +44,37 @@ async function textOf(file: string): Promise<string> {
   }
 }
 
+/**
+ * Reads and validates the client certificate for Traffic Ops and its key. Returns undefined if none is configured.
+ *
+ * @param validAtMs the time at which it must be valid, or null to accept any dates
+ * @throws {Error} that says what is wrong and what to do
+ */
+export async function readClientCertificate(
+  { clientCertFile, clientKeyFile }: Pick<OpsSettings, 'clientCertFile' | 'clientKeyFile'>,
+  validAtMs: number | null = Date.now(),
+): Promise<ClientCertificate | undefined> {
+  if (clientCertFile === '') return undefined;
+  const cert = await pemFile(clientCertFile);
+  if (clientKeyFile === '' && !cert.text.includes('PRIVATE KEY'))
+    throw new Error(`${clientCertFile} has no private key: set "clientKeyFile"`);
+  const certificate = parseClientCertificate(
+    cert,
+    clientKeyFile === '' ? cert : await pemFile(clientKeyFile),
+  );
+  const problem = validAtMs === null ? null : validityProblem(certificate, validAtMs);
+  if (problem !== null) throw new Error(problem);
+  return certificate;
+}
+
+async function pemFile(name: string): Promise<PemSource> {
+  try {
+    return { name, text: await readText(name) };
+  } catch (error) {
+    throw new Error(`${name} cannot be read (${messageOf(error)}): check the path and the permissions`);
+  }
+}
+
 export interface CredentialFilesOptions {
   /** Returns the current settings. */
   readonly inUse: () => OpsSettings;
@@ -48,6 +88,7 @@ export interface CredentialFilesOptions {
 export class CredentialFiles {
   readonly #options: CredentialFilesOptions;
   readonly #throttle = new LogThrottle();
+  #certificateFailed = false;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(options: CredentialFilesOptions) {
@@ -65,15 +106,48 @@ export class CredentialFiles {
   async #check(): Promise<void> {
     const { inUse, onChange, log } = this.#options;
     const before = inUse();
+    const certificate = await this.#renewedCertificate(before);
+    const now = {
+      ...before,
+      ...(await this.#credentials(before)),
+      ...(certificate && { clientCertificate: certificate }),
+    };
+    // A SIGHUP may have read them in the meantime.
+    if (isDeepStrictEqual(now, before) || inUse() !== before) return;
+    if (certificate !== undefined) log.info(`loaded ${certificateSummary(certificate)}`);
+    onChange(now);
+  }
+
+  async #credentials({ credentialsDir }: OpsSettings): Promise<Credentials> {
     try {
-      const now = { ...before, ...(await readCredentials(before.credentialsDir)) };
-      // A SIGHUP may have read them in the meantime.
-      const hasChanged = (['username', 'password', 'ca'] as const).some((key) => now[key] !== before[key]);
-      if (hasChanged && inUse() === before) onChange(now);
+      return await readCredentials(credentialsDir);
     } catch (error) {
-      const reason = messageOf(error);
-      if (this.#throttle.shouldLog('credentials', reason, performance.now()))
-        log.error(`the credentials of Traffic Ops cannot be read again: ${reason}; the old ones stay in use`);
+      this.#report(
+        `the credentials of Traffic Ops cannot be read again: ${messageOf(error)}; the old ones stay in use`,
+      );
+      return {};
     }
+  }
+
+  /** Returns undefined unless the files hold a new, usable pair. */
+  async #renewedCertificate(inUse: OpsSettings): Promise<ClientCertificate | undefined> {
+    try {
+      const found = await readClientCertificate(inUse, null);
+      checkReplacement(inUse.clientCertificate, found, Date.now());
+      this.#certificateFailed = false;
+      return isDeepStrictEqual(found, inUse.clientCertificate) ? undefined : found;
+    } catch (error) {
+      // The first failure may only mean that one file is new and the other not yet.
+      if (this.#certificateFailed)
+        this.#report(
+          `cannot reload the client certificate for Traffic Ops: ${messageOf(error)}; the last good one stays in use`,
+        );
+      this.#certificateFailed = true;
+      return undefined;
+    }
+  }
+
+  #report(message: string): void {
+    if (this.#throttle.shouldLog('credentials', message, performance.now())) this.#options.log.error(message);
   }
 }

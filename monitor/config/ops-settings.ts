@@ -3,6 +3,17 @@ import { boolean, parsedString, string } from './key-kinds.ts';
 import { type Parsed, readKeys, SettingsError } from './read-keys.ts';
 import type { OpsSettings } from './settings.ts';
 
+/** Messages show paths, so PEM that was pasted in place of one, plain or in base64, is refused and not shown. */
+const pemPath = (meaning: string) =>
+  parsedString('', '', {
+    type: 'path',
+    rule: 'the path of a file, not its content',
+    secret: true,
+    as: (value) => (/-----BEGIN|LS0tLS1CRUdJT/.test(value) ? undefined : value),
+    meaning,
+    isNew: true,
+  });
+
 /** The keys of `traffic_ops.cfg`, documented like MONITOR_KEYS. */
 export const OPS_KEYS = {
   username: string('', { meaning: 'Traffic Ops user.' }),
@@ -19,6 +30,10 @@ export const OPS_KEYS = {
       'Holds `username`, `password` and `ca.crt` (PEM), which is then the only trusted CA. Reloaded within seconds.',
     isNew: true,
   }),
+  clientCertFile: pemPath(
+    '[Client certificate](traffic-ops.md#client-certificate) for the login, with any intermediate ones (PEM). Replaces `username` and `password`. Reloaded within seconds.',
+  ),
+  clientKeyFile: pemPath('Its unencrypted key (PEM). Empty means that the key is in `clientCertFile`.'),
   insecure: boolean(false, {
     meaning: 'Skip verifying the certificate of Traffic Ops. An impostor can then get the password.',
   }),
@@ -67,6 +82,10 @@ export function parseOpsSettings(text: string, file: string): Parsed<OpsSettings
       );
     }
   }
+  if (values.clientCertFile === '' && values.clientKeyFile !== '')
+    problems.push('"clientKeyFile" is set without "clientCertFile": set both or neither');
+  if (values.clientCertFile !== '' && /^http:/i.test(values.url))
+    problems.push('"clientCertFile" is set, but "url" is an http URL: a client certificate needs https');
   if (problems.length > 0) throw new SettingsError(file, problems);
   return Object.freeze({ ...values, ...warnings });
 }

@@ -2,7 +2,7 @@ import { access } from 'node:fs/promises';
 import { messageOf } from '../../common/log.ts';
 import type { Arguments } from './arguments.ts';
 import { contextWith } from './cache-authorities.ts';
-import { type Credentials, readCredentials } from './credential-files.ts';
+import { type Credentials, readClientCertificate, readCredentials } from './credential-files.ts';
 import { parseMonitorSettings } from './monitor-settings.ts';
 import { parseOpsSettings } from './ops-settings.ts';
 import { type Parsed, SettingsError } from './read-keys.ts';
@@ -54,7 +54,13 @@ export async function readOpsSettings(
 ): Promise<Parsed<OpsSettings>> {
   const ops = parseOpsSettings(await contentOf(file), file);
   const credentials = { ...credentialsIn(environment), ...(await credentialsOf(ops)) };
-  return Object.freeze({ ...ops, ...credentials });
+  // An expired certificate must not prevent a start: the monitor can work from its backup files.
+  const clientCertificate = await readClientCertificate(ops, null).catch((error: unknown) => {
+    throw new SettingsError(file, [`the client certificate cannot be used: ${messageOf(error)}`], {
+      cause: error,
+    });
+  });
+  return Object.freeze({ ...ops, ...credentials, ...(clientCertificate && { clientCertificate }) });
 }
 
 /** Creates the error for a missing `url`, and names any key that looks like a misspelling of it. */

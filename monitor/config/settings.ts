@@ -1,4 +1,5 @@
 import os from 'node:os';
+import type { ClientCertificate } from '../../common/traffic-ops/client-certificate.ts';
 import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 
 /** With `optimistic`, a cache is up if any monitor sees it up; with `pessimistic`, only if all do. */
@@ -114,6 +115,12 @@ export interface OpsSettings {
   readonly credentialsDir: string;
   /** The only authorities trusted for Traffic Ops (PEM). If absent, the process's default ones are used. */
   readonly ca?: string;
+  /** Empty means no client certificate. */
+  readonly clientCertFile: string;
+  /** Empty means that the key is in `clientCertFile`. */
+  readonly clientKeyFile: string;
+  /** The last good content of these two files. */
+  readonly clientCertificate?: ClientCertificate;
   /** The base URL, without a trailing slash. */
   readonly url: string;
   readonly insecure: boolean;
