@@ -1,13 +1,16 @@
-import { healthUrl } from './health-url.ts';
-import type { CacheServer, Profile } from './monitoring.ts';
+import { cacheUrl, healthTemplate } from './health-url.ts';
+import type { CacheServer, Profile, ServiceUrl } from './monitoring.ts';
 import { type Family, POLLING_PROTOCOLS, type PollingProtocol } from './polling-protocols.ts';
 import { findServiceAddresses, type ServiceAddresses } from './service-addresses.ts';
 
 /** One way to poll a cache. If a cache has several probes, they alternate. */
-export type Probe =
-  | { readonly kind: 'http'; readonly family: Family; readonly url: string }
-  /** Sends no request: `health.polling.type` noop. */
-  | { readonly kind: 'noop'; readonly family: Family };
+export type Probe = { readonly family: Family; readonly service?: ServiceUrl } & (
+  | { readonly kind: 'http'; readonly url: string }
+  /** Requests no payload: `health.polling.type` noop. */
+  | { readonly kind: 'noop' }
+);
+
+export const usesNetwork = ({ kind, service }: Probe): boolean => kind === 'http' || service !== undefined;
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
 
@@ -18,6 +21,7 @@ export const POLLING_FORMATS: Set<string> = new Set([
   'astats-dsnames',
   'stats_over_http',
   'vstats',
+  'prometheus',
   'noop',
 ]);
 
@@ -39,10 +43,15 @@ export function planProbes(
   if (!noop && profile.pollingUrl === '') return `its profile "${profile.name}" has no health.polling.url`;
   const probes: Probe[] = [];
   for (const family of families) {
-    const url = healthUrl(profile.pollingUrl, server, addresses, family);
-    if (noop || url === null) probes.push({ kind: 'noop', family });
-    else if (isHttpUrl(url)) probes.push({ kind: 'http', family, url });
-    else return `its health.polling.url becomes "${url}", which is not an HTTP URL`;
+    const url = cacheUrl(healthTemplate(profile.pollingUrl), server, addresses, family);
+    if (!noop && !isHttpUrl(url)) return notHttp('health.polling.url', url);
+    const probe: Probe = noop ? { kind: 'noop', family } : { kind: 'http', family, url };
+    const service = profile.service && {
+      ...profile.service,
+      url: cacheUrl(profile.service.url, server, addresses, family),
+    };
+    if (service !== undefined && !isHttpUrl(service.url)) return notHttp('health.service.url', service.url);
+    probes.push(service === undefined ? probe : { ...probe, service });
   }
   return probes;
 }
@@ -70,6 +79,9 @@ function noFamily(protocol: PollingProtocol): string {
   if (only === null) return 'its service interface has no address';
   return `it has no ${only === 'ipv4' ? 'IPv4' : 'IPv6'} service address, and cache_polling_protocol is ${protocol}`;
 }
+
+const notHttp = (parameter: string, url: string): string =>
+  `its ${parameter} becomes "${url}", which is not an HTTP URL`;
 
 function isHttpUrl(url: string): boolean {
   const parsed = URL.parse(url);

@@ -53,6 +53,7 @@ test('a document of Traffic Ops is decoded, whatever the case of its keys', () =
     connectionTimeoutMs: 0,
     historyCount: 0,
     thresholds: [],
+    parameterNames: [],
   });
 });
 

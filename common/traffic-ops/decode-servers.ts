@@ -15,6 +15,7 @@ import type {
   MonitorServer,
   NetworkInterface,
   Profile,
+  ServiceUrl,
 } from './monitoring.ts';
 import { type CacheParameter, PROTECTION_PARAMETERS } from './parameters.ts';
 import { decodeThresholds } from './thresholds.ts';
@@ -122,13 +123,13 @@ const CREDENTIALS =
   /^([a-z][a-z0-9+.-]*:[\\/]{2,})([^\\/?#:]*:(?!\d*[/?#]).*(?=@\$\{hostname\})|[^\\/?#]*)@/is;
 
 /** Moves `user:password@` from the URL, which appears in logs and statuses, to Basic authentication. */
-function splitPollingUrl(url: string): Pick<Profile, 'pollingUrl' | 'pollingAuthorization'> {
+function splitCredentials(url: string): ServiceUrl {
   const [whole, scheme = '', credentials = ''] = CREDENTIALS.exec(url) ?? [];
-  if (whole === undefined) return { pollingUrl: url };
+  if (whole === undefined) return { url };
   const pair = credentials.includes(':') ? credentials : `${credentials}:`;
   return {
-    pollingUrl: scheme + url.slice(whole.length),
-    pollingAuthorization: `Basic ${unescapeBuffer(pair).toString('base64')}`,
+    url: scheme + url.slice(whole.length),
+    authorization: `Basic ${unescapeBuffer(pair).toString('base64')}`,
   };
 }
 
@@ -166,15 +167,21 @@ export function decodeProfile(profile: Fields): Profile {
     parameters.get(key),
   ]);
 
+  const polling = splitCredentials(text('health.polling.url'));
+  const service = splitCredentials(text('health.service.url').trim());
+
   return {
     name: profileName(name),
     type: profile.string('type'),
-    ...splitPollingUrl(text('health.polling.url')),
+    pollingUrl: polling.url,
+    ...(polling.authorization !== undefined && { pollingAuthorization: polling.authorization }),
+    ...(service.url !== '' && { service }),
     pollingFormat: text('health.polling.format'),
     pollingType: text('health.polling.type'),
     connectionTimeoutMs: integerPart('health.connection.timeout'),
     historyCount: integerPart('history.count'),
     thresholds: decodeThresholds(parameters, placeOf),
     ...(protection.length > 0 && { protection: Object.fromEntries(protection) }),
+    parameterNames: [...parameters.keys()],
   };
 }

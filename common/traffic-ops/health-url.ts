@@ -2,29 +2,27 @@ import type { CacheServer } from './monitoring.ts';
 import type { Family } from './polling-protocols.ts';
 import type { ServiceAddresses } from './service-addresses.ts';
 
-const placeholders = /\$\{hostname\}|\$\{interface_name\}|application=(?:plugin\.remap|system)?/g;
+const placeholders = /\$\{hostname\}|\$\{interface_name\}/g;
 const authority = /^(https?):\/\/(\[[^\]]*\]|[^/?#:]*)(:\d*)?([/?#].*)?$/i;
 
+/** Makes `health.polling.url` select the system statistics. `system` is not added twice (D22). */
+export const healthTemplate = (pollingUrl: string): string =>
+  pollingUrl.replace(/application=(?:plugin\.remap|system)?/g, 'application=system');
+
 /**
- * Builds the health poll URL from the profile's `health.polling.url`, or returns null if the cache has no
- * address in that family. `${hostname}` becomes the service address. `application=` becomes
- * `application=system`, which selects the system statistics; it is not added twice (D22). The server's port
- * is added if the URL has none.
+ * Builds a cache's URL from a template of its profile. `${hostname}` becomes the service address in that family,
+ * which the cache must have. The server's port is added if the URL has none.
  */
-export function healthUrl(
+export function cacheUrl(
   template: string,
   server: CacheServer,
   addresses: ServiceAddresses,
   family: Family,
-): string | null {
-  const address = addresses[family];
-  if (address === null) return null;
-  const host = family === 'ipv4' ? address : `[${address}]`;
-  const url = template.replace(placeholders, (placeholder) => {
-    if (placeholder === '${hostname}') return host;
-    if (placeholder === '${interface_name}') return addresses.interfaceName;
-    return 'application=system';
-  });
+): string {
+  const host = family === 'ipv4' ? `${addresses.ipv4}` : `[${addresses.ipv6}]`;
+  const url = template.replace(placeholders, (placeholder) =>
+    placeholder === '${hostname}' ? host : addresses.interfaceName,
+  );
   return withPort(url, server);
 }
 

@@ -87,6 +87,8 @@ export interface Profile {
   readonly pollingUrl: string;
   /** The credentials of that URL as an `Authorization` header, if it has any. Never log or serve it. */
   readonly pollingAuthorization?: string;
+  /** `health.service.url`, split in the same way. Absent if it is not set. */
+  readonly service?: ServiceUrl;
   /** `health.polling.format` as given; empty means `astats`. */
   readonly pollingFormat: string;
   /** `health.polling.type` as given; empty means `http`. */
@@ -99,6 +101,15 @@ export interface Profile {
   readonly thresholds: readonly Threshold[];
   /** The values as given, so that an invalid one does not refuse the config. Absent if none is set. */
   readonly protection?: Readonly<Partial<Record<ProtectionParameter, unknown>>>;
+  /** The names of all parameters in the document, including unused ones. */
+  readonly parameterNames?: readonly string[];
+}
+
+/** A second URL of a cache, which must return 2xx or 3xx. */
+export interface ServiceUrl {
+  readonly url: string;
+  /** The credentials of the URL as an `Authorization` header, if it has any. Never log or serve it. */
+  readonly authorization?: string;
 }
 
 export type Comparator = '=' | '>' | '<' | '>=' | '<=';

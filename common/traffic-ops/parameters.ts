@@ -39,6 +39,7 @@ export const CACHE_PARAMETERS = [
   'health.polling.url',
   'health.polling.format',
   'health.polling.type',
+  'health.service.url',
   'health.connection.timeout',
   'history.count',
   ...PROTECTION_PARAMETERS,

@@ -1,5 +1,6 @@
 import type { CacheName } from '../../common/ids.ts';
 import { monotonicNow, systemTimers } from '../../common/time.ts';
+import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { oneStep } from '../../common/work.ts';
@@ -12,12 +13,11 @@ import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { AnswerQueue } from '../pipeline/answer-queue.ts';
 import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
-import { noopOutcome, type PollResult } from '../poll/cache-poller.ts';
-import { attemptStartMs, type FetchOutcome } from '../poll/exchange.ts';
+import type { PollResult } from '../poll/cache-poller.ts';
+import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
 import { isNetworkFailure } from '../poll/fetch-failure.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
-import { aliasesOf } from '../poll/redirect.ts';
-import { RetryingConnection } from '../poll/retrying-connection.ts';
+import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
 import type { RemotePollResult } from './second-opinions/opinion-format.ts';
 import type { ExtraPoll, ExtraPollResult } from './verdicts/probes.ts';
 
@@ -65,8 +65,7 @@ interface PolledCache {
   readonly probe: Probe;
   readonly monitored: MonitoredCache;
   readonly polls: LocalPolls;
-  /** Null for the polling type `noop`. */
-  readonly connection: RetryingConnection | null;
+  readonly connection: ProbeConnection;
   /** The start of the last poll. */
   polledMs: number;
   isRunning: boolean;
@@ -84,7 +83,7 @@ export class ExtraPolls {
   readonly #options: ExtraPollsOptions;
   readonly #polled = new Map<string, PolledCache>();
   readonly #shapes = new ShapeMemory(0);
-  readonly #answers = new AnswerQueue((result) => parseResult(result, this.#shapes));
+  readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
   #running = 0;
   #config: ExtraPollsConfig | null = null;
@@ -118,7 +117,7 @@ export class ExtraPolls {
   poll(cache: CacheName, family: Family, withinMs: number): Promise<RemotePollResult | null> | string {
     const entry = this.#options.cutOffReason() ?? this.#find('opinion', cache, family);
     if (typeof entry === 'string') return entry;
-    if (entry.connection === null) return `this monitor does not poll cache "${cache}" over ${family}`;
+    if (!usesNetwork(entry.probe)) return `this monitor does not poll cache "${cache}" over ${family}`;
     if (!entry.isRunning && monotonicNow() - entry.polledMs > SHARED_MS) {
       if (this.#running >= MAX_CONCURRENT_POLLS) return 'this monitor already polls many caches for others';
       this.total++;
@@ -150,24 +149,21 @@ export class ExtraPolls {
     const probe = target.probes.find((one) => one.family === family);
     if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
     const { userAgent, secureContext } = this.#options;
-    const connect = (url: string): RetryingConnection =>
-      new RetryingConnection({
-        ...{ url, userAgent, secureContext, fqdn: target.fqdn, authorization: target.authorization },
-        accept: settings.httpPollingFormat,
-        timeoutMs: target.timeoutMs,
-        // An older monitor does not wait longer for its opinion.
-        isFar: purpose !== 'opinion' && monitored.isFar,
-        maxBodyBytes: settings.maxBodyBytes,
-        keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
-        idleMs: KEPT_MS,
-        aliases: () => aliasesOf(target),
-        retriesRefusals: () => purpose === 'check',
-        alwaysRetries: purpose === 'check',
-        onRetry: () => entry.onRetry?.(),
-      });
+    const connection = connectProbe(target, probe, {
+      userAgent,
+      secureContext,
+      accept: settings.httpPollingFormat,
+      // An older monitor does not wait longer for its opinion.
+      isFar: purpose !== 'opinion' && monitored.isFar,
+      maxBodyBytes: settings.maxBodyBytes,
+      keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
+      idleMs: KEPT_MS,
+      retriesRefusals: () => purpose === 'check',
+      alwaysRetries: purpose === 'check',
+      onRetry: () => entry.onRetry?.(),
+    });
     const entry: PolledCache = {
-      ...{ config, target, probe, monitored, polls: new LocalPolls() },
-      connection: probe.kind === 'http' ? connect(probe.url) : null,
+      ...{ config, target, probe, monitored, connection, polls: new LocalPolls() },
       polledMs: Number.NEGATIVE_INFINITY,
       isRunning: false,
       finished: Promise.resolve(null),
@@ -189,29 +185,29 @@ export class ExtraPolls {
     entry.finished = promise;
     entry.abandon = () => resolve(null);
     const done = (outcome: FetchOutcome): void => {
-      const durationMs = systemTimers.now() - attemptStartMs(outcome, startMs);
-      const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs: 0 };
+      const stalledMs = waitedMs(outcome);
+      const durationMs = systemTimers.now() - attemptStartMs(outcome, startMs) - stalledMs;
+      const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs };
       void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
         oneStep(() => {
           // The cache was forgotten while its answer was queued.
           if (!entry.isRunning) return;
           this.#running--;
           entry.isRunning = false;
-          if (parsed.kind === 'error') connection?.reconnect();
+          if (parsed.kind === 'error') connection.reconnect();
           const evaluation = polls.record(monitored, toParsedPoll(result, 'health', parsed));
           resolve(isOwnFault(result.outcome) ? null : { evaluation, result });
         }),
       );
     };
-    if (connection === null) done(noopOutcome);
-    else connection.fetch(done, withinMs);
+    connection.fetch(done, withinMs);
   }
 
   #forget(key: string): void {
     const entry = this.#polled.get(key);
     if (entry === undefined) return;
     this.#polled.delete(key);
-    entry.connection?.close();
+    entry.connection.close();
     if (entry.isRunning) this.#running--;
     entry.isRunning = false;
     entry.abandon();

@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../pipeline/cache-plan.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
@@ -59,7 +60,7 @@ export function planVerdicts(
     peerIntervalMs: parameters.peerIntervalMs,
     missingFamily: missingFamily(hostFamilies),
     unpollable: health.unpollable,
-    usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes[0]?.kind === 'http'),
+    usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes.some(usesNetwork)),
     onlineCaches,
   };
   return { config, polling: new Map(targets.map((target) => [target.cache, pollingOf(target)])) };

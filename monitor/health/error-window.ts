@@ -1,4 +1,5 @@
 /** Measures the share of 5xx among the responses that a cache sends to its clients. */
+import { ERRORS_STAT, RESPONSES_STAT } from '../parse/health-stats.ts';
 import type { PayloadStats } from '../parse/payload-stats.ts';
 import { parseStatNumber } from './thresholds.ts';
 
@@ -10,8 +11,8 @@ export interface ResponseCounts {
 
 /** Returns Traffic Server's own counters, or null if the payload lacks them. */
 export function responseCounts(stats: PayloadStats): ResponseCounts | null {
-  const all = parseStatNumber(stats.get('proxy.process.http.completed_requests'));
-  const errors = all === null ? null : parseStatNumber(stats.get('proxy.process.http.5xx_responses'));
+  const all = parseStatNumber(stats.get(RESPONSES_STAT));
+  const errors = all === null ? null : parseStatNumber(stats.get(ERRORS_STAT));
   return all === null || errors === null || !Number.isFinite(all + errors) ? null : { all, errors };
 }
 

@@ -1,4 +1,5 @@
 /** Reads the values of a sample that are not vitals. */
+import { CONNECTIONS_STAT } from '../parse/health-stats.ts';
 import { withSign } from '../parse/numbers.ts';
 import type { Sample } from '../parse/sample.ts';
 import { speedKbpsOf } from './vitals.ts';
@@ -24,7 +25,7 @@ export const countersReadMs = (sample: Sample, monotonicMs: number): number =>
  * string of digits counts as a number (D70); any other value counts as 0.
  */
 export function clientConnections(sample: Sample): number | null {
-  const stat = sample.stats.get('proxy.process.http.current_client_connections');
+  const stat = sample.stats.get(CONNECTIONS_STAT);
   if (stat === undefined) return null;
   const value = typeof stat === 'string' && /^\d+$/.test(stat) ? Number(stat) : stat;
   const count = typeof value === 'number' ? Math.trunc(withSign(value)) : 0;

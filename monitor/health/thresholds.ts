@@ -60,9 +60,10 @@ export interface PollMetrics {
   readonly queryTimeMs: number;
 }
 
-type Compute = (metrics: PollMetrics) => number;
+type Compute = (metrics: PollMetrics) => number | undefined;
 
-const availableKbps: Compute = ({ vitals }) => vitals.maxKbps - vitals.kbpsOut;
+const known = (value: number | undefined): number | undefined => (Number.isNaN(value) ? undefined : value);
+const availableKbps = ({ vitals }: PollMetrics): number => vitals.maxKbps - vitals.kbpsOut;
 const alwaysZero: Compute = () => 0;
 
 const NUMERIC_STATS: ReadonlyMap<string, Compute> = new Map<string, Compute>([
@@ -74,6 +75,8 @@ const NUMERIC_STATS: ReadonlyMap<string, Compute> = new Map<string, Compute>([
   ['availableBandwidthInMbps', (metrics) => Math.trunc(availableKbps(metrics) / 1000)],
   ['gbps', ({ vitals }) => vitals.kbpsOut / 1_000_000],
   ['loadavg', ({ vitals }) => vitals.loadAverage],
+  ['loadavg5', ({ vitals }) => known(vitals.loadAverage5)],
+  ['loadavg15', ({ vitals }) => known(vitals.loadAverage15)],
   ['queryTime', ({ queryTimeMs }) => queryTimeMs],
   ['system.astatsLoad', alwaysZero],
   ['system.configReloadRequests', alwaysZero],
@@ -107,7 +110,7 @@ const SPEED_STATS: ReadonlySet<string> = new Set([
 
 const BANDWIDTH_STATS: ReadonlySet<string> = new Set([...SPEED_STATS, 'kbps', 'bandwidth', 'gbps']);
 
-/** Returns the value of a numeric computed stat, or undefined if `stat` is not one. */
+/** Returns the value of a numeric computed stat, or undefined if `stat` is not one or the payload lacks it. */
 export const computedStat = (stat: string, metrics: PollMetrics): number | undefined =>
   NUMERIC_STATS.get(stat)?.(metrics);
 

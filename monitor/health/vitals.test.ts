@@ -42,6 +42,8 @@ describe('the vitals of a cache', () => {
     assert.deepEqual(metrics, {
       timeMs: 0,
       loadAverage: 1,
+      loadAverage5: 2,
+      loadAverage15: 3,
       kbpsOut: 0,
       maxKbps: 10_000_000,
       interfaces: [{ name: 'eth0', kbpsOut: 0, maxKbps: 10_000_000, hasSent: true }],
@@ -159,7 +161,8 @@ describe('the vitals of a cache', () => {
   it('are only the load if no interface is monitored', () => {
     for (const vitals of [after([], sent(0n), sent(125_000n)), after(eth0, sampleOf(), sampleOf())]) {
       const { traffic: _, ...metrics } = vitals;
-      assert.deepEqual(metrics, { timeMs: SECOND, loadAverage: 1, kbpsOut: 0, maxKbps: 0, interfaces: [] });
+      const loads = { loadAverage: 1, loadAverage5: 2, loadAverage15: 3 };
+      assert.deepEqual(metrics, { timeMs: SECOND, ...loads, kbpsOut: 0, maxKbps: 0, interfaces: [] });
     }
   });
 

@@ -6,6 +6,9 @@ import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts
 export interface Load {
   /** The one-minute load average. */
   readonly loadAverage: number;
+  /** The load averages over five and fifteen minutes. They are absent or NaN if they are unknown. */
+  readonly loadAverage5?: number;
+  readonly loadAverage15?: number;
   readonly kbpsOut: number;
   readonly maxKbps: number;
 }
@@ -75,8 +78,16 @@ export function computeVitals(
     const found = { name, kbpsOut: traffic.kbps(index), maxKbps: speedKbps, hasSent };
     interfaces = interfaces.length === 0 ? [found] : [...interfaces, found];
   }
-  const loadAverage = sample.loadAverages[0];
-  return { timeMs: timing.timeMs, loadAverage, kbpsOut: traffic.totalKbps, maxKbps, interfaces, traffic };
+  return {
+    timeMs: timing.timeMs,
+    loadAverage: sample.loadAverages[0],
+    loadAverage5: sample.loadAverages[1],
+    loadAverage15: sample.loadAverages[2],
+    kbpsOut: traffic.totalKbps,
+    maxKbps,
+    interfaces,
+    traffic,
+  };
 }
 
 /** Returns the vitals of one interface, or undefined if it is not monitored or not in the response. */

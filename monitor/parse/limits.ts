@@ -6,3 +6,6 @@ export const MAX_STRING_BYTES = 262_144;
 
 /** Real payloads have two or three levels. */
 export const MAX_NESTING = 64;
+
+/** A machine has a handful of interfaces; a container host has one per container. */
+export const MAX_INTERFACES = 2048;

@@ -7,7 +7,7 @@ export type { PayloadStats, StatValue } from './payload-stats.ts';
 
 /** The content of one response of a cache, independent of its format. */
 export interface Sample {
-  /** Load averages over one, five and fifteen minutes; only the first one is always known. */
+  /** Load averages over one, five and fifteen minutes; the last two are NaN if they are unknown. */
   readonly loadAverages: readonly [number, number, number];
   /** Every interface in the payload, in payload order. */
   readonly interfaces: ReadonlyMap<string, InterfaceCounters>;
@@ -45,6 +45,8 @@ export interface Payload {
   readonly contentType: string;
   /** Known payload shapes. They speed up parsing and never change the result. */
   readonly shapes?: ShapeMemory;
+  /** The sample needs no statistics but those of `HEALTH_STATS`. */
+  readonly isHealthPoll?: boolean;
 }
 
 export type ParseOutcome =

@@ -6,6 +6,7 @@ import { readCacheBody } from './cache-body.ts';
 import { bodyKind } from './content-type.ts';
 import { readCsvLines } from './csv-lines.ts';
 import type { FlatMember } from './fast-json/shape-memory.ts';
+import { MAX_INTERFACES } from './limits.ts';
 import { digitsEnd, floatFromText, uint64FromText } from './numbers.ts';
 import { PayloadFields } from './payload-fields.ts';
 import { payloadFormat } from './payload-format.ts';
@@ -68,9 +69,6 @@ const SYSTEM_NAMES: ReadonlySet<string> = new Set([...LOADAVG_NAMES, PROCESSES_N
 
 /** `plugin.system_stats.net.<interface>.<counter>`. */
 const INTERFACE_PREFIX = 'plugin.system_stats.net.';
-
-/** A machine has a handful of interfaces; a container host has one per container. */
-const MAX_INTERFACES = 2048;
 
 const USED_COUNTER = /\.(?:rx_bytes|tx_bytes|speed)$/;
 
@@ -198,17 +196,18 @@ function* readCsv(body: Buffer): Work<GlobalTable> {
 /** The plugin reports the kernel's fixed-point numbers, which have 16 fractional bits; see sysinfo(2). */
 const FIXED_POINT = 65_536;
 
-/**
- * Reads the three load averages. Thresholds use only the first, so the others are 0 if missing or invalid. The
- * Go monitor refuses such a payload.
- */
+/** Reads the three load averages. Only the first is required, while the Go monitor requires all. */
 function readLoadAverages(global: GlobalTable): Sample['loadAverages'] {
   const [one, five, fifteen] = LOADAVG_NAMES;
   const value = global.get(one);
   if (value === undefined) throw new Unreadable(`Data was missing '${one}'`);
   const average = loadAverage(value);
   if (average === undefined) throw invalidLoad(value);
-  return [average, loadAverage(global.get(five)) ?? 0, loadAverage(global.get(fifteen)) ?? 0];
+  return [
+    average,
+    loadAverage(global.get(five)) ?? Number.NaN,
+    loadAverage(global.get(fifteen)) ?? Number.NaN,
+  ];
 }
 
 function loadAverage(value: StatValue): number | undefined {

@@ -27,7 +27,7 @@ function resultOf(name: string, bytes: number): PollResult {
 describe('the queue of large answers', () => {
   it('lets usual answers pass huge ones, and drops the largest if too many wait', async () => {
     const queue = new AnswerQueue(
-      (result) => parseResult(result, new ShapeMemory()),
+      (result) => parseResult(result, 'stat', new ShapeMemory()),
       new BodyBudget(6 * MIB),
     );
     const read = new Map<string, string>();

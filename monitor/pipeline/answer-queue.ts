@@ -4,7 +4,7 @@ import type { ParseOutcome } from '../parse/sample.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import { type BodyBudget, cacheBodies } from '../poll/body-budget.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
-import { fetchFailure, ResponseError } from '../poll/fetch-failure.ts';
+import { evictedOutcome } from '../poll/exchange.ts';
 
 /** Larger answers wait in a separate queue, so that they do not delay the usual ones. */
 const HUGE_BYTES = 2 ** 20;
@@ -62,7 +62,6 @@ class QueuedAnswer implements CpuMeter {
   }
 
   evict(): void {
-    const failure = { ...fetchFailure(new ResponseError('evicted'), '', 'body'), status: 200 };
-    this.result = { ...this.result, outcome: { kind: 'failure', failure } };
+    this.result = { ...this.result, outcome: evictedOutcome() };
   }
 }

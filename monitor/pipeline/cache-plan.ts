@@ -69,6 +69,7 @@ export function planHealth(
       ...uncheckedThresholds(monitoring, statPolling),
       ...protectionWarnings(monitoring),
       ...uncountedErrors(monitoring, monitoredCaches, statPolling),
+      ...uncheckedServices(monitoring, monitoredCaches),
       ...unmeasuredWarnings(unmeasuredCaches(monitoring, monitoredCaches)),
     ],
   };
@@ -97,10 +98,25 @@ function uncountedErrors(
   return [...new Set(limited.map(({ server }) => server.profile))].flatMap((name) => {
     const format = profiles.get(name)?.pollingFormat || 'astats';
     const isAstats = format.startsWith('astats');
-    if (isAstats ? statPolling : format !== 'vstats' && format !== 'noop') return [];
+    if (isAstats ? statPolling : !['vstats', 'prometheus', 'noop'].includes(format)) return [];
     const why = isAstats ? 'counts 5xx only in stat polls, and stat_polling is false' : 'does not count 5xx';
     return [`profile "${name}": health.errors.max.percent is not checked: the format ${format} ${why}`];
   });
+}
+
+function uncheckedServices(
+  { profiles }: Snapshot['monitoring'],
+  monitoredCaches: readonly MonitoredCache[],
+): readonly string[] {
+  const used = new Set(monitoredCaches.map(({ server }) => server.profile));
+  return [...profiles.values()]
+    .filter(
+      ({ name, pollingFormat, service }) => used.has(name) && pollingFormat === 'prometheus' && !service,
+    )
+    .map(
+      ({ name }) =>
+        `profile "${name}" has the format prometheus and no health.service.url: node_exporter answers even if the cache is dead, so a dead cache stays available; set the parameter to a URL that the cache serves`,
+    );
 }
 
 /** Returns the caches that have a bandwidth threshold but no monitored interface. */

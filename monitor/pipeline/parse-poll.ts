@@ -1,4 +1,5 @@
 /** Turns a finished poll into a parsed one. */
+import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
 import type { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
@@ -10,18 +11,23 @@ import type { Response } from './poll-review.ts';
 
 /** Parses a finished poll without a pause. `shapes` holds the layouts of earlier payloads. */
 export const parsePoll = (result: PollResult, poller: PollerName, shapes: ShapeMemory): ParsedPoll =>
-  toParsedPoll(result, poller, finish(parseResult(result, shapes)));
+  toParsedPoll(result, poller, finish(parseResult(result, poller, shapes)));
 
 /** Parses the body in the format of the cache's profile. The error texts are those of the Go monitor. */
-export function parseResult({ target, probe, outcome }: PollResult, shapes: ShapeMemory): Work<ParseOutcome> {
+export function parseResult(
+  { target, probe, outcome }: PollResult,
+  poller: PollerName,
+  shapes: ShapeMemory,
+): Work<ParseOutcome> {
   const { cache } = target;
   if (outcome.kind === 'failure') {
-    const url = probe.kind === 'http' ? probe.url : '';
+    const url = outcome.failure.url ?? (probe.kind === 'http' ? probe.url : '');
     return failed(`id ${cache} url ${url} fetch error: ${outcome.failure.text}`);
   }
   const format = formatNamed(target.format);
   if (format === undefined) return failed(unknownFormatReason(target.format));
-  const payload = { cache, body: outcome.body, contentType: outcome.contentType, shapes };
+  const { body, contentType } = outcome;
+  const payload = { cache, body, contentType, shapes, isHealthPoll: poller === 'health' };
   return format.read?.(payload) ?? oneStep(() => format.parse(payload));
 }
 
@@ -51,6 +57,6 @@ export function toParsedPoll(
 
 /** Returns what came back over the network. */
 export function responseOf({ probe, outcome }: PollResult): Response {
-  if (probe.kind !== 'http') return 'unsent';
+  if (!usesNetwork(probe)) return 'unsent';
   return outcome.kind === 'failure' && isNoResponse(outcome.failure) ? 'none' : 'some';
 }

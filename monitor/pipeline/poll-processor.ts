@@ -64,7 +64,8 @@ export class PollProcessor {
   readonly recent = new RecentPolls();
   readonly costly: CostlyCaches;
   readonly #options: PollProcessorOptions;
-  readonly #shapes = new ShapeMemory();
+  /** The two polls of a cache may get different payloads, which must not evict each other's shape. */
+  readonly #shapes = { health: new ShapeMemory(), stat: new ShapeMemory() };
   readonly #throttle = new LogThrottle();
   readonly #stats: StatRecorder;
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
@@ -104,7 +105,8 @@ export class PollProcessor {
       stat.apply(own.map(statTarget), statOptions);
     }
     const polled = new Set(own.map(({ cache }) => cache));
-    for (const perCache of [this.#shapes, this.recent, this.costly]) perCache.keepOnly(polled);
+    for (const perCache of [...Object.values(this.#shapes), this.recent, this.costly])
+      perCache.keepOnly(polled);
     return warnings;
   }
 
@@ -121,7 +123,7 @@ export class PollProcessor {
 
   #newPoller(poller: PollerName): CachePoller {
     const { userAgent, secureContext, seed, review, states } = this.#options;
-    const queue = new AnswerQueue((result) => parseResult(result, this.#shapes));
+    const queue = new AnswerQueue((result) => parseResult(result, poller, this.#shapes[poller]));
     return new CachePoller({
       userAgent,
       secureContext,
@@ -141,7 +143,7 @@ export class PollProcessor {
 
   #parseNow(result: PollResult, poller: PollerName): void {
     try {
-      this.#handle(parsePoll(result, poller, this.#shapes), result);
+      this.#handle(parsePoll(result, poller, this.#shapes[poller]), result);
       const { target, outcome } = result;
       if (outcome.kind === 'failure' && outcome.failure.class === 'too_large')
         this.#charge(target.cache, poller, CUT_OFF_COST_MS);

@@ -30,6 +30,8 @@ export interface ConnectionOptions {
   readonly timeoutMs: number;
   /** True if the timeout grows with the round trip and the size of the body. */
   readonly isFar?: boolean | undefined;
+  /** True if any 2xx or 3xx is a good answer. Its body is dropped. */
+  readonly isStatusOnly?: boolean;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
   readonly keepAlive: boolean;
@@ -71,6 +73,7 @@ export class CacheConnection implements ExchangeConnection {
   readonly url: string;
   readonly maxBodyBytes: number;
   readonly isFar: boolean;
+  readonly isStatusOnly: boolean;
   readonly timers: Timers;
   readonly budget: BodyBudget;
   readonly #options: ConnectionOptions;
@@ -100,6 +103,7 @@ export class CacheConnection implements ExchangeConnection {
     this.#options = options;
     this.maxBodyBytes = options.maxBodyBytes;
     this.isFar = options.isFar ?? false;
+    this.isStatusOnly = options.isStatusOnly ?? false;
     this.timers = options.timers ?? systemTimers;
     this.budget = options.budget ?? cacheBodies;
     this.#request = requestOf(options);

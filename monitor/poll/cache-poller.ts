@@ -5,12 +5,11 @@ import { Backlog } from './backlog.ts';
 import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
-import { attemptStartMs, type FetchOutcome } from './exchange.ts';
+import { attemptStartMs, type FetchOutcome, waitedMs } from './exchange.ts';
 import type { MissReason, TickObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
-import { aliasesOf } from './redirect.ts';
-import { RetryingConnection } from './retrying-connection.ts';
+import { connectProbe, type ProbeConnection } from './probe-connection.ts';
 
 /** A finished poll. Its response is not parsed yet. */
 export interface PollResult {
@@ -22,7 +21,7 @@ export interface PollResult {
   readonly monotonicMs: number;
   /** Excludes `stalledMs`, and the failed attempt before a successful retry. */
   readonly durationMs: number;
-  /** Time for which the event loop was stalled during the poll. The response may have waited this long. */
+  /** The response may have waited this long: for a stalled event loop, or for the service URL. */
   readonly stalledMs: number;
   readonly outcome: FetchOutcome;
 }
@@ -59,7 +58,7 @@ export interface PollOptions {
 interface PolledTarget {
   target: PollTarget;
   /** One per probe, created by its first poll. Null while there are none, which is usual without keep-alive. */
-  connections: (RetryingConnection | undefined)[] | null;
+  connections: (ProbeConnection | undefined)[] | null;
   tick: number;
   running: boolean;
   /** Ticks missed since the running poll started. */
@@ -79,8 +78,6 @@ export const SMALL_BYTES = 16_384;
  * sockets are read: a burst of responses then cannot block the event loop, and a batch costs less CPU.
  */
 const results = new Backlog();
-
-export const noopOutcome: FetchOutcome = { kind: 'answer', body: Buffer.alloc(0), contentType: '' };
 
 /** Polls each cache once per interval over its own kept-alive connection, alternating between IPv4 and IPv6. */
 export class CachePoller {
@@ -179,7 +176,7 @@ export class CachePoller {
     const stalledBeforeMs = this.#stalls.totalAt(startMs);
     const done = (outcome: FetchOutcome): void => {
       const nowMs = this.#timers.now();
-      const stalledMs = this.#stalls.totalAt(nowMs) - stalledBeforeMs;
+      const stalledMs = Math.max(this.#stalls.totalAt(nowMs) - stalledBeforeMs, waitedMs(outcome));
       const durationMs = Math.max(0, nowMs - attemptStartMs(outcome, startMs) - stalledMs);
       const { target } = polled;
       if (!keepsConnections(target, options)) closeConnections(polled);
@@ -198,29 +195,18 @@ export class CachePoller {
       if (outcome.kind === 'answer' && outcome.body.length > SMALL_BYTES) this.#report(polled, result);
       else results.add(() => this.#report(polled, result));
     };
-    if (probe.kind === 'noop') {
-      done(noopOutcome);
-      return;
-    }
     polled.connections ??= [];
     const connection = polled.connections[probeIndex] ?? this.#connect(polled.target, probe, options);
     polled.connections[probeIndex] = connection;
     connection.fetch(done);
   }
 
-  #connect(
-    target: PollTarget,
-    { url, family }: Extract<Probe, { kind: 'http' }>,
-    options: PollOptions,
-  ): RetryingConnection {
+  #connect(target: PollTarget, probe: Probe, options: PollOptions): ProbeConnection {
     const { onRetry, retriesRefusals } = this.#options;
-    return new RetryingConnection({
-      url,
-      fqdn: target.fqdn,
-      authorization: target.authorization,
+    const { family } = probe;
+    return connectProbe(target, probe, {
       accept: options.accept,
       userAgent: this.#options.userAgent,
-      timeoutMs: target.timeoutMs,
       isFar: target.isFar,
       maxBodyBytes: options.maxBodyBytes,
       keepAlive: keepsConnections(target, options),
@@ -229,7 +215,6 @@ export class CachePoller {
       onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,
       timers: this.#timers,
-      aliases: () => aliasesOf(target),
     });
   }
 

@@ -24,6 +24,8 @@ export type FetchOutcome =
       readonly retriedMs?: number | undefined;
       /** The `Date` header in ms since the epoch, if there is a valid one. */
       readonly dateMs?: number | undefined;
+      /** The time from its arrival until the service URL had responded too. */
+      readonly waitedMs?: number;
     }
   | {
       readonly kind: 'failure';
@@ -36,6 +38,16 @@ export type FetchOutcome =
 export const attemptStartMs = (outcome: FetchOutcome, pollStartMs: number): number =>
   (outcome.kind === 'answer' ? outcome.retriedMs : undefined) ?? pollStartMs;
 
+/** Returns how long an answer has waited for the service URL. That time is not the cache's `queryTime` either. */
+export const waitedMs = (outcome: FetchOutcome): number =>
+  (outcome.kind === 'answer' ? outcome.waitedMs : undefined) ?? 0;
+
+/** Returns the outcome that replaces a complete answer for which there is no memory. */
+export const evictedOutcome = (): FetchOutcome => ({
+  kind: 'failure',
+  failure: { ...fetchFailure(new ResponseError('evicted'), '', 'body'), status: 200 },
+});
+
 /** The connection, as an exchange sees it. */
 export interface ExchangeConnection {
   readonly url: string;
@@ -43,6 +55,8 @@ export interface ExchangeConnection {
   readonly maxBodyBytes: number;
   /** True if the timeout grows while the body arrives. */
   readonly isFar: boolean;
+  /** True if any 2xx or 3xx is a good answer, whatever its body is. */
+  readonly isStatusOnly: boolean;
   readonly timers: Timers;
   readonly budget: BodyBudget;
   /** Sends the request, and passes the response to the exchange. */
@@ -57,7 +71,7 @@ export interface ExchangeConnection {
   closeRedirected(): void;
 }
 
-/** The page of an error or a redirect is read up to this size. */
+/** The page of an error, a redirect or a service URL is read up to this size. */
 const MAX_ERROR_PAGE_BYTES = 65_536;
 
 /** A far cache gets one more round trip for this many bytes of its body. At 3 % loss, TCP carries twice as many. */
@@ -132,12 +146,12 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#status = status;
     this.#contentType = contentType;
     this.#gzip = contentEncoding.toLowerCase() === 'gzip';
-    if (isSuccess(status)) this.#body.reserve(length);
+    if (this.#hasPayload) this.#body.reserve(length);
     else if (isRedirect(status)) this.#location = location;
   }
 
   onBody(bytes: Buffer, start: number, end: number): void {
-    if (isSuccess(this.#status)) {
+    if (this.#hasPayload) {
       this.#body.append(bytes, start, end);
       return;
     }
@@ -147,8 +161,8 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   /** Called when the response is complete. */
   onEnd(): void {
-    if (!isSuccess(this.#status)) {
-      if (!this.#followRedirect()) this.#finish(this.#badStatus());
+    if (!this.#hasPayload) {
+      if (!this.#followRedirect()) this.#finishByStatus();
       return;
     }
     if (this.#connection === this.#first) this.#first.closeRedirected();
@@ -158,9 +172,9 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   /** Called when the request has failed. Its socket is already closed. */
   onError(error: unknown): void {
-    // A bad status has already failed the poll, even if the body fails too.
-    if (this.#status !== 0 && !isSuccess(this.#status)) {
-      this.#finish(this.#badStatus());
+    // The status has already decided the poll, even if the body fails too.
+    if (this.#status !== 0 && !this.#hasPayload) {
+      this.#finishByStatus();
       return;
     }
     const reason = error instanceof Error ? error : new Error(String(error));
@@ -233,11 +247,17 @@ export class Exchange implements ResponseHandler, BodyHolder {
     });
   }
 
-  #badStatus(): FetchOutcome {
-    const failure = badStatus(this.#status);
-    return this.#location === ''
-      ? { kind: 'failure', failure }
-      : { kind: 'failure', failure, location: this.#location };
+  get #hasPayload(): boolean {
+    return isSuccess(this.#status) && !this.#first.isStatusOnly;
+  }
+
+  #finishByStatus(): void {
+    if (this.#first.isStatusOnly && this.#status < 400) {
+      this.#succeed();
+      return;
+    }
+    const failed = { kind: 'failure', failure: badStatus(this.#status) } as const;
+    this.#finish(this.#location === '' ? failed : { ...failed, location: this.#location });
   }
 
   #finish(outcome: FetchOutcome): void {

@@ -58,14 +58,18 @@ export interface FetchFailure {
   readonly status?: number;
   /** Set if the monitor had no memory for the response. The failure then says little about the cache. */
   readonly isEvicted?: true;
+  /** The service URL, if that is the request that failed. */
+  readonly url?: string;
+  /** True if only the service URL failed, while the cache sent its payload. */
+  readonly hasPayload?: boolean;
 }
 
 /**
  * Returns true if the cache sent no response, or timed out. A refusal is not a response: a firewall may send
  * it.
  */
-export const isNoResponse = ({ class: failureClass, status }: FetchFailure): boolean =>
-  failureClass === 'timeout' || status === undefined;
+export const isNoResponse = ({ class: failureClass, status, hasPayload }: FetchFailure): boolean =>
+  failureClass === 'timeout' || (status === undefined && hasPayload !== true);
 
 const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
   'timeout',

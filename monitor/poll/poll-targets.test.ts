@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, profileName } from '../../common/ids.ts';
-import { healthUrl } from '../../common/traffic-ops/health-url.ts';
+import { cacheUrl, healthTemplate } from '../../common/traffic-ops/health-url.ts';
 import type { CacheServer, Profile } from '../../common/traffic-ops/monitoring.ts';
 import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import { findServiceAddresses } from '../../common/traffic-ops/service-addresses.ts';
@@ -192,9 +192,9 @@ describe('a target', () => {
   }
 });
 
-function urlOf(template: string, changes: Partial<CacheServer> = {}, family: Family = 'ipv4'): string | null {
+function urlOf(template: string, changes: Partial<CacheServer> = {}, family: Family = 'ipv4'): string {
   const server = cacheServer('edge-1', changes);
-  return healthUrl(template, server, findServiceAddresses(server), family);
+  return cacheUrl(healthTemplate(template), server, findServiceAddresses(server), family);
 }
 
 const bothFamilies = { interfaces: [networkInterface(['192.0.2.1/24', '2001:DB8::1/64'])] };
@@ -238,10 +238,6 @@ describe('the URL of health polls', () => {
 
   it('keeps a port that an IPv6 URL has', () => {
     assert.equal(urlOf('http://${hostname}:81/', bothFamilies, 'ipv6'), 'http://[2001:DB8::1]:81/');
-  });
-
-  it('is null for a family without an address', () => {
-    assert.equal(urlOf('http://${hostname}/', {}, 'ipv6'), null);
   });
 });
 

@@ -88,6 +88,8 @@ export const sameTarget = (a: PollTarget, b: PollTarget): boolean =>
 const sameProbe = (a: Probe, b: Probe | undefined): boolean =>
   a.kind === b?.kind &&
   a.family === b.family &&
+  a.service?.url === b.service?.url &&
+  a.service?.authorization === b.service?.authorization &&
   (a.kind === 'noop' || (b.kind === 'http' && a.url === b.url));
 
 const targetOf = (server: CacheServer, profile: Profile, probes: readonly Probe[]): PollTarget => ({

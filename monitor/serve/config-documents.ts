@@ -95,6 +95,7 @@ function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
       'health.polling.url': parameters.pollingUrl,
       'health.polling.format': parameters.pollingFormat,
       'health.polling.type': parameters.pollingType,
+      ...(parameters.service && { 'health.service.url': parameters.service.url }),
       'history.count': parameters.historyCount,
       ...parameters.protection,
       MinFreeKbps: int64(free?.value ?? 0),

@@ -217,7 +217,7 @@ describe('the shape of payloads', () => {
     assert.equal(shapes.size, 0);
   });
 
-  it('stays when a small payload of the same cache comes in between, as in health polls', () => {
+  it('stays when a small payload of the same cache comes in between', () => {
     const [large, small] = [payload('astats', plain(1)), payload('astats', plain(1).slice(0, 3))].map(
       (text) => Buffer.from(text),
     );

@@ -49,7 +49,6 @@ export class ShapeMemory {
 
   /** Learns from a body that was parsed without error: the next one may have the same shape. */
   *learn(cache: CacheName, body: Buffer, member: FlatMember, object: JsonObject): Work {
-    // A small health payload arrives between two large ones, and must not evict their shape.
     if (!isLarge(object)) return;
     const entry = this.#entryOf(cache);
     entry.misses++;
@@ -113,13 +112,12 @@ const MIN_MEMBERS = 100;
 const isLarge = (object: JsonObject): boolean => keysOf(object).length >= MIN_MEMBERS;
 
 /**
- * Learns the shape of a parsed body. Returns null if it has too few statistics, nested values, long strings,
+ * Learns the shape of a parsed body. Returns null if it has nested values, long strings,
  * duplicate names, names that JavaScript reorders, or anything before the member.
  *
  * @param object the member's parsed value
  */
 function* learnShape(body: Buffer, member: FlatMember, object: JsonObject): Work<FlatShape | null> {
-  if (!isLarge(object)) return null;
   const found = keysOf(object);
   const hidden = [...member.hidden].filter((name) => Object.hasOwn(object, name));
   if (member.added.some((name) => Object.hasOwn(object, name))) return null;
