@@ -6,6 +6,35 @@ export interface Log {
   debug(message: string): void;
 }
 
+export type Level = keyof Log;
+
+/** Control characters, and others that some log readers treat as line breaks. */
+const BREAKS = /[\p{Cc}\u2028\u2029]/gu;
+
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
+
+/** Escapes control characters as in JSON, so that no message can forge a log line. */
+export const oneLine = (text: string): string =>
+  text.replace(
+    BREAKS,
+    (found) => SHORT_ESCAPES[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+
+/**
+ * Formats a JSON line of the operator or the monitor: `time`, `level`, the given fields, `message`.
+ *
+ * @param timeMs ms since the epoch
+ */
+export function jsonLine(
+  timeMs: number,
+  level: Level,
+  fields: Readonly<Record<string, string | number | boolean>>,
+  message: string,
+): string {
+  // JSON.stringify leaves U+007F to U+009F, U+2028 and U+2029 as they are.
+  return oneLine(JSON.stringify({ time: new Date(timeMs).toISOString(), level, ...fields, message }));
+}
+
 /** Keeps a failing loop from flooding the log: each cause is logged at most once a minute. */
 export class LogThrottle {
   readonly #quietMs: number;

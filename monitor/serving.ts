@@ -2,7 +2,6 @@ import { stackOf } from '../common/log.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import type { SitePem } from './distributed/sites/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
-import { accessLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { ChangeNotifications } from './serve/change-notifications.ts';
 import { SiteListener } from './serve/distributed/site-listener.ts';
@@ -130,7 +129,7 @@ export class Serving {
       requestCounters: this.#requestCounters,
       gateClosedReason,
       onError,
-      accessLog: () => (logs.accessEnabled ? (record) => logs.access(accessLine(record)) : null),
+      accessLog: () => (logs.accessEnabled ? (record) => logs.access(logs.lines.access(record)) : null),
       writeTimeoutMs: () => served.settings().monitor.serveWriteTimeoutMs,
     };
   }

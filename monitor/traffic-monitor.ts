@@ -7,7 +7,6 @@ import { CredentialFiles } from './config/credential-files.ts';
 import { keyNeedingRestart, type Settings, shortHostname } from './config/settings.ts';
 import { CertificateFiles } from './distributed/sites/certificate-files.ts';
 import { type AvailabilityEvent, EventRing } from './health/events.ts';
-import { eventLine } from './log/lines.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { Monitoring } from './monitoring.ts';
 import { ChangeNotifications, SITE_RECENT_MS } from './serve/change-notifications.ts';
@@ -127,7 +126,7 @@ export class TrafficMonitor {
     const key = keyNeedingRestart(this.#settings, settings);
     if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
     checkReplacement(this.#settings.ops.clientCertificate, settings.ops.clientCertificate, Date.now());
-    this.#logs.reopen(settings.monitor.logs);
+    this.#logs.reopen(settings.monitor.logs, settings.monitor.logFormat);
     await this.#serving.listen(settings, await this.#pages(settings));
     this.#settings = settings;
     this.#events.setLimit(settings.monitor.maxEvents);
@@ -141,7 +140,7 @@ export class TrafficMonitor {
   /** Reopens the logs. Log rotation sends SIGHUP too, and needs this even if the new settings are refused. */
   reopenLogs(): void {
     try {
-      this.#logs.reopen(this.#settings.monitor.logs);
+      this.#logs.reopen(this.#settings.monitor.logs, this.#settings.monitor.logFormat);
     } catch (error) {
       this.reportError(`the logs cannot be reopened, the old ones stay in use: ${messageOf(error)}`);
     }
@@ -225,7 +224,7 @@ export class TrafficMonitor {
   #publish(event: AvailabilityEvent): void {
     this.#eventStream.publish(this.#events.add(event));
     this.#monitoring.history.recordEvent(event);
-    if (this.#logs.eventEnabled) this.#logs.event(eventLine(event));
+    if (this.#logs.eventEnabled) this.#logs.event(this.#logs.lines.event(event));
   }
 
   #error(component: string, message: string): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { jsonLog, type Level } from './log.ts';
+import type { Level } from '../common/log.ts';
+import { jsonLog } from './log.ts';
 
 function logAt(level: Level) {
   const lines: string[] = [];

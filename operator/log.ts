@@ -1,4 +1,4 @@
-import type { Log } from '../common/log.ts';
+import { jsonLine, type Level, type Log } from '../common/log.ts';
 
 /** A log whose lines name the part of the program and the object that they are about. */
 export interface OperatorLog extends Log {
@@ -7,8 +7,6 @@ export interface OperatorLog extends Log {
   /** Returns a log for one object, whose key is `namespace/name`. */
   about(kind: string, key: string): OperatorLog;
 }
-
-export type Level = 'error' | 'warning' | 'info' | 'debug';
 
 export interface LogOptions {
   /** Gets one line, without the line break. */
@@ -31,7 +29,7 @@ function logWith(options: LogOptions, fields: Readonly<Record<string, string>>):
   const limit = ORDER.indexOf(options.level);
   const at = (level: Level) => (message: string) => {
     if (ORDER.indexOf(level) > limit) return;
-    write(JSON.stringify({ time: new Date(now()).toISOString(), level, ...fields, message }));
+    write(jsonLine(now(), level, fields, message));
   };
   return {
     error: at('error'),

@@ -1,6 +1,6 @@
 import { isInteger } from '../../common/json/fields.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
-import type { HealthProtocol, LogLocation } from './settings.ts';
+import type { LogLocation } from './settings.ts';
 
 /** The documentation of a key. The tables in docs/configuration.md are generated from it. */
 export interface KeyDoc {
@@ -123,14 +123,16 @@ export const protocol = (initial: PollingProtocol, doc: KeyDoc): Key<PollingProt
   refusal: (value) => `parsed invalid PollingProtocol: ${JSON.stringify(value).replace(/^"|"$/g, '')}`,
 });
 
-export const healthProtocol = (initial: HealthProtocol, doc: KeyDoc): Key<HealthProtocol> =>
-  parsedString(initial, initial, {
+/** One of several lower-case names, in any case. The first is the default. */
+export const choice = <const Name extends string>(
+  names: readonly [Name, ...Name[]],
+  doc: KeyDoc,
+): Key<Name> =>
+  parsedString(names[0], names[0], {
     ...doc,
-    rule: '"optimistic" or "pessimistic", in any case',
-    as: (value) => HEALTH_PROTOCOLS.find((name) => value.toLowerCase() === name),
+    rule: `${names.map((name) => `"${name}"`).join(' or ')}, in any case`,
+    as: (value) => names.find((name) => value.toLowerCase() === name),
   });
-
-const HEALTH_PROTOCOLS: readonly HealthProtocol[] = ['optimistic', 'pessimistic'];
 
 const PROTOCOLS = Object.keys(POLLING_PROTOCOLS) as PollingProtocol[];
 

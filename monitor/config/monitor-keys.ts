@@ -13,7 +13,7 @@ import {
 } from './addresses.ts';
 import {
   boolean,
-  healthProtocol,
+  choice,
   integer,
   logLocation,
   milliseconds,
@@ -115,7 +115,7 @@ export const MONITOR_KEYS = {
     min: 1,
     meaning: 'Maximum delay until a health result is served.',
   }),
-  health_protocol: healthProtocol('optimistic', {
+  health_protocol: choice(['optimistic', 'pessimistic'], {
     meaning:
       '`optimistic`: a cache is up if this monitor or any peer sees it up. `pessimistic`: only if all that see it do.',
     isNew: true,
@@ -129,6 +129,10 @@ export const MONITOR_KEYS = {
     min: 1000,
     meaning:
       'The operator sets this, and considers a monitor dead after this long without a Lease renewal. Renewed five times as often, at least every 2 s.',
+    isNew: true,
+  }),
+  log_format: choice(['text', 'json'], {
+    meaning: '`text`, or `json` for [JSON lines](#json-lines) in all logs.',
     isNew: true,
   }),
   log_location_access: logLocation('null', { meaning: 'Access log.' }),

@@ -75,6 +75,7 @@ export const settingsOf = (values: MonitorValues): MonitorSettings => ({
   statBufferIntervalMs: values.stat_buffer_interval_ms,
   httpPollingFormat: values.http_polling_format,
   httpTimeoutMs: values.http_timeout_ms,
+  logFormat: values.log_format,
   logs: Object.freeze({
     access: values.log_location_access,
     debug: values.log_location_debug,

@@ -9,6 +9,8 @@ export type HealthProtocol = 'optimistic' | 'pessimistic';
 export type LogLocation =
   { readonly to: 'stdout' | 'stderr' | 'null' } | { readonly to: 'file'; readonly path: string };
 
+export type LogFormat = 'text' | 'json';
+
 export type LogName = 'access' | 'debug' | 'error' | 'event' | 'info' | 'warning';
 
 /** The HTTP address of another monitor. */
@@ -67,6 +69,7 @@ export interface MonitorSettings {
   readonly httpPollingFormat: string;
   /** Applies only to peers; a cache has the timeout of its profile. */
   readonly httpTimeoutMs: number;
+  readonly logFormat: LogFormat;
   readonly logs: Readonly<Record<LogName, LogLocation>>;
   readonly maxEvents: number;
   readonly monitorConfigPollingIntervalMs: number;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
-import { type AccessRecord, accessLine, eventLine, levelledLine } from './lines.ts';
+import { type AccessRecord, accessLine, eventLine, LINE_FORMATS, levelledLine } from './lines.ts';
 
 const EVENT = {
   timeMs: 1_778_126_706_790,
@@ -72,12 +73,12 @@ describe('an access line', () => {
 describe('a levelled line', () => {
   test('names level, component and time in UTC', () => {
     assert.equal(
-      levelledLine('WARNING', 'poll', 1_778_126_706_790, 'edge1 "timed out"'),
+      levelledLine('warning', 'poll', 1_778_126_706_790, 'edge1 "timed out"'),
       'WARNING: poll: 2026-05-07T04:05:06.790Z: edge1 "timed out"',
     );
   });
   test('is one line, whatever the message', () => {
-    assert.ok(levelledLine('ERROR', 'poll', 0, 'a\n\tat b').endsWith(': a\\n\\tat b'));
+    assert.ok(levelledLine('error', 'poll', 0, 'a\n\tat b').endsWith(': a\\n\\tat b'));
   });
 });
 
@@ -90,4 +91,46 @@ test('no text can break a line, and quoted text is a JSON string', async () => {
       assert.doesNotMatch(accessLine({ ...ACCESS, method: text, path: text, query: text }), /\p{Cc}/u);
     }),
   );
+});
+
+describe('a JSON line', () => {
+  const { json } = LINE_FORMATS;
+
+  test('of an event has its fields, as in the documentation', () => {
+    const documentation = readFileSync(new URL('../../docs/configuration.md', import.meta.url), 'utf8');
+    assert.ok(documentation.includes(`\n${json.event(EVENT)}\n`), json.event(EVENT));
+  });
+
+  test('of a request has its fields', () => {
+    assert.deepEqual(JSON.parse(json.access(ACCESS)), {
+      time: '2026-05-07T04:05:07.131Z',
+      level: 'info',
+      component: 'access',
+      client: '192.0.2.50:42536',
+      method: 'GET',
+      path: '/publish/CrStates',
+      query: 'raw',
+      userAgent: 'curl/8.0',
+      status: 200,
+      bytes: 1939,
+      durationMs: 0,
+      message: 'GET /publish/CrStates 200',
+    });
+  });
+
+  test('holds any text unchanged, without a control character', () => {
+    const unit = fc.constantFrom(...'a"\\\n\r\0\u001b\u007f\u0085\u2028\u2029ü😀', '\ud800');
+    fc.assert(
+      fc.property(fc.string({ unit }), (text) => {
+        for (const [line, field] of [
+          [json.levelled('error', 'main', 0, text), 'message'],
+          [json.event({ ...EVENT, name: text }), 'object'],
+          [json.access({ ...ACCESS, path: text }), 'path'],
+        ] as const) {
+          assert.doesNotMatch(line, /[\p{Cc}\u2028\u2029]/u);
+          assert.equal(JSON.parse(Buffer.from(line).toString())[field], text);
+        }
+      }),
+    );
+  });
 });

@@ -1,6 +1,6 @@
+import { jsonLine, type Level, oneLine } from '../../common/log.ts';
+import type { LogFormat } from '../config/settings.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
-
-export type Level = 'ERROR' | 'WARNING' | 'INFO' | 'DEBUG';
 
 /**
  * Formats `<LEVEL>: <component>: <RFC 3339, UTC>: <message>`. The Go monitor has file and line in place of
@@ -9,7 +9,7 @@ export type Level = 'ERROR' | 'WARNING' | 'INFO' | 'DEBUG';
  * @param timeMs ms since the epoch
  */
 export const levelledLine = (level: Level, component: string, timeMs: number, message: string): string =>
-  `${level}: ${component}: ${new Date(timeMs).toISOString()}: ${oneLine(message)}`;
+  `${level.toUpperCase()}: ${component}: ${new Date(timeMs).toISOString()}: ${oneLine(message)}`;
 
 /** Formats a line of the event log like the Go monitor, but escapes control characters and quotes. */
 export const eventLine = (event: AvailabilityEvent): string =>
@@ -54,24 +54,42 @@ function remote({ remoteAddress, remotePort }: AccessRecord): string {
   return `${address.includes(':') ? `[${address}]` : address}:${remotePort ?? 0}`;
 }
 
-/** Control characters, and others that some log readers treat as line breaks. */
-const BREAKS = /[\p{Cc}\u2028\u2029]/gu;
-const BREAKS_AND_QUOTES = /[\p{Cc}\u2028\u2029"\\]/gu;
-
-/** Escapes line breaks, so that no message can forge a log line. */
-const oneLine = (text: string): string => text.replace(BREAKS, escaped);
-
 /** Also escapes quotes and backslashes, so that the quoted text is a valid JSON string. */
-const quotable = (text: string): string => text.replace(BREAKS_AND_QUOTES, escaped);
+const quotable = (text: string): string => oneLine(text.replace(/["\\]/g, '\\$&'));
 
-function escaped(character: string): string {
-  return SHORT.get(character) ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+/** Formats the lines of all logs. */
+export interface LineFormat {
+  levelled(level: Level, component: string, timeMs: number, message: string): string;
+  event(event: AvailabilityEvent): string;
+  access(record: AccessRecord): string;
 }
 
-const SHORT: ReadonlyMap<string, string> = new Map([
-  ['"', '\\"'],
-  ['\\', '\\\\'],
-  ['\n', '\\n'],
-  ['\r', '\\r'],
-  ['\t', '\\t'],
-]);
+const JSON_LINES: LineFormat = {
+  levelled: (level, component, timeMs, message) => jsonLine(timeMs, level, { component }, message),
+  event: ({ timeMs, type, name, isAvailable, ipv4Available, ipv6Available, description }) => {
+    const verdict = { available: isAvailable, ipv4Available, ipv6Available };
+    return jsonLine(
+      timeMs,
+      'info',
+      { component: 'event', kind: type, object: name, ...verdict },
+      description,
+    );
+  },
+  access: (record) => {
+    const { timeMs, method, path, query, status, bytes, userAgent } = record;
+    const request = { client: remote(record), method, path, query, userAgent };
+    const response = { status, bytes, durationMs: Math.floor(record.durationMs) };
+    return jsonLine(
+      timeMs,
+      'info',
+      { component: 'access', ...request, ...response },
+      `${method} ${path} ${status}`,
+    );
+  },
+};
+
+/** Keyed by the value of `log_format`. */
+export const LINE_FORMATS: Readonly<Record<LogFormat, LineFormat>> = {
+  text: { levelled: levelledLine, event: eventLine, access: accessLine },
+  json: JSON_LINES,
+};

@@ -87,6 +87,23 @@ describe('the logs', () => {
     assert.equal((await stat(path('error'))).mode & 0o777, 0o644 & ~process.umask());
   });
 
+  test('change their format when they are reopened, unless that fails', async () => {
+    const locations = { ...ALL_OFF, warning: file('formats') };
+    const { logs } = logsTo({});
+    const log = logs.for('poll');
+    logs.reopen(locations, 'json');
+    assert.throws(() => logs.reopen({ ...ALL_OFF, error: { to: 'file', path: dir } }, 'text'));
+    log.warning('a\n  at b');
+    logs.notice('main', 'ready');
+    log.warning('too long for the buffer'.repeat(100));
+    await until('the warning about the lost line', async () => (await content('formats')).includes('lost'));
+    const lines = (await content('formats')).trimEnd().split('\n');
+    const [stack, notice, lost] = lines.map((line) => JSON.parse(line));
+    assert.deepEqual(stack, { time: AT, level: 'warning', component: 'poll', message: 'a\n  at b' });
+    assert.deepEqual(notice, { time: AT, level: 'info', component: 'main', message: 'ready' });
+    assert.deepEqual([lost.level, lost.component], ['warning', 'log']);
+  });
+
   test('append to an existing file', async () => {
     await writeFile(path('kept'), 'old\n');
     const { logs } = logsTo({ event: file('kept') });

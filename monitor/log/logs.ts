@@ -1,8 +1,8 @@
 import { closeSync, constants, openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Log, messageOf } from '../../common/log.ts';
-import type { LogLocation, LogName } from '../config/settings.ts';
-import { type Level, levelledLine } from './lines.ts';
+import { type Level, type Log, messageOf } from '../../common/log.ts';
+import type { LogFormat, LogLocation, LogName } from '../config/settings.ts';
+import { LINE_FORMATS, type LineFormat } from './lines.ts';
 import { Sink } from './sink.ts';
 
 /** All logs of the process. Only `reopen` throws. */
@@ -17,16 +17,19 @@ export interface MonitorLogs {
   /** False if the log is off, so that callers can skip formatting the line. */
   readonly eventEnabled: boolean;
   readonly accessEnabled: boolean;
-  /** Writes a line from `eventLine`. */
+  /** The format in use. `reopen` may change it. */
+  readonly lines: LineFormat;
+  /** Writes a line from `lines.event`. */
   event(line: string): void;
-  /** Writes a line from `accessLine`. */
+  /** Writes a line from `lines.access`. */
   access(line: string): void;
   /**
    * Reopens every log, for SIGHUP. Pending lines still go to the old files.
    *
-   * @throws {Error} if a file cannot be opened, naming the log and its path; the old files stay in use
+   * @param format stays as it is if omitted
+   * @throws {Error} if a file cannot be opened, naming the log and its path; the old files and format stay in use
    */
-  reopen(locations: LogLocations): void;
+  reopen(locations: LogLocations, format?: LogFormat): void;
   /** Flushes pending lines for up to two seconds. Later lines are dropped. */
   close(): Promise<void>;
 }
@@ -34,6 +37,8 @@ export interface MonitorLogs {
 export type LogLocations = Readonly<Record<LogName, LogLocation>>;
 
 export interface LogsOptions {
+  /** Default: `text`. */
+  readonly format?: LogFormat;
   /** Called when lines are lost. `location` is `stdout`, `stderr` or a path. */
   readonly onDropped: (location: string, lines: number) => void;
   /** ms since the epoch. */
@@ -58,28 +63,28 @@ export const createLogs = (locations: LogLocations, options: LogsOptions): Monit
 class OpenLogs implements MonitorLogs {
   readonly #options: LogsOptions;
   readonly #now: () => number;
+  #format: LogFormat;
   #sinks: ReadonlyMap<LogName, Sink>;
   readonly #closing = new Set<Promise<void>>();
 
   constructor(locations: LogLocations, options: LogsOptions) {
     this.#options = options;
     this.#now = options.now ?? Date.now;
+    this.#format = options.format ?? 'text';
     this.#sinks = this.#open(locations);
   }
 
   for(component: string): Log {
-    const to = (name: LogName, level: Level) => (message: string) =>
-      this.#levelled(name, level, component, message);
-    return {
-      error: to('error', 'ERROR'),
-      warning: to('warning', 'WARNING'),
-      info: to('info', 'INFO'),
-      debug: to('debug', 'DEBUG'),
-    };
+    const to = (level: Level) => (message: string) => this.#levelled(level, level, component, message);
+    return { error: to('error'), warning: to('warning'), info: to('info'), debug: to('debug') };
   }
 
   notice(component: string, message: string): void {
-    this.#levelled(this.#sinks.has('info') ? 'info' : 'warning', 'INFO', component, message);
+    this.#levelled(this.#sinks.has('info') ? 'info' : 'warning', 'info', component, message);
+  }
+
+  get lines(): LineFormat {
+    return LINE_FORMATS[this.#format];
   }
 
   get eventEnabled(): boolean {
@@ -98,9 +103,10 @@ class OpenLogs implements MonitorLogs {
     this.#sinks.get('access')?.write(line);
   }
 
-  reopen(locations: LogLocations): void {
+  reopen(locations: LogLocations, format = this.#format): void {
     const old = this.#sinks;
     this.#sinks = this.#open(locations);
+    this.#format = format;
     this.#retire(old);
   }
 
@@ -110,7 +116,7 @@ class OpenLogs implements MonitorLogs {
   }
 
   #levelled(name: LogName, level: Level, component: string, message: string): void {
-    this.#sinks.get(name)?.write(levelledLine(level, component, this.#now(), message));
+    this.#sinks.get(name)?.write(this.lines.levelled(level, component, this.#now(), message));
   }
 
   #retire(sinks: ReadonlyMap<LogName, Sink>): void {
@@ -141,17 +147,11 @@ class OpenLogs implements MonitorLogs {
       ...(retryMs === undefined ? {} : { retryMs }),
       onDropped: (lines) => onDropped(location, lines),
       onFailure: (error) =>
-        this.#levelled(
-          'error',
-          'ERROR',
-          'log',
+        this.for('log').error(
           `cannot write to the ${what}: ${error.message}; its lines are kept and written later; if too many queue up, the newest are dropped`,
         ),
       onDrained: (lost) =>
-        this.#levelled(
-          'warning',
-          'WARNING',
-          'log',
+        this.for('log').warning(
           `lost ${lost} lines of the ${what}: it could not be written, and too many lines waited`,
         ),
     });
