@@ -156,7 +156,9 @@ describe('the history of interfaces', () => {
     ]);
     finish(history.add(sampleOf({}, Object.fromEntries(many)), 1));
     assert.equal(history.interfaces.names.length, 256);
-    finish(history.add(sampleOf({}, counted(1n)), 2));
+    finish(history.add(sampleOf({}, { ...Object.fromEntries(many), ...counted(1n) }), 2));
+    assert.ok(history.interfaces.has('eth0'), 'the busiest interface is kept, although it is the last');
+    finish(history.add(sampleOf({}, counted(1n)), 3));
     assert.deepEqual(history.interfaces.names, ['eth0']);
   });
 });

@@ -125,6 +125,14 @@ interface Entry {
 
 type Lists = Readonly<Record<InterfaceStat, Entry[]>>;
 
+/** A container host may list hundreds of virtual interfaces before the one that serves clients. */
+function busiestFirstIfMany(
+  interfaces: ReadonlyMap<string, InterfaceCounters>,
+): Iterable<readonly [string, InterfaceCounters]> {
+  if (interfaces.size <= MAX_INTERFACES) return interfaces;
+  return [...interfaces].sort(([, a], [, b]) => Number(b.bytesOut - a.bytesOut));
+}
+
 /** The history of all interfaces in a cache's latest sample, monitored or not. */
 export class InterfaceHistory {
   #lists: ReadonlyMap<string, Lists> = new Map();
@@ -136,7 +144,7 @@ export class InterfaceHistory {
 
   add(interfaces: ReadonlyMap<string, InterfaceCounters>, timeMs: number): void {
     const lists = new Map<string, Lists>();
-    for (const [name, { speedMbps, bytesIn, bytesOut }] of interfaces) {
+    for (const [name, { speedMbps, bytesIn, bytesOut }] of busiestFirstIfMany(interfaces)) {
       if (lists.size === MAX_INTERFACES) break;
       if (name.length > MAX_NAME_LENGTH) continue;
       const known = this.#lists.get(name) ?? { inBytes: [], outBytes: [], speed: [] };
