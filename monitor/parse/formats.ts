@@ -2,6 +2,7 @@ import { POLLING_FORMATS } from '../../common/traffic-ops/cache-probes.ts';
 import { astats, astatsDsnames } from './astats.ts';
 import { payloadFormat } from './payload-format.ts';
 import { NO_STATS } from './payload-stats.ts';
+import { prometheus } from './prometheus/prometheus.ts';
 import type { PayloadFormat, Sample } from './sample.ts';
 import { statsOverHttp } from './stats-over-http.ts';
 import { vstats } from './vstats.ts';
@@ -18,7 +19,14 @@ const IDLE_SAMPLE: Sample = Object.freeze({
 export const noop = payloadFormat('noop', () => IDLE_SAMPLE);
 
 /** All formats. README.md in this folder explains how to add one. */
-export const FORMATS: readonly PayloadFormat[] = [astats, astatsDsnames, statsOverHttp, vstats, noop];
+export const FORMATS: readonly PayloadFormat[] = [
+  astats,
+  astatsDsnames,
+  statsOverHttp,
+  vstats,
+  prometheus,
+  noop,
+];
 
 // The monitor must not hold back a snapshot for a format that it can read, even if only `FORMATS` lists it.
 for (const { name } of FORMATS) POLLING_FORMATS.add(name);

@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { cacheName } from '../../common/ids.ts';
 import { randomRuns } from '../../common/testing/full-run.ts';
 import { FORMATS, formatNamed } from './formats.ts';
+import { prometheus } from './prometheus/prometheus.ts';
 import type { ParseOutcome, PayloadFormat } from './sample.ts';
 import { LOADAVG, NET_DEV } from './testing/payloads.ts';
 
@@ -25,12 +26,21 @@ const csv = (table: object) =>
 const json = (value: unknown) =>
   JSON.stringify(value, (_, v) => (typeof v === 'bigint' ? Number(v) : v)) ?? 'undefined';
 
+const PROMETHEUS = `# HELP node_load1 Load.
+# TYPE node_load1 gauge
+node_load1 0.3
+node_network_receive_bytes_total{device="eth0"} 1e+19 1700000000000
+node_network_transmit_bytes_total{device="eth0",a="\\n"} 5000
+node_network_speed_bytes{device="eth0"} 1.25e+09
+`;
+
 const VALID: readonly (readonly [format: string, contentType: string, body: string])[] = [
   ['astats', '', json({ ats: { server: '9', [`${PREFIX}.timestamp_ms`]: 7 }, system: SYSTEM })],
   ['stats_over_http', '', json({ global: GLOBAL })],
   ['vstats', '', json({ ...SYSTEM, not_available: false, inf_speed: 10, stats: { a: 1 } })],
   ['astats', 'text/csv', csv(SYSTEM)],
   ['stats_over_http', 'text/csv', csv(GLOBAL)],
+  ['prometheus', '', PROMETHEUS],
 ];
 const contentTypes = fc.constantFrom('', 'application/json', 'text/csv', 'Text/CSV; x=y', 'text/html', ';;;');
 const hostileNumbers = fc.constantFrom<unknown>(
@@ -90,6 +100,9 @@ const bodies: Record<string, fc.Arbitrary<Buffer>> = {
     bytes(json({ ats: table, system: table, global: table, ...table })),
   ),
   'hostile numbers in CSV': corrupted.map((table) => bytes(csv(table))),
+  'hostile numbers in Prometheus text': fc
+    .tuple(fc.constantFrom('0.3', '1e+19', '5000', '1.25e+09'), hostileNumbers)
+    .map(([number, value]) => bytes(PROMETHEUS.replace(number, String(value)))),
 };
 
 describe('a hostile body', () => {
@@ -110,6 +123,7 @@ describe('a hostile body', () => {
         fc.constantFrom(...FORMATS),
         (payload, contentType, format) => {
           checkOutcome(parse(format, payload, contentType));
+          checkOutcome(parse(prometheus, payload, contentType));
         },
       );
       await fc.assert(anyParse, randomRuns(100, 600));
@@ -139,6 +153,9 @@ describe('a hostile body', () => {
     'inexact counters by the thousand': `${global},${counters.join()}}}`,
     'look-alikes of an inexact counter': `${global},"a":"${`${PREFIX}.net.`.repeat(SIZE / 24)}"}}`,
     'escaped look-alikes': `${global},"a":"${`\\"${PREFIX}.net.x`.repeat(SIZE / 27)}"}}`,
+    'labels in falling order': `a{${Array.from({ length: 20_000 }, (_, i) => `l${99_999 - i}=""`).join()}} 1\n`,
+    'escapes in labels': `a{b="${'\\\\'.repeat(SIZE / 16)}"} 1\n`.repeat(8),
+    'HELP lines': Array.from({ length: SIZE / 32 }, (_, i) => `# HELP a${i}_sum text\n`).join(''),
   };
   for (const [what, body] of Object.entries(bulky)) {
     it(`is read or refused in linear time: ${what}`, () => {
