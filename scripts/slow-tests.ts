@@ -10,7 +10,7 @@ export const slowFiles: readonly string[] = [
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
   // Slow tests of rarer cases.
   'e2e/api/kube-watch.itest.ts',
-  'e2e/api/operator-{cdns,killed,outage,recreation,single-monitors}.itest.ts',
+  'e2e/api/operator-{cdns,certificate,killed,outage,recreation,single-monitors}.itest.ts',
   'e2e/api/sites.itest.ts',
   'e2e/chart/{administrator,rollout,scraping,sites,uninstall}.itest.ts',
   'e2e/distributed/protection.itest.ts',
