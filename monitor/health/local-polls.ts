@@ -7,7 +7,7 @@ import { FAILED, PASSED } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
 import { Streak } from './streak.ts';
-import { firstRawViolation, type Violation } from './thresholds.ts';
+import { firstRawViolation, parseStatNumber, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
 import type { PollEvaluation } from './verdict.ts';
 import { computeVitals, type Vitals } from './vitals.ts';
@@ -16,6 +16,8 @@ import { computeVitals, type Vitals } from './vitals.ts';
 export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   /** The payload threshold that the last stat poll violated (D35), or null if there is none. */
   readonly rawViolation: Violation | null;
+  /** The values for the payload thresholds in the last successful stat poll. Null without such thresholds. */
+  readonly rawValues: ReadonlyMap<string, number | null> | null;
   /** The capacity on Go's routes: the speed of the fastest interface in the last successful poll. */
   readonly capacityKbps: number;
   /** Client connections as last reported by the cache, or 0 if it does not report them. */
@@ -82,6 +84,7 @@ export class LocalPolls implements PollResults {
   health = NEVER_POLLED;
   stat = NEVER_POLLED;
   rawViolation: Violation | null = null;
+  rawValues: PollResults['rawValues'] = null;
   capacityKbps = 0;
   connections = 0;
   errors: ErrorWindow | null = null;
@@ -152,6 +155,8 @@ export class LocalPolls implements PollResults {
   /** `fall` and `rise` count stat polls here, because health polls only repeat the result. */
   #checkRawThresholds({ rawThresholds, protection }: MonitoredCache, { stats }: Sample): void {
     const found = firstRawViolation(rawThresholds, stats);
+    const values = rawThresholds.map(({ stat }) => [stat, parseStatNumber(stats.get(stat))] as const);
+    this.rawValues = values.length === 0 ? null : new Map(values);
     if (protection !== undefined) {
       const [from, to] = [this.rawViolation === null ? PASSED : FAILED, found === null ? PASSED : FAILED];
       const isFirst = this.#rawStreak === null;
