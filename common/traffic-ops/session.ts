@@ -52,6 +52,8 @@ interface CachedResponse {
 
 const LOGGED_IN = 'Successfully logged in.';
 const LACKS_PERMISSION = 'the user lacks a permission: add it to the role of this user in Traffic Ops';
+const SESSION_REFUSED =
+  'Traffic Ops accepted the login but not its session: with a client certificate, it needs the fix apache/trafficcontrol#7984, which 8.0.0 lacks; upgrade it, or use only a password';
 const RETRY_HIGHEST_VERSION_MS = 60_000;
 
 /** A session with one major version of the Traffic Ops API, with its own cookies. */
@@ -133,6 +135,8 @@ export class TrafficOpsSession {
         await this.login(signal);
         continue;
       }
+      if (answer.status === 401 && isRepeated && this.#options.connection.clientCertificate !== undefined)
+        throw this.#failed('GET', url, answer, 'status', SESSION_REFUSED);
       if (answer.status === 304 && known !== undefined) {
         return { document: known.document, remoteAddress: answer.remoteAddress };
       }

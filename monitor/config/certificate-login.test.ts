@@ -5,6 +5,7 @@ import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { cdnName } from '../../common/ids.ts';
 import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { type ClientPair, makeChain } from '../../common/testing/certificate-chain.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -90,6 +91,17 @@ test('the login with a client certificate', async (t) => {
     await assert.rejects(logIn({ url, ...save(expired) }), /expired on \S+: renew it/);
     const notAsking = await serve(chain.server);
     await assert.rejects(logIn({ url: notAsking.url, ...save(good) }), /did not ask .*ClientAuth to 1/);
+  });
+
+  await t.test('names the bug of Traffic Ops 8.0.0, whose session does not work', async () => {
+    const buggy = await serve(asking);
+    buggy.failures.set('snapshot', 401);
+    const connection = await read({ url: buggy.url, ...save(good) });
+    const client = new TrafficOpsClient({ connection, userAgent: 'test', timeoutMs: 120_000 });
+    await assert.rejects(
+      client.fetchSnapshot(cdnName(world.cdn), String, t.signal),
+      /but not its session.*upgrade it/,
+    );
   });
 
   await t.test('is suggested if the server requires it', async () => {
