@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: dd84f1a85d0b0977
+    trafficcontrol.cdn/spec-hash: c9589e28e37848c0
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -237,6 +237,22 @@ spec:
                         group, its key url must list the URL.
                       required:
                         - name
+                    clientCertificateSecretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          description: Secret name.
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: 'must be the name of a Secret: lower-case letters, digits, - and .'
+                      description: >-
+                        Instead of secretRef: Secret with tls.crt and tls.key, whose subject's UID is the
+                        Traffic Ops user. Renewals need no restart. The key url works as in secretRef.
+                      required:
+                        - name
                     caConfigMapRef:
                       type: object
                       properties:
@@ -266,10 +282,18 @@ spec:
                       default: false
                   description: Overrides the operator's Traffic Ops.
                   x-kubernetes-validations:
-                    - rule: '!has(self.url) || has(self.secretRef)'
+                    - rule: '!has(self.url) || has(self.secretRef) || has(self.clientCertificateSecretRef)'
                       message: >-
-                        url needs secretRef: the credentials of the operator are not sent to another Traffic
-                        Ops
+                        url needs secretRef or clientCertificateSecretRef: the credentials of the operator are
+                        not sent to another Traffic Ops
+                    - rule: '!(has(self.secretRef) && has(self.clientCertificateSecretRef))'
+                      message: >-
+                        secretRef and clientCertificateSecretRef exclude each other: log in with a password or
+                        a certificate
+                    - rule: >-
+                        !has(self.url) || self.url.startsWith('https:') ||
+                        !has(self.clientCertificateSecretRef)
+                      message: clientCertificateSecretRef needs an https url
                     - rule: '!(self.insecure && has(self.caConfigMapRef))'
                       message: >-
                         insecure and caConfigMapRef exclude each other: with insecure no certificate is
@@ -375,6 +399,12 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
                       message: must be an http or https URL without user, query or fragment
+                logFormat:
+                  type: string
+                  enum:
+                    - text
+                    - json
+                  description: 'Format of the monitors'' logs. Default: text.'
                 metricsPerCache:
                   type: boolean
                   description: Also export metrics per cache.

@@ -2,7 +2,7 @@ import Type from 'typebox';
 import { Check, Decode } from 'typebox/value';
 import { LISTEN_RULE, listenAddress, parseListenAddress } from '../common/listen-address.ts';
 import { MAX_RESPONSE_BYTES } from '../common/traffic-ops/response-body.ts';
-import type { GroupPlan, ServiceParameters } from './resources/group-plan.ts';
+import type { GroupPlan, ServiceParameters, TrafficOpsAccess } from './resources/group-plan.ts';
 import { dnsLabel } from './resources/names.ts';
 
 // In these schemas, `description` completes the error message: "it has to be …", or "it names …" if required.
@@ -65,6 +65,7 @@ export const VARIABLES = {
   ),
   TRAFFIC_OPS_URL: Type.Decode(text(''), parseUrl),
   TRAFFIC_OPS_SECRET: text('traffic-ops'),
+  TRAFFIC_OPS_CERTIFICATE_SECRET: optional,
   TRAFFIC_OPS_INSECURE: flag,
   TRAFFIC_OPS_CA_CONFIG_MAP: optional,
   TRAFFIC_OPS_SECRET_URLS: Type.Decode(text(''), parseAllowedUrls),
@@ -125,7 +126,7 @@ export function readSettings(environment: Environment) {
     /** For groups that name no Traffic Ops. If the URL is empty, each group has to name one. */
     trafficOps: {
       url: read('TRAFFIC_OPS_URL'),
-      secretName: read('TRAFFIC_OPS_SECRET'),
+      ...readLogin(environment),
       insecure: read('TRAFFIC_OPS_INSECURE'),
       caConfigMap: read('TRAFFIC_OPS_CA_CONFIG_MAP'),
     },
@@ -143,6 +144,15 @@ export function readSettings(environment: Environment) {
     /** Identifies these settings in the status of groups. */
     hash: read('SETTINGS_HASH'),
   } as const;
+}
+
+/** Returns the Secret for the login to Traffic Ops. A client certificate takes precedence over a password. */
+function readLogin(environment: Environment): Pick<TrafficOpsAccess, 'secretName' | 'usesCertificate'> {
+  const secretName = readVariable(environment, 'TRAFFIC_OPS_CERTIFICATE_SECRET');
+  if (secretName === null) return { secretName: readVariable(environment, 'TRAFFIC_OPS_SECRET') };
+  if (/^http:/i.test(readVariable(environment, 'TRAFFIC_OPS_URL')))
+    throw new Error('TRAFFIC_OPS_CERTIFICATE_SECRET is set, but TRAFFIC_OPS_URL is an http URL: use https');
+  return { secretName, usesCertificate: true };
 }
 
 /** Returns null if these monitors do not share their CDN with other sites. */

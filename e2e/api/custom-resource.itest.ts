@@ -78,6 +78,7 @@ describe('the TrafficMonitorGroup CRD, on a real API server,', { skip: missing ?
         secondOpinionMs: 0,
         statsdAddress: '[2001:db8::1]:8125',
         alertmanagerUrl: 'https://alerts.example.net/cdn',
+        logFormat: 'json',
         trafficOps: {
           url: 'https://ops.example.net:8443/',
           secretRef: { name: 'ops' },

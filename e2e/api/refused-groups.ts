@@ -127,7 +127,17 @@ export const refused: readonly (readonly [what: string, spec: object | null, mes
   [
     'credentials of the operator for another Traffic Ops',
     { ...minimal, trafficOps: { url: 'https://ops.example.net' } },
-    'url needs secretRef: the credentials of the operator are not sent to another Traffic Ops',
+    'url needs secretRef or clientCertificateSecretRef: the credentials of the operator are not sent',
+  ],
+  [
+    'both a password and a client certificate',
+    { ...minimal, trafficOps: { secretRef: { name: 'ops' }, clientCertificateSecretRef: { name: 'tls' } } },
+    'secretRef and clientCertificateSecretRef exclude each other',
+  ],
+  [
+    'a client certificate with an http URL',
+    { ...minimal, trafficOps: { url: 'http://ops', clientCertificateSecretRef: { name: 'tls' } } },
+    'clientCertificateSecretRef needs an https url',
   ],
   [
     'a certificate authority with no checks',

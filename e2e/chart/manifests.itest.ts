@@ -150,7 +150,11 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
     const own = (name: string, url: string | null): Values => ({ trafficOps: { url, secretRef: { name } } });
     const objects = await objectsOf({
       ...minimal,
-      trafficOps: { url: 'https://to.example.net', otherSecrets: ['by-hand'] },
+      trafficOps: {
+        url: 'https://to.example.net',
+        otherSecrets: ['by-hand'],
+        clientCertificateSecret: 'tls',
+      },
       groupDefaults: { location, ...own('shared', 'https://shared.example.net/') },
       groups: {
         a: {},
@@ -158,6 +162,7 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
         c: own('c', 'http://c.example.net:8080/a=b'),
         d: own('d', null),
         e: { trafficOps: null },
+        f: { trafficOps: { secretRef: null, clientCertificateSecretRef: { name: 'f' } }, logFormat: 'json' },
       },
     });
     const rules = objects.flatMap(({ kind, rules }) => (kind === 'Role' ? (rules as V1PolicyRule[]) : []));
@@ -166,14 +171,19 @@ describe('the manifests of the chart', { skip: missing ?? false }, () => {
       'by-hand',
       'c',
       'd',
+      'f',
       'one-traffic-monitor-traffic-ops',
       'shared',
+      'tls',
     ]);
     assert.equal(others.length, 0);
     assert.deepEqual(settingsIn(objects).allowedUrls, [
       { secretName: 'shared', url: 'https://shared.example.net' },
       { secretName: 'c', url: 'http://c.example.net:8080/a=b' },
+      { secretName: 'f', url: 'https://shared.example.net' },
     ]);
+    const { secretName, usesCertificate } = settingsIn(objects).trafficOps;
+    assert.deepEqual([secretName, usesCertificate], ['tls', true]);
   });
 
   test('limit who may connect to monitors and operator', async () => {

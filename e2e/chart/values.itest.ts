@@ -100,6 +100,11 @@ describe('the values of the chart', { skip: missing ?? false }, () => {
       { ...minimal, trafficOps: { ...trafficOps, existingSecret: '', username: 'a' } },
       /password is required/,
     ],
+    [
+      'a client certificate with an http URL',
+      { ...minimal, trafficOps: { url: 'http://to.example.net', clientCertificateSecret: 'tls' } },
+      /a client certificate needs https/,
+    ],
   ];
   const written: readonly (readonly [what: string, values: Values, message: RegExp])[] = [
     [

@@ -10,6 +10,8 @@ trafficOps:
   username: ""
   # -- That user's password.
   password: ""
+  # -- Secret with `tls.crt` and `tls.key`, for the login with a client certificate. Replaces the three values above.
+  clientCertificateSecret: ""
   # -- Skip certificate verification.
   insecure: false
   # -- CAs to trust, in PEM.

@@ -70,3 +70,17 @@ test('the operator follows the Traffic Ops of the oldest group that may use one'
   assert.equal(chooseTrafficOps(groups, accessOf).url, 'https://own.test');
   assert.equal(chooseTrafficOps(groups, () => null).url, 'https://own.test');
 });
+
+test("a group's own Secret replaces that of the operator, whichever kind of login each is for", () => {
+  const withCertificate = {
+    trafficOps: { ...settings.trafficOps, secretName: 'tls', usesCertificate: true },
+  } as const;
+  const loginOf = (own: object, more = {}) => {
+    const { trafficOps } = groupWith({ trafficOps: { insecure: false, ...own } }, 'emea', more).plan;
+    return [trafficOps.secretName, 'usesCertificate' in trafficOps];
+  };
+  assert.deepEqual(loginOf({}), ['traffic-ops', false]);
+  assert.deepEqual(loginOf({ clientCertificateSecretRef: { name: 'own' } }), ['own', true]);
+  assert.deepEqual(loginOf({}, withCertificate), ['tls', true]);
+  assert.deepEqual(loginOf({ secretRef: { name: 'own' } }, withCertificate), ['own', false]);
+});

@@ -60,6 +60,7 @@ export function resolveGroup(
         secondOpinionMs: spec.secondOpinionMs ?? null,
         statsdAddress: spec.statsdAddress ?? null,
         alertmanagerUrl: spec.alertmanagerUrl,
+        logFormat: spec.logFormat,
         snapshotShrinkHoldMs: settings.snapshotShrinkHoldMs,
         trafficOpsMaxBytes: settings.trafficOpsMaxBytes,
         // The default is left out: a new key would replace all pods.
@@ -128,9 +129,13 @@ function accessOf({ trafficOps }: TrafficMonitorGroupSpec, settings: OperatorSet
   const defaults = settings.trafficOps;
   const ca = trafficOps?.caConfigMapRef ?? null;
   const isInherited = trafficOps?.url === undefined && ca === null;
+  const certificateRef = trafficOps?.clientCertificateSecretRef;
+  const ownRef = certificateRef ?? trafficOps?.secretRef;
+  const usesCertificate = ownRef === undefined ? defaults.usesCertificate : certificateRef !== undefined;
   return {
     url: (trafficOps?.url ?? defaults.url).replace(/\/$/, ''),
-    secretName: trafficOps?.secretRef?.name ?? defaults.secretName,
+    secretName: ownRef?.name ?? defaults.secretName,
+    ...(usesCertificate ? { usesCertificate } : {}),
     // Settings for another URL must not weaken or replace the certificate check for this one.
     insecure: trafficOps?.insecure === true || (isInherited && defaults.insecure),
     ca:

@@ -2,14 +2,16 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
 import type { CdnName } from '../../common/ids.ts';
 import type { ConfigMap } from '../../common/kube/objects.ts';
-import { type Log, messageOf } from '../../common/log.ts';
-import { systemClock } from '../../common/time.ts';
+import { type Log, LogThrottle, messageOf } from '../../common/log.ts';
+import { type Clock, monotonicClock } from '../../common/time.ts';
 import { type BackupDocuments, decodeBackup } from '../../common/traffic-ops/backup-files.ts';
+import { certificateSummary, checkReplacement } from '../../common/traffic-ops/client-certificate.ts';
 import {
   TrafficOpsFeed,
   type TrafficOpsFeedOptions,
   type TrafficOpsStatus,
 } from '../../common/traffic-ops/feed.ts';
+import { LastingProblem } from '../../common/traffic-ops/feed-state.ts';
 import { GzippedDocument } from '../../common/traffic-ops/gzipped-document.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
@@ -35,6 +37,8 @@ export interface KeeperOptions {
   readonly onChange: () => void;
   /** Gets the state of Traffic Ops about once a second. */
   readonly onStatus: (status: TrafficOpsStatus) => void;
+  /** Paces the status reports and the rereading of the credentials. Replaced in tests. */
+  readonly clock?: Clock;
 }
 
 export interface GzippedSnapshot {
@@ -45,12 +49,13 @@ export interface GzippedSnapshot {
 /** The interval for reporting the state of Traffic Ops and checking for missing credentials. */
 const STATUS_EVERY_MS = 1000;
 
-/** The interval for rereading the credentials while Traffic Ops is unusable or rejects them. */
+/** The interval for rereading a client certificate, or a password while Traffic Ops is unusable or rejects it. */
 const RECONNECT_EVERY_MS = 15_000;
 
 /** Follows the snapshots of one CDN. It keeps the last good one, even across an operator restart. */
 export class SnapshotKeeper {
   readonly #options: Omit<KeeperOptions, 'kept'>;
+  readonly #clock: Clock;
   readonly #stop = new AbortController();
   /** The saved snapshot that the feed starts from, or null once the feed has it or if there was none. */
   #seed: BackupDocuments | null = null;
@@ -59,6 +64,9 @@ export class SnapshotKeeper {
   #gzipped: GzippedSnapshot | null = null;
   /** The error from reading the credentials, or null. */
   #connectProblem: string | null = null;
+  /** The error from rereading the client certificate while the last good one works. */
+  readonly #renewalProblem = new LastingProblem();
+  readonly #throttle = new LogThrottle();
   /** The monotonic time when the credentials may be read next. */
   #reconnectMs = 0;
   #connection: Connection | null = null;
@@ -68,6 +76,7 @@ export class SnapshotKeeper {
 
   constructor({ kept, ...options }: KeeperOptions) {
     this.#options = options;
+    this.#clock = options.clock ?? monotonicClock;
     // The saved snapshot is used immediately: planning must not wait for Traffic Ops, which may be down for
     // long.
     const found = recovered(kept, options);
@@ -120,7 +129,8 @@ export class SnapshotKeeper {
     // Reports the snapshot's own date, which users compare. The time of acceptance changes with every poll.
     const snapshotDate = date === undefined ? 'unknown date' : new Date(date * 1000).toISOString();
     const acceptedAt = this.#snapshot === null ? null : snapshotDate;
-    const common = { url, acceptedAt, lastingProblem: this.status?.lastingProblem ?? null };
+    const lastingProblem = this.status?.lastingProblem ?? this.#renewalProblem.text;
+    const common = { url, acceptedAt, lastingProblem };
     if (this.#connectProblem !== null)
       return { ...common, reachable: false, problem: this.#connectProblem, isHeldBack: false };
     const { trafficOpsReachable = false, lastError = null, heldBackCaches = 0 } = this.status ?? {};
@@ -141,17 +151,24 @@ export class SnapshotKeeper {
       const isLoggedIn = trafficOpsReachable === true && lastingProblem === null;
       // Traffic Ops accepts the known credentials, so an earlier failure to read them does not matter.
       if (isLoggedIn) this.#connectProblem = null;
-      else if (performance.now() >= this.#reconnectMs) await this.#connect(signal);
+      // A certificate is replaced before it stops working.
+      const mayHaveChanged = !isLoggedIn || this.#connection?.clientCertificate !== undefined;
+      if (mayHaveChanged && this.#clock.now() >= this.#reconnectMs) await this.#connect(isLoggedIn, signal);
       this.#reportStatus();
-      await systemClock.sleep(STATUS_EVERY_MS, signal);
+      await this.#clock.sleep(STATUS_EVERY_MS, signal);
     }
   }
 
-  async #connect(signal: AbortSignal): Promise<void> {
-    this.#reconnectMs = performance.now() + RECONNECT_EVERY_MS;
+  async #connect(isLoggedIn: boolean, signal: AbortSignal): Promise<void> {
+    this.#reconnectMs = this.#clock.now() + RECONNECT_EVERY_MS;
     try {
       const connection = await this.#options.connect(signal);
+      const [inUse, wanted] = [this.#connection?.clientCertificate, connection.clientCertificate];
+      checkReplacement(inUse, wanted, Date.now());
+      if (wanted !== undefined && wanted.cert !== inUse?.cert)
+        this.#options.log.info(`loaded ${certificateSummary(wanted)}`);
       this.#connectProblem = null;
+      this.#renewalProblem.observe(null, this.#clock.now());
       if (this.#feed === null) {
         this.#feed = new TrafficOpsFeed(this.#feedOptions(connection));
         this.#feed.start();
@@ -161,9 +178,16 @@ export class SnapshotKeeper {
       this.#connection = connection;
     } catch (error) {
       if (signal.aborted) return;
+      if (isLoggedIn) return this.#renewalFailed(messageOf(error));
       this.#connectProblem = messageOf(error);
       this.#reconnectMs = 0;
     }
+  }
+
+  #renewalFailed(reason: string): void {
+    const problem = `cannot reload the client certificate: ${reason}; the last good one stays in use`;
+    this.#renewalProblem.observe(problem, this.#clock.now());
+    if (this.#throttle.shouldLog('renewal', problem, this.#clock.now())) this.#options.log.error(problem);
   }
 
   #feedOptions(connection: Connection): TrafficOpsFeedOptions {

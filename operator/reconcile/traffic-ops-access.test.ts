@@ -98,6 +98,12 @@ test('a Secret that a group may use is not allowed for the URL of another one', 
   );
 });
 
+test('a group whose ConfigMap is damaged keeps its client certificate', () => {
+  const plan = planFor('theirs', 'https://theirs.test', { usesCertificate: true });
+  const cluster = running([plan], ({ metadata }) => delete metadata.annotations);
+  assert.deepEqual(allowedAccess({ settings, cluster }, foreign), plan.trafficOps);
+});
+
 test('damaged objects allow nothing', () => {
   const cluster = running([theirs], ({ metadata, spec }) => {
     metadata.annotations = { 'trafficcontrol.cdn/traffic-ops': '{' };

@@ -6,12 +6,17 @@ import {
   type KubeObject,
   type ResourceKind,
 } from '../../common/kube/objects.ts';
+import { messageOf } from '../../common/log.ts';
+import {
+  type ClientCertificate,
+  parseClientCertificate,
+} from '../../common/traffic-ops/client-certificate.ts';
 import type { Connection } from '../../common/traffic-ops/session.ts';
 import type { ClusterCache } from '../cluster-cache.ts';
 import type { Wire } from '../kube/wire.ts';
 import type { GroupPlan, TrafficOpsAccess } from '../resources/group-plan.ts';
 import { ACCESS_ANNOTATION } from '../resources/manifests.ts';
-import { OPS_CFG } from '../resources/monitor-files.ts';
+import { OPS_CFG, TLS_FILES } from '../resources/monitor-files.ts';
 import { groupObjectName } from '../resources/names.ts';
 import { CREDENTIALS_VOLUME, OPS_CFG_ANNOTATION } from '../resources/pod-template.ts';
 import { TerminalError } from './controller.ts';
@@ -86,7 +91,7 @@ function accessOfPods(
   map: ConfigMap | undefined,
 ): TrafficOpsAccess | null {
   const { metadata, spec } = set?.spec?.template ?? {};
-  const cfg = parsed<Pick<TrafficOpsAccess, 'url' | 'insecure'>>(
+  const cfg = parsed<Pick<TrafficOpsAccess, 'url' | 'insecure'> & { clientCertFile?: string }>(
     metadata?.annotations?.[OPS_CFG_ANNOTATION] ?? map?.data?.[OPS_CFG],
   );
   const sources = spec?.volumes?.find(({ name }) => name === CREDENTIALS_VOLUME)?.projected?.sources ?? [];
@@ -96,6 +101,7 @@ function accessOfPods(
   return {
     url: cfg.url,
     secretName,
+    ...(cfg.clientCertFile === undefined ? {} : { usesCertificate: true }),
     insecure: cfg.insecure,
     ca: ca?.name === undefined ? null : { name: ca.name, key: ca.items?.[0]?.key ?? '' },
   };
@@ -120,17 +126,22 @@ function parsed<Value>(text: string | undefined): Value | null {
 /**
  * The connection of the operator itself to the Traffic Ops of a CDN, with the access of the monitors.
  *
- * @throws {TerminalError} if no URL is known, or a key of the Secret is missing
+ * @throws {TerminalError} if the URL is missing or unsuitable, or a key of the Secret is missing or invalid
  * @throws {Error} if the Secret may not be read
  */
 export async function trafficOpsConnection(
   context: Pick<OperatorContext, 'api' | 'settings'>,
-  { url, secretName, insecure, ca }: TrafficOpsAccess,
+  { url, secretName, usesCertificate, insecure, ca }: TrafficOpsAccess,
   signal: AbortSignal,
 ): Promise<Connection> {
   if (url === '') {
     throw new TerminalError(
       'no URL of Traffic Ops is set: use spec.trafficOps.url with a secretRef, or TRAFFIC_OPS_URL of the operator',
+    );
+  }
+  if (usesCertificate && !/^https:/i.test(url)) {
+    throw new TerminalError(
+      'a client certificate needs an https URL: change the URL, or replace clientCertificateSecretRef with secretRef',
     );
   }
   const { namespace } = context.settings;
@@ -141,13 +152,26 @@ export async function trafficOpsConnection(
       throw new TerminalError(`Secret ${namespace}/${secretName} has no key "${key}"; add it`);
     return text.replace(/[\r\n]+$/, '');
   };
-  const connection = { url, username: entry('username'), password: entry('password'), insecure };
+  const login = usesCertificate
+    ? { username: '', password: '', clientCertificate: certificateOf(`${namespace}/${secretName}`, entry) }
+    : { username: entry('username'), password: entry('password') };
+  const connection = { url, ...login, insecure };
   if (ca === null) return connection;
   const map: ConfigMap = await context.api.get(CONFIG_MAPS, { namespace, name: ca.name }, { signal });
   const pem = map.data?.[ca.key];
   if (pem === undefined)
     throw new TerminalError(`ConfigMap ${namespace}/${ca.name} has no key "${ca.key}"; add it`);
   return { ...connection, ca: pem };
+}
+
+function certificateOf(secret: string, entry: (key: string) => string): ClientCertificate {
+  const source = (name: string) => ({ name, text: entry(name) });
+  const [cert, key] = [source(TLS_FILES.cert), source(TLS_FILES.key)];
+  try {
+    return parseClientCertificate(cert, key);
+  } catch (error) {
+    throw new TerminalError(`Secret ${secret}: ${messageOf(error)}`);
+  }
 }
 
 /** Returns the text of a key, or undefined if there is no such key. */

@@ -42,8 +42,10 @@ export interface SiteParameters {
 
 export interface TrafficOpsAccess {
   readonly url: string;
-  /** A Secret in the same namespace with the keys `username` and `password`. */
+  /** A Secret in the same namespace with the keys `username` and `password`, or `tls.crt` and `tls.key`. */
   readonly secretName: string;
+  /** Set if the Secret holds a client certificate. Absent otherwise, as in the annotations of earlier releases. */
+  readonly usesCertificate?: true;
   readonly insecure: boolean;
   /** The ConfigMap with the CAs to trust for Traffic Ops, or null to use those of the image. */
   readonly ca: { readonly name: string; readonly key: string } | null;
@@ -67,6 +69,7 @@ export interface MonitorParameters {
   readonly statsdAddress: string | null;
   /** If undefined, the web UI has no links to silences. */
   readonly alertmanagerUrl?: string | undefined;
+  readonly logFormat?: TrafficMonitorGroupSpec['logFormat'];
   readonly snapshotShrinkHoldMs: number;
   /** Undefined means the default. */
   readonly trafficOpsMaxBytes?: number | undefined;

@@ -10,7 +10,7 @@ const { monitor } = groupPlan();
 test('a setting that a group leaves out is not in the file', () => {
   assert.doesNotMatch(
     monitorCfg(groupPlan()),
-    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|alertmanager_url/,
+    /http_timeout_ms|group_failover_ms|statsd_address|second_opinion_ms|alertmanager_url|log_format/,
   );
 });
 
@@ -25,6 +25,7 @@ test('a monitor knows every key that a group can set', () => {
     secondOpinionMs: 0,
     statsdAddress: 'statsd:8125',
     alertmanagerUrl: 'https://alerts.example.net',
+    logFormat: 'json' as const,
   };
   const text = monitorCfg(groupPlan({ monitor: all }));
   assert.match(text, /"alertmanager_url": "https:\/\/alerts\.example\.net"/);
@@ -34,4 +35,5 @@ test('a monitor knows every key that a group can set', () => {
   assert.equal(settings.httpTimeoutMs, 5000);
   assert.equal(settings.groupFailoverMs, 0);
   assert.equal(settings.secondOpinionMs, 0);
+  assert.equal(settings.logFormat, 'json');
 });

@@ -18,8 +18,10 @@ export const DRAIN_MS = 8000;
 export const MONITOR_CFG = 'traffic_monitor.cfg';
 export const OPS_CFG = 'traffic_ops.cfg';
 export const ASSIGNMENT_FILE = 'assignment.json';
+/** The keys of a Secret of type `kubernetes.io/tls`. */
+export const TLS_FILES = { cert: 'tls.crt', key: 'tls.key' } as const;
 /** The keys of the site's Secret, as cert-manager writes them. */
-export const SITE_FILES = { cert: 'tls.crt', key: 'tls.key', ca: 'ca.crt' } as const;
+export const SITE_FILES = { ...TLS_FILES, ca: 'ca.crt' } as const;
 
 /** `traffic_monitor.cfg` of a group's pods. */
 export function monitorCfg(plan: GroupPlan): string {
@@ -48,6 +50,7 @@ export function monitorCfg(plan: GroupPlan): string {
     crconfig_backup_file: `${STATE_DIR}/crconfig.backup`,
     tmconfig_backup_file: `${STATE_DIR}/tmconfig.backup`,
     drain_ms: DRAIN_MS,
+    log_format: monitor.logFormat ?? null,
     log_location_info: 'stdout',
     log_location_error: 'stderr',
     log_location_event: 'stdout',
@@ -65,12 +68,18 @@ const siteKeys = ({ name, failoverMs }: SiteParameters) => ({
   site_ca_file: `${SITE_TLS_DIR}/${SITE_FILES.ca}`,
 });
 
+const CLIENT_CERTIFICATE_KEYS = {
+  clientCertFile: `${CREDENTIALS_DIR}/${TLS_FILES.cert}`,
+  clientKeyFile: `${CREDENTIALS_DIR}/${TLS_FILES.key}`,
+};
+
 /** `traffic_ops.cfg`, without credentials: the Secret is mounted as separate files. */
 export function opsCfg(plan: GroupPlan): string {
   return stableJson({
     url: plan.trafficOps.url,
     insecure: plan.trafficOps.insecure,
     credentialsDir: CREDENTIALS_DIR,
+    ...(plan.trafficOps.usesCertificate && CLIENT_CERTIFICATE_KEYS),
     cdnName: plan.cdn,
     httpListener: `:${HTTP_PORT}`,
   });

@@ -24,6 +24,7 @@ import {
   SITE_TLS_DIR,
   SNAPSHOT_DIR,
   STATE_DIR,
+  TLS_FILES,
 } from './monitor-files.ts';
 import { groupLabels, groupObjectName, groupSelector, snapshotConfigMapName } from './names.ts';
 import { SNAPSHOT_PIECES } from './snapshot-config-maps.ts';
@@ -206,8 +207,10 @@ function configFiles(group: GroupName): Wire<V1VolumeProjection>[] {
 }
 
 /** Credentials as files: Kubernetes updates files while the monitor runs, but not environment variables. */
-function credentials({ secretName, ca }: TrafficOpsAccess): Wire<V1VolumeProjection>[] {
-  const items = ['username', 'password'].map((key) => ({ key, path: key }));
+function credentials({ secretName, usesCertificate, ca }: TrafficOpsAccess): Wire<V1VolumeProjection>[] {
+  // The Secret's own `ca.crt` is left out: it names the issuer of the client certificate, not that of Traffic Ops.
+  const keys = usesCertificate ? Object.values(TLS_FILES) : ['username', 'password'];
+  const items = keys.map((key) => ({ key, path: key }));
   const secret = { secret: { name: secretName, items } };
   if (ca === null) return [secret];
   return [secret, { configMap: { name: ca.name, items: [{ key: ca.key, path: 'ca.crt' }] } }];

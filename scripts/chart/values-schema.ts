@@ -118,6 +118,7 @@ function schemaWithForms(): Schema {
         existingSecret: text,
         username: text,
         password: text,
+        clientCertificateSecret: orEmpty(SECRET_NAME),
         insecure: flag,
         ca: text,
         existingCaConfigMap: text,

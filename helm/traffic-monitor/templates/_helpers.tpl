@@ -24,6 +24,9 @@
 {{- if not .Values.cdn -}}
 {{- fail "cdn is not set: set it to the name of the CDN in Traffic Ops" -}}
 {{- end -}}
+{{- if and .Values.trafficOps.clientCertificateSecret (hasPrefix "http:" .Values.trafficOps.url) -}}
+{{- fail "trafficOps.clientCertificateSecret is set, but trafficOps.url is an http URL: a client certificate needs https" -}}
+{{- end -}}
 {{- if and .Values.site.name (not .Values.site.tlsSecret) -}}
 {{- fail "site.name is set, but site.tlsSecret is not: sites talk only over mutual TLS, so name a Secret with tls.crt, tls.key and ca.crt" -}}
 {{- else if and .Values.site.tlsSecret (not .Values.site.name) -}}
@@ -232,9 +235,10 @@ imagePullSecrets:
 
 {{/* Names of the Secrets that the operator may read. Never empty: an empty list would allow all Secrets. */}}
 {{- define "tm.readableSecrets" -}}
-{{- $names := concat (list (include "tm.trafficOpsSecret" .)) .Values.trafficOps.otherSecrets -}}
+{{- $names := concat (list (include "tm.trafficOpsSecret" .) .Values.trafficOps.clientCertificateSecret) .Values.trafficOps.otherSecrets -}}
 {{- range include "tm.groups" . | fromJsonArray -}}
 {{- $names = append $names ((.spec.trafficOps).secretRef).name -}}
+{{- $names = append $names ((.spec.trafficOps).clientCertificateSecretRef).name -}}
 {{- end -}}
 {{/* Running monitors keep their Secrets, also those of groups that are not in the values. */}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
@@ -256,8 +260,9 @@ imagePullSecrets:
 {{- $pairs := list -}}
 {{- range include "tm.groups" . | fromJsonArray -}}
 {{- with .spec.trafficOps -}}
-{{- if and .url .secretRef -}}
-{{- $pairs = append $pairs (printf "%s=%s" .secretRef.name .url) -}}
+{{- $secret := .clientCertificateSecretRef | default .secretRef -}}
+{{- if and .url $secret -}}
+{{- $pairs = append $pairs (printf "%s=%s" $secret.name .url) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

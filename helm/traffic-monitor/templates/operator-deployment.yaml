@@ -141,6 +141,10 @@ spec:
   value: {{ .Values.trafficOps.url | quote }}
 - name: TRAFFIC_OPS_SECRET
   value: {{ include "tm.trafficOpsSecret" . | quote }}
+{{- with .Values.trafficOps.clientCertificateSecret }}
+- name: TRAFFIC_OPS_CERTIFICATE_SECRET
+  value: {{ . | quote }}
+{{- end }}
 - name: TRAFFIC_OPS_INSECURE
   value: {{ .Values.trafficOps.insecure | quote }}
 - name: TRAFFIC_OPS_CA_CONFIG_MAP

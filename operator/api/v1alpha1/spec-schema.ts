@@ -173,6 +173,9 @@ const polling = {
       form: HTTP_URL,
     }),
   ),
+  logFormat: Type.Optional(
+    oneOf(['text', 'json'], { description: "Format of the monitors' logs. Default: text." }),
+  ),
   metricsPerCache: flag({
     description: 'Also export metrics per cache.',
     default: false,

@@ -29,6 +29,15 @@ export const trafficOpsSchema = fields(
         },
       ),
     ),
+    clientCertificateSecretRef: Type.Optional(
+      fields(
+        { name: objectName('Secret') },
+        {
+          description:
+            "Instead of secretRef: Secret with tls.crt and tls.key, whose subject's UID is the Traffic Ops user. Renewals need no restart. The key url works as in secretRef.",
+        },
+      ),
+    ),
     caConfigMapRef: Type.Optional(
       fields(
         {
@@ -51,8 +60,18 @@ export const trafficOpsSchema = fields(
     description: "Overrides the operator's Traffic Ops.",
     rules: [
       {
-        rule: '!has(self.url) || has(self.secretRef)',
-        message: 'url needs secretRef: the credentials of the operator are not sent to another Traffic Ops',
+        rule: '!has(self.url) || has(self.secretRef) || has(self.clientCertificateSecretRef)',
+        message:
+          'url needs secretRef or clientCertificateSecretRef: the credentials of the operator are not sent to another Traffic Ops',
+      },
+      {
+        rule: '!(has(self.secretRef) && has(self.clientCertificateSecretRef))',
+        message:
+          'secretRef and clientCertificateSecretRef exclude each other: log in with a password or a certificate',
+      },
+      {
+        rule: "!has(self.url) || self.url.startsWith('https:') || !has(self.clientCertificateSecretRef)",
+        message: 'clientCertificateSecretRef needs an https url',
       },
       {
         rule: '!(self.insecure && has(self.caConfigMapRef))',

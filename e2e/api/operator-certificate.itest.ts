@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import type { V1StatefulSetSpec } from '@kubernetes/client-node';
+import { makeChain } from '../../common/testing/certificate-chain.ts';
+import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
+import { describeOnGround } from './on-ground.ts';
+
+describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
+  test('mounts it in its pods, which a renewal does not replace', async (t) => {
+    const chain = makeChain(t, 'IP:127.0.0.1');
+    if (chain === null) return;
+    const { plane, ground } = at();
+    const tls = { ...chain.server, clientCa: chain.root };
+    const trafficOps = await SimulatedTrafficOps.start(ground.world, { tls });
+    t.after(() => trafficOps.close());
+    const { url, certificateLogins } = trafficOps;
+    const [first, renewed] = [chain.client(), chain.client()];
+    await ground.addSecret('client', { 'tls.crt': first.cert, 'tls.key': first.key, url });
+    const ca = { metadata: { name: 'ca' }, data: { 'ca.crt': chain.root } };
+    await ground.admin.create(ground.path('v1', 'configmaps'), ca);
+    await ground.startOperator();
+    await ground.applyGroup('emea', {
+      trafficOps: { url, clientCertificateSecretRef: { name: 'client' }, caConfigMapRef: { name: 'ca' } },
+      logFormat: 'json',
+    });
+    await ground.untilSettled('emea');
+    await ground.untilReason('emea', 'TrafficOpsReachable', 'Answers');
+    assert.equal(certificateLogins[0], first.serialNumber);
+
+    const template = async () => {
+      const set = await ground.object('apps/v1', 'statefulsets', 'tm-emea');
+      return (set?.['spec'] as V1StatefulSetSpec | undefined)?.template;
+    };
+    const before = await template();
+    const cfg = JSON.parse(before?.metadata?.annotations?.['trafficcontrol.cdn/traffic-ops-cfg'] ?? '');
+    const mount = before?.spec?.containers[0]?.volumeMounts?.find(({ name }) => name === 'traffic-ops');
+    const [source] =
+      before?.spec?.volumes?.find(({ name }) => name === 'traffic-ops')?.projected?.sources ?? [];
+    assert.deepEqual([source?.secret?.name, mount?.subPath], ['client', undefined]);
+    assert.deepEqual(
+      source?.secret?.items?.map((item) => `${mount?.mountPath}/${item.path}`),
+      [cfg.clientCertFile, cfg.clientKeyFile],
+    );
+
+    const stringData = { 'tls.crt': renewed.cert, 'tls.key': renewed.key };
+    await ground.admin.mergePatch(`${ground.path('v1', 'secrets')}/client`, { stringData });
+    await plane.until('the login with the renewed pair', async () =>
+      certificateLogins.includes(renewed.serialNumber),
+    );
+    assert.deepEqual(await template(), before);
+
+    const objects = await Promise.all([
+      ground.group('emea'),
+      ground.list('v1', 'events'),
+      ground.list('v1', 'configmaps'),
+    ]);
+    const logs = fs
+      .readdirSync(ground.logFolder)
+      .map((name) => fs.readFileSync(path.join(ground.logFolder, name), 'utf8'));
+    const shown = JSON.stringify([objects, before, logs]);
+    assert.match(shown, /log_format\\": \\"json/);
+    for (const { key } of [first, renewed]) assert.ok(!shown.includes(key.split('\n')[1] ?? ''));
+  });
+});
