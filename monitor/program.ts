@@ -2,14 +2,14 @@ import { allowFarAddresses } from '../common/http/connections.ts';
 import { readBuildInfo } from '../common/program-info.ts';
 import { withoutCredentials } from '../common/secrets.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
-import { parseArguments } from './config/arguments.ts';
+import { asksForCheck, parseArguments } from './config/arguments.ts';
 import { readStartSettings, type SettingsRead, urlMissing } from './config/read-settings.ts';
 import type { Settings } from './config/settings.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
 import { ConfigReloader } from './config-reloader.ts';
 import { collectByHeapSize } from './garbage-collection.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
-import { type Identity, NO_REVISION } from './serve/identity.ts';
+import { formatUserAgent, type Identity, NO_REVISION } from './serve/identity.ts';
 import { useSnapshotSeed } from './snapshots.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
 
@@ -30,19 +30,32 @@ function readIdentity(): Identity {
 /** Opens the logs. The total number of dropped lines goes to stderr at exit. */
 function openLogs(settings: SettingsRead): MonitorLogs {
   let dropped = 0;
-  process.once('exit', () => {
-    if (dropped > 0) process.stderr.write(`WARNING: log: a total of ${dropped} lines could not be written\n`);
-  });
-  return createLogs(settings.monitor.logs, {
+  const logs = createLogs(settings.monitor.logs, {
+    format: settings.monitor.logFormat,
     onDropped: (_location, lines) => {
       dropped += lines;
     },
   });
+  process.once('exit', () => {
+    const total = `a total of ${dropped} lines could not be written`;
+    if (dropped > 0) process.stderr.write(`${logs.lines.levelled('warning', 'log', Date.now(), total)}\n`);
+  });
+  return logs;
 }
 
-/** Starts the monitor and resolves when it runs. Throws if it cannot start. */
+/** Runs `--check`, and exits with its code once the output is written. */
+async function checkAndExit(args: readonly string[]): Promise<never> {
+  const { runCheck } = await import('./check/check.ts');
+  const userAgent = formatUserAgent(readIdentity());
+  const code = await runCheck(args, { environment: process.env, userAgent, print: console.log });
+  await new Promise((resolve) => process.stdout.write('', resolve));
+  process.exit(code);
+}
+
+/** Starts the monitor and resolves when it runs, or runs `--check` and exits. Throws if it cannot start. */
 export async function runMonitor(args: readonly string[]): Promise<void> {
   allowFarAddresses();
+  if (asksForCheck(args)) return checkAndExit(args);
   const files = parseArguments(args);
   const settings = await readStartSettings(files, process.env);
   collectByHeapSize(settings.monitor.statPolling);

@@ -86,13 +86,18 @@ export function buildFeedOptions(
 const hasRecord = ({ monitor, ops }: Settings): boolean =>
   ops.cdnName === '' || (monitor.assignmentConfigMap === null && monitor.developerCaches.length === 0);
 
-/** Creates backup files from `snapshot_seed_dir` if needed. If that fails, the monitor still starts. */
+/**
+ * Creates backup files from `snapshot_seed_dir` if needed. If that fails, the monitor still starts.
+ *
+ * @param backups replaces the backup files of the settings
+ */
 export async function useSnapshotSeed(
   settings: Pick<
     MonitorSettings,
     'snapshotSeedDir' | 'crConfigBackupFile' | 'tmConfigBackupFile' | 'cachePollingProtocol'
   >,
   log: Log,
+  backups?: BackupFiles,
 ): Promise<void> {
   const { snapshotSeedDir, crConfigBackupFile: crConfig, tmConfigBackupFile: monitoring } = settings;
   if (snapshotSeedDir === null) return;
@@ -101,7 +106,7 @@ export async function useSnapshotSeed(
     return;
   }
   try {
-    const files = new BackupFiles({ crConfig, monitoring });
+    const files = backups ?? new BackupFiles({ crConfig, monitoring });
     const outcome = await seedBackupFiles(snapshotSeedDir, files, settings.cachePollingProtocol);
     if (outcome.kind === 'used') {
       const date = new Date(outcome.date * 1000).toISOString();

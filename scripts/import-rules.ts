@@ -6,8 +6,11 @@ import { type ESTree, parseSync } from 'rolldown/utils';
 /** The text of all modules, keyed by their path in the project. */
 export type Modules = ReadonlyMap<string, string>;
 
+/** Commands that only the monitor's entry points load. */
+const commands = ['check', 'status'];
+
 /** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
-const lastStages = ['pipeline', 'distributed', 'serve', 'ui'];
+const lastStages = ['pipeline', 'distributed', 'serve', 'ui', ...commands];
 
 /** The monitor's folders, each with the later stages that it must not import. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
@@ -18,8 +21,9 @@ const mayNotImport: Readonly<Record<string, readonly string[]>> = {
   'monitor/stats': ['poll', 'peers', ...lastStages],
   'monitor/peers': ['poll', ...lastStages],
   'monitor/history': ['poll', ...lastStages],
-  'monitor/pipeline': ['distributed', 'serve', 'ui'],
-  'monitor/distributed': ['serve', 'ui'],
+  'monitor/pipeline': ['distributed', 'serve', 'ui', ...commands],
+  'monitor/distributed': ['serve', 'ui', ...commands],
+  'monitor/serve': commands,
 };
 
 /** Packages that only some folders may load. */

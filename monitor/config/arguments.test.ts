@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { parseArguments } from './arguments.ts';
+import { asksForCheck, parseArguments, parseCheckArguments } from './arguments.ts';
 
 describe('the command line', () => {
   const right: string[][] = [
@@ -31,6 +31,24 @@ describe('the command line', () => {
   for (const [argv, message] of wrong) {
     test(`${argv.join(' ') || '(nothing)'} is refused`, () => {
       assert.throws(() => parseArguments(argv), { message });
+    });
+  }
+});
+
+describe('the flags of the check', () => {
+  const parse = (flags: string) =>
+    parseCheckArguments(['--opsCfg=/o', ...flags.split(' '), '--config', '/c']);
+
+  test('set how far it goes', () => {
+    assert.deepEqual(parse('-check'), { opsCfg: '/o', config: '/c', depth: 'snapshot', showsAll: false });
+    assert.equal(parse('--check --files-only').depth, 'files');
+    assert.deepEqual(parse('--all --poll --check'), { ...parse('--check'), depth: 'caches', showsAll: true });
+  });
+
+  for (const flags of ['--poll', '--files-only', '--check --all', '--check --poll --files-only']) {
+    test(`${flags} is refused, and starts no monitor`, () => {
+      assert.ok(asksForCheck(flags.split(' ')));
+      assert.throws(() => parse(flags), /need|either/);
     });
   }
 });

@@ -7,6 +7,14 @@ export interface Arguments {
   readonly config: string;
 }
 
+/** The arguments of `--check`. */
+export interface CheckArguments extends Arguments {
+  /** The last step of the check. */
+  readonly depth: 'files' | 'snapshot' | 'caches';
+  /** Prints a line for each cache, however many there are. */
+  readonly showsAll: boolean;
+}
+
 const usageOf = (command: string): string => `usage: ${command} --opsCfg FILE --config FILE`;
 
 /** The monitor's command name and help text. */
@@ -19,8 +27,17 @@ Polls the caches of a CDN and serves their availability to Traffic Router, as Ap
 
   --opsCfg FILE   traffic_ops.cfg: URL of Traffic Ops, user, password, CDN, and the port to serve on
   --config FILE   traffic_monitor.cfg: logs, intervals, limits; {} is enough
+  --check         check the files, log in to Traffic Ops, read the snapshot and exit; safe beside a running monitor
+  --files-only    with --check: check only the files, without using the network
+  --poll          with --check: also poll the caches, and print which would be down and why
+  --all           with --poll: print a line for each such cache, instead of grouping them by reason
   --help, -h      show this text
   --version       show the version
+
+Exit codes of --check: 0 passed, 2 bad arguments or files, 3 Traffic Ops unreachable, 4 login refused,
+5 snapshot unusable, 6 caches would be down.
+
+To ask a running monitor what is down and why, see: ${command} status --help
 
 The files of the Go Traffic Monitor work unchanged. Environment variables that override traffic_ops.cfg:
 
@@ -51,6 +68,24 @@ export function parseArguments(argv: readonly string[]): Arguments {
   if (files.opsCfg === '') throw new Error('The --opsCfg argument is required');
   if (files.config === '') throw new Error('The --config argument is required');
   return files;
+}
+
+/** Returns the name of a flag of the check, with one dash or two, or undefined for any other argument. */
+const checkFlag = (arg: string): string | undefined => /^--?(check|files-only|poll|all)$/.exec(arg)?.[1];
+
+/** Returns true if there is any flag of the check, so that `--poll` alone never starts a monitor. */
+export const asksForCheck = (argv: readonly string[]): boolean =>
+  argv.some((arg) => checkFlag(arg) !== undefined);
+
+/** @throws {Error} like `parseArguments`, and for flags that do not go together */
+export function parseCheckArguments(argv: readonly string[]): CheckArguments {
+  const flags = new Set(argv.map(checkFlag));
+  if (flags.has('all') && !flags.has('poll')) throw new Error('--all needs --check --poll');
+  if (!flags.has('check')) throw new Error('--poll and --files-only need --check');
+  if (flags.has('poll') && flags.has('files-only')) throw new Error('use either --poll or --files-only');
+  const files = parseArguments(argv.filter((arg) => checkFlag(arg) === undefined));
+  const depth = flags.has('poll') ? 'caches' : flags.has('files-only') ? 'files' : 'snapshot';
+  return { ...files, depth, showsAll: flags.has('all') };
 }
 
 function fileAfter(name: string, arg: string | undefined): string {

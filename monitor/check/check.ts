@@ -1,0 +1,146 @@
+/** `traffic-monitor --check`: the steps of a start, without a listener and without writing. See docs/check.md. */
+import { monitorName } from '../../common/ids.ts';
+import { messageOf } from '../../common/log.ts';
+import { needsCrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
+import { loadCrConfigServices } from '../../common/traffic-ops/load-documents.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
+import { type CheckArguments, parseCheckArguments } from '../config/arguments.ts';
+import type { Environment } from '../config/read-settings.ts';
+import { type Settings, shortHostname } from '../config/settings.ts';
+import { type AssignmentState, MissingAssignmentError } from '../distributed/group-plan.ts';
+import { familiesOfHost } from '../pipeline/host-families.ts';
+import { type Plan, planMonitoring } from '../plan.ts';
+import { DeliveryServiceLookup, deliveryServiceHosts } from '../stats/delivery-service-lookup.ts';
+import { checkAssignment } from './assignment.ts';
+import { checkCaches } from './caches.ts';
+import { checkMonitorCertificates, checkOpsCertificates } from './certificates.ts';
+import { checkListeners } from './listeners.ts';
+import { checkCredentialsDir, checkMonitorLocations } from './locations.ts';
+import { parameterWarnings } from './parameters.ts';
+import { plural, Report } from './report.ts';
+import { type CheckedSettings, checkSettingsFiles } from './settings-files.ts';
+import { fallbackSnapshot, storedSnapshots, warnIfHeldBack } from './stored-snapshot.ts';
+import { fetchSnapshot } from './traffic-ops.ts';
+
+export interface CheckOptions {
+  readonly environment: Environment;
+  readonly userAgent: string;
+  readonly print: (line: string) => void;
+  /** The time that Traffic Ops gets. Replaced in tests. */
+  readonly deadlineMs?: number;
+}
+
+/** Runs the check for this command line, and returns its exit code. */
+export async function runCheck(argv: readonly string[], options: CheckOptions): Promise<number> {
+  const report = new Report(options.print);
+  let args: CheckArguments;
+  try {
+    args = parseCheckArguments(argv);
+  } catch (error) {
+    report.fail('files', messageOf(error));
+    return report.finish();
+  }
+  await check(args, options, report);
+  return report.finish();
+}
+
+async function check(args: CheckArguments, options: CheckOptions, report: Report): Promise<void> {
+  const settings = await checkFiles(args, options.environment, report);
+  const { monitor } = settings;
+  if (monitor === null) return;
+  const self = monitorName(settings.isValid ? shortHostname(settings) : '');
+  const isFilesOnly = args.depth === 'files' || !settings.isValid;
+  const assignment = await checkAssignment({ ...options, settings: monitor, self, isFilesOnly }, report);
+  if (args.depth === 'files' || !settings.isValid) return;
+  const snapshot = await findSnapshot(settings, options, report);
+  const plan = snapshot && (await checkPlan(snapshot, settings, assignment, report));
+  if (plan !== null && args.depth === 'caches')
+    await checkCaches(plan, { self, userAgent: options.userAgent, showsAll: args.showsAll }, report);
+}
+
+async function checkFiles(
+  args: CheckArguments,
+  environment: Environment,
+  report: Report,
+): Promise<CheckedSettings> {
+  if (process.getuid?.() === 0)
+    report.note("root may read and write any file; run the check as the monitor's user to check permissions");
+  const settings = await checkSettingsFiles(args, environment, report);
+  const { monitor, ops } = settings;
+  if (ops !== null) {
+    await checkCredentialsDir(ops, report);
+    await checkOpsCertificates(ops, report);
+    checkListeners(ops, monitor?.site ?? null, report);
+  }
+  if (monitor !== null) {
+    await checkMonitorCertificates(monitor, args.config, report);
+    await checkMonitorLocations(monitor, report);
+  }
+  return settings;
+}
+
+/** Like a start, it uses the stored snapshot if Traffic Ops has none. */
+async function findSnapshot(
+  settings: Settings,
+  options: CheckOptions,
+  report: Report,
+): Promise<Snapshot | null> {
+  const backups = await storedSnapshots(settings, report);
+  const hasUrl = settings.ops.url !== '';
+  const fresh = hasUrl ? await fetchSnapshot(settings, options, report) : null;
+  if (fresh !== null) {
+    await warnIfHeldBack(fresh, settings, backups, report);
+    return fresh;
+  }
+  const stored = await fallbackSnapshot(settings, backups);
+  if (typeof stored !== 'string') {
+    report.note('a start would use the snapshot on disk; the check continues with it');
+    return stored;
+  }
+  const problem = `a start would have no snapshot, and would not become ready: ${stored}`;
+  if (hasUrl) report.warn(problem);
+  else report.fail('snapshot', problem);
+  return null;
+}
+
+async function checkPlan(
+  snapshot: Snapshot,
+  settings: Settings,
+  assignment: AssignmentState | null,
+  report: Report,
+): Promise<Plan | null> {
+  const { cdn, monitoring, crConfig } = snapshot;
+  const { statPolling } = settings.monitor;
+  const taken = new Date((crConfig.stats.date ?? 0) * 1000).toJSON();
+  const counts = `${plural(monitoring.caches.size, 'cache')}, ${plural(monitoring.monitors.size, 'monitor')}`;
+  report.ok(`snapshot of CDN ${cdn}, taken at ${taken}: ${counts}`);
+  report.warnByProfile(parameterWarnings(monitoring, statPolling));
+  // `checkAssignment` has reported the reason.
+  if (assignment?.isConfigured === true && assignment.current === null) return null;
+  const crConfigServices = needsCrConfigServices(monitoring) ? await loadCrConfigServices(crConfig) : null;
+  if (statPolling)
+    report.warnByProfile(
+      new DeliveryServiceLookup(deliveryServiceHosts(monitoring, crConfigServices)).warnings,
+    );
+  try {
+    const plan = planMonitoring({
+      ...{ snapshot, crConfigServices, assignment, hostFamilies: familiesOfHost() },
+      ...{ settings: settings.monitor, self: monitorName(shortHostname(settings)) },
+    });
+    report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
+    return plan;
+  } catch (error) {
+    if (!(error instanceof MissingAssignmentError)) throw error;
+    report.fail('snapshot', `the snapshot cannot be applied: ${error.message}`);
+    return null;
+  }
+}
+
+function quorumWarnings({ peers: { quorumMin, targets } }: Plan): readonly string[] {
+  if (quorumMin <= 0) return [];
+  const facts = `peer_optimistic_quorum_min is ${quorumMin}, and this monitor has ${plural(targets.length, 'peer')}`;
+  if (targets.length < 2) return [`${facts}: it has no effect with fewer than two`];
+  if (quorumMin < targets.length) return [];
+  const when = quorumMin > targets.length ? 'always' : 'whenever one peer is down';
+  return [`${facts}: /publish/CrStates returns 503 ${when}; lower it`];
+}

@@ -1,0 +1,124 @@
+/** Finds the parameters and limits in Traffic Ops that have no effect, as far as that needs no poll. */
+import type { MonitoringConfig, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import {
+  CACHE_PARAMETERS,
+  CACHEGROUPS_PREFIX,
+  MONITOR_PARAMETERS,
+  SITE_PREFIX,
+  THRESHOLD_PREFIX,
+} from '../../common/traffic-ops/parameters.ts';
+import { COMPUTED_STATS, isComputedStat, isTextualStat, violation } from '../health/thresholds.ts';
+import { counted } from './report.ts';
+import { closestName } from './spelling.ts';
+
+interface ProfileKind {
+  /** Completes "it belongs in …". */
+  readonly place: string;
+  readonly names: readonly string[];
+  readonly prefixes: readonly string[];
+}
+
+const CACHES: ProfileKind = {
+  place: "the caches' profiles, config file rascal.properties",
+  names: CACHE_PARAMETERS,
+  prefixes: [THRESHOLD_PREFIX],
+};
+
+const MONITORS: ProfileKind = {
+  place: "the monitors' profile, config file rascal-config.txt",
+  names: MONITOR_PARAMETERS,
+  prefixes: [CACHEGROUPS_PREFIX, SITE_PREFIX],
+};
+
+/** Many CDNs still have these parameters of older monitors. `health_threshold` is from Go's backup files. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  'health.event-count',
+  'health.threadPool',
+  'health.timepad',
+  'health_threshold',
+]);
+
+/** Returns a warning for each finding. Those about a profile start with its name. */
+export function parameterWarnings(monitoring: MonitoringConfig, statPolling: boolean): readonly string[] {
+  const ofMonitors = Array.from(monitoring.parameters, ([name, value]) => {
+    const isSwitch = name.endsWith('.keepalive') && MONITORS.names.includes(name);
+    return isSwitch && typeof value !== 'string' && !value
+      ? `${name} is ${value}, which has no effect; write the word false`
+      : nameProblem(name, MONITORS, CACHES);
+  });
+  const ofCaches = [...monitoring.profiles.values()].flatMap(({ name, parameterNames = [], thresholds }) =>
+    [...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)), ...thresholds.map(thresholdProblem)]
+      .filter((problem) => problem !== null)
+      .map((problem) => `profile "${name}": ${problem}`),
+  );
+  return [
+    ...ofMonitors.filter((problem) => problem !== null).map((problem) => `the monitors' profile: ${problem}`),
+    ...ofCaches,
+    ...limitWarnings(monitoring, statPolling),
+  ];
+}
+
+/** Only the parameters of distributed mode are case-insensitive. */
+const isKnown = (name: string, { names, prefixes }: ProfileKind): boolean =>
+  names.includes(name) ||
+  prefixes.some((prefix) => (prefix === THRESHOLD_PREFIX ? name : name.toLowerCase()).startsWith(prefix));
+
+/** Profiles have parameters for other programs too, so a name counts only if it looks like one of ours. */
+function nameProblem(name: string, own: ProfileKind, other: ProfileKind): string | null {
+  if (isKnown(name, own) || HARMLESS.has(name)) return null;
+  if (isKnown(name, other)) return `${name} has no effect here: it belongs in ${other.place}`;
+  const unknown = `${name} is unknown and has no effect`;
+  const meant = meantName(name, own);
+  if (meant !== null) return `${unknown}: did you mean ${meant}?`;
+  const meantThere = meantName(name, other);
+  if (meantThere !== null) return `${unknown}: did you mean ${meantThere}, in ${other.place}?`;
+  return /^\s*(health|distributed_polling)\./i.test(name) ? `${unknown}; correct or remove it` : null;
+}
+
+function meantName(name: string, { names, prefixes }: ProfileKind): string | null {
+  const [, start = '', rest = ''] = /^([^.]*\.[^.]*\.)(.+)$/s.exec(name) ?? [];
+  const prefix = closestName(start, prefixes);
+  return closestName(name, names) ?? (prefix === null ? null : prefix + rest);
+}
+
+/** Returns the statistic that a threshold is probably meant for, if its name alone shows a mistake. */
+export function meantStatistic(stat: string): string | null {
+  if (isComputedStat(stat) || isTextualStat(stat)) return null;
+  return stat.startsWith('ats.') ? stat.slice('ats.'.length) : closestName(stat, COMPUTED_STATS);
+}
+
+function thresholdProblem(threshold: Threshold): string | null {
+  const { stat, comparator, value } = threshold;
+  const name = THRESHOLD_PREFIX + stat;
+  const meant = meantStatistic(stat);
+  if (meant !== null) return `${name} is probably misspelled: did you mean ${THRESHOLD_PREFIX}${meant}?`;
+  if (stat.trim() !== stat || stat === '')
+    return `"${name}" has no effect: its name is incomplete or has spaces`;
+  if (!isComputedStat(stat)) return null;
+  if (stat.startsWith('system.')) {
+    const effect = violation(threshold, 0) === null ? 'has no effect' : 'takes every cache down';
+    return `${name} ${effect}: this statistic is always 0; remove the parameter`;
+  }
+  return stat.startsWith('availableBandwidth') && comparator.startsWith('<') && Number.isFinite(value)
+    ? `${name} means "healthy while ${comparator} ${value}", so idle caches are down and full ones up: did you mean >${value}?`
+    : null;
+}
+
+function limitWarnings({ caches, deliveryServices }: MonitoringConfig, statPolling: boolean): string[] {
+  const unmonitored = [...caches.values()]
+    .filter(({ interfaces }) => interfaces.some(({ monitor, maxBandwidth }) => !monitor && maxBandwidth))
+    .map(({ name }) => name);
+  const limited = [...deliveryServices.values()]
+    .filter(({ totalTpsThreshold, totalKbpsThreshold }) => totalTpsThreshold > 0 || totalKbpsThreshold > 0)
+    .map(({ xmlId }) => xmlId);
+  const warnings: string[] = [];
+  if (unmonitored.length > 0)
+    warnings.push(
+      `maxBandwidth has no effect on an unmonitored interface of ${counted(unmonitored)}; tick "Monitor this interface" in Traffic Portal`,
+    );
+  if (limited.length > 0 && !statPolling)
+    warnings.push(
+      `globalMaxTps and globalMaxMbps of ${counted(limited, 'delivery service')} have no effect: stat_polling is false`,
+    );
+  return warnings;
+}

@@ -1,0 +1,76 @@
+import type { CacheName, ProfileName } from '../../common/ids.ts';
+import { getOrCreate } from '../../common/maps.ts';
+import { THRESHOLD_PREFIX } from '../../common/traffic-ops/parameters.ts';
+import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { firstViolation, isBandwidthStat, parseStatNumber } from '../health/thresholds.ts';
+import type { Vitals } from '../health/vitals.ts';
+import type { PayloadStats } from '../parse/sample.ts';
+import { meantStatistic } from './parameters.ts';
+import { counted } from './report.ts';
+import { closestName } from './spelling.ts';
+
+/** One threshold of one profile. */
+interface Usage {
+  /** The number of caches on which it is checked. */
+  checked: number;
+  readonly unchecked: CacheName[];
+  /** The reason on the first of `unchecked`. */
+  reason: string | null;
+}
+
+/** Collects the thresholds that polls do not check. Such a threshold always passes. */
+export class UncheckedThresholds {
+  readonly #profiles = new Map<ProfileName, Map<string, Usage>>();
+
+  /** Call it once per cache, with the statistics of a stat poll. */
+  addStatistics(cache: MonitoredCache, stats: PayloadStats): void {
+    for (const { stat } of cache.rawThresholds) {
+      // `parameterWarnings` has named these already.
+      if (meantStatistic(stat) !== null) continue;
+      this.#add(cache, stat, parseStatNumber(stats.get(stat)) !== null, () => missingReason(stat, stats));
+    }
+  }
+
+  /** Call it once per cache, with its last vitals. */
+  addVitals(cache: MonitoredCache, vitals: Vitals): void {
+    for (const { stat } of cache.computedThresholds) {
+      // No value equals NaN, so this threshold passes only if the monitor skips it.
+      const never = [{ stat, comparator: '=', value: Number.NaN }] as const;
+      this.#add(cache, stat, firstViolation(never, { vitals, queryTimeMs: 0 }) !== null, () =>
+        isBandwidthStat(stat)
+          ? 'the speed of a monitored interface is unknown; use a threshold on kbps, or maxBandwidth'
+          : 'the payload lacks this value; remove the parameter',
+      );
+    }
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.#profiles].flatMap(([profile, usages]) =>
+      [...usages].flatMap(([stat, { checked, unchecked, reason }]) => {
+        if (reason === null) return [];
+        const effect = checked === 0 ? 'has no effect' : `has no effect on ${counted(unchecked.toSorted())}`;
+        return [`profile "${profile}": ${THRESHOLD_PREFIX}${stat} ${effect}: ${reason}`];
+      }),
+    );
+  }
+
+  #add({ name, server }: MonitoredCache, stat: string, isChecked: boolean, reasonOf: () => string): void {
+    const usages = getOrCreate(this.#profiles, server.profile, () => new Map<string, Usage>());
+    const usage = getOrCreate(usages, stat, (): Usage => ({ checked: 0, unchecked: [], reason: null }));
+    if (isChecked) {
+      usage.checked++;
+      return;
+    }
+    usage.unchecked.push(name);
+    usage.reason ??= reasonOf();
+  }
+}
+
+function missingReason(stat: string, stats: PayloadStats): string {
+  if (stats.get(stat) !== undefined) return 'this statistic is not a number; remove the parameter';
+  const names: string[] = [];
+  stats.forEach((_, name) => void names.push(name));
+  const meant = closestName(stat, names);
+  const advice = meant === null ? 'correct or remove the parameter' : `did you mean ${meant}?`;
+  return `the payload has no such statistic; ${advice}`;
+}
