@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -63,7 +72,7 @@ async function run(
       },
       logs: { for: () => log, notice: (_, message) => lines.push(`notice: ${message}`) },
       files,
-      environment: {},
+      environment: { RELOAD_RESULT_FILE: join(folder, 'result') },
       settings,
     },
     Promise.resolve(),
@@ -230,4 +239,20 @@ it('an unsafe connection to Traffic Ops gives a warning when it is new', async (
   const warnings = lines.filter((line) => line.startsWith('warning: '));
   assert.equal(warnings.length, 1);
   assert.match(warnings[0] ?? '', /to\.example\.net is not verified/);
+});
+
+describe('the result file of a SIGHUP', () => {
+  it('has the reason for a refusal, and is empty after a success', async (t) => {
+    const { folder, config, reloading } = await run(t);
+    const result = join(folder, 'result');
+    const resultOf = async (text: string): Promise<string> => {
+      rmSync(result, { force: true });
+      writeFileSync(config, text);
+      reloading.reload();
+      await until('the result', () => existsSync(result));
+      return readFileSync(result, 'utf8');
+    };
+    assert.match(await resultOf('{ "stat_polling": false }'), /^stat_polling cannot be changed/);
+    assert.equal(await resultOf('{}'), '');
+  });
 });

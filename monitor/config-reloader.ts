@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../common/log.ts';
+import { replaceFile } from '../common/traffic-ops/backup-files.ts';
 import { connectionRisk } from '../common/traffic-ops/session.ts';
 import type { Arguments } from './config/arguments.ts';
 import { SettingsError } from './config/read-keys.ts';
@@ -65,11 +66,22 @@ export class ConfigReloader {
           `SIGHUP: the new config is refused, the old one stays in force: ${this.#refusal}${next}`,
         );
       }
+      await this.#writeResult();
     });
   }
 
   stop(): void {
     this.#watched?.stop();
+  }
+
+  /** A signal has no answer, so `systemctl reload` waits for this file. It is empty after a success. */
+  async #writeResult(): Promise<void> {
+    const { monitor, environment } = this.#options;
+    const file = environment['RELOAD_RESULT_FILE'];
+    if (!file) return;
+    await replaceFile(file, Buffer.from(this.#refusal ?? '')).catch((error: unknown) =>
+      monitor.reportError(`cannot write the result of the reload to ${file}: ${messageOf(error)}`),
+    );
   }
 
   async #watch(): Promise<void> {

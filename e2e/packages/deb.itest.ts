@@ -72,6 +72,33 @@ describe('the .deb on a server without a monitor', { skip: whyNoMachine() ?? fal
     await server.untilWatched();
   });
 
+  const log = '/var/log/traffic_monitor/info.log';
+  const settingsWith = (keys: object): string =>
+    JSON.stringify({ short_hostname_override: 'tm-01', log_location_info: log, ...keys });
+
+  test('reloads while Traffic Ops is unreachable', async () => {
+    fs.writeFileSync(
+      server.file(opsFile),
+      JSON.stringify({ ...JSON.parse(opsCfg), url: 'http://127.0.0.1:9' }),
+    );
+    fs.writeFileSync(server.file(settingsFile), settingsWith({}));
+    await server.systemctl('reload', service);
+    assert.ok(fs.existsSync(server.file(log)));
+    fs.writeFileSync(server.file(opsFile), opsCfg);
+  });
+
+  test('fails to reload a bad file, but reopens its logs and keeps serving', async () => {
+    fs.renameSync(server.file(log), server.file(`${log}.1`));
+    await server.assertReloadFails(service, '{ "max_events": 5, }', /error: .*line 1, .*not valid JSON/);
+    await until('the log is reopened', () => fs.existsSync(server.file(log)));
+    await server.untilWatched();
+  });
+
+  test('fails to reload a key that needs a restart', async () => {
+    const reason = /not reloaded.*stat_polling cannot be changed while the monitor runs; restart it/;
+    await server.assertReloadFails(service, settingsWith({ stat_polling: false }), reason);
+  });
+
   test('restarts for a new version, and keeps the configuration', async () => {
     const pid = await server.propertyOf(service, 'MainPID');
     await server.follow('Upgrade');

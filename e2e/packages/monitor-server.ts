@@ -52,6 +52,19 @@ export class MonitorServer extends Machine {
     return (await this.systemctl('show', '--value', `--property=${property}`, unit)).trim();
   }
 
+  /** Reloads a unit with this text in `traffic_monitor.cfg`, and expects a failure with the reason in the journal. */
+  async assertReloadFails(unit: string, text: string, reason: RegExp): Promise<void> {
+    const [pid, before] = [await this.propertyOf(unit, 'MainPID'), this.read(settingsFile)];
+    fs.writeFileSync(this.file(settingsFile), text);
+    await assert.rejects(this.systemctl('reload', unit), /Job for \S+ failed/);
+    fs.writeFileSync(this.file(settingsFile), before);
+    await until(`the journal has ${reason}`, async () =>
+      reason.test(await this.run('journalctl', `--unit=${unit}`)),
+    );
+    assert.equal(await this.propertyOf(unit, 'MainPID'), pid);
+    assert.equal(await this.propertyOf(unit, 'ActiveState'), 'active');
+  }
+
   /** Returns the answer of the monitor at this port of the server. */
   ask(route: string, port = 80): Promise<string> {
     return this.run('curl', '--silent', '--fail', '--max-time', '30', `localhost:${port}${route}`);

@@ -72,6 +72,12 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
     assert.deepEqual(listening.match(/\S+:8080\b/g), ['127.0.0.1:8080']);
   });
 
+  test('reloads the shadow monitor, unless a file is bad', async () => {
+    await server.assertReloadFails(shadow, '{ "max_events": -1 }', /error: .*"max_events" \(line 1\) is -1/);
+    await server.systemctl('reload', shadow);
+    await server.untilWatched(shadowPort);
+  });
+
   test('restarts the shadow monitor when it was killed', async () => {
     const pid = await server.propertyOf(shadow, 'MainPID');
     await server.systemctl('kill', '--signal=KILL', shadow);
@@ -123,6 +129,7 @@ describe('the .rpm on a server with a Go monitor', { skip: whyNoMachine() ?? fal
   });
 
   test('reloads its configuration without a restart', async () => {
+    assert.match(await server.follow('Check'), /^ok: logged in .*^check passed/ms);
     await server.follow('Start');
     await server.untilWatched();
     const pid = await server.propertyOf(service, 'MainPID');

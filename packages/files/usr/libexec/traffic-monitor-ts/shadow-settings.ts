@@ -33,10 +33,14 @@ export function withKeys(text: string, keys: object): string {
 if (import.meta.main) {
   const { uid, gid } = fs.statSync(folder);
   for (const [name, keys] of Object.entries(changes)) {
+    // During a reload the running monitor must not see half a file.
+    const temporary = `${folder}/${name}.new`;
+    fs.rmSync(temporary, { force: true });
     // `wx` follows no link that the user of the monitor may have put there.
-    const file = fs.openSync(`${folder}/${name}`, 'wx', 0o600);
+    const file = fs.openSync(temporary, 'wx', 0o600);
     fs.writeFileSync(file, withKeys(fs.readFileSync(`${source}/${name}`, 'utf8'), keys));
     fs.fchownSync(file, uid, gid);
     fs.closeSync(file);
+    fs.renameSync(temporary, `${folder}/${name}`);
   }
 }
