@@ -2,11 +2,13 @@
 
 import type { Protection } from '../health/protection.ts';
 import type { CachePoint } from '../history/trends.ts';
+import type { Limit } from '../serve/web-ui/limits.ts';
 
 export type { Protection } from '../health/protection.ts';
 export type { Change, ChangeKind, SubjectKind } from '../history/change-log.ts';
 export type { Incident } from '../history/incidents.ts';
 export type { CachePoint, CdnPoint } from '../history/trends.ts';
+export type { Limit } from '../serve/web-ui/limits.ts';
 
 /**
  * `available` and `down` are as routers see them, `waiting` is not polled yet, and `out` is out of service by
@@ -255,6 +257,9 @@ export interface CacheDetail extends Pick<Cache, 'keptBy' | 'errorShare' | 'typi
   health: PollerDetail;
   stat: PollerDetail;
   thresholds: { stat: string; comparator: string; value: number }[];
+  /** Older monitors lack these two. */
+  limits?: Limit[];
+  peers?: MonitorVerdict[];
   protection: Protection | null;
   hold: { reason: 'overload' | 'errors'; untilMs: number; count: number } | null;
   interfaces: {
@@ -267,6 +272,15 @@ export interface CacheDetail extends Pick<Cache, 'keptBy' | 'errorShare' | 'typi
     maxBandwidthKbps: number | null;
     addresses: { address: string; isService: boolean }[];
   }[];
+}
+
+/** The flags are null if the monitor has no verdict, or does not answer. `reason` then has the error. */
+export interface MonitorVerdict {
+  name: string;
+  isAvailable: boolean | null;
+  ipv4Available: boolean | null;
+  ipv6Available: boolean | null;
+  reason: string;
 }
 
 export interface Opinion {

@@ -6,10 +6,19 @@ import { oneStep } from '../../../common/work.ts';
 import type { GateScope } from '../../health/readiness-gate.ts';
 import type { AccessRecord } from '../../log/lines.ts';
 import { LargeResponses, type MakeReply } from './large-responses.ts';
-import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout } from './reply.ts';
+import { busy, type Reply, send, sendText, sentBytes, setWriteTimeout, textError } from './reply.ts';
 import type { RequestCounters } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
-import { cleanPath, parseQuery, parseTarget, pathOf, type Query, queryOf, routedPath } from './url.ts';
+import {
+  cleanPath,
+  parseQuery,
+  parseTarget,
+  pathOf,
+  type Query,
+  queryOf,
+  routedPath,
+  unknownParameter,
+} from './url.ts';
 
 /**
  * A data route. Requests are logged, and responses are gzipped on request. Most wait for the readiness gate.
@@ -20,6 +29,8 @@ export interface Route {
   readonly isUngated?: true;
   /** Routers and verdicts depend on it, so its requests never wait behind others. It never streams. */
   readonly isUrgent?: true;
+  /** If set, any other query parameter gets 400. */
+  readonly parameters?: readonly string[];
   answer(request: RouteRequest): Reply | Promise<Reply>;
 }
 
@@ -228,6 +239,8 @@ function gateClosedReasonFor(url: string, { gateClosedReason }: DataOptions): st
 function replyOf(route: Route, url: string, options: DataOptions): Reply | Promise<Reply> {
   const fail = (error: unknown): Reply => internalError(error, errorLogger(url, options));
   try {
+    const problem = route.parameters ? unknownParameter(route.path, queryOf(url), route.parameters) : null;
+    if (problem !== null) return textError(400, problem);
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
     const reply = route.answer({ query: parseQuery(queryOf(url)), argument });
     return reply instanceof Promise ? reply.catch(fail) : reply;

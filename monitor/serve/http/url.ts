@@ -75,6 +75,30 @@ export function queryProblem(query: Query, allowed: readonly string[], maxParame
   return unknown === undefined ? null : `invalid query parameter '${unknown}'`;
 }
 
+/** jQuery adds this parameter to get past caches. */
+const CACHE_BUSTER = '_';
+
+/**
+ * Checks the query of a route that the Go monitor lacks. Returns an error message if it has a parameter that is
+ * not `known`, or a pair that `parseQuery` would drop, and otherwise null.
+ */
+export function unknownParameter(route: string, text: string, known: readonly string[]): string | null {
+  const pairs = text.split('&', MAX_PAIRS + 1);
+  if (pairs.length > MAX_PAIRS)
+    return `${route} takes at most ${MAX_PAIRS} parameters; use comma-separated lists`;
+  for (const pair of pairs.filter(Boolean)) {
+    const [key] = parseQuery(pair).keys();
+    if (key === undefined)
+      return `cannot read ${quoted(pair)}; separate parameters with "&", and escape "%" and ";"`;
+    if (key !== CACHE_BUSTER && !known.includes(key))
+      return `unknown parameter ${quoted(key)}; ${route} takes ${known.join(', ') || 'none'}`;
+  }
+  return null;
+}
+
+/** Quotes the start of a client's text for an error message. */
+export const quoted = (text: string): string => JSON.stringify(text.slice(0, 100));
+
 function unescaped(text: string): string | null {
   try {
     return decodeURIComponent(text.replaceAll('+', ' '));

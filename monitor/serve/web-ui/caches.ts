@@ -1,18 +1,24 @@
 import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
 import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
 import type { PollerState } from '../../health/local-polls.ts';
+import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
+import type { PeerState } from '../../peers/peer-states.ts';
 import { currentVitals, interfaceStatus, localStatusText, shownStatusText } from '../cache-statuses.ts';
 import { upFromOf } from '../distributed/lost-paths.ts';
-import { arrayParts } from '../http/pieces.ts';
+import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
+import { cacheFilter, type TableState } from './cache-filter.ts';
+import type { Limit } from './limits.ts';
 
 /** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
 export const cacheTableFields = [
@@ -38,10 +44,10 @@ export const cacheTableFields = [
   'heldFor',
   'errorShare',
   'typicalErrorShare',
+  'downFamily',
+  'isUnconfirmed',
+  'peerReason',
 ] as const;
-
-/** The state that routers get. `unknown`: no monitor has polled the cache yet, or it is OFFLINE. */
-export type TableState = 'available' | 'down' | 'unknown';
 
 export interface CacheTableSource {
   readonly caches: readonly CacheState[];
@@ -55,6 +61,17 @@ export interface CacheTableSource {
   readonly capacityKbps: (state: CacheState) => number;
   /** Returns the outgoing traffic that other monitors report for the cache, or null if they report none. */
   readonly reportedKbps: (state: CacheState) => number | null;
+  /** Returns the IP family over which routers get an available cache as down, if it is polled. */
+  readonly downFamilyOf?: (state: CacheState) => Family | null;
+  /** Returns true if the verdict is only the last known state, which no monitor can confirm now. */
+  readonly isUnconfirmed?: (state: CacheState) => boolean;
+  /** Returns the reason that routers get if a peer takes the cache down, and otherwise null. */
+  readonly peerReasonOf?: (state: CacheState) => string | null;
+}
+
+export interface CacheDetailSource extends CacheTableSource {
+  readonly limitsOf?: (state: CacheState) => readonly Limit[];
+  readonly peers?: readonly PeerState<string>[];
 }
 
 /**
@@ -62,49 +79,83 @@ export interface CacheTableSource {
  * index into a list, so 5,000 caches take half a megabyte and a browser parses them in milliseconds.
  */
 export function cacheTable(source: CacheTableSource): string {
-  const { caches, isAvailable, sinceOf, isDisputed, marksOf, capacityKbps, reportedKbps } = source;
-  const disputed: string[] = [];
-  const cachegroups = new Map<string, number>();
-  const rows = caches.map((state) => {
-    const { monitored, verdict } = state;
-    const { health } = state.polls;
-    const vitals = currentVitals(state);
-    const since = sinceOf(state);
-    const marks = marksOf(state);
-    const families = marks.kept?.verdict ?? verdict;
-    const { errorShare, typicalErrorShare } = errorShares(state, marks);
-    const { cachegroup } = monitored.server;
-    if (!cachegroups.has(cachegroup)) cachegroups.set(cachegroup, cachegroups.size);
-    if (isDisputed?.(state)) disputed.push(monitored.name);
-    return [
-      monitored.name,
-      cachegroups.get(cachegroup),
-      monitored.server.type,
-      monitored.server.status,
-      tableState(state, isAvailable(state)),
-      // This monitor's verdict without its peers, or null if there is none yet.
-      verdict?.isAvailable ?? null,
-      since?.timeMs ?? null,
-      since?.isLonger ?? false,
-      // Null if the cache has no such address.
-      monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
-      monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
-      vitals?.loadAverage ?? null,
-      isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : reportedKbps(state),
-      capacityKbps(state),
-      vitals === null ? null : state.polls.connections,
-      Math.round(health.goodDurationMs),
-      state.lastPollMs,
-      shownStatusText(state, marks),
-      // The group that reaches the cache while its own group cannot, or null.
-      upFromOf(state),
-      marks.kept?.pool.scope ?? null,
-      marks.hold?.reason ?? null,
-      errorShare,
-      typicalErrorShare,
-    ];
+  const { caches, isDisputed } = source;
+  const cachegroups = cachegroupIndexes(caches);
+  return JSON.stringify({
+    fields: cacheTableFields,
+    cachegroups: [...cachegroups.keys()],
+    rows: caches.map((state) => rowOf(state, source, cachegroups)),
+    disputed: caches.filter((state) => isDisputed?.(state)).map(({ monitored }) => monitored.name),
   });
-  return JSON.stringify({ fields: cacheTableFields, cachegroups: [...cachegroups.keys()], rows, disputed });
+}
+
+/**
+ * Serves `/api/caches` with a query. The rows are those of the whole table, so `cachegroups` stays complete. The
+ * response is streamed and never cached, because clients choose the queries.
+ */
+export function filteredCacheTable(query: Query, source: CacheTableSource): Reply {
+  const passes = cacheFilter(query, (state) => tableState(state, source.isAvailable(state)));
+  if (typeof passes === 'string') return textError(400, passes);
+  const disputed: string[] = [];
+  const selected = function* (): Generator<CacheState> {
+    for (const state of source.caches) {
+      if (!passes(state)) continue;
+      if (source.isDisputed?.(state)) disputed.push(state.monitored.name);
+      yield state;
+    }
+  };
+  function* parts(): Generator<string> {
+    const cachegroups = cachegroupIndexes(source.caches);
+    yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
+    yield* arrayParts(selected(), (state) => rowOf(state, source, cachegroups));
+    yield `,"disputed":${JSON.stringify(disputed)}}`;
+  }
+  return json({ pieces: coalesced(parts()) });
+}
+
+function cachegroupIndexes(caches: readonly CacheState[]): ReadonlyMap<string, number> {
+  const indexes = new Map<string, number>();
+  for (const { monitored } of caches) getOrCreate(indexes, monitored.server.cachegroup, () => indexes.size);
+  return indexes;
+}
+
+function rowOf(state: CacheState, source: CacheTableSource, cachegroups: ReadonlyMap<string, number>) {
+  const { monitored, verdict } = state;
+  const vitals = currentVitals(state);
+  const since = source.sinceOf(state);
+  const marks = source.marksOf(state);
+  const families = marks.kept?.verdict ?? verdict;
+  const { errorShare, typicalErrorShare } = errorShares(state, marks);
+  return [
+    monitored.name,
+    cachegroups.get(monitored.server.cachegroup),
+    monitored.server.type,
+    monitored.server.status,
+    tableState(state, source.isAvailable(state)),
+    // This monitor's verdict without its peers, or null if there is none yet.
+    verdict?.isAvailable ?? null,
+    since?.timeMs ?? null,
+    since?.isLonger ?? false,
+    // Null if the cache has no such address.
+    monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
+    monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
+    vitals?.loadAverage ?? null,
+    isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
+    source.capacityKbps(state),
+    vitals === null ? null : state.polls.connections,
+    Math.round(state.polls.health.goodDurationMs),
+    state.lastPollMs,
+    shownStatusText(state, marks),
+    // The group that reaches the cache while its own group cannot, or null.
+    upFromOf(state),
+    marks.kept?.pool.scope ?? null,
+    marks.hold?.reason ?? null,
+    errorShare,
+    typicalErrorShare,
+    source.downFamilyOf?.(state) ?? null,
+    source.isUnconfirmed?.(state) ?? false,
+    source.peerReasonOf?.(state) ?? null,
+  ];
 }
 
 /** Only outliers and ejected caches have a typical share. */
@@ -136,7 +187,7 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
 }
 
 /** Serves `/api/cache?name=NAME`: everything known about one cache. */
-export function cacheDetail(query: Query, source: CacheTableSource): Reply {
+export function cacheDetail(query: Query, source: CacheDetailSource): Reply {
   const name = query.get('name')?.[0];
   if (name === undefined) return textError(400, 'name the cache: /api/cache?name=NAME');
   const state = source.caches.find(({ monitored }) => monitored.name === name);
@@ -183,6 +234,8 @@ export function cacheDetail(query: Query, source: CacheTableSource): Reply {
       health: pollerDetail(health),
       stat: pollerDetail(stat),
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
+      limits: source.limitsOf?.(state) ?? [],
+      peers: peerVerdicts(source.peers ?? [], state),
       protection: monitored.protection ?? null,
       keptBy: marks.kept?.pool.scope ?? null,
       hold: marks.hold,
@@ -200,6 +253,20 @@ export function cacheHistory(query: Query, recent: RecentPolls, trends?: Trends)
     trends === undefined ? undefined : { stepMs: trends.cacheStepMs, points: trends.ofCache(name) };
   return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), trend }));
 }
+
+/** Lists the peers that have a verdict on the cache, and those that do not answer. */
+const peerVerdicts = (peers: readonly PeerState<string>[], { monitored }: CacheState) =>
+  peers.flatMap(({ name, answer, error }) => {
+    const opinion = answer.caches.get(monitored.name);
+    if (opinion === undefined && error === null) return [];
+    return {
+      name,
+      isAvailable: opinion?.isAvailable ?? null,
+      ipv4Available: opinion?.ipv4Available ?? null,
+      ipv6Available: opinion?.ipv6Available ?? null,
+      reason: error ?? statusText(opinion),
+    };
+  });
 
 const pollerDetail = ({ last, spanMs, goodDurationMs, goodPolls }: PollerState) => ({
   lastMs: last?.endMs ?? null,

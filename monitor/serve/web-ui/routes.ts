@@ -1,17 +1,31 @@
 import { cacheName } from '../../../common/ids.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import { statusText } from '../../health/status-text.ts';
 import type { Route } from '../http/app.ts';
 import { type BodySource, CachedResponse } from '../http/cached-response.ts';
 import { encodeInSlices } from '../http/pieces.ts';
 import { json } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
+import { isFamilyDown } from '../metrics/aggregates.ts';
 import { type MarksOf, marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { reportedKbps, type SharedValues } from '../totals.ts';
-import { type CacheTableSource, cacheDetail, cacheHistory, cacheIndexParts, cacheTable } from './caches.ts';
+import { CACHE_FILTERS, hasFilter } from './cache-filter.ts';
+import {
+  type CacheDetailSource,
+  type CacheTableSource,
+  cacheDetail,
+  cacheHistory,
+  cacheIndexParts,
+  cacheTable,
+  filteredCacheTable,
+} from './caches.ts';
 import { serviceTableParts } from './delivery-services.ts';
-import { changesReply, incidentsReply, latestIncidents, trendsText } from './history.ts';
+import { changesReply, incidentsReply, LIST_PARAMETERS, latestIncidents, trendsText } from './history.ts';
+import { limitsOf } from './limits.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
+
+const FAMILIES = ['ipv4', 'ipv6'] as const;
 
 /**
  * Returns the routes for the web UI (docs/web-ui.md). The Go monitor has none of them, and they ignore the
@@ -41,11 +55,30 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     sinceOf: ({ monitored: { name } }) => cdnHistory.keptSince(name) ?? combined.get(name)?.since ?? null,
     capacityKbps,
     reportedKbps: (state) => reportedKbps(served, state),
+    downFamilyOf: ({ monitored: { name } }) => {
+      const [cache, protocol] = [combined.get(name), served.settings().monitor.cachePollingProtocol];
+      return FAMILIES.find((family) => isFamilyDown(cache, family, protocol)) ?? null;
+    },
+    isUnconfirmed: ({ monitored: { name } }) => served.groups?.isUnknown(name) ?? false,
+    peerReasonOf: ({ monitored: { name } }) => {
+      const verdict = combined.get(name)?.verdict;
+      return verdict?.cause.kind === 'overruled' ? statusText(verdict) : null;
+    },
   });
   /** Avoids a search through all caches. OFFLINE ones have no state to look up. */
-  const detailSource = (query: Query): CacheTableSource => {
-    const state = states.get(cacheName(query.get('name')?.[0] ?? ''));
-    return state === undefined ? tableSource() : { ...tableSource(), caches: [state] };
+  const detailSource = (query: Query): CacheDetailSource => {
+    const found = states.get(cacheName(query.get('name')?.[0] ?? ''));
+    return {
+      ...tableSource(),
+      ...(found && { caches: [found] }),
+      peers: served.peering.states.sorted,
+      limitsOf: (state) =>
+        limitsOf(state, {
+          profile: served.snapshot()?.monitoring.profiles.get(state.monitored.server.profile) ?? null,
+          statPolling: served.settings().monitor.statPolling,
+          outlier: marks(state).outlier,
+        }),
+    };
   };
   const caches = cached(version, () => cacheTable(tableSource()));
   const services = cached(version, () =>
@@ -101,20 +134,29 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       },
       counts,
     );
-  const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
+  const open = (path: string, parameters: readonly string[], answer: Route['answer']): Route => ({
+    path,
+    parameters,
+    answer,
+    isUngated: true,
+  });
   return [
     // Too short to be worth compressing.
-    open('/api/overview', () => ({ ...json(overview(sharedCounts())), isPlain: true })),
-    open('/api/caches', () => json(caches.current())),
-    open('/api/cache', ({ query }) => cacheDetail(query, detailSource(query))),
-    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),
-    open('/api/cache-index', () => json(index.current())),
-    open('/api/delivery-services', () => json(services.current())),
-    open('/api/incidents', ({ query }) =>
+    open('/api/overview', [], () => ({ ...json(overview(sharedCounts())), isPlain: true })),
+    open('/api/caches', CACHE_FILTERS, ({ query }) =>
+      hasFilter(query) ? filteredCacheTable(query, tableSource()) : json(caches.current()),
+    ),
+    open('/api/cache', ['name'], ({ query }) => cacheDetail(query, detailSource(query))),
+    open('/api/cache-history', ['cache'], ({ query }) =>
+      cacheHistory(query, served.recent, cdnHistory.trends),
+    ),
+    open('/api/cache-index', [], () => json(index.current())),
+    open('/api/delivery-services', [], () => json(services.current())),
+    open('/api/incidents', LIST_PARAMETERS, ({ query }) =>
       query.size === 0 ? json(incidents.current()) : incidentsReply(query, cdnHistory.log),
     ),
-    open('/api/changes', ({ query }) => changesReply(query, cdnHistory.log)),
-    open('/api/trends', () => json(trends.current())),
+    open('/api/changes', LIST_PARAMETERS, ({ query }) => changesReply(query, cdnHistory.log)),
+    open('/api/trends', [], () => json(trends.current())),
   ];
 }
 

@@ -106,6 +106,9 @@ describe('the table of caches', () => {
       heldFor: null,
       errorShare: null,
       typicalErrorShare: null,
+      downFamily: null,
+      isUnconfirmed: false,
+      peerReason: null,
     });
     assert.deepEqual(table.cachegroups, ['cg-1']);
   });
@@ -142,9 +145,7 @@ describe('the table of caches', () => {
     ['edge-5', 'unknown'],
     ['edge-6', 'unknown'],
   ];
-  for (const [name, state] of states) {
-    it(`${name} is ${state}`, () => assert.equal(row(name)['state'], state));
-  }
+  for (const [name, state] of states) it(`${name} is ${state}`, () => assert.equal(row(name).state, state));
 });
 
 describe('the detail of a cache', () => {

@@ -1,0 +1,148 @@
+/** Compares a cache with each limit that can take it down, for `limits` in `/api/cache`. */
+import type {
+  Comparator,
+  NetworkInterface,
+  Profile,
+  Threshold,
+} from '../../../common/traffic-ops/monitoring.ts';
+import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
+import {
+  firstViolation,
+  isBandwidthStat,
+  isComputedStat,
+  isTextualStat,
+  violation,
+} from '../../health/thresholds.ts';
+import { interfaceVitals, type Vitals } from '../../health/vitals.ts';
+import type { Outlier } from '../../peers/error-outliers.ts';
+import { currentVitals } from '../cache-statuses.ts';
+
+export interface Limit {
+  readonly kind: 'threshold' | 'maxBandwidth' | 'errors';
+  /** The statistic, the interface or the parameter. */
+  readonly name: string;
+  /** The healthy relation of `value` to `limit`. */
+  readonly comparator: Comparator;
+  /** JSON has no infinite numbers. */
+  readonly limit: number | 'inf' | '-inf';
+  readonly value: number | null;
+  /** The distance to the limit, which is negative beyond it. Null without a value or a finite limit. */
+  readonly margin: number | null;
+  /** `unknown` has no current value, and `not-checked` cannot take the cache down. */
+  readonly result: 'passes' | 'violated' | 'unknown' | 'not-checked';
+  /** The reason for `unknown` and `not-checked`, or a remark. */
+  readonly note: string | null;
+}
+
+export interface LimitContext {
+  readonly profile: Profile | null;
+  readonly statPolling: boolean;
+  readonly outlier: Outlier | null;
+}
+
+type Reading = number | { readonly result: 'unknown' | 'not-checked'; readonly note: string };
+
+const unknown = (note: string): Reading => ({ result: 'unknown', note });
+const notChecked = (note: string): Reading => ({ result: 'not-checked', note });
+
+const POLLED_ELSEWHERE = unknown('another monitor polls the cache');
+
+/** Returns the thresholds of the cache's profile, the `maxBandwidth` of its interfaces, and its limit on 5xx. */
+export function limitsOf(state: CacheState, context: LimitContext): readonly Limit[] {
+  const { server, protection, status } = state.monitored;
+  const limits = (context.profile?.thresholds ?? []).map((threshold) =>
+    compare('threshold', threshold, readStatistic(threshold.stat, state, context)),
+  );
+  for (const each of server.interfaces) {
+    if (each.maxBandwidth === null) continue;
+    const threshold = { stat: each.name, comparator: '<=', value: each.maxBandwidth } as const;
+    limits.push(compare('maxBandwidth', threshold, readInterface(each, state)));
+  }
+  if (protection !== undefined && protection.maxErrorPercent > 0) {
+    const threshold = {
+      stat: 'health.errors.max.percent',
+      comparator: '<=',
+      value: protection.maxErrorPercent,
+    } as const;
+    const limit = compare('errors', threshold, readErrorPercent(state, context));
+    const isTolerated = limit.result === 'violated' && context.outlier === null;
+    limits.push(
+      isTolerated
+        ? { ...limit, note: 'ejects the cache only if it stays far worse than its cachegroup' }
+        : limit,
+    );
+  }
+  if (status === 'REPORTED') return limits;
+  return limits.map((limit) => ({ ...limit, result: 'not-checked', note: `the cache is ${server.status}` }));
+}
+
+function compare(kind: Limit['kind'], threshold: Threshold, reading: Reading): Limit {
+  const { stat: name, comparator, value: bound } = threshold;
+  const limit = Number.isFinite(bound) ? bound : bound > 0 ? 'inf' : '-inf';
+  const fixed = { kind, name, comparator, limit } as const;
+  if (typeof reading !== 'number') return { ...fixed, value: null, margin: null, ...reading };
+  const below = bound - reading;
+  const margin =
+    comparator === '=' ? 0 - Math.abs(below) : comparator.startsWith('<') ? below : reading - bound;
+  const result = violation(threshold, reading) === null ? 'passes' : 'violated';
+  return { ...fixed, value: reading, margin: Number.isFinite(margin) ? margin : null, result, note: null };
+}
+
+function readStatistic(stat: string, state: CacheState, { statPolling }: LimitContext): Reading {
+  const { monitoredInterfaces, computedThresholds } = state.monitored;
+  if (isTextualStat(stat)) return notChecked('this statistic is not a number');
+  if (isBandwidthStat(stat) && monitoredInterfaces.length === 0)
+    return notChecked('the cache has no monitored interface');
+  if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
+  if (!isComputedStat(stat))
+    return statPolling
+      ? readPayload(stat, state)
+      : notChecked('it is a statistic of the payload, and stat_polling is false');
+  if (!computedThresholds.some((one) => one.stat === stat))
+    return notChecked('this monitor polls the cache for another group, so it would measure the distance');
+  return fromVitals(state, (vitals) => {
+    const queryTimeMs = Math.trunc(state.polls.health.goodDurationMs);
+    // No value equals NaN, so this yields the value that a verdict uses, unless a verdict skips the statistic.
+    const found = firstViolation([{ stat, comparator: '=', value: Number.NaN }], { vitals, queryTimeMs });
+    return (
+      found?.actual ??
+      notChecked(isBandwidthStat(stat) ? 'the speed of an interface is unknown' : 'the payload lacks it')
+    );
+  });
+}
+
+function readPayload(stat: string, { polls }: CacheState): Reading {
+  const value = polls.rawValues?.get(stat);
+  // A violation stays in force for a few failed polls.
+  if (polls.stat.last?.error && !polls.stat.isAnswering && polls.rawViolation?.stat !== stat)
+    return unknown('the last stat poll failed');
+  if (value === undefined) return unknown('no stat poll yet');
+  return value ?? notChecked('the payload has no number of this name');
+}
+
+function readInterface({ name, monitor }: NetworkInterface, state: CacheState): Reading {
+  if (!monitor) return notChecked('the interface is not monitored');
+  if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
+  return fromVitals(
+    state,
+    (vitals) => interfaceVitals(vitals, name)?.kbpsOut ?? unknown('the payload lacks this interface'),
+  );
+}
+
+function fromVitals(state: CacheState, read: (vitals: Vitals) => Reading): Reading {
+  const vitals = currentVitals(state);
+  if (vitals !== null) return read(vitals);
+  if (state.phase === 'unpollable') return unknown('the cache cannot be polled');
+  return unknown(state.polls.health.last?.error ? 'the last poll failed' : 'not polled yet');
+}
+
+function readErrorPercent(state: CacheState, { profile, statPolling, outlier }: LimitContext): Reading {
+  const share = outlier?.share ?? state.errorShare;
+  if (share !== null) return 100 * share;
+  const format = profile?.pollingFormat || 'astats';
+  if (format === 'vstats' || format === 'noop') return notChecked(`the format ${format} does not count 5xx`);
+  if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
+  if (format.startsWith('astats') && !statPolling)
+    return notChecked(`the format ${format} counts 5xx only in stat polls, and stat_polling is false`);
+  return unknown('it needs an available cache whose payload counts 5xx, and 100 responses');
+}
