@@ -3,12 +3,17 @@ import { MONITOR } from './config/arguments.ts';
 
 // Loading takes a few hundred ms, during which SIGHUP would end the process and SIGUSR1 would open Node's
 // debugger. Ignoring them is safe, because the config files and logs are opened later.
-process.on('SIGHUP', () => {});
-process.on('SIGUSR1', () => {});
+const ignore = (): void => {};
+process.on('SIGHUP', ignore);
+process.on('SIGUSR1', ignore);
 
 const args = process.argv.slice(2);
 try {
-  if (!handleHelpAndVersion(MONITOR, args)) {
+  if (args[0] === 'status') {
+    process.off('SIGHUP', ignore);
+    const { runStatus } = await import('./status/status.ts');
+    await runStatus(args.slice(1));
+  } else if (!handleHelpAndVersion(MONITOR, args)) {
     const { runMonitor } = await import('./program.ts');
     await runMonitor(args);
   }

@@ -52,8 +52,11 @@ describe('the image', () => {
     assert.match(read('app/docs/runbooks/TrafficMonitorsDown.md'), /^## What to do$/m);
   });
 
-  test('has no program except Node.js', () => {
-    assert.deepEqual(listPrograms(image), ['usr/local/bin/node']);
+  test('has no program except Node.js and the script that starts the monitor with it', () => {
+    assert.deepEqual(listPrograms(image), ['usr/local/bin/node', 'usr/local/bin/traffic-monitor']);
+    assert.match(read('usr/local/bin/traffic-monitor'), /^#!\/usr\/local\/bin\/node /);
+    const help = start(path.join(image, 'usr/local/bin/traffic-monitor'), 'status', '--help');
+    assert.match(help, /^usage: traffic-monitor status /);
   });
 
   test('has the licence of each of its parts', () => {

@@ -9,6 +9,12 @@ import { buildWithNode } from './build/with-node.ts';
 import { refusePrograms } from './image-programs.ts';
 
 const nodeInImage = 'usr/local/bin/node';
+const commandInImage = 'usr/local/bin/traffic-monitor';
+
+/** Makes `kubectl exec POD -- traffic-monitor status` work. The image has neither a shell nor `env`. */
+const command = `#!/${nodeInImage} --disable-sigusr1
+import('../../../app/monitor/main.js');
+`;
 
 /** The programs that pods start. Symlinks keep the `.ts` names of the sources working. */
 export const podPrograms = [
@@ -23,8 +29,9 @@ export async function writeImageFiles(target: string): Promise<void> {
   const app = path.join(target, 'app');
   await buildWithNode(app, podPrograms, path.join(target, nodeInImage));
   for (const name of podPrograms) fs.symlinkSync(`${path.basename(name)}.js`, path.join(app, `${name}.ts`));
+  fs.writeFileSync(path.join(target, commandInImage), command, { mode: 0o755 });
   setFileModes(target);
-  refusePrograms(target, [nodeInImage]);
+  refusePrograms(target, [nodeInImage, commandInImage]);
 }
 
 if (process.argv[1] === import.meta.filename) {

@@ -41,7 +41,7 @@ async function archiveOf(content: string): Promise<string> {
 /** Hashes the programs and the other inputs of the image. */
 function hashOf(app: string): string {
   const hash = createHash('sha256');
-  for (const file of ['Dockerfile', 'scripts/image-base.ts', 'package-lock.json'])
+  for (const file of ['Dockerfile', 'scripts/image-base.ts', 'scripts/image-files.ts', 'package-lock.json'])
     hash.update(fs.readFileSync(path.join(root, file)));
   for (const name of fs.readdirSync(app, { recursive: true, encoding: 'utf8' }).sort()) {
     // The build file contains a timestamp.

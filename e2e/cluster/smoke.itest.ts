@@ -5,6 +5,7 @@ import { reportTime } from '../../common/testing/timings.ts';
 import { routerServiceName } from '../../operator/resources/names.ts';
 import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
 import { chartFolder } from '../chart/helm.ts';
+import { commandsOf } from '../documents/runners.ts';
 import { kubernetesVersions } from '../tools/programs.ts';
 import { skipIfExternal } from './found/settings.ts';
 import { imageValues } from './image-name.ts';
@@ -119,6 +120,8 @@ async function installAndRemove(cluster: LocalCluster, cdn: SimulatedCdn): Promi
     deliveryServices.map(({ xmlId }) => `${xmlId} true`).sort(),
   );
 
+  await askForStatus(cluster, broken);
+
   assert.match(await cluster.helm.run(['test', 'tm', '--namespace', namespace]), /Succeeded/);
 
   await cluster.helm.run(['uninstall', 'tm', '--namespace', namespace, '--wait']);
@@ -127,4 +130,27 @@ async function installAndRemove(cluster: LocalCluster, cdn: SimulatedCdn): Promi
   const left = async (): Promise<readonly string[]> =>
     (await inventory(cluster)).filter((one) => !before.includes(one) && one !== definition);
   await until('all objects of the release to be gone', async () => (await left()).length === 0);
+}
+
+/** Runs the commands of docs/status.md in a monitor whose group does not poll the broken cache. */
+async function askForStatus(cluster: LocalCluster, broken: { readonly name: string }): Promise<void> {
+  for (const { text } of commandsOf('e2e/cluster/smoke.itest.ts')) {
+    const [, ...args] = text
+      .replace('tm-emea-0', 'tm-second-0')
+      .replace('traffic-control', cluster.namespace)
+      .replace('edge-london-01', broken.name)
+      .split(' ');
+    const wanted = args.includes(broken.name)
+      ? /^State: +down.*^Recent polls, measured by tm-first-0:/ms
+      : new RegExp(`^${broken.name} .* down .*500`, 'm');
+    let printed = '';
+    const isShown = async (): Promise<boolean> => {
+      // A cache is down, so the command exits with 1.
+      printed = await cluster
+        .kubectl(...args)
+        .catch(({ code, stdout, stderr }) => `${stdout}${stderr}exit ${code}`);
+      return wanted.test(printed) && printed.endsWith('exit 1');
+    };
+    await untilHolds(text, isShown, waitTimeoutMs, async () => printed);
+  }
 }

@@ -10,7 +10,7 @@ import { projectRoot, readProjectFile } from '../../scripts/project-files.ts';
 import type { BackgroundProgram } from '../api/background-program.ts';
 import { codeIn } from './markdown.ts';
 import { commandsOf } from './runners.ts';
-import { type Shell, startCommand } from './shell.ts';
+import { runCommands, type Shell, startCommand } from './shell.ts';
 
 /** The parts of the project that the programs need. */
 const linked = ['common', 'monitor', 'node_modules', 'package.json', 'sim'];
@@ -94,6 +94,11 @@ describe('without Kubernetes, as the documents say,', () => {
     });
     const monitor = await start('README.md', 'CrStates', () => answers('/publish/CrStates'));
     await start('docs/web-ui.md', 'events', async ({ logTail }) => /^data: /m.test(logTail));
+    const status = commandOf('docs/status.md')
+      .replace('traffic-monitor', 'node_modules/.bin/node monitor/main.ts')
+      .replace('http://tm-1.example.net', `http://127.0.0.1:${port} --timeout 120`);
+    // The exit code is 1 if the simulation has a cache down.
+    assert.ok(JSON.parse(await runCommands(`${status} || [ $? = 1 ]`, shell)).counts.all > 0);
     await monitor.stop(graceMs);
   });
 

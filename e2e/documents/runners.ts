@@ -45,7 +45,16 @@ const selections = {
     documents: ['docs/install.md'],
     programs: /^helm template /,
   },
-  'e2e/chart/kubectl.itest.ts': { form: 'block', documents: ['docs/kubectl.md'], programs: /^/ },
+  'e2e/chart/kubectl.itest.ts': {
+    form: 'block',
+    documents: ['docs/kubectl.md'],
+    programs: /^(?!kubectl exec )/,
+  },
+  'e2e/cluster/smoke.itest.ts': {
+    form: 'block',
+    documents: ['docs/status.md', 'docs/kubectl.md'],
+    programs: /^kubectl exec /,
+  },
   'e2e/chart/quick-start.itest.ts': {
     form: 'block',
     documents: ['README.md', 'helm/traffic-monitor/README.md'],
@@ -53,8 +62,8 @@ const selections = {
   },
   'e2e/documents/programs.itest.ts': {
     form: 'block',
-    documents: ['sim/README.md', 'README.md', 'docs/configuration.md', 'docs/web-ui.md'],
-    programs: /^(node_modules\/\.bin\/node|curl) /,
+    documents: ['sim/README.md', 'README.md', 'docs/configuration.md', 'docs/web-ui.md', 'docs/status.md'],
+    programs: /^(node_modules\/\.bin\/node|curl|traffic-monitor status) /,
   },
   'e2e/packages/rpm.itest.ts': {
     form: 'block',

@@ -1,0 +1,14 @@
+/** The exit codes of `traffic-monitor status`. They are public: see docs/status.md. */
+export const EXIT = { ok: 0, down: 1, usage: 2, noAnswer: 3, notReady: 4 } as const;
+
+export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
+
+/** Ends the command with a message for the user. */
+export class StatusError extends Error {
+  readonly exitCode: ExitCode;
+
+  constructor(exitCode: ExitCode, message: string) {
+    super(message);
+    this.exitCode = exitCode;
+  }
+}

@@ -1,0 +1,151 @@
+/** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
+import type { Limit } from '../ui/types.ts';
+import type { CacheReport } from './cache-report.ts';
+import { type CacheStatus, FLAGS } from './cache-rows.ts';
+import type { CdnReport, MonitorStatus } from './cdn-report.ts';
+import { age, amount, table, utc } from './terminal.ts';
+
+const NONE = '-';
+
+/** Returns the summary, and the table of the listed caches. */
+export function cdnLines(
+  { monitor, counts, caches }: CdnReport,
+  cachegroups: readonly string[],
+): readonly string[] {
+  const scope = cachegroups.length === 0 ? '' : ` in ${cachegroups.join(', ')}`;
+  const others = [
+    `${amount(counts.down)} down`,
+    ...(counts.out > 0 ? [`${amount(counts.out)} out of service`] : []),
+    ...(counts.unknown > 0 ? [`${amount(counts.unknown)} without a verdict`] : []),
+  ];
+  const flags = FLAGS.filter((flag) => counts[flag] > 0).map((flag) => `${amount(counts[flag])} ${flag}`);
+  const totals = `${amount(counts.available)} of ${amount(counts.all)} caches${scope} available, ${others.join(', ')}`;
+  const summary = `CDN ${monitor.cdn}, seen by ${monitor.name}: ${totals}${flags.length === 0 ? '' : ` (${flags.join(', ')})`}`;
+  const rows = caches.map((cache) => [
+    cache.name,
+    cache.cachegroup,
+    stateText(cache),
+    cache.since === null ? NONE : utc(cache.since.timeMs),
+    cache.since === null ? NONE : age(cache.since, monitor.nowMs),
+    cache.state === 'out' ? outReason(cache) : brief(cache.reason),
+  ]);
+  return [
+    ...notices(monitor),
+    // "0 down" would be good news from a monitor that knows nothing.
+    ...(counts.all === 0 && monitor.notReady !== null ? [] : [summary]),
+    ...section(null, ['CACHE', 'CACHEGROUP', 'STATE', 'SINCE', 'FOR', 'REASON'], rows),
+  ];
+}
+
+/** Returns the details of one cache. */
+export function cacheLines(report: CacheReport): readonly string[] {
+  const { monitor, cache, measuredBy, limits, verdicts, polls, changes, notes } = report;
+  const { since } = cache;
+  const measured = measuredBy === null ? '' : `, measured by ${measuredBy}`;
+  const upOrDown = (isUp: boolean | null, exists = true): string =>
+    isUp === null || !exists ? NONE : isUp ? 'up' : 'down';
+  return [
+    ...notices(monitor),
+    ...table([
+      [
+        'Cache:',
+        `${cache.name} (${cache.fqdn}), ${cache.type} in ${cache.cachegroup}, profile ${cache.profile}`,
+      ],
+      ['State:', `${stateText(cache)}, seen by ${monitor.name}`],
+      [
+        'Since:',
+        since === null
+          ? 'unknown'
+          : `${utc(since.timeMs)}${since.isLonger ? ' or earlier' : ''} (${age(since, monitor.nowMs)})`,
+      ],
+      ['Reason:', cache.state === 'out' ? outReason(cache) : cache.reason],
+      ...notes.map((note) => ['Note:', note]),
+    ]),
+    ...(limits.length === 0 ? ['', 'It has no thresholds.'] : []),
+    ...section(
+      `Thresholds${measured}`,
+      ['NAME', 'HEALTHY IF', 'VALUE', 'MARGIN', 'RESULT'],
+      limits.map(limitRow),
+    ),
+    ...section(
+      'Verdicts',
+      ['MONITOR', 'VERDICT', 'IPV4', 'IPV6', 'REASON'],
+      verdicts.map((one) => [
+        one.from === null ? one.name : `${one.name} (from ${one.from})`,
+        upOrDown(one.isAvailable),
+        upOrDown(one.ipv4Available, cache.hasIpv4),
+        upOrDown(one.ipv6Available, cache.hasIpv6),
+        brief(one.reason),
+      ]),
+    ),
+    ...section(
+      `Recent polls${measured}`,
+      ['TIME', 'POLL', 'VERDICT', 'MS', 'LOADAVG', 'KBPS'],
+      polls.map((poll) => [
+        utc(poll.timeMs),
+        poll.isAnswered ? 'answered' : 'failed',
+        upOrDown(poll.isAvailable),
+        amount(poll.durationMs),
+        ...[poll.loadAverage, poll.kbpsOut].map((value) => (poll.isAnswered ? amount(value) : NONE)),
+      ]),
+    ),
+    ...section(
+      'Recent changes',
+      ['TIME', 'CHANGE', 'REASON'],
+      changes.map(({ timeMs, kind, reason }) => [utc(timeMs), kind, brief(reason)]),
+    ),
+  ];
+}
+
+const notices = ({ name, notReady, warnings }: MonitorStatus): readonly string[] => [
+  ...(notReady === null
+    ? []
+    : [`NOT READY: routers get 503 from ${name}, and its states may be incomplete or old: ${notReady}`]),
+  ...warnings.map((warning) => `Warning: ${warning}`),
+];
+
+const section = (
+  title: string | null,
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+): readonly string[] =>
+  rows.length === 0 ? [] : ['', ...(title === null ? [] : [`${title}:`]), ...table([head, ...rows])];
+
+const stateText = ({ state, flags }: CacheStatus): string =>
+  flags.length === 0 ? state : `${state} (${flags.join(', ')})`;
+
+/** The monitor's own text, `ADMIN_DOWN - available`, reads as if the cache were in use. */
+function outReason({ status, reason }: CacheStatus): string {
+  const polls = / - available/.test(reason)
+    ? '; it answers polls'
+    : / - unavailable/.test(reason)
+      ? '; its polls fail'
+      : '';
+  return `out of service: ${status} in Traffic Ops${polls}`;
+}
+
+/** Drops what a row shows anyway, and the interfaces that every failed poll lacks. */
+const brief = (reason: string): string =>
+  reason
+    .replace(/^REPORTED - /, '')
+    .replace(
+      /\bid \S+ url \S+ fetch error: (?:Get "[^"]*": )?(.*?)(?:; \S+: not found in polled data)*(?=; down over|$)/,
+      '$1',
+    );
+
+const UNITS: Readonly<Record<Limit['kind'], string>> = { threshold: '', maxBandwidth: ' kbps', errors: ' %' };
+
+function limitRow({ kind, name, comparator, limit, value, margin, result, note }: Limit): readonly string[] {
+  const show = (number: number | string | null): string =>
+    number === null ? NONE : `${typeof number === 'number' ? amount(number) : number}${UNITS[kind]}`;
+  const hasShare = typeof limit === 'number' && limit > 0 && value !== null && comparator !== '=';
+  const share = hasShare ? ` (at ${amount(Math.round((100 * value) / limit))} % of the limit)` : '';
+  const word = result === 'violated' ? 'VIOLATED' : result.replace('-', ' ');
+  return [
+    kind === 'maxBandwidth' ? `maxBandwidth of ${name}` : name,
+    `${comparator} ${show(limit)}`,
+    show(value),
+    `${show(margin)}${share}`,
+    note === null ? word : `${word}: ${note}`,
+  ];
+}

@@ -1,0 +1,188 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { httpServer } from '../testing/servers.ts';
+import { askStatus } from './status.ts';
+import { age } from './terminal.ts';
+import { fakeMonitor, NOW_MS, type Row, statusAt } from './testing/fake-monitor.ts';
+
+const REFUSED =
+  'id e url http://e/ fetch error: Get "http://e/": connection refused; bond0: not found in polled data';
+
+const caches: readonly Row[] = [
+  { name: 'admin', status: 'ADMIN_DOWN', state: 'down', reason: 'ADMIN_DOWN - available', isLonger: true },
+  { name: 'dead', state: 'down', reason: `REPORTED - ${REFUSED}` },
+  { name: 'fine', cachegroup: 1 },
+  { name: 'half', downFamily: 'ipv6' },
+  { name: 'held', state: 'down', heldFor: 'overload', reason: 'REPORTED - held until 04:06:00 UTC' },
+  { name: 'kept', keptBy: 'cdn', reason: 'REPORTED - kept available' },
+  { name: 'new', state: 'unknown', sinceMs: null, reason: '' },
+  { name: 'old', isUnconfirmed: true },
+  { name: 'vetoed', state: 'down', peerReason: 'REPORTED - gone; reported by tm-2' },
+];
+
+const detail = {
+  name: 'dead',
+  fqdn: 'dead.test',
+  cachegroup: 'london',
+  profile: 'EDGE1',
+  own: null,
+  hasIpv4: true,
+  isPolledHere: true,
+  thresholds: [],
+};
+
+describe('status without a cache', () => {
+  it('lists everything that is not simply available, failures first', async (t) => {
+    const event = { name: 'half', time: NOW_MS / 1000 - 30, isAvailable: true, ipv6Available: false };
+    const events = [{ ...event, description: 'Protocol (IPv6) REPORTED - no route (health) ' }];
+    const status = await statusAt(t, fakeMonitor(caches, { '/publish/EventLog': { events } }));
+    const stdout = `CDN my-cdn, seen by tm-1: 4 of 9 caches available, 3 down, 1 out of service, 1 without a verdict (1 held, 1 kept, 1 ipv6-down, 1 unconfirmed)
+
+CACHE   CACHEGROUP  STATE                    SINCE                 FOR    REASON
+dead    london      down                     2026-05-07T04:03:01Z  2m5s   connection refused
+held    london      down (held)              2026-05-07T04:03:01Z  2m5s   held until 04:06:00 UTC
+vetoed  london      down                     2026-05-07T04:03:01Z  2m5s   gone; reported by tm-2
+new     london      unknown                  -                     -      no verdict yet
+half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    down over IPv6: no route
+kept    london      available (kept)         2026-05-07T04:03:01Z  2m5s   kept available
+old     london      available (unconfirmed)  2026-05-07T04:03:01Z  2m5s   available
+admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of service: ADMIN_DOWN in Traffic Ops; it answers polls
+`;
+    assert.deepEqual(await status(), { exitCode: 1, stdout, stderr: '' });
+  });
+
+  for (const [args, names, exitCode] of [
+    ['--state OUT,kept', 'kept admin', 0],
+    ['--state held --state unknown', 'held new', 1],
+    ['--cachegroup Paris', '', 0],
+    ['--cachegroup paris --all', 'fine', 0],
+  ] as const)
+    it(`${args} lists "${names}", and exits with ${exitCode}`, async (t) => {
+      const outcome = await (await statusAt(t, fakeMonitor(caches)))('--json', ...args.split(' '));
+      const listed = JSON.parse(outcome.stdout).caches.map(({ name }: Row) => name);
+      assert.deepEqual([listed.join(' '), outcome.exitCode], [names, exitCode]);
+    });
+
+  it('gives no good news from a monitor that knows nothing yet', async (t) => {
+    const overview = { closedBecause: 'no config yet', trafficOpsError: 'refused', snapshot: null };
+    const status = await statusAt(t, fakeMonitor([], { '/api/overview': overview }));
+    const { exitCode, stdout } = await status('--cachegroup', 'london');
+    assert.match(stdout, /^NOT READY: .*: no config yet\nWarning: Traffic Ops: refused\n$/);
+    assert.deepEqual([exitCode, (await status('dead')).exitCode], [4, 4]);
+  });
+
+  it('is not ready without a quorum', async (t) => {
+    const status = await statusAt(t, fakeMonitor(caches, { '/api/overview': { quorumProblem: 'no peers' } }));
+    const { exitCode, stdout } = await status();
+    assert.match(`${exitCode} ${stdout}`, /^4 NOT READY: .*no peers\nCDN my-cdn/);
+  });
+});
+
+describe('status of a cache', () => {
+  it('says where the values are if no monitor that polls the cache answers', async (t) => {
+    const { port } = await httpServer(t, (request) => request.socket.destroy());
+    const members = [{ name: 'tm-2', host: '127.0.0.1', port }];
+    const groups = [
+      { name: 'emea', cachegroups: ['london'], members, reachable: false },
+      {
+        name: 'apac',
+        cachegroups: ['london'],
+        members: [{ ...members[0], name: 'url' }],
+        reachable: true,
+        site: true,
+      },
+    ];
+    const routes = {
+      '/api/cache': { ...detail, isPolledHere: false },
+      '/api/monitor-groups': { mode: 'distributed', groups },
+    };
+    const { exitCode, stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('DEAD');
+    assert.match(stdout, /^Warning: these monitor groups do not answer: emea$/m);
+    assert.match(
+      stdout,
+      /^Note: .*\(asked: tm-2\); run this command on a monitor of group emea or site apac$/m,
+    );
+    assert.equal(exitCode, 1);
+  });
+
+  for (const [args, message] of [
+    ['haled', /^CDN my-cdn has no cache "haled"; did you mean held\?/],
+    ['dead.cdn.test', /did you mean dead\?/],
+    ['something-else', /--all lists the caches/],
+    ['--cachegroup londn', /no caches in a cachegroup "londn"; did you mean london\?/],
+    ['--state up', /^--state is "up": must be one of down, /],
+    ['--what', /^Unknown option '--what'; see --help/],
+    ['a b', /^name one cache/],
+    ['dead --all', /do not work with the name of a cache/],
+    ['--timeout 0', /^--timeout is "0"/],
+    ['--url ftp://user:secret@127.0.0.1', /^--url is "ftp:\/\/127.0.0.1"/],
+  ] as const)
+    it(`${args} is a mistake`, async (t) => {
+      const known = caches.filter(({ name }) => name !== 'half');
+      const { exitCode, stdout, stderr } = await (await statusAt(t, fakeMonitor(known)))(...args.split(' '));
+      assert.match(stderr, message);
+      assert.deepEqual([exitCode, stdout], [2, '']);
+    });
+});
+
+it('no text from a monitor reaches the terminal as a control code', async (t) => {
+  const bad = 'x\u001b[2J\u009b\u202e\u007f\r\nforged\u{e0001}';
+  const routes = {
+    '/api/overview': { cdn: bad, trafficOpsError: bad },
+    '/api/cache': { ...detail, profile: bad },
+  };
+  const status = await statusAt(t, fakeMonitor([{ name: bad, state: 'down', reason: bad }], routes));
+  for (const args of [[], [bad], ['x'], ['--json'], [bad, '--json']]) {
+    const { stdout, stderr } = await status(...args);
+    assert.match(stdout + stderr, /^[\n -~]*x\\u001b\[2J[\n -~]*$/);
+    assert.doesNotMatch(stdout + stderr, /^forged/m);
+  }
+  assert.equal(JSON.parse((await status('--json')).stdout).caches[0].reason, bad);
+});
+
+describe('a monitor without a usable answer', () => {
+  for (const [status, body, message] of [
+    [404, '404 page not found', /api\/overview: status 404 .*not the Go one/],
+    [200, '<html>', /unexpected answer \(<html>\)/],
+    [200, 'null', /unexpected answer/],
+    [200, '{"closedBecause":null,"groups":1}', /^cannot interpret/],
+    [401, '', /put a user and password in --url/],
+    [503, 'busy', /try again/],
+  ] as const)
+    it(`status ${status} with "${body}" exits with 3`, async (t) => {
+      const { exitCode, stderr } = await (
+        await statusAt(t, (_, response) => response.writeHead(status).end(body))
+      )();
+      assert.match(stderr, message);
+      assert.equal(exitCode, 3);
+    });
+
+  it('gets only the time of --timeout, even in the middle of a body', async (t) => {
+    const status = await statusAt(t, (_, response) => response.write('{'));
+    const { exitCode, stderr } = await status('--timeout', '0.05');
+    assert.match(`${exitCode} ${stderr}`, /^3 .*no complete answer in time/);
+  });
+
+  it('gets the path and the password of --url, which is never shown', async (t) => {
+    const { port } = await httpServer(t, ({ headers }, response) =>
+      response.writeHead(404).end(headers.authorization ? 'known' : ''),
+    );
+    const { stderr } = await askStatus([
+      '--url',
+      `http://user:secret@127.0.0.1:${port}/tm`,
+      '--timeout',
+      '600',
+    ]);
+    assert.ok(
+      stderr.startsWith(`cannot read http://127.0.0.1:${port}/tm/api/overview: status 404 (known)`),
+      stderr,
+    );
+  });
+});
+
+it('an age has its two largest units', () => {
+  const ages = [-5, 59, 60, 3725, 90_000].map((seconds) =>
+    age({ timeMs: 0, isLonger: false }, seconds * 1000),
+  );
+  assert.deepEqual(ages, ['0s', '59s', '1m0s', '1h2m', '1d1h']);
+});
