@@ -7,7 +7,7 @@ import { FAILED, PASSED } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { clientConnections, fastestInterfaceKbps, resultTimeMs } from './sample-values.ts';
 import { Streak } from './streak.ts';
-import { firstRawViolation, parseStatNumber, type Violation } from './thresholds.ts';
+import { firstRawViolation, rawStat, type Violation } from './thresholds.ts';
 import type { Averaging } from './traffic-window.ts';
 import type { PollEvaluation } from './verdict.ts';
 import { computeVitals, type Vitals } from './vitals.ts';
@@ -155,7 +155,7 @@ export class LocalPolls implements PollResults {
   /** `fall` and `rise` count stat polls here, because health polls only repeat the result. */
   #checkRawThresholds({ rawThresholds, protection }: MonitoredCache, { stats }: Sample): void {
     const found = firstRawViolation(rawThresholds, stats);
-    const values = rawThresholds.map(({ stat }) => [stat, parseStatNumber(stats.get(stat))] as const);
+    const values = rawThresholds.map(({ stat }) => [stat, rawStat(stat, stats)] as const);
     this.rawValues = values.length === 0 ? null : new Map(values);
     if (protection !== undefined) {
       const [from, to] = [this.rawViolation === null ? PASSED : FAILED, found === null ? PASSED : FAILED];

@@ -3,7 +3,7 @@ import type { ProfileName } from '../../common/ids.ts';
 import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
 import type { Sample } from '../parse/sample.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import { parseStatNumber } from './thresholds.ts';
+import { rawStat } from './thresholds.ts';
 
 /** A cache that has just started may lack a statistic, so the warning waits for this many responses. */
 const RESPONSES_BEFORE_WARNING = 30;
@@ -32,7 +32,7 @@ export class MissingStatistics {
     if (rawThresholds.length === 0) return;
     const checked = this.#checked(server.profile, rawThresholds);
     if (checked.missing.length === 0) return;
-    checked.missing = checked.missing.filter(({ stat }) => parseStatNumber(stats.get(stat)) === null);
+    checked.missing = checked.missing.filter(({ stat }) => rawStat(stat, stats) === null);
     if (++checked.responses < RESPONSES_BEFORE_WARNING) return;
     for (const { stat } of checked.missing) {
       this.#warn(

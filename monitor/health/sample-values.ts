@@ -16,9 +16,9 @@ export function resultTimeMs(sample: Sample, endMs: number): number {
   return claimed !== null && claimed > 0 && claimed <= MAX_TIME_MS ? claimed : endMs;
 }
 
-/** Returns when the sample's counters were read, for rates (D150). `monotonicMs` is the end of the poll. */
+/** Returns when the counters of the sample's statistics were read, for rates (D150). `monotonicMs` is the end of the poll. */
 export const countersReadMs = (sample: Sample, monotonicMs: number): number =>
-  sample.isLive === true ? monotonicMs : resultTimeMs(sample, monotonicMs);
+  sample.isLive === true || sample.hasLiveStats === true ? monotonicMs : resultTimeMs(sample, monotonicMs);
 
 /**
  * Returns the current client connections, or null if the sample lacks them, as astats health polls do. A

@@ -2,6 +2,7 @@
 import type { Comparator, Threshold } from '../../common/traffic-ops/monitoring.ts';
 import { withSign } from '../parse/numbers.ts';
 import type { PayloadStats } from '../parse/payload-stats.ts';
+import { nameInVersion10 } from './renamed-stats.ts';
 import { isSpeedUnknown, type Load, type Vitals } from './vitals.ts';
 
 /** A threshold, with the value that does not pass it. */
@@ -26,12 +27,16 @@ export function firstViolation(
 /** Like `firstViolation`, for payload statistics. A missing or non-numeric statistic violates nothing. */
 export function firstRawViolation(thresholds: readonly Threshold[], stats: PayloadStats): Violation | null {
   for (const threshold of thresholds) {
-    const value = parseStatNumber(stats.get(threshold.stat));
+    const value = rawStat(threshold.stat, stats);
     const found = value === null ? null : violation(threshold, value);
     if (found !== null) return found;
   }
   return null;
 }
+
+/** Returns the number that a threshold on a payload statistic checks. It survives a cache's upgrade to version 10. */
+export const rawStat = (stat: string, stats: Pick<PayloadStats, 'get'>): number | null =>
+  parseStatNumber(stats.get(stat) ?? stats.get(nameInVersion10(stat)));
 
 const PASSES: Readonly<Record<Comparator, (value: number, limit: number) => boolean>> = {
   '=': (value, limit) => value === limit,

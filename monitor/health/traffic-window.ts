@@ -27,6 +27,8 @@ export interface Reading {
   readonly stampMs: number | null;
   /** True if the cache read the counters for this request. Otherwise only `stampMs` gives their age. */
   readonly isLive: boolean;
+  /** True if some counters may still be those of the refresh before `stampMs`. */
+  readonly isRefreshing?: boolean | undefined;
   readonly missedPolls: number;
 }
 
@@ -106,7 +108,7 @@ export class TrafficWindow {
     this.#width = BYTES + interfaces.length;
     this.#bytesOut = first.bytesOut;
     this.#seenMs = first.arrivedMs;
-    this.#time = this.#timeOf(first);
+    this.#time = this.#timeOf(first.isRefreshing ? { ...first, stampMs: null, isLive: false } : first);
     this.#requestedMs = first.requestedMs;
     this.#restart();
   }
@@ -125,8 +127,9 @@ export class TrafficWindow {
     const hasCounters = anyCounter(bytesOut, before, (now) => now !== 0n);
     // A restart may come just before a refresh, and its zeros may last as long again.
     const idleAfterMs = hasCounters || !this.hasSent ? MAX_COUNTER_AGE_MS : 2 * MAX_COUNTER_AGE_MS;
+    const isPartial = reading.isRefreshing && anyCounter(bytesOut, before, (now, last) => now === last);
     // A slow response proves only that the counters had not changed when it was requested.
-    if (!hasChanged && requestedMs - this.#seenMs < idleAfterMs) {
+    if ((!hasChanged || isPartial) && requestedMs - this.#seenMs < idleAfterMs) {
       if (stampMs === null && hasCounters) this.#markNotLive();
       this.#requestedMs = requestedMs;
       return;

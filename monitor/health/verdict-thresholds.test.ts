@@ -193,3 +193,21 @@ describe('a computed stat', () => {
     });
   }
 });
+
+describe('a threshold on a longer load average', () => {
+  const thresholds = [limit('<', 20, 'loadavg5'), limit('<', 10, 'loadavg15')];
+  const table: readonly [five: number, fifteen: number, reason: string | null][] = [
+    [19, 9, null],
+    [21, 9, 'loadavg5 too high (21.00 > 20.00)'],
+    [19, 11, 'loadavg15 too high (11.00 > 10.00)'],
+    [Number.NaN, Number.NaN, null],
+  ];
+  for (const [five, fifteen, reason] of table) {
+    it(`gives ${reason} for ${five} and ${fifteen}`, () => {
+      const timing = { timeMs: 0, monotonicMs: 0, durationMs: 0, missedPolls: 0 };
+      const sample = sampleOf({ loadAverages: [99, five, fifteen] });
+      const found = computeVitals(sample, timing, [], null, { polls: 1, error: 1 });
+      assert.equal(textOf(firstViolation(thresholds, { vitals: found, queryTimeMs: 0 })), reason);
+    });
+  }
+});

@@ -137,6 +137,7 @@ function readingOf(sample: Sample, timing: PollTiming, monitored: Interfaces): R
     // The `system_stats` plugin may add its own timestamp to counters that were read later (D150).
     stampMs: isLive === true || timestampMs === null || timestampMs <= 0 ? null : timestampMs,
     isLive: refreshMs === 0,
+    isRefreshing: sample.isRefreshing,
     missedPolls: timing.missedPolls,
   };
 }

@@ -1,6 +1,6 @@
 import { quotable, Unreadable } from './unreadable.ts';
 
-type BodyKind = 'json' | 'csv';
+export type BodyKind = 'json' | 'csv';
 
 const BODY_KINDS: ReadonlyMap<string, BodyKind> = new Map<string, BodyKind>([
   ['', 'json'],

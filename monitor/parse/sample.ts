@@ -25,6 +25,10 @@ export interface Sample {
    * read for this response or at `timestampMs`.
    */
   readonly refreshMs?: number;
+  /** The statistics were read for this response, so `timestampMs` dates only the interface counters. */
+  readonly hasLiveStats?: true;
+  /** The cache was reading its interface counters, so some of them may be older than `timestampMs`. */
+  readonly isRefreshing?: boolean;
   /** All other statistics, under their raw names (without the `ats.` prefix). */
   readonly stats: PayloadStats;
 }

@@ -3,9 +3,10 @@ import { keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
 import { STEP_ITEMS, type Work } from '../../common/work.ts';
 import { readCacheBody } from './cache-body.ts';
-import { bodyKind } from './content-type.ts';
+import { type BodyKind, bodyKind } from './content-type.ts';
 import { readCsvLines } from './csv-lines.ts';
 import type { FlatMember } from './fast-json/shape-memory.ts';
+import { healthExcerpt } from './health-excerpt.ts';
 import { MAX_INTERFACES } from './limits.ts';
 import { digitsEnd, floatFromText, uint64FromText } from './numbers.ts';
 import { PayloadFields } from './payload-fields.ts';
@@ -20,7 +21,7 @@ import {
 import type { InterfaceCounters, Payload, Sample } from './sample.ts';
 import { readShaped, shapesFor } from './shaped-payload.ts';
 import { UNKNOWN_SPEED, wholeSpeed } from './speed.ts';
-import { timestampOf } from './timestamp.ts';
+import { RESPONSE_TIME_STAT, timestampOf } from './timestamp.ts';
 import { quotable, TooLarge, typeName, Unreadable, withErrorPrefix } from './unreadable.ts';
 
 export const statsOverHttp = payloadFormat('stats_over_http', readStatsOverHttp);
@@ -28,9 +29,24 @@ export const statsOverHttp = payloadFormat('stats_over_http', readStatsOverHttp)
 /** The interval at which `system_stats` reads the interfaces. */
 const REFRESH_MS = 5000;
 
+/** `system_stats` sets its timestamp first, and then takes up to this long to read the interfaces. */
+const REFRESHING_MS = 100;
+
 function* readStatsOverHttp(payload: Payload): Work<Sample> {
-  const { cache, body, contentType } = payload;
+  const { cache, body, contentType, isHealthPoll } = payload;
   const kind = bodyKind(contentType, 'statsOverHTTP');
+  const excerpt = isHealthPoll === true ? healthExcerpt(body, kind) : null;
+  try {
+    if (excerpt !== null) return yield* readSample({ cache, body: excerpt, contentType }, kind);
+  } catch (error) {
+    // Only the whole payload gives the right reason.
+    if (!(error instanceof Unreadable)) throw error;
+  }
+  return yield* readSample(payload, kind);
+}
+
+function* readSample(payload: Payload, kind: BodyKind): Work<Sample> {
+  const { cache, body } = payload;
   const global = yield* kind === 'json' ? readJson(payload) : readCsv(body);
   const loadAverages = withErrorPrefix(
     () => `Error parsing loadavg for cache '${cache}': `,
@@ -41,7 +57,11 @@ function* readStatsOverHttp(payload: Payload): Work<Sample> {
   const { stats } = global;
   const timestampMs = timestampOf(stats);
   const refreshMs = timestampMs === null ? REFRESH_MS : 0;
-  return { loadAverages, interfaces, notAvailable: false, timestampMs, refreshMs, stats };
+  const sample = { loadAverages, interfaces, notAvailable: false, timestampMs, refreshMs, stats };
+  // Only Traffic Server 10 and later send the time of the response.
+  const nowMs = timestampOf(stats, RESPONSE_TIME_STAT);
+  if (nowMs === null || timestampMs === null) return sample;
+  return { ...sample, hasLiveStats: true, isRefreshing: Math.abs(nowMs - timestampMs) < REFRESHING_MS };
 }
 
 /** The `global` table of a stats_over_http payload, written as JSON or as CSV. */

@@ -6,6 +6,7 @@ import { until } from '../../common/testing/waiting.ts';
 import type { CacheServer } from '../../common/traffic-ops/monitoring.ts';
 import { finish } from '../../common/work.ts';
 import { statusText } from '../health/status-text.ts';
+import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
 import { readReportLine } from '../stats/report-lines.ts';
 import { measuring } from '../stats/testing/measured.ts';
@@ -185,4 +186,28 @@ it('stat polls measure 5xx from the delivery services if the payload has no tota
   apply({ port, ...at('127.0.0.1') });
   await until('there is a share', () => states.get(edge1)?.errorShare != null);
   assert.equal(states.get(edge1)?.errorShare, 0.25);
+});
+
+it('astats with system_stats keeps one shape for health polls and one for stat polls', async (t) => {
+  const system = {
+    'inf.name': 'bond0',
+    'proc.net.dev': 'bond0:1 1 0 0 0 0 0 0 1',
+    'proc.loadavg': '0 0 0 1/1 1',
+  };
+  const { port } = await httpServer(t, ({ url = '' }, response) => {
+    const length = url.includes('application=system') ? 120 : 300;
+    const ats = Object.fromEntries(
+      Array.from({ length }, (_, index) => [`plugin.system_stats.${index}`, index]),
+    );
+    response.end(JSON.stringify({ ats, system }));
+  });
+  const learn = t.mock.method(ShapeMemory.prototype, 'learn');
+  const { states, apply } = pollingOf(t);
+  apply({ ...at('127.0.0.1'), port });
+  const state = states.get(edge1) ?? assert.fail();
+  await until(
+    'several polls of each kind',
+    () => state.polls.health.goodPolls > 5 && state.polls.stat.goodPolls > 5,
+  );
+  assert.equal(learn.mock.callCount(), 2);
 });

@@ -1,4 +1,4 @@
-import { createGunzip, type Gunzip, gunzipSync } from 'node:zlib';
+import { constants, createGunzip, type Gunzip, gunzipSync } from 'node:zlib';
 import type { BodyBudget, BodyHolder } from './body-budget.ts';
 import { BodyLimitError, ResponseError } from './fetch-failure.ts';
 
@@ -82,7 +82,10 @@ export class ReceivedBody {
     const claimedBytes = gzipped.length < 4 ? 0 : gzipped.readUInt32LE(gzipped.length - 4);
     if (Math.max(gzipped.length, claimedBytes) > SYNC_GUNZIP_BYTES) return false;
     try {
-      this.#buffer = gunzipSync(gzipped, { maxOutputLength: Math.min(SYNC_GUNZIP_BYTES, this.#limitBytes) });
+      const maxOutputLength = Math.min(SYNC_GUNZIP_BYTES, this.#limitBytes);
+      // If the result fits into one chunk, zlib need not copy it.
+      const chunkSize = claimedBytes + constants.Z_MIN_CHUNK;
+      this.#buffer = gunzipSync(gzipped, { maxOutputLength, chunkSize });
       this.#size = this.#buffer.length;
       return true;
     } catch {

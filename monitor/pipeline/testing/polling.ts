@@ -7,7 +7,14 @@ import type { AvailabilityEvent } from '../../health/events.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { pollingParameters } from '../../poll/polling-parameters.ts';
 import { Statistics } from '../../stats/statistics.ts';
-import { cacheServer, networkInterface, sample, settings, snapshotOf } from '../../testing/configs.ts';
+import {
+  cacheServer,
+  networkInterface,
+  sample,
+  settings,
+  snapshotOf,
+  profile as usualProfile,
+} from '../../testing/configs.ts';
 import { planHealth } from '../cache-plan.ts';
 import { PollProcessor } from '../poll-processor.ts';
 import type { PollReview } from '../poll-review.ts';
@@ -60,13 +67,16 @@ export function pollingOf(
   /** Applies a snapshot with this cache. The first poll is sent after the test yields to the event loop. */
   const apply = (
     changes: Partial<CacheServer>,
-    { isOwn = true, intervalMs = 10, protection = {} } = {},
+    { isOwn = true, intervalMs = 10, protection = {}, profile = usualProfile() } = {},
   ): void => {
     const deliveryServices = [demo];
     const cache = cacheServer(edge1, { deliveryServices, ...changes });
-    const snapshot = snapshotOf({ caches: [cache], deliveryServices });
+    const snapshot = snapshotOf({
+      caches: [cache],
+      profiles: [{ ...profile, protection }],
+      deliveryServices,
+    });
     const { monitoring } = snapshot;
-    for (const profile of monitoring.profiles.values()) Object.assign(profile, { protection });
     const { health, targets } = planHealth(snapshot, monitor);
     const parameters = {
       ...pollingParameters(monitoring),

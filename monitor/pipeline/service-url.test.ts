@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Fields } from '../../common/json/fields.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { pollingProblem } from '../../common/traffic-ops/cache-probes.ts';
+import { decodeProfile } from '../../common/traffic-ops/decode-servers.ts';
+import type { Profile } from '../../common/traffic-ops/monitoring.ts';
+import { ExtraPolls } from '../distributed/extra-polls.ts';
+import type { ExtraPollResult } from '../distributed/verdicts/probes.ts';
+import { statusText } from '../health/status-text.ts';
+import { planTarget, sameTarget, statTarget } from '../poll/poll-targets.ts';
+import { monitorConfigParts } from '../serve/config-documents.ts';
+import { cacheServer, settings, snapshotOf, statesOf } from '../testing/configs.ts';
+import { httpServer } from '../testing/servers.ts';
+import { planHealth } from './cache-plan.ts';
+import { at, edge1, pollingOf } from './testing/polling.ts';
+
+const profileWith = (parameters: Readonly<Record<string, unknown>>): Profile =>
+  decodeProfile(
+    new Fields(
+      { name: 'EDGE1', parameters: { 'health.polling.url': 'http://${hostname}/_astats', ...parameters } },
+      '',
+    ),
+  );
+
+const cache = cacheServer(edge1, at('192.0.2.1/24', '2001:db8::1/64'));
+const snapshotWith = (parameters: Readonly<Record<string, unknown>>) =>
+  snapshotOf({ caches: [cache], profiles: [profileWith(parameters)] });
+
+function targetWith(url: string) {
+  const target = planTarget(cache, snapshotWith({ 'health.service.url': url }).monitoring, 'both');
+  return typeof target === 'string' ? assert.fail(target) : target;
+}
+
+describe('health.service.url', () => {
+  it('has the placeholders and the port of the polling URL, and keeps its query', () => {
+    const target = targetWith(' http://${hostname}/${interface_name}?application= ');
+    for (const { probes } of [target, statTarget(target)]) {
+      assert.deepEqual(
+        probes.map(({ service }) => service),
+        ['192.0.2.1', '[2001:db8::1]'].map((host) => ({ url: `http://${host}:80/bond0?application=` })),
+      );
+    }
+  });
+
+  it('keeps its credentials out of the URL and of /api/monitor-config', () => {
+    const url = 'http://a:secret@${hostname}:81/';
+    const service = { url: 'http://192.0.2.1:81/', authorization: `Basic ${btoa('a:secret')}` };
+    assert.deepEqual(targetWith(url).probes[0]?.service, service);
+    const served = [...monitorConfigParts(snapshotWith({ 'health.service.url': url }).monitoring)].join('');
+    assert.ok(served.includes('"health.service.url":"http://${hostname}:81/"'), served);
+  });
+
+  it('makes a new target when it changes', () => {
+    const target = targetWith('http://a:b@${hostname}/');
+    const urls = ['http://a:b@${hostname}/', 'http://a:c@${hostname}/', 'http://a:b@${hostname}/x', ''];
+    assert.deepEqual(
+      urls.map((url) => sameTarget(target, targetWith(url))),
+      [true, false, false, false],
+    );
+  });
+
+  it('must be an HTTP URL', () => {
+    assert.equal(
+      pollingProblem(cache, profileWith({ 'health.service.url': '/health' }), 'both'),
+      'its health.service.url becomes "/health", which is not an HTTP URL',
+    );
+  });
+
+  it('is missed only by the format prometheus', () => {
+    const warningsOf = (parameters: Readonly<Record<string, unknown>>) =>
+      planHealth(snapshotWith(parameters), { cachePollingProtocol: 'both', statPolling: false }).warnings;
+    const format = { 'health.polling.format': 'prometheus' };
+    assert.match(
+      warningsOf(format).join(),
+      /^profile "EDGE1" has the format prometheus and no health\.service\.url/,
+    );
+    assert.deepEqual(
+      [warningsOf({ ...format, 'health.service.url': 'http://${hostname}/' }), warningsOf({})],
+      [[], []],
+    );
+  });
+
+  for (const type of ['http', 'noop']) {
+    const parameters = {
+      'health.polling.format': 'noop',
+      'health.polling.type': type,
+      'health.connection.timeout': 60_000,
+    };
+    const profile = profileWith({ ...parameters, 'health.service.url': 'http://${hostname}/health' });
+
+    it(`decides health polls and stat polls of type ${type}`, async (t) => {
+      let status = 503;
+      const { port } = await httpServer(t, ({ url }, response) =>
+        response.writeHead(url === '/health' ? status : 200).end(),
+      );
+      const { states, apply } = pollingOf(t);
+      apply({ ...at('127.0.0.1'), port }, { profile });
+      const state = states.get(edge1) ?? assert.fail();
+      await until(
+        'both pollers fail',
+        () => state.polls.health.failures > 0 && state.polls.stat.failures > 0,
+      );
+      assert.equal(state.verdict?.isAvailable, false);
+      const reason = `url http://127.0.0.1:${port}/health fetch error: health.service.url: bad HTTP status: 503`;
+      assert.ok(statusText(state.verdict).includes(reason), statusText(state.verdict));
+      status = 302;
+      await until('the cache is back', () => state.verdict?.isAvailable === true);
+    });
+
+    it(`decides checks and second opinions of type ${type}`, async (t) => {
+      const { port } = await httpServer(t, ({ url }, response) =>
+        response.writeHead(url === '/health' ? 503 : 200).end(),
+      );
+      const parts = { caches: [cacheServer(edge1, { ...at('127.0.0.1'), port })], profiles: [profile] };
+      const states = statesOf(parts);
+      const polls = new ExtraPolls({
+        ...{ userAgent: 'tm', cutOffReason: () => null, onFault: (error) => assert.fail(String(error)) },
+        cacheNamed: (name) => states.get(name)?.monitored,
+      });
+      t.after(() => polls.stop());
+      polls.apply({ monitoring: snapshotOf(parts).monitoring, settings: settings().monitor });
+      const reason = 'health.service.url: bad HTTP status: 503';
+      assert.deepEqual(await polls.poll(edge1, 'ipv4', 60_000), {
+        isReached: true,
+        isHealthy: false,
+        reason,
+      });
+      const check = await new Promise<ExtraPollResult | null>((resolve) =>
+        polls.send({ cache: edge1, family: 'ipv4', isProbe: false }, resolve),
+      );
+      assert.deepEqual([check?.evaluation.kind, check?.response], ['error', 'some']);
+    });
+  }
+});

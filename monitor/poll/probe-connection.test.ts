@@ -1,0 +1,145 @@
+import assert from 'node:assert/strict';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { describe, it, type TestContext } from 'node:test';
+import { cacheName } from '../../common/ids.ts';
+import { ManualTimers } from '../../common/testing/manual-time.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { freePort, httpServer } from '../testing/servers.ts';
+import { BodyBudget } from './body-budget.ts';
+import type { FetchOutcome } from './exchange.ts';
+import { isNoResponse } from './fetch-failure.ts';
+import type { Probe } from './poll-targets.ts';
+import { connectProbe } from './probe-connection.ts';
+
+const PAYLOAD = 'x'.repeat(20_000);
+const sendPayload: RequestListener = (_, response) => response.end(PAYLOAD);
+
+/** A cache with two servers. The one of the service URL is absent if `service` is null. */
+async function cacheOf(
+  t: TestContext,
+  service: RequestListener | null,
+  payload: RequestListener | null = sendPayload,
+) {
+  const server = service && (await httpServer(t, service));
+  const url = `http://127.0.0.1:${server?.port ?? (await freePort())}/health`;
+  const probe: Probe = {
+    family: 'ipv4',
+    service: { url },
+    ...(payload === null
+      ? { kind: 'noop' }
+      : { kind: 'http', url: `http://127.0.0.1:${(await httpServer(t, payload)).port}/metrics` }),
+  };
+  const target = { cache: cacheName('edge-1'), fqdn: 'edge-1.cdn.test', format: '', timeoutMs: 2000 };
+  const timers = new ManualTimers();
+  const budget = new BodyBudget(30_000);
+  const connection = connectProbe({ ...target, authorization: 'Basic YTpi', probes: [probe] }, probe, {
+    ...{ accept: 'text/json', userAgent: 'tm', maxBodyBytes: 50_000, keepAlive: true, idleMs: 60_000 },
+    ...{ timers, budget, retriesRefusals: () => false },
+  });
+  t.after(() => connection.close());
+  const poll = (): Promise<FetchOutcome> => new Promise((resolve) => connection.fetch(resolve));
+  return { poll, server, url, timers, budget, connection };
+}
+
+/** A cache whose payload has arrived, and whose service URL has not responded yet. */
+async function waitingCacheOf(t: TestContext) {
+  const responses: ServerResponse[] = [];
+  const closed = Promise.withResolvers<void>();
+  const cache = await cacheOf(
+    t,
+    (_, response) => responses.push(response),
+    ({ socket }, response) => {
+      // The monitor closes the socket when it has read the whole response.
+      socket.once('end', closed.resolve);
+      socket.write(
+        `HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: ${PAYLOAD.length}\r\n\r\n${PAYLOAD}`,
+      );
+      t.after(() => response.destroy());
+    },
+  );
+  const outcome = cache.poll();
+  await closed.promise;
+  await until('the request for the service', () => responses.length === 1);
+  return { ...cache, outcome, respond: () => responses[0]?.end() };
+}
+
+const failureOf = (outcome: FetchOutcome) =>
+  outcome.kind === 'failure' ? outcome.failure : assert.fail('no failure');
+const bodyOf = (outcome: FetchOutcome) =>
+  outcome.kind === 'answer' ? outcome.body.toString() : assert.fail(outcome.failure.text);
+
+describe('a poll with a service URL', () => {
+  for (const status of [200, 204, 301, 304, 399]) {
+    it(`passes with status ${status}, follows no redirect and keeps its connection`, async (t) => {
+      const { poll, server } = await cacheOf(t, (_, response) =>
+        response.writeHead(status, { Location: '/health', 'Content-Encoding': 'gzip' }).end('no gzip'),
+      );
+      assert.deepEqual([bodyOf(await poll()), bodyOf(await poll())], [PAYLOAD, PAYLOAD]);
+      assert.equal(server?.connections(), 1);
+    });
+  }
+
+  for (const status of [400, 404, 503]) {
+    it(`fails with status ${status}`, async (t) => {
+      const { poll, url } = await cacheOf(t, (_, response) => response.writeHead(status).end());
+      const failure = failureOf(await poll());
+      assert.deepEqual([failure.text, failure.url], [`health.service.url: bad HTTP status: ${status}`, url]);
+    });
+  }
+
+  it('passes if the body of the service has no end', async (t) => {
+    const { poll } = await cacheOf(t, (_, response) => response.write(Buffer.alloc(200_000)));
+    assert.equal(bodyOf(await poll()), PAYLOAD);
+  });
+
+  it("sends the cache's name, but not the credentials of the polling URL", async (t) => {
+    const requests: IncomingMessage[] = [];
+    const { poll } = await cacheOf(t, (request, response) => response.end(() => requests.push(request)));
+    await poll();
+    await until('the request', () => requests.length === 1);
+    const { host, authorization, accept } = requests[0]?.headers ?? {};
+    assert.deepEqual([host, authorization, accept], ['edge-1.cdn.test', undefined, '*/*']);
+  });
+
+  it('fails on a refusal, which is no fault of the network if the payload came', async (t) => {
+    const failure = failureOf(await (await cacheOf(t, null)).poll());
+    assert.match(failure.text, /^health\.service\.url: Get ".*": dial tcp .* connection refused$/);
+    assert.equal(isNoResponse(failure), false);
+    assert.equal(isNoResponse(failureOf(await (await cacheOf(t, null, null)).poll())), true);
+  });
+
+  it('reports the failure of the payload if both fail', async (t) => {
+    const { poll } = await cacheOf(t, null, (_, response) => response.writeHead(500).end());
+    assert.equal(failureOf(await poll()).text, 'bad HTTP status: 500');
+  });
+
+  it('fails within the one timeout if the service hangs', async (t) => {
+    const { outcome, timers, budget } = await waitingCacheOf(t);
+    timers.pass(2000);
+    const failure = failureOf(await outcome);
+    assert.deepEqual([failure.class, isNoResponse(failure), budget.bytes], ['timeout', true, 0]);
+  });
+
+  it('reports how long the payload has waited for the service', async (t) => {
+    const { outcome, timers, respond } = await waitingCacheOf(t);
+    timers.pass(700);
+    respond();
+    const answer = await outcome;
+    assert.equal(answer.kind === 'answer' && answer.waitedMs, 700);
+  });
+
+  it('drops a waiting payload if smaller ones need the memory', async (t) => {
+    const { outcome, budget, respond } = await waitingCacheOf(t);
+    budget.hold({ evict: () => assert.fail('the smaller body was dropped') }, 17_000);
+    respond();
+    assert.equal(failureOf(await outcome).isEvicted, true);
+  });
+
+  it('frees a waiting payload when it is closed', async (t) => {
+    const { connection, budget, server } = await waitingCacheOf(t);
+    assert.equal(budget.bytes, PAYLOAD.length);
+    connection.close();
+    assert.equal(budget.bytes, 0);
+    await until('the closed connection', () => server?.open() === 0);
+  });
+});
