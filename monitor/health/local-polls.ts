@@ -18,6 +18,8 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   readonly rawViolation: Violation | null;
   /** The values for the payload thresholds in the last successful stat poll. Null without such thresholds. */
   readonly rawValues: ReadonlyMap<string, number | null> | null;
+  /** The current run of failed health polls over each family, or null if its last poll succeeded. */
+  readonly failing: Readonly<Record<Family, FailedPolls | null>>;
   /** The capacity on Go's routes: the speed of the fastest interface in the last successful poll. */
   readonly capacityKbps: number;
   /** Client connections as last reported by the cache, or 0 if it does not report them. */
@@ -25,6 +27,16 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   /** The 5xx responses to clients, or null if the payloads do not count them. */
   readonly errors: Pick<ErrorWindow, 'share' | 'intervalMs' | 'isLasting'> | null;
 }
+
+export interface FailedPolls {
+  /** The end of the first one. `isLonger` means that no earlier poll used the family. */
+  readonly timeMs: number;
+  readonly isLonger: boolean;
+  /** The error of the last one. */
+  readonly error: string;
+}
+
+const NONE_FAILING: PollResults['failing'] = { ipv4: null, ipv6: null };
 
 /** The results of one poller for one cache. */
 export interface PollerState {
@@ -85,6 +97,7 @@ export class LocalPolls implements PollResults {
   stat = NEVER_POLLED;
   rawViolation: Violation | null = null;
   rawValues: PollResults['rawValues'] = null;
+  failing = NONE_FAILING;
   capacityKbps = 0;
   connections = 0;
   errors: ErrorWindow | null = null;
@@ -96,6 +109,7 @@ export class LocalPolls implements PollResults {
   /** Stores a poll, and returns its findings. */
   record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
     const { outcome } = poll;
+    if (poll.poller === 'health') this.#recordFamily(poll);
     if (outcome.kind === 'sample') return this.#recordSample(cache, poll, outcome.sample);
     this.#recordFailure(poll, outcome.reason);
     return outcome;
@@ -122,6 +136,15 @@ export class LocalPolls implements PollResults {
     // Failing stat polls would never clear a violation of the old thresholds.
     if (this.rawViolation !== null && !isDeepStrictEqual(before.rawThresholds, now.rawThresholds))
       this.rawViolation = null;
+  }
+
+  #recordFamily({ family, outcome, endMs }: ParsedPoll): void {
+    const before = this.failing[family];
+    if (outcome.kind === 'sample' && before === null) return;
+    // The families take turns, so the first poll over each is one of the first two.
+    const since = before ?? { timeMs: endMs, isLonger: this.health.spanMs === 0 };
+    const now = outcome.kind === 'sample' ? null : { ...since, error: outcome.reason };
+    this.failing = { ...this.failing, [family]: now };
   }
 
   #recordSample(cache: MonitoredCache, poll: ParsedPoll, sample: Sample): PollEvaluation {

@@ -1,7 +1,7 @@
 /** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
 import type { CacheDetail, CacheHistory, Change, HistoryPoll, Limit, MonitorVerdict } from '../ui/types.ts';
 import type { CacheStatus } from './cache-rows.ts';
-import { explainFamilies, type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
+import { type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 import type { MonitorClient } from './monitor-client.ts';
 import { findPollingMonitor, type PollingMonitor, readDetail } from './polling-monitor.ts';
@@ -55,9 +55,9 @@ export async function readCacheReport(
   if (typeof found === 'string') notes.push(found);
   const poller = typeof found === 'string' ? null : found;
   const source = poller ?? here;
-  const [history, [cache = row]] = await Promise.all([
+  const [history, cache] = await Promise.all([
     poller?.client.read<CacheHistory>(`api/cache-history?cache=${name}`, 'polls').catch(missing('polls')),
-    explainFamilies(source.client, [row]),
+    source === here ? row : withFamilyFailure(row, source.client),
   ]);
   const { fqdn, profile, hasIpv4, hasIpv6 } = detail;
   return {
@@ -95,6 +95,14 @@ async function findCache(
     '--all lists the caches, and a new one needs a snapshot in Traffic Ops',
   );
   throw new StatusError(EXIT.usage, `CDN ${cdn} has no cache "${given}"; ${advice}`);
+}
+
+/** Only a monitor that polls the cache knows since when and why it is down over one IP family. */
+async function withFamilyFailure(row: CacheStatus, poller: MonitorClient): Promise<CacheStatus> {
+  if (!row.flags.some((flag) => flag === 'ipv4-down' || flag === 'ipv6-down')) return row;
+  // The row is right without this.
+  const rows = await readTable(poller, `?name=${encodeURIComponent(row.name)}`).catch(() => []);
+  return rows.find(({ name, flags }) => name === row.name && `${flags}` === `${row.flags}`) ?? row;
 }
 
 /** Lists each monitor once. What it says itself takes precedence over what its peers have heard from it. */

@@ -1,5 +1,6 @@
 /** Interprets the rows of `/api/caches`. */
-import type { CacheTableDocument, MonitorEvent, Since } from '../ui/types.ts';
+import type { FailedPolls } from '../health/local-polls.ts';
+import type { CacheTableDocument, Since } from '../ui/types.ts';
 
 /** In the order of the list. `out` is out of service in Traffic Ops, and `unknown` has no verdict yet. */
 export const STATES = ['down', 'unknown', 'available', 'out'] as const;
@@ -51,6 +52,7 @@ interface Row {
   readonly downFamily?: 'ipv4' | 'ipv6' | null;
   readonly isUnconfirmed?: boolean;
   readonly peerReason?: string | null;
+  readonly familyFailure?: FailedPolls | null;
 }
 
 /** Returns the caches of the table, in its order. */
@@ -63,7 +65,7 @@ export function readCaches({
   const disputedNames = new Set(disputed);
   return rows.map((cells) => {
     const row = Object.fromEntries(fields.map((field, index) => [field, cells[index]])) as unknown as Row;
-    const { name, type, status, sinceMs = null, isLonger = false } = row;
+    const { name, type, status } = row;
     const state = stateOf(row);
     const has: Readonly<Record<Flag, boolean>> = {
       held: row.heldFor === 'overload',
@@ -77,8 +79,7 @@ export function readCaches({
       unconfirmed: row.isUnconfirmed === true && state !== 'unknown',
     };
     const flags = FLAGS.filter((flag) => has[flag]);
-    // `sinceMs` is the start of the availability, which says nothing about the start of a failing family.
-    const since = sinceMs === null || (row.downFamily && !has.kept) ? null : { timeMs: sinceMs, isLonger };
+    const since = sinceOf(row);
     const reason = reasonOf(row, state, has.errors);
     return { name, cachegroup: cachegroups[row.cachegroup] ?? '', type, status, state, flags, since, reason };
   });
@@ -88,51 +89,33 @@ function stateOf({ state, status }: Row): State {
   return state === 'available' || /^(REPORTED|ONLINE)$/i.test(status) ? state : 'out';
 }
 
+/** For a cache that is only down over one family, this is the start of that, and not of its availability. */
+function sinceOf({ sinceMs = null, isLonger = false, downFamily, familyFailure, keptBy }: Row): Since | null {
+  if (downFamily && !keptBy)
+    return familyFailure ? { timeMs: familyFailure.timeMs, isLonger: familyFailure.isLonger } : null;
+  return sinceMs === null ? null : { timeMs: sinceMs, isLonger };
+}
+
 const FAMILY_NAMES = { ipv4: 'IPv4', ipv6: 'IPv6' } as const;
 
 function reasonOf(row: Row, state: State, hasErrors: boolean): string {
-  const reason = row.peerReason ?? row.reason;
-  if (reason === '')
-    return state === 'out'
-      ? `${row.status} - not polled`
-      : state === 'unknown'
-        ? 'no verdict yet'
-        : 'reported by a peer';
+  const { status, downFamily, familyFailure, keptBy, errorShare, typicalErrorShare } = row;
+  // The reason is that of the last poll, which is the failing family's only half of the time.
+  const reason = familyFailure && !keptBy ? `${status} - available` : (row.peerReason ?? row.reason);
+  if (reason === '') return WITHOUT_REASON[state];
   const percent = (share?: number | null): string => `${Number((100 * (share ?? 0)).toFixed(2))} %`;
   return [
     reason,
-    ...(row.downFamily ? [`down over ${FAMILY_NAMES[row.downFamily]}`] : []),
-    ...(hasErrors
-      ? [`share of 5xx ${percent(row.errorShare)}, cachegroup ${percent(row.typicalErrorShare)}`]
+    ...(hasErrors ? [`share of 5xx ${percent(errorShare)}, cachegroup ${percent(typicalErrorShare)}`] : []),
+    ...(downFamily
+      ? [`down over ${FAMILY_NAMES[downFamily]}${familyFailure ? `: ${familyFailure.error}` : ''}`]
       : []),
   ].join('; ');
 }
 
-/** Returns true if the cache is available over only one of its IP families. */
-export const hasLostFamily = ({ flags }: CacheStatus): boolean =>
-  flags.includes('ipv4-down') || flags.includes('ipv6-down');
-
-export type LoggedEvent = MonitorEvent & Readonly<Record<`${keyof typeof FAMILY_NAMES}Available`, boolean>>;
-
-/**
- * Adds the time and the reason of a lost IP family from `/publish/EventLog`, whose newest event comes first. The
- * table has only the reason of the last poll, which may have used the other family.
- */
-export function withFamilyLosses(
-  caches: readonly CacheStatus[],
-  events: readonly LoggedEvent[],
-): readonly CacheStatus[] {
-  const newest = new Map(events.toReversed().map((event) => [event.name, event]));
-  return caches.map((cache) => {
-    const event = newest.get(cache.name);
-    if (event === undefined || !hasLostFamily(cache) || cache.flags.includes('kept')) return cache;
-    const family = cache.flags.includes('ipv4-down') ? 'ipv4' : 'ipv6';
-    const [, name, text] = /^Protocol \((IPv[46])\) \w+ - (.*) \(\w+\) $/s.exec(event.description) ?? [];
-    if (name !== FAMILY_NAMES[family] || event[`${family}Available`] || !event.isAvailable) return cache;
-    return {
-      ...cache,
-      since: { timeMs: event.time * 1000, isLonger: false },
-      reason: `${cache.status} - down over ${name}: ${text}`,
-    };
-  });
-}
+const WITHOUT_REASON: Readonly<Record<State, string>> = {
+  out: 'not polled',
+  unknown: 'no verdict yet',
+  available: 'reported by another monitor',
+  down: 'reported by another monitor',
+};

@@ -1,17 +1,7 @@
 /** Collects what `status` shows without a cache. `--json` prints the report, so its members are public. */
 import type { CacheTableDocument, MonitorGroups, Overview } from '../ui/types.ts';
 import type { StatusOptions } from './arguments.ts';
-import {
-  type CacheStatus,
-  FLAGS,
-  type Flag,
-  hasLostFamily,
-  type LoggedEvent,
-  readCaches,
-  STATES,
-  type State,
-  withFamilyLosses,
-} from './cache-rows.ts';
+import { type CacheStatus, FLAGS, type Flag, readCaches, STATES, type State } from './cache-rows.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 import type { MonitorClient } from './monitor-client.ts';
 import { suggest } from './suggestions.ts';
@@ -60,17 +50,6 @@ export async function readMonitor(
 export const readTable = async (client: MonitorClient, query = ''): Promise<readonly CacheStatus[]> =>
   readCaches(await client.read<CacheTableDocument>(`api/caches${query}`, 'rows'));
 
-/** Adds the time and the reason of lost IP families, if the monitor's event log has them. */
-export async function explainFamilies(
-  client: MonitorClient,
-  caches: readonly CacheStatus[],
-): Promise<readonly CacheStatus[]> {
-  if (!caches.some(hasLostFamily)) return caches;
-  // The route is closed while the monitor is not ready. The flags are right without it.
-  const log = await client.read<{ events: LoggedEvent[] }>('publish/EventLog', 'events').catch(() => null);
-  return withFamilyLosses(caches, log?.events ?? []);
-}
-
 /** @throws {StatusError} if the monitor does not answer, or a cachegroup does not exist */
 export async function readCdnReport(
   client: MonitorClient,
@@ -95,7 +74,7 @@ export async function readCdnReport(
   return {
     monitor,
     counts: { all: counted.length, ...counts },
-    caches: await explainFamilies(client, sorted),
+    caches: sorted,
   };
 }
 

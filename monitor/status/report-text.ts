@@ -117,9 +117,9 @@ const stateText = ({ state, flags }: CacheStatus): string =>
 /** The monitor's own text, `ADMIN_DOWN - available`, reads as if the cache were in use. */
 function outReason({ status, reason }: CacheStatus): string {
   const polls = / - available/.test(reason)
-    ? '; it answers polls'
+    ? '; its last poll succeeded'
     : / - unavailable/.test(reason)
-      ? '; its polls fail'
+      ? '; its last poll failed'
       : '';
   return `out of service: ${status} in Traffic Ops${polls}`;
 }
@@ -129,7 +129,7 @@ const brief = (reason: string): string =>
   reason
     .replace(/^REPORTED - /, '')
     .replace(
-      /\bid \S+ url \S+ fetch error: (?:Get "[^"]*": )?(.*?)(?:; \S+: not found in polled data)*(?=; down over|$)/,
+      /\bid \S+ url \S+ fetch error: (?:Get "[^"]*": )?(.*?)(?:; \S+: not found in polled data)*$/,
       '$1',
     );
 
@@ -138,7 +138,8 @@ const UNITS: Readonly<Record<Limit['kind'], string>> = { threshold: '', maxBandw
 function limitRow({ kind, name, comparator, limit, value, margin, result, note }: Limit): readonly string[] {
   const show = (number: number | string | null): string =>
     number === null ? NONE : `${typeof number === 'number' ? amount(number) : number}${UNITS[kind]}`;
-  const hasShare = typeof limit === 'number' && limit > 0 && value !== null && comparator !== '=';
+  const hasShare =
+    typeof limit === 'number' && limit > 0 && value !== null && value < 10 * limit && comparator !== '=';
   const share = hasShare ? ` (at ${amount(Math.round((100 * value) / limit))} % of the limit)` : '';
   const word = result === 'violated' ? 'VIOLATED' : result.replace('-', ' ');
   return [

@@ -12,7 +12,11 @@ const caches: readonly Row[] = [
   { name: 'admin', status: 'ADMIN_DOWN', state: 'down', reason: 'ADMIN_DOWN - available', isLonger: true },
   { name: 'dead', state: 'down', reason: `REPORTED - ${REFUSED}` },
   { name: 'fine', cachegroup: 1 },
-  { name: 'half', downFamily: 'ipv6' },
+  {
+    name: 'half',
+    downFamily: 'ipv6',
+    familyFailure: { timeMs: NOW_MS - 30_000, isLonger: false, error: 'no route' },
+  },
   { name: 'held', state: 'down', heldFor: 'overload', reason: 'REPORTED - held until 04:06:00 UTC' },
   { name: 'kept', keptBy: 'cdn', reason: 'REPORTED - kept available' },
   { name: 'new', state: 'unknown', sinceMs: null, reason: '' },
@@ -33,9 +37,7 @@ const detail = {
 
 describe('status without a cache', () => {
   it('lists everything that is not simply available, failures first', async (t) => {
-    const event = { name: 'half', time: NOW_MS / 1000 - 30, isAvailable: true, ipv6Available: false };
-    const events = [{ ...event, description: 'Protocol (IPv6) REPORTED - no route (health) ' }];
-    const status = await statusAt(t, fakeMonitor(caches, { '/publish/EventLog': { events } }));
+    const status = await statusAt(t, fakeMonitor(caches));
     const stdout = `CDN my-cdn, seen by tm-1: 4 of 9 caches available, 3 down, 1 out of service, 1 without a verdict (1 held, 1 kept, 1 ipv6-down, 1 unconfirmed)
 
 CACHE   CACHEGROUP  STATE                    SINCE                 FOR    REASON
@@ -43,10 +45,10 @@ dead    london      down                     2026-05-07T04:03:01Z  2m5s   connec
 held    london      down (held)              2026-05-07T04:03:01Z  2m5s   held until 04:06:00 UTC
 vetoed  london      down                     2026-05-07T04:03:01Z  2m5s   gone; reported by tm-2
 new     london      unknown                  -                     -      no verdict yet
-half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    down over IPv6: no route
+half    london      available (ipv6-down)    2026-05-07T04:04:36Z  30s    available; down over IPv6: no route
 kept    london      available (kept)         2026-05-07T04:03:01Z  2m5s   kept available
 old     london      available (unconfirmed)  2026-05-07T04:03:01Z  2m5s   available
-admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of service: ADMIN_DOWN in Traffic Ops; it answers polls
+admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of service: ADMIN_DOWN in Traffic Ops; its last poll succeeded
 `;
     assert.deepEqual(await status(), { exitCode: 1, stdout, stderr: '' });
   });

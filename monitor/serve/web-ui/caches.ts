@@ -47,6 +47,7 @@ export const cacheTableFields = [
   'downFamily',
   'isUnconfirmed',
   'peerReason',
+  'familyFailure',
 ] as const;
 
 export interface CacheTableSource {
@@ -126,6 +127,7 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
   const marks = source.marksOf(state);
   const families = marks.kept?.verdict ?? verdict;
   const { errorShare, typicalErrorShare } = errorShares(state, marks);
+  const downFamily = source.downFamilyOf?.(state) ?? null;
   return [
     monitored.name,
     cachegroups.get(monitored.server.cachegroup),
@@ -152,9 +154,10 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     marks.hold?.reason ?? null,
     errorShare,
     typicalErrorShare,
-    source.downFamilyOf?.(state) ?? null,
+    downFamily,
     source.isUnconfirmed?.(state) ?? false,
     source.peerReasonOf?.(state) ?? null,
+    downFamily && state.polls.failing[downFamily],
   ];
 }
 

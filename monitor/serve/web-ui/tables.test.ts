@@ -109,6 +109,7 @@ describe('the table of caches', () => {
       downFamily: null,
       isUnconfirmed: false,
       peerReason: null,
+      familyFailure: null,
     });
     assert.deepEqual(table.cachegroups, ['cg-1']);
   });
@@ -243,13 +244,12 @@ describe('the detail of a cache', () => {
     ['', 400, /name the cache/],
     ['name=nobody', 404, /no cache is called "nobody"/],
   ];
-  for (const [query, status, text] of refused) {
+  for (const [query, status, text] of refused)
     it(`is refused with ${status} for "${query}"`, () => {
       const reply = ask(query);
       assert.equal(reply.status, status);
       assert.match(String(reply.body), text);
     });
-  }
 });
 
 describe('the history of a cache', () => {
