@@ -7,6 +7,7 @@ import type { CacheState } from '../health/cache-state.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { statusText } from '../health/status-text.ts';
+import { passesAllChecks } from '../health/verdict.ts';
 import { someNames } from '../pipeline/cache-plan.ts';
 import type { Plan } from '../plan.ts';
 import { type CacheFinding, findingLines, kindOf } from './cache-findings.ts';
@@ -105,15 +106,27 @@ function reportVerdicts(
   }
   for (const [what, findings] of warnings)
     for (const line of findingLines(findings, what, showsAll)) report.warn(line);
-  const unmeasured = states.filter(lacksRate).map(({ monitored }) => monitored.name);
+  const unmeasured = states.filter(mayBeOverloaded).map(({ monitored }) => monitored.name);
   if (unmeasured.length > 0)
     report.warn(
-      `the bandwidth of ${counted(unmeasured)} may be higher than measured: counters change too rarely`,
+      `the bandwidth of ${counted(unmeasured)} may exceed its limit: the check was too short to measure it precisely`,
     );
   for (const line of findingLines(down, 'would be down', showsAll)) report.fail('caches', line);
   const summary = `${states.length - down.length} of ${plural(states.length, 'cache')} would be available`;
   if (down.length === 0) report.ok(summary);
   else report.note(summary);
+}
+
+/** An imprecise rate is the lowest one that fits the counters. It is good enough if twice as much would pass. */
+function mayBeOverloaded(state: CacheState): boolean {
+  const { vitals } = state.polls.health;
+  if (vitals === null || state.verdict?.isAvailable !== true || !lacksRate(state)) return false;
+  const interfaces = vitals.interfaces.map((one) => ({ ...one, kbpsOut: 2 * one.kbpsOut }));
+  const doubled = { ...vitals, interfaces, kbpsOut: 2 * vitals.kbpsOut };
+  const rest = { notAvailable: false, rawViolation: null, queryTimeMs: 0 };
+  return (
+    vitals.kbpsOut === 0 || !passesAllChecks(state.monitored, { kind: 'vitals', vitals: doubled, ...rest })
+  );
 }
 
 /** A cache may be overloaded over one family and unreachable over the other, and both need fixing. */
