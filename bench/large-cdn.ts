@@ -1,11 +1,14 @@
 import { monitorName } from '../common/ids.ts';
 import type { PollIntervals } from '../sim/monitoring-document.ts';
 import { buildWorld, type World } from '../sim/world.ts';
+import type { PolledProfile } from './poll-cost.ts';
 
 export interface LargeCdnOptions {
   readonly caches: number;
   readonly cachePort: number;
   readonly intervals: Partial<PollIntervals>;
+  /** Defaults to astats. */
+  readonly format?: PolledProfile['format'];
   /** The port of a peer monitor, if there is one. */
   readonly peerPort?: number;
 }
@@ -31,13 +34,15 @@ export const polledCaches = (caches: number): number => caches - Math.ceil(cache
  *
  * @param revision each one adds a service to every topology, and takes another hundredth of the caches down
  */
-export function largeCdn({ caches, cachePort, intervals, peerPort }: LargeCdnOptions, revision = 0): World {
+export function largeCdn(options: LargeCdnOptions, revision = 0): World {
+  const { caches, cachePort, intervals, format = 'astats', peerPort } = options;
   const cachegroups = Math.ceil(caches / CACHES_PER_CACHEGROUP);
   const small = buildWorld({
     cachePort,
     edges: caches,
     cachegroups,
     intervals,
+    formats: [format],
     date: 1_700_000_000 + revision,
   });
   const { monitoring, snapshot } = small;

@@ -9,8 +9,8 @@ import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
 import type { LoopStats } from './loop-probe.ts';
 
-/** The program to measure: the monitor, or the baseline in `bare.ts`. */
-export type Program = 'monitor' | 'bare';
+/** The program to measure: the monitor, or the baseline in `bare.ts` or `floor.ts`. */
+export type Program = 'monitor' | 'bare' | 'floor';
 
 const START_TIMEOUT_MS = 300_000;
 
@@ -68,8 +68,8 @@ export class MonitorUnderTest {
       { health_flush_interval_ms: 200, ...settings },
     );
     const args =
-      program === 'bare'
-        ? ['bench/bare.ts', files.opsCfg]
+      program !== 'monitor'
+        ? [`bench/${program}.ts`, files.opsCfg]
         : ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
     const probe = isProbed ? ['--import', join(import.meta.dirname, 'loop-probe.ts')] : [];
     const child = spawn(process.execPath, [...nodeFlags, ...probe, ...args], {

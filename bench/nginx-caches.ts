@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { gzipSync } from 'node:zlib';
 import { bodyOf } from '../sim/payloads.ts';
 import { SimulatedCache } from '../sim/simulated-cache.ts';
 import { buildWorld } from '../sim/world.ts';
@@ -40,20 +41,24 @@ function allStats(second: number): Record<string, number> {
   return stats;
 }
 
-/** A short `stats_over_http` payload, with the system statistics and 2,000 responses a second. */
-function statsOverHttp(second: number): Buffer {
+/** A `stats_over_http` payload as Traffic Server writes it: all statistics, as strings, one on each line. */
+function statsOverHttp(second: number): string {
   const [description] = buildWorld({ cachePort: 0, formats: ['stats_over_http'] }).caches;
   if (description === undefined) throw new Error('the world is empty');
   const cache = new SimulatedCache(description, {}, 143_283_576_747_316n, 0);
-  return bodyOf(cache.payload(second * 1000, false, false));
+  const { global } = JSON.parse(bodyOf(cache.payload(second * 1000, false, false)).toString());
+  const lines = Object.entries({ ...allStats(second), ...global }).map(
+    ([name, value]) => `"${name}": "${value}"`,
+  );
+  return `{ "global": {\n${lines.join(',\n')}\n  }\n}\n`;
 }
 
 const configuration = (folder: string, port: number, statusPort: number): string => `
 daemon off; master_process off; pid ${folder}/nginx.pid; error_log ${folder}/error.log; worker_rlimit_nofile 100000;
 events { worker_connections 60000; }
 http {
-  access_log off; keepalive_requests 100000000; keepalive_timeout 600s; default_type text/json; types {}
-  open_file_cache max=${2 * SECONDS + 16} inactive=600s;
+  access_log off; keepalive_requests 100000000; keepalive_timeout 600s; default_type text/json; types {} gzip_static on;
+  open_file_cache max=${4 * SECONDS + 16} inactive=600s; open_file_cache_errors on;
   client_body_temp_path ${folder}/b; proxy_temp_path ${folder}/p; fastcgi_temp_path ${folder}/f;
   uwsgi_temp_path ${folder}/u; scgi_temp_path ${folder}/s;
   map $msec $second { "~(?<last>[0-9][0-9])[.]" $last; }
@@ -78,14 +83,19 @@ export class NginxCaches {
     this.#nginx = nginx;
   }
 
-  /** Needs Debian's `nginx-light`. Uses `port` and the one after it. */
-  static async start(port: number): Promise<NginxCaches> {
+  /**
+   * Needs Debian's `nginx-light`. Uses `port` and the one after it.
+   * @param isCompressed sends `stats_over_http` with gzip, as Traffic Server does
+   */
+  static async start(port: number, isCompressed = process.env['BENCH_GZIP'] === 'yes'): Promise<NginxCaches> {
     const folder = await mkdtemp(join(tmpdir(), 'bench-caches-'));
     await writeFile(join(folder, 'health.json'), JSON.stringify({ ats: {}, system }));
     for (let second = 0; second < SECONDS; second++) {
       const file = (kind: string): string => join(folder, `${kind}-${String(second).padStart(2, '0')}.json`);
       await writeFile(file('stats'), JSON.stringify({ ats: allStats(second), system }));
-      await writeFile(file('global'), statsOverHttp(second));
+      const global = statsOverHttp(second);
+      await writeFile(file('global'), global);
+      if (isCompressed) await writeFile(`${file('global')}.gz`, gzipSync(global));
     }
     await writeFile(join(folder, 'nginx.conf'), configuration(folder, port, port + 1));
     const args = ['-c', join(folder, 'nginx.conf'), '-e', join(folder, 'error.log')];

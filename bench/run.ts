@@ -1,6 +1,7 @@
-// npm run bench [-- poll stats serve latency assign blocks sizing soak lost overload share sites operator memory ui] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
+import { measureFormats } from './format-cost.ts';
 import { measureHistoryMemory } from './history-memory.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
@@ -253,6 +254,7 @@ async function webUi(): Promise<void> {
 
 const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['poll', pollCosts],
+  ['formats', () => measureFormats(CACHE_PORT, MONITOR_PORT)],
   ['stats', statCosts],
   ['serve', serveRate],
   ['latency', verdictLatency],
@@ -271,6 +273,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
 
 /** These run only when named: they take minutes each and need an idle host. */
 const onRequest = [
+  'formats',
   'blocks',
   'sizing',
   'soak',

@@ -8,6 +8,7 @@ import type { World } from '../sim/world.ts';
 import { type LargeCdnOptions, largeCdn, polledCaches } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
+import { chosenProfile } from './poll-cost.ts';
 import { cpuSeconds, peakMb, residentMb } from './process-usage.ts';
 
 const ROUTES = [
@@ -66,6 +67,7 @@ const optionsOf = (scenario: Scenario): LargeCdnOptions => ({
   cachePort: scenario.nginx.port,
   peerPort: scenario.port,
   intervals: intervalsOf(scenario),
+  format: chosenProfile().format,
 });
 
 const start = (scenario: Scenario, settings: object, isProbed: boolean): Promise<MonitorUnderTest> =>
