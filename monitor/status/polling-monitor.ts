@@ -52,7 +52,7 @@ export async function findPollingMonitor(
   const owners =
     groups.map(({ site, name }) => `${site ? 'site' : 'group'} ${name}`).join(' or ') || 'another group';
   const asked = members.map(({ name }) => name).join(', ');
-  const why = asked === '' ? '' : `, and none that does answered from here (asked: ${asked})`;
+  const why = asked === '' ? '' : `, and none of them answered (asked: ${asked})`;
   return `only the monitors that poll this cache have its values and polls${why}; run this command on a monitor of ${owners}`;
 }
 
