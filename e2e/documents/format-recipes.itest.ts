@@ -56,10 +56,12 @@ function projectWith(t: TestContext, recipe: Recipe): string {
   };
   write('monitor/parse/tinycache.ts', recipe.format);
   write('monitor/parse/tinycache.test.ts', recipe.formatTest);
+  // The recipe adds its format to the list, which has grown since.
+  assert.match(recipe.formatsLine, /export const FORMATS.*tinycache/s);
   edit(
     'monitor/parse/formats.ts',
-    /^export const FORMATS.*$/m,
-    `import { tinycache } from './tinycache.ts';\n${recipe.formatsLine}`,
+    /^export const FORMATS.*= \[/m,
+    "import { tinycache } from './tinycache.ts';\n$&tinycache,",
   );
   if (recipe.pollingFormatsFile !== null)
     edit(recipe.pollingFormatsFile, /const POLLING_FORMATS.*\[/, "$&'tinycache',");

@@ -151,7 +151,7 @@ function describeSetup({ title, webServer, pollingUrl, options }: (typeof SETUPS
       await untilUp();
       type Stats = { caches: Record<string, Record<string, readonly { value: string }[]>> };
       await until('the history of the series', async () => {
-        const stats = await get<Stats>('/publish/CacheStats?hc=0&wildcard=1&stats=disk_errors');
+        const stats = await get<Stats>(`/publish/CacheStats?hc=0&stats=ats.${encodeURIComponent(STAT)}`);
         return stats?.caches[cache]?.[`ats.${STAT}`]?.map(({ value }) => value).join() === 'NaN,7,0';
       });
       for (const route of ['CacheStatsNew', 'StatSummary', 'EventLog', 'ConfigDoc', 'CrStates'])

@@ -16,6 +16,14 @@ export function responseCounts(stats: PayloadStats): ResponseCounts | null {
   return all === null || errors === null || !Number.isFinite(all + errors) ? null : { all, errors };
 }
 
+/** Returns why the polls of a format give no share of 5xx, or null if they can give one. */
+export function whyErrorsAreUncounted(pollingFormat: string, statPolling: boolean): string | null {
+  const format = pollingFormat || 'astats';
+  if (['vstats', 'prometheus', 'noop'].includes(format)) return `the format ${format} does not count 5xx`;
+  if (statPolling || !format.startsWith('astats')) return null;
+  return `the format ${format} counts 5xx only in stat polls, and stat_polling is false`;
+}
+
 /** Fewer responses give no share, so that a handful of errors means nothing. */
 const MIN_RESPONSES = 100;
 

@@ -14,7 +14,8 @@ type Addresses = Pick<HealthRules, 'hasIpv4' | 'hasIpv6'>;
 export const [FAILED, OVERLOADED, PASSED] = [0, 1, 2] as const;
 export type Level = typeof FAILED | typeof OVERLOADED | typeof PASSED;
 
-const THRESHOLD = String.raw`\S+ (?:too high|too low|not equal) \([^()]*\)`;
+/** The labels of a Prometheus series may have spaces. */
+const THRESHOLD = String.raw`(?:[\w:]+ ?\{[^{}]*\}|\S+) (?:too high|too low|not equal) \([^()]*\)`;
 const FULL_INTERFACE = '; [^;:]+: maximum bandwidth exceeded';
 const HOLD = 'held until [^;()]*overload[^;()]*';
 const FINDING = `(?:${THRESHOLD}|available${FULL_INTERFACE}|${HOLD})(?:${FULL_INTERFACE})*(?:; ${HOLD})?`;

@@ -76,6 +76,7 @@ describe('a status text', () => {
       true,
     ],
     ['REPORTED - overloaded when it last answered; down from emea: timeout', true],
+    ['REPORTED - free{dev="a", mount="/"} too low (1.00 < 2.00)', true],
     ['REPORTED - available', false],
     ['REPORTED - system.notAvailable == true; eth0: maximum bandwidth exceeded', false],
     [`REPORTED - ${high}; eth1: not found in polled data`, false],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { groupName } from '../../common/ids.ts';
 import { type Cause, HEALTHY, isBandwidthOverload, NO_CAUSE, type PollCause, reachedFrom } from './cause.ts';
-import { parseStatusText, statusText } from './status-text.ts';
+import { needsMeasuring, parseStatusText, statusText } from './status-text.ts';
 
 const tooHigh = (stat: string): PollCause => ({
   kind: 'threshold',
@@ -67,4 +67,10 @@ describe('a cause means the same here and at a peer that reads its text', () => 
 it('an overload that only a second opinion found is read from its text', () => {
   const text = 'REPORTED - down from emea, unhealthy from amer (kbps too high (12.50 > 10.00)): refused';
   assert.equal(isBandwidthOverload(parseStatusText(text)), true);
+});
+
+it('a threshold on a Prometheus series needs more than one health poll', () => {
+  for (const stat of ['free{mount="/ kbps"}', 'job:kbps'])
+    assert.ok(needsMeasuring({ cause: tooHigh(stat) }), stat);
+  assert.equal(needsMeasuring({ cause: tooHigh('loadavg') }), false);
 });

@@ -82,8 +82,8 @@ export function violationText({ stat, comparator, value: limit, actual }: Violat
 
 const UP_FROM = /^REPORTED - down from [^:]+?, up from ([^:]{1,253}): /;
 
-/** A second opinion puts the reason of each group in parentheses. */
-const VIOLATED_STAT = /[ (]([\w.]+) (?:too high|too low|not equal) \(/g;
+/** A second opinion puts the reason of each group in parentheses. A series with labels ends in a brace. */
+const VIOLATED_STAT = /(?:[ (]([\w.:]+)|\}) (?:too high|too low|not equal) \(/g;
 
 /** Reads the status text of another monitor. Call it only where a peer's response enters. */
 export function parseStatusText(text: string): Cause {

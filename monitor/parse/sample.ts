@@ -43,7 +43,7 @@ export interface InterfaceCounters {
 
 export interface Payload {
   readonly cache: CacheName;
-  /** The decompressed body. */
+  /** The decompressed body. It is freed when the monitor has recorded the sample. */
   readonly body: Buffer;
   /** The Content-Type header as received, empty if there was none. */
   readonly contentType: string;

@@ -46,4 +46,18 @@ describe('the queue of large answers', () => {
     assert.match(read.get('largest') ?? '', /too many large answers are in memory/);
     assert.deepEqual([read.get('usual'), read.get('slow'), read.get('huge')], ['sample', 'sample', 'sample']);
   });
+
+  it('frees a large body after its last step, and leaves the shared memory of a small one', async () => {
+    const queue = new AnswerQueue((result) => parseResult(result, 'stat', new ShapeMemory()));
+    const isFreed = ({ outcome }: PollResult): boolean =>
+      outcome.kind === 'answer' && outcome.body.length === 0;
+    const results = [resultOf('small', 100), resultOf('large', 100_000)];
+    for (const one of results) {
+      await queue.add(one, function* (_, result) {
+        yield;
+        assert.equal(isFreed(result), false);
+      });
+    }
+    assert.deepEqual(results.map(isFreed), [false, true]);
+  });
 });

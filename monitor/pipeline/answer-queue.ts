@@ -49,7 +49,16 @@ export class AnswerQueue {
     for (; step.done !== true && queued.cpuMs <= MAX_PARSE_CPU_MS; step = parsing.next()) yield;
     const reason = `${TOO_LARGE}: parsing it takes more than ${MAX_PARSE_CPU_MS} ms of CPU time`;
     yield* handle(step.value ?? { kind: 'error', reason }, result);
+    if (result.outcome.kind === 'answer') free(result.outcome.body);
   }
+}
+
+/**
+ * Frees a body at once. Left to the garbage collector, bodies cause several collections of the whole heap a
+ * second, which take a third of the CPU time. A small body shares its memory with others, so it stays.
+ */
+function free({ buffer, length }: Buffer): void {
+  if (buffer instanceof ArrayBuffer && length > Buffer.poolSize / 2) buffer.transfer(0);
 }
 
 /** Holds the only reference to a queued answer, so that evicting it frees its memory. */

@@ -10,6 +10,7 @@ import { findServiceAddresses } from '../../common/traffic-ops/service-addresses
 import type { MonitorSettings } from '../config/settings.ts';
 import { deliveryServicesByCache } from '../health/assigned-caches.ts';
 import type { HealthConfig } from '../health/cache-states.ts';
+import { whyErrorsAreUncounted } from '../health/error-window.ts';
 import { type MonitoredCache, planMonitoredCache } from '../health/monitored-cache.ts';
 import { protectionWarnings } from '../health/protection.ts';
 import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/thresholds.ts';
@@ -96,11 +97,8 @@ function uncountedErrors(
 ): readonly string[] {
   const limited = monitoredCaches.filter(({ protection }) => (protection?.maxErrorPercent ?? 0) > 0);
   return [...new Set(limited.map(({ server }) => server.profile))].flatMap((name) => {
-    const format = profiles.get(name)?.pollingFormat || 'astats';
-    const isAstats = format.startsWith('astats');
-    if (isAstats ? statPolling : !['vstats', 'prometheus', 'noop'].includes(format)) return [];
-    const why = isAstats ? 'counts 5xx only in stat polls, and stat_polling is false' : 'does not count 5xx';
-    return [`profile "${name}": health.errors.max.percent is not checked: the format ${format} ${why}`];
+    const why = whyErrorsAreUncounted(profiles.get(name)?.pollingFormat ?? '', statPolling);
+    return why === null ? [] : [`profile "${name}": health.errors.max.percent is not checked: ${why}`];
   });
 }
 

@@ -1,8 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { NumberedEvent } from '../health/events.ts';
 import { OpenStreams } from './http/open-streams.ts';
-import { sendText } from './http/reply.ts';
-import { parseQuery, queryOf, unknownParameter } from './http/url.ts';
+import { parseQuery, queryOf } from './http/url.ts';
 
 /** Writes `/publish/EventLog`. */
 export const eventLog = (newestFirst: readonly NumberedEvent[]): string =>
@@ -63,11 +62,6 @@ export class EventStream {
 
   /** Starts a stream, or responds 503 if there are too many. */
   answer(request: IncomingMessage, response: ServerResponse): void {
-    const problem = unknownParameter('/api/events', queryOf(request.url ?? ''), ['after']);
-    if (problem !== null) {
-      sendText(response, 400, `${problem}\n`);
-      return;
-    }
     // Pending events are already in the log. Flush first, so that the new listener does not get them twice.
     this.#flush();
     if (!this.#streams.begin(request, response)) return;

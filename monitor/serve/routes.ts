@@ -144,7 +144,6 @@ export function createRoutes(served: Served): readonly Route[] {
     number('/api/crconfig-history', () => JSON.stringify(served.history())),
     {
       path: '/api/monitor-groups',
-      parameters: ['brief'],
       isUngated: true,
       answer: ({ query }) => json((query.has('brief') ? groups.brief : groups.whole).current()),
     },

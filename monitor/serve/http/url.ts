@@ -79,8 +79,8 @@ export function queryProblem(query: Query, allowed: readonly string[], maxParame
 const CACHE_BUSTER = '_';
 
 /**
- * Checks the query of a route that the Go monitor lacks. Returns an error message if it has a parameter that is
- * not `known`, or a pair that `parseQuery` would drop, and otherwise null.
+ * Returns an error message if a query has a parameter that is not `known`, or a pair that `parseQuery` would
+ * drop, and otherwise null.
  */
 export function unknownParameter(route: string, text: string, known: readonly string[]): string | null {
   const pairs = text.split('&', MAX_PAIRS + 1);
@@ -91,7 +91,7 @@ export function unknownParameter(route: string, text: string, known: readonly st
     if (key === undefined)
       return `cannot read ${quoted(pair)}; separate parameters with "&", and escape "%" and ";"`;
     if (key !== CACHE_BUSTER && !known.includes(key))
-      return `unknown parameter ${quoted(key)}; ${route} takes ${known.join(', ') || 'none'}`;
+      return `unknown parameter ${quoted(key)}; ${route} takes ${known.join(', ')}`;
   }
   return null;
 }

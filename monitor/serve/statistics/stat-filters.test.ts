@@ -146,3 +146,9 @@ it('a filter may have 200 names with wildcard, and any number without', () => {
     ],
   );
 });
+
+it('a filter keeps the labels of a Prometheus series together', () => {
+  const names = ['ats.free{dev="a",mount="/"}', 'kbps'];
+  const filter = ofCaches(`stats=${encodeURIComponent(names.join())}`);
+  assert.deepEqual('stats' in filter && filter.stats.names, new Set(names));
+});

@@ -108,7 +108,16 @@ const joined = (names: ReadonlySet<string>): string => [...names].join() || ',';
 
 const first = (query: Query, key: string): string | undefined => query.get(key)?.[0];
 
-const list = (query: Query, key: string): readonly string[] => first(query, key)?.split(',') ?? [];
+/** Splits at commas, except within the labels of a Prometheus series: `a{b="1",c="2"}`. */
+function list(query: Query, key: string): readonly string[] {
+  const names: string[] = [];
+  let isInLabels = false;
+  for (const part of first(query, key)?.split(',') ?? []) {
+    names.push(isInLabels ? `${names.pop()},${part}` : part);
+    isInLabels = (isInLabels || /\{\w+="/.test(part)) && !part.endsWith('"}');
+  }
+  return names;
+}
 
 /** Each wildcard is compared with every name of every cache. */
 const MAX_WILDCARDS = 200;

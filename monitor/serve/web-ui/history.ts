@@ -18,9 +18,6 @@ const MAX_WORDS = 20;
 /** Searching this many changes for `MAX_WORDS` words takes about a millisecond. */
 const SEARCHED_PER_PIECE = 500;
 
-/** The parameters of `/api/incidents` and `/api/changes`. */
-export const LIST_PARAMETERS = ['only', 'cache', 'cachegroup', 'incident', 'q', 'limit'];
-
 const onlyValues: readonly ChangeFilter['only'][] = ['', 'down', 'disputes', 'all'];
 
 /** `/api/incidents`: the latest incidents that pass the filter of the query, newest first. */

@@ -6,6 +6,7 @@ import type {
   Threshold,
 } from '../../../common/traffic-ops/monitoring.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
+import { whyErrorsAreUncounted } from '../../health/error-window.ts';
 import {
   firstViolation,
   isBandwidthStat,
@@ -139,10 +140,10 @@ function fromVitals(state: CacheState, read: (vitals: Vitals) => Reading): Readi
 function readErrorPercent(state: CacheState, { profile, statPolling, outlier }: LimitContext): Reading {
   const share = outlier?.share ?? state.errorShare;
   if (share !== null) return 100 * share;
-  const format = profile?.pollingFormat || 'astats';
-  if (format === 'vstats' || format === 'noop') return notChecked(`the format ${format} does not count 5xx`);
-  if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
-  if (format.startsWith('astats') && !statPolling)
-    return notChecked(`the format ${format} counts 5xx only in stat polls, and stat_polling is false`);
+  const isLocal = isPolledLocally(state);
+  // Another monitor may poll statistics even if this one does not.
+  const why = whyErrorsAreUncounted(profile?.pollingFormat ?? '', statPolling || !isLocal);
+  if (why !== null) return notChecked(why);
+  if (!isLocal) return POLLED_ELSEWHERE;
   return unknown('it needs an available cache whose payload counts 5xx, and 100 responses');
 }

@@ -21,7 +21,7 @@ import {
   filteredCacheTable,
 } from './caches.ts';
 import { serviceTableParts } from './delivery-services.ts';
-import { changesReply, incidentsReply, LIST_PARAMETERS, latestIncidents, trendsText } from './history.ts';
+import { changesReply, incidentsReply, latestIncidents, trendsText } from './history.ts';
 import { limitsOf } from './limits.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
 
@@ -134,29 +134,25 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       },
       counts,
     );
-  const open = (path: string, parameters: readonly string[], answer: Route['answer']): Route => ({
-    path,
-    parameters,
-    answer,
-    isUngated: true,
-  });
+  const open = (path: string, answer: Route['answer']): Route => ({ path, answer, isUngated: true });
   return [
     // Too short to be worth compressing.
-    open('/api/overview', [], () => ({ ...json(overview(sharedCounts())), isPlain: true })),
-    open('/api/caches', CACHE_FILTERS, ({ query }) =>
-      hasFilter(query) ? filteredCacheTable(query, tableSource()) : json(caches.current()),
-    ),
-    open('/api/cache', ['name'], ({ query }) => cacheDetail(query, detailSource(query))),
-    open('/api/cache-history', ['cache'], ({ query }) =>
-      cacheHistory(query, served.recent, cdnHistory.trends),
-    ),
-    open('/api/cache-index', [], () => json(index.current())),
-    open('/api/delivery-services', [], () => json(services.current())),
-    open('/api/incidents', LIST_PARAMETERS, ({ query }) =>
+    open('/api/overview', () => ({ ...json(overview(sharedCounts())), isPlain: true })),
+    {
+      ...open('/api/caches', ({ query }) =>
+        hasFilter(query) ? filteredCacheTable(query, tableSource()) : json(caches.current()),
+      ),
+      parameters: CACHE_FILTERS,
+    },
+    open('/api/cache', ({ query }) => cacheDetail(query, detailSource(query))),
+    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),
+    open('/api/cache-index', () => json(index.current())),
+    open('/api/delivery-services', () => json(services.current())),
+    open('/api/incidents', ({ query }) =>
       query.size === 0 ? json(incidents.current()) : incidentsReply(query, cdnHistory.log),
     ),
-    open('/api/changes', LIST_PARAMETERS, ({ query }) => changesReply(query, cdnHistory.log)),
-    open('/api/trends', [], () => json(trends.current())),
+    open('/api/changes', ({ query }) => changesReply(query, cdnHistory.log)),
+    open('/api/trends', () => json(trends.current())),
   ];
 }
 
