@@ -2,7 +2,7 @@ import type { CacheName, ProfileName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { THRESHOLD_PREFIX } from '../../common/traffic-ops/parameters.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { firstViolation, isBandwidthStat, parseStatNumber } from '../health/thresholds.ts';
+import { checkedStat, isBandwidthStat, rawStat } from '../health/thresholds.ts';
 import type { Vitals } from '../health/vitals.ts';
 import type { PayloadStats } from '../parse/sample.ts';
 import { meantStatistic } from './parameters.ts';
@@ -27,16 +27,14 @@ export class UncheckedThresholds {
     for (const { stat } of cache.rawThresholds) {
       // `parameterWarnings` has named these already.
       if (meantStatistic(stat) !== null) continue;
-      this.#add(cache, stat, parseStatNumber(stats.get(stat)) !== null, () => missingReason(stat, stats));
+      this.#add(cache, stat, rawStat(stat, stats) !== null, () => missingReason(stat, stats));
     }
   }
 
   /** Call it once per cache, with its last vitals. */
   addVitals(cache: MonitoredCache, vitals: Vitals): void {
     for (const { stat } of cache.computedThresholds) {
-      // No value equals NaN, so this threshold passes only if the monitor skips it.
-      const never = [{ stat, comparator: '=', value: Number.NaN }] as const;
-      this.#add(cache, stat, firstViolation(never, { vitals, queryTimeMs: 0 }) !== null, () =>
+      this.#add(cache, stat, checkedStat(stat, { vitals, queryTimeMs: 0 }) !== undefined, () =>
         isBandwidthStat(stat)
           ? 'the speed of a monitored interface is unknown; use a threshold on kbps, or maxBandwidth'
           : 'the payload lacks this value; remove the parameter',

@@ -11,18 +11,20 @@ export interface Violation extends Threshold {
 }
 
 /** Returns the first violated threshold on a computed stat, in config order (D37), or null if there is none. */
-export function firstViolation(
-  thresholds: readonly Threshold[],
-  metrics: PollMetrics & { readonly vitals: Vitals },
-): Violation | null {
+export function firstViolation(thresholds: readonly Threshold[], metrics: PollVitals): Violation | null {
   for (const threshold of thresholds) {
-    if (SPEED_STATS.has(threshold.stat) && isSpeedUnknown(metrics.vitals)) continue;
-    const value = computedStat(threshold.stat, metrics);
+    const value = checkedStat(threshold.stat, metrics);
     const found = value === undefined ? null : violation(threshold, value);
     if (found !== null) return found;
   }
   return null;
 }
+
+type PollVitals = PollMetrics & { readonly vitals: Vitals };
+
+/** Returns the value that a threshold on a computed stat checks, or undefined if the threshold is skipped. */
+export const checkedStat = (stat: string, metrics: PollVitals): number | undefined =>
+  SPEED_STATS.has(stat) && isSpeedUnknown(metrics.vitals) ? undefined : computedStat(stat, metrics);
 
 /** Like `firstViolation`, for payload statistics. A missing or non-numeric statistic violates nothing. */
 export function firstRawViolation(thresholds: readonly Threshold[], stats: PayloadStats): Violation | null {

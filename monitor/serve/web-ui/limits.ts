@@ -8,7 +8,7 @@ import type {
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
 import {
-  firstViolation,
+  checkedStat,
   isBandwidthStat,
   isComputedStat,
   isTextualStat,
@@ -103,10 +103,8 @@ function readStatistic(stat: string, state: CacheState, { statPolling }: LimitCo
     return notChecked('this monitor polls the cache for another group, so it would measure the distance');
   return fromVitals(state, (vitals) => {
     const queryTimeMs = Math.trunc(state.polls.health.goodDurationMs);
-    // No value equals NaN, so this yields the value that a verdict uses, unless a verdict skips the statistic.
-    const found = firstViolation([{ stat, comparator: '=', value: Number.NaN }], { vitals, queryTimeMs });
     return (
-      found?.actual ??
+      checkedStat(stat, { vitals, queryTimeMs }) ??
       notChecked(isBandwidthStat(stat) ? 'the speed of an interface is unknown' : 'the payload lacks it')
     );
   });
