@@ -47,6 +47,8 @@ function openLogs(settings: SettingsRead): MonitorLogs {
 async function checkAndExit(args: readonly string[]): Promise<never> {
   const { runCheck } = await import('./check/check.ts');
   const userAgent = formatUserAgent(readIdentity());
+  // A reader such as `head` may leave early. The exit code still gives the result.
+  process.stdout.on('error', () => {});
   const code = await runCheck(args, { environment: process.env, userAgent, print: console.log });
   await new Promise((resolve) => process.stdout.write('', resolve));
   process.exit(code);

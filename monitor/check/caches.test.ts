@@ -3,9 +3,11 @@ import { describe, test } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
 import type { CacheState } from '../../sim/simulated-cache.ts';
 import type { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import { monitoredCache } from '../health/testing/builders.ts';
 import { findingLines } from './cache-findings.ts';
 import { assertFindings, check, smallCdn } from './testing/checking.ts';
 import { trialIntervalMs } from './trial-polls.ts';
+import { UncheckedThresholds } from './unchecked-thresholds.ts';
 
 /** Changes the caches in the order of their names. */
 async function change(cdn: SimulatedCdn, ...states: readonly Partial<CacheState>[]): Promise<void> {
@@ -18,6 +20,25 @@ function edit(cdn: SimulatedCdn, pattern: RegExp, replacement: string): void {
   const monitoring = JSON.parse(JSON.stringify(cdn.world.monitoring).replace(pattern, replacement));
   cdn.trafficOps.replace({ ...cdn.world, monitoring });
 }
+
+test('a misspelled format fails the check even without --poll, if no cache is left', async (t) => {
+  const { cdn, folder } = await smallCdn(t);
+  edit(cdn, /"astats"/g, '"promtheus"');
+  assertFindings(await check(folder), 5, [
+    /unknown health.polling.format "promtheus": .* one of .*prometheus/,
+    /^error: no REPORTED cache can be polled/,
+  ]);
+});
+
+test('a threshold on a metric with several series is told how to select one', () => {
+  const thresholds = new UncheckedThresholds();
+  const cache = monitoredCache({ rawThresholds: [{ stat: 'free', comparator: '>', value: 1 }] });
+  thresholds.addStatistics(cache, new Map(Object.entries({ 'free{disk="a"}': 1, 'free{disk="b"}': 2 })));
+  assert.match(
+    thresholds.warnings.join(),
+    /selects no single series of 2; name one, such as free\{disk="a"\}$/,
+  );
+});
 
 describe('the check with --poll', () => {
   test('passes healthy caches, and does not count one that is ADMIN_DOWN', async (t) => {

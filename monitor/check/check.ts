@@ -1,6 +1,7 @@
 /** `traffic-monitor --check`: the steps of a start, without a listener and without writing. See docs/check.md. */
 import { monitorName } from '../../common/ids.ts';
 import { messageOf } from '../../common/log.ts';
+import { pollingProblem } from '../../common/traffic-ops/cache-probes.ts';
 import { needsCrConfigServices } from '../../common/traffic-ops/cr-config-services.ts';
 import { loadCrConfigServices } from '../../common/traffic-ops/load-documents.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
@@ -128,12 +129,21 @@ async function checkPlan(
       ...{ settings: settings.monitor, self: monitorName(shortHostname(settings)) },
     });
     report.warnByProfile([...plan.warnings, ...quorumWarnings(plan)]);
+    failIfNoneIsPollable(plan, report);
     return plan;
   } catch (error) {
     if (!(error instanceof MissingAssignmentError)) throw error;
     report.fail('snapshot', `the snapshot cannot be applied: ${error.message}`);
     return null;
   }
+}
+
+function failIfNoneIsPollable({ caches: { health, monitoring } }: Plan, report: Report): void {
+  const problems = health.monitoredCaches
+    .filter(({ status }) => status === 'REPORTED')
+    .map(({ server }) => pollingProblem(server, monitoring.profiles.get(server.profile), health.protocol));
+  if (problems.length > 0 && !problems.includes(null))
+    report.fail('snapshot', 'no REPORTED cache can be polled, so all would be down: see the warnings above');
 }
 
 function quorumWarnings({ peers: { quorumMin, targets } }: Plan): readonly string[] {

@@ -68,6 +68,10 @@ function missingReason(stat: string, stats: PayloadStats): string {
   if (stats.get(stat) !== undefined) return 'this statistic is not a number; remove the parameter';
   const names: string[] = [];
   stats.forEach((_, name) => void names.push(name));
+  const prefix = `${stat.split('{', 1)[0]?.trim()}{`;
+  const series = names.filter((name) => name.startsWith(prefix));
+  if (series.length > 0)
+    return `it selects no single series of ${series.length}; name one, such as ${series[0]}`;
   const meant = closestName(stat, names);
   const advice = meant === null ? 'correct or remove the parameter' : `did you mean ${meant}?`;
   return `the payload has no such statistic; ${advice}`;

@@ -250,6 +250,23 @@ describe('a threshold on a statistic of the payload', () => {
     assert.equal(statusText(state().verdict), 'REPORTED - available');
   });
 
+  it('stays while the whole cache is away, so that it does not return before its next stat poll', () => {
+    const { states, state } = watched({ rawThresholds: [memoryThreshold] });
+    let endMs = 0;
+    const next = (poller: 'health' | 'stat') => {
+      endMs += SECOND;
+      return { poller, endMs };
+    };
+    for (let outage = 0; outage < 3; outage++) {
+      states.record(goodPoll(next('stat'), withMemory(50)));
+      // The first stat poll fails before a health poll does.
+      for (let poll = 0; poll < 10; poll++)
+        states.record(failedPoll(next(poll % 2 === 0 ? 'stat' : 'health')));
+      states.record(goodPoll(next('health')));
+      assert.equal(statusText(state().verdict), tooLow);
+    }
+  });
+
   it('is cleared when polling of the cache stops', () => {
     const { states, state } = watched({ rawThresholds: [memoryThreshold] });
     states.record(goodPoll({ poller: 'stat' }, withMemory(50)));

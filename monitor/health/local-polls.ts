@@ -105,6 +105,8 @@ export class LocalPolls implements PollResults {
   #errorsFrom: PollerName = 'stat';
   /** The stat polls that pass or violate the payload thresholds. Null without protection. */
   #rawStreak: Streak | null = null;
+  /** The stat polls since the last good one that failed while health polls succeeded. */
+  #missedStatPolls = 0;
 
   /** Stores a poll, and returns its findings. */
   record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
@@ -177,6 +179,7 @@ export class LocalPolls implements PollResults {
 
   /** `fall` and `rise` count stat polls here, because health polls only repeat the result. */
   #checkRawThresholds({ rawThresholds, protection }: MonitoredCache, { stats }: Sample): void {
+    this.#missedStatPolls = 0;
     const found = firstRawViolation(rawThresholds, stats);
     const values = rawThresholds.map(({ stat }) => [stat, rawStat(stat, stats)] as const);
     this.rawValues = values.length === 0 ? null : new Map(values);
@@ -201,9 +204,10 @@ export class LocalPolls implements PollResults {
       failures,
       isAnswering: failures === 1 && before.isAnswering && before.answeredOver !== family,
     };
-    if (failures < EXPIRY_POLLS) return;
-    if (poller === 'stat') this.rawViolation = null;
-    if (poller === this.#errorsFrom) this.errors = null;
+    if (failures >= EXPIRY_POLLS && poller === this.#errorsFrom) this.errors = null;
+    // While health polls fail too, the cache is away. It must not return before its statistics are read again.
+    if (poller === 'stat' && this.health.isAnswering && ++this.#missedStatPolls >= EXPIRY_POLLS)
+      this.rawViolation = null;
   }
 }
 

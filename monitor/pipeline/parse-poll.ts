@@ -58,5 +58,6 @@ export function toParsedPoll(
 /** Returns what came back over the network. */
 export function responseOf({ probe, outcome }: PollResult): Response {
   if (!usesNetwork(probe)) return 'unsent';
-  return outcome.kind === 'failure' && isNoResponse(outcome.failure) ? 'none' : 'some';
+  if (outcome.kind === 'answer' || !isNoResponse(outcome.failure)) return 'some';
+  return outcome.failure.hasPayload === true ? 'partial' : 'none';
 }

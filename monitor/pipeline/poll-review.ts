@@ -2,8 +2,17 @@ import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 
-/** What came back over the network. `none`: a timeout or a refusal. `unsent`: the poll used no network. */
-export type Response = 'some' | 'none' | 'unsent';
+/**
+ * What came back over the network. `none`: a timeout or a refusal. `partial`: the same for the service URL, while
+ * the payload came. `unsent`: the poll used no network.
+ */
+export type Response = 'some' | 'partial' | 'none' | 'unsent';
+
+/** Returns true if the network worked when the poll was sent. */
+export const reachedCache = (response: Response): boolean => response === 'some' || response === 'partial';
+
+/** Returns true if a request got no response, which may be the fault of the network. */
+export const lacksResponse = (response: Response): boolean => response === 'none' || response === 'partial';
 
 /** In distributed mode, the polls of all monitors decide together whether a failed cache is down. */
 export interface PollReview {

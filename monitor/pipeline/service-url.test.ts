@@ -13,6 +13,7 @@ import { monitorConfigParts } from '../serve/config-documents.ts';
 import { cacheServer, settings, snapshotOf, statesOf } from '../testing/configs.ts';
 import { httpServer } from '../testing/servers.ts';
 import { planHealth } from './cache-plan.ts';
+import { responseOf } from './parse-poll.ts';
 import { at, edge1, pollingOf } from './testing/polling.ts';
 
 const profileWith = (parameters: Readonly<Record<string, unknown>>): Profile =>
@@ -79,6 +80,16 @@ describe('health.service.url', () => {
       [warningsOf({ ...format, 'health.service.url': 'http://${hostname}/' }), warningsOf({})],
       [[], []],
     );
+  });
+
+  it('tells a silent service from a silent cache', () => {
+    const target = targetWith('http://${hostname}/');
+    const responses = [true, false].map((hasPayload) => {
+      const outcome = { kind: 'failure', failure: { class: 'timeout', text: '', hasPayload } } as const;
+      const times = { endMs: 0, monotonicMs: 0, durationMs: 0, stalledMs: 0 };
+      return responseOf({ target, probe: target.probes[0] ?? assert.fail(), outcome, ...times });
+    });
+    assert.deepEqual(responses, ['partial', 'none']);
   });
 
   for (const type of ['http', 'noop']) {

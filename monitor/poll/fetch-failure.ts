@@ -68,8 +68,8 @@ export interface FetchFailure {
  * Returns true if the cache sent no response, or timed out. A refusal is not a response: a firewall may send
  * it.
  */
-export const isNoResponse = ({ class: failureClass, status, hasPayload }: FetchFailure): boolean =>
-  failureClass === 'timeout' || (status === undefined && hasPayload !== true);
+export const isNoResponse = ({ class: failureClass, status }: FetchFailure): boolean =>
+  failureClass === 'timeout' || status === undefined;
 
 const NETWORK_FAILURES: ReadonlySet<FailureClass> = new Set([
   'timeout',

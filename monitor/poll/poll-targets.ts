@@ -1,5 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
-import { type Probe, planProbes } from '../../common/traffic-ops/cache-probes.ts';
+import { POLLING_FORMATS, type Probe, planProbes } from '../../common/traffic-ops/cache-probes.ts';
 import {
   type CacheServer,
   type MonitoringConfig,
@@ -112,6 +112,7 @@ function profileWarnings(profile: Profile): string[] {
   const warnings: string[] = [];
   if (!['', 'http', 'noop'].includes(profile.pollingType.toLowerCase()))
     warnings.push(unknownTypeWarning(profile));
+  if (!POLLING_FORMATS.has(profile.pollingFormat)) warnings.push(unknownFormatWarning(profile));
   const used = timeoutOf(profile);
   const given = profile.connectionTimeoutMs;
   if (given !== 0 && Math.trunc(given) !== used) {
@@ -121,6 +122,9 @@ function profileWarnings(profile: Profile): string[] {
   }
   return warnings;
 }
+
+const unknownFormatWarning = ({ name, pollingFormat }: Profile): string =>
+  `profile "${name}" has the unknown health.polling.format "${pollingFormat}": its caches are unavailable; set it in Traffic Ops to one of ${[...POLLING_FORMATS].filter(Boolean).join(', ')}`;
 
 const unknownTypeWarning = ({ name, pollingType }: Profile): string =>
   `profile "${name}" has the unknown health.polling.type "${pollingType}": its caches are polled by http; correct the parameter in Traffic Ops`;

@@ -7,7 +7,6 @@ import { until } from '../../common/testing/waiting.ts';
 import { freePort, httpServer } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
 import type { FetchOutcome } from './exchange.ts';
-import { isNoResponse } from './fetch-failure.ts';
 import type { Probe } from './poll-targets.ts';
 import { connectProbe } from './probe-connection.ts';
 
@@ -101,11 +100,11 @@ describe('a poll with a service URL', () => {
     assert.deepEqual([host, authorization, accept], ['edge-1.cdn.test', undefined, '*/*']);
   });
 
-  it('fails on a refusal, which is no fault of the network if the payload came', async (t) => {
+  it('fails on a refusal, and says whether a payload came', async (t) => {
     const failure = failureOf(await (await cacheOf(t, null)).poll());
     assert.match(failure.text, /^health\.service\.url: Get ".*": dial tcp .* connection refused$/);
-    assert.equal(isNoResponse(failure), false);
-    assert.equal(isNoResponse(failureOf(await (await cacheOf(t, null, null)).poll())), true);
+    assert.equal(failure.hasPayload, true);
+    assert.equal(failureOf(await (await cacheOf(t, null, null)).poll()).hasPayload, false);
   });
 
   it('reports the failure of the payload if both fail', async (t) => {
@@ -117,7 +116,7 @@ describe('a poll with a service URL', () => {
     const { outcome, timers, budget } = await waitingCacheOf(t);
     timers.pass(2000);
     const failure = failureOf(await outcome);
-    assert.deepEqual([failure.class, isNoResponse(failure), budget.bytes], ['timeout', true, 0]);
+    assert.deepEqual([failure.class, failure.hasPayload, budget.bytes], ['timeout', true, 0]);
   });
 
   it('reports how long the payload has waited for the service', async (t) => {

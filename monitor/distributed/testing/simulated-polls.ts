@@ -48,10 +48,14 @@ export class SimulatedConnection {
   ): void {
     const { timeoutMs, clock } = this.#cdn;
     const startMs = clock.nowMs;
+    const hasPayload =
+      this.#cache.state === 'hanging' &&
+      this.#cdn.pathOf(this.#monitor, this.#cache, this.#family) === 'open';
     const finish = (result: SimulatedResult | null): void => {
       this.#isOpen = result?.response === 'some';
       const durationMs = clock.nowMs - startMs;
-      done(result?.response === 'some' ? result : { result: 'error', response: 'none', durationMs });
+      const response = hasPayload ? 'partial' : 'none';
+      done(result?.response === 'some' ? result : { result: 'error', response, durationMs });
     };
     const wait = (result: SimulatedResult | null, limitMs: number): void =>
       this.#monitor.after(Math.min(result?.durationMs ?? limitMs, limitMs), () =>
@@ -74,7 +78,8 @@ export class SimulatedConnection {
 
   /** Returns null if nothing comes back. */
   #send(isOpen: boolean): SimulatedResult | null {
-    const { state, site } = this.#cache;
+    const { site } = this.#cache;
+    const state = this.#cache.state === 'hanging' ? 'silent' : this.#cache.state;
     const path = this.#cdn.pathOf(this.#monitor, this.#cache, this.#family);
     if (path === 'silent' || (state === 'silent' && path !== 'refused')) return null;
     const roundTripMs = this.#cdn.roundTripMs(this.#monitor.group, site);

@@ -16,8 +16,8 @@ export interface SimulatedCache {
   readonly cachegroup: string;
   /** The group that is near it. */
   readonly site: string;
-  /** `full`: over its bandwidth limit, which only scheduled polls measure. */
-  state: 'healthy' | 'overloaded' | 'full' | 'silent' | 'refusing' | 'erroring';
+  /** `full`: over its bandwidth limit, which only scheduled polls measure. `hanging`: only its service URL is silent. */
+  state: 'healthy' | 'overloaded' | 'full' | 'silent' | 'refusing' | 'erroring' | 'hanging';
   /** What it answers while it is `healthy`. A load above 25 violates its threshold. */
   sample?: () => Sample;
 }

@@ -8,7 +8,7 @@ import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
 import type { PeerOpinion } from '../../peers/peer-answer.ts';
-import type { PollReview, Response } from '../../pipeline/poll-review.ts';
+import { type PollReview, type Response, reachedCache } from '../../pipeline/poll-review.ts';
 import { CheckRequests } from './check-requests.ts';
 import { Checker } from './checker.ts';
 import { Checks } from './checks.ts';
@@ -345,7 +345,7 @@ export class CdnVerdicts implements PollReview {
     isUsable: boolean,
     endMs: number,
   ): void {
-    if (poll.response === 'some')
+    if (reachedCache(poll.response))
       this.network.cacheResponded(cache.cachegroup, endMs - poll.durationMs, this.#options.now());
     if (isUsable) this.#observers.mergePath(this.#self, path, { answeredMs: endMs });
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isFullRun } from '../../../common/testing/full-run.ts';
+import { assertDown, forbidDown } from '../testing/scenarios.ts';
 import { SimulatedCdn } from '../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
 import type { PathState } from '../testing/world.ts';
@@ -164,4 +165,35 @@ describe('a single group, with polls every 3 s and a timeout of 2 s', () => {
       });
     }
   }
+});
+
+describe('service URLs that hang while the exporters answer', () => {
+  for (const layout of LAYOUTS) {
+    for (const timing of TIMINGS) {
+      it(`take all caches down, with ${layout} and polls every ${timing.intervalMs} ms`, () => {
+        const site = new Site(layout, 4, timing, 1).settle();
+        for (const cache of site.cdn.caches) cache.state = 'hanging';
+        site.cdn.run(60_000);
+        assertDown(
+          site.cdn,
+          site.cdn.caches.map(({ name }) => name),
+        );
+      });
+    }
+  }
+
+  it('take no cache down if the network fails right after a payload', () => {
+    const site = new Site('one group', 1, { intervalMs: 1000, timeoutMs: 1500 }, 1).settle();
+    const { cdn } = site;
+    forbidDown(cdn);
+    for (const cache of cdn.caches) cache.state = 'hanging';
+    const { pathOf } = cdn;
+    cdn.pathOf = (...ends) => {
+      const path = pathOf(...ends);
+      site.egress = 'silent';
+      return path;
+    };
+    cdn.run(30_000);
+    assert.equal(site.monitor.answers, false);
+  });
 });

@@ -1,5 +1,5 @@
 import { isProtected } from '../../health/damping.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
+import { lacksResponse, type Response } from '../../pipeline/poll-review.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
@@ -123,7 +123,7 @@ export class OwnPolls {
     failures.count++;
     failures.attemptMs = Math.max(startMs, failures.retriedMs);
     failures.latestMs = nowMs;
-    if (response !== 'none') failures.isConfirmed = true;
+    if (!lacksResponse(response)) failures.isConfirmed = true;
     const isUrgent = !this.#confirm(address, failures, nowMs) && failures.count <= URGENT_FAILURES;
     const needsProof = isUrgent || (failures.hadNetwork && !failures.isConfirmed);
     if (needsProof) this.#unconfirmed.set(address, nowMs + cache.timeoutMs);

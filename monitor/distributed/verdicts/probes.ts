@@ -2,7 +2,7 @@ import type { CachegroupName, CacheName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
-import type { Response } from '../../pipeline/poll-review.ts';
+import { type Response, reachedCache } from '../../pipeline/poll-review.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, ObservedCache } from './observed-cache.ts';
 import type { ObservedCaches } from './observed-caches.ts';
@@ -162,7 +162,7 @@ export class Probes {
     send({ cache: name, family, isProbe: true }, (poll) => {
       if (poll === null || poll.response === 'unsent') return;
       const nowMs = now();
-      if (poll.response === 'some') network.cacheResponded(cachegroup, sentMs, nowMs);
+      if (reachedCache(poll.response)) network.cacheResponded(cachegroup, sentMs, nowMs);
       const isUsable = poll.evaluation.kind !== 'error';
       const probed = this.#paths.get(key);
       if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;

@@ -89,7 +89,7 @@ function compare(kind: Limit['kind'], threshold: Threshold, reading: Reading): L
   return { ...fixed, value: reading, margin: Number.isFinite(margin) ? margin : null, result, note: null };
 }
 
-function readStatistic(stat: string, state: CacheState, { statPolling }: LimitContext): Reading {
+function readStatistic(stat: string, state: CacheState, { profile, statPolling }: LimitContext): Reading {
   const { monitoredInterfaces, computedThresholds } = state.monitored;
   if (isTextualStat(stat)) return notChecked('this statistic is not a number');
   if (isBandwidthStat(stat) && monitoredInterfaces.length === 0)
@@ -97,7 +97,7 @@ function readStatistic(stat: string, state: CacheState, { statPolling }: LimitCo
   if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
   if (!isComputedStat(stat))
     return statPolling
-      ? readPayload(stat, state)
+      ? readPayload(stat, state, profile)
       : notChecked('it is a statistic of the payload, and stat_polling is false');
   if (!computedThresholds.some((one) => one.stat === stat))
     return notChecked('this monitor polls the cache for another group, so it would measure the distance');
@@ -110,13 +110,14 @@ function readStatistic(stat: string, state: CacheState, { statPolling }: LimitCo
   });
 }
 
-function readPayload(stat: string, { polls }: CacheState): Reading {
+function readPayload(stat: string, { polls }: CacheState, profile: Profile | null): Reading {
   const value = polls.rawValues?.get(stat);
   // A violation stays in force for a few failed polls.
   if (polls.stat.last?.error && !polls.stat.isAnswering && polls.rawViolation?.stat !== stat)
     return unknown('the last stat poll failed');
   if (value === undefined) return unknown('no stat poll yet');
-  return value ?? notChecked('the payload has no number of this name');
+  const several = profile?.pollingFormat === 'prometheus' ? ', or several series that match it' : '';
+  return value ?? notChecked(`the payload has no number of this name${several}`);
 }
 
 function readInterface({ name, monitor }: NetworkInterface, state: CacheState): Reading {
