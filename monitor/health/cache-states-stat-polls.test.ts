@@ -257,13 +257,13 @@ describe('a threshold on a statistic of the payload', () => {
       endMs += SECOND;
       return { poller, endMs };
     };
-    for (let outage = 0; outage < 3; outage++) {
+    for (let outage = 0; outage < 5; outage++) {
       states.record(goodPoll(next('stat'), withMemory(50)));
       // The first stat poll fails before a health poll does.
       for (let poll = 0; poll < 10; poll++)
         states.record(failedPoll(next(poll % 2 === 0 ? 'stat' : 'health')));
       states.record(goodPoll(next('health')));
-      assert.equal(statusText(state().verdict), tooLow);
+      assert.equal(statusText(state().verdict), tooLow, `outage ${outage}`);
     }
   });
 

@@ -85,6 +85,7 @@ describe('a health poll of stats_over_http', () => {
     'is cut off': good.slice(0, -4),
     'has another object after it': `${good}{"${LOAD}": "1"}`,
     'has a nested object': good.replace('"server"', `"nested": {"${LOAD}": "1"}, "server"`),
+    'is cut off after a nested object': good.replace('"server"', `"nested": {"${LOAD}": "1", "server"`),
     'has a second member': good.replace('  }\n}', `}, "other": {"${LOAD}": "1"}}`),
     'has no member "global"': good.replace('global', 'local'),
     'has an entry within a string': good.replace('"server"', `"x\\"${LOAD}": "1", "server"`),

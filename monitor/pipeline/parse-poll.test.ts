@@ -34,6 +34,16 @@ const answer = (body: string, contentType = 'text/json'): FetchOutcome => ({
 });
 
 describe('the result of a finished poll', () => {
+  it('has all statistics of stats_over_http only if it is a stat poll', () => {
+    const system = { 'plugin.system_stats.loadavg.one': 1, 'plugin.system_stats.net.eth0.tx_bytes': 1 };
+    const body = JSON.stringify({ global: { ...system, hits: 7, padding: 'x'.repeat(5000) } });
+    const hits = (['health', 'stat'] as const).map((poller) => {
+      const { outcome } = parsePoll(result(answer(body), 'stats_over_http'), poller, new ShapeMemory());
+      return outcome.kind === 'sample' ? outcome.sample.stats.get('hits') : outcome.reason;
+    });
+    assert.deepEqual(hits, [undefined, 7]);
+  });
+
   it('is as old as the answer, which may have waited while the event loop stalled', () => {
     const late = { ...result(answer('{}')), stalledMs: 6000 };
     assert.equal(parsePoll(late, 'health', new ShapeMemory()).endMs, 1_700_000_000_123 - 6000);

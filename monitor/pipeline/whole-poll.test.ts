@@ -5,12 +5,12 @@ import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
-import { CachePoller } from '../poll/cache-poller.ts';
+import { CachePoller, type PollResult } from '../poll/cache-poller.ts';
 import { planTarget, sameTarget } from '../poll/poll-targets.ts';
 import { cacheServer, snapshotOf } from '../testing/configs.ts';
 import { httpServer } from '../testing/servers.ts';
 import { parsePoll } from './parse-poll.ts';
-import { at } from './testing/polling.ts';
+import { at, edge1 } from './testing/polling.ts';
 
 it("a retried poll sends the profile's credentials, and has the duration and the Date of its answer", async (t) => {
   const requests: [IncomingMessage, ServerResponse][] = [];
@@ -57,4 +57,32 @@ it("a retried poll sends the profile's credentials, and has the duration and the
     requests.map(([{ headers }]) => headers.authorization),
     Array(3).fill('Basic YTpi'),
   );
+});
+
+it('a slow service URL does not count for the duration of a poll', async (t) => {
+  const waiting: ServerResponse[] = [];
+  const service = await httpServer(t, (_, response) => waiting.push(response));
+  const probe = {
+    kind: 'noop',
+    family: 'ipv4',
+    service: { url: `http://127.0.0.1:${service.port}/` },
+  } as const;
+  const timers = new ManualTimers();
+  const results: PollResult[] = [];
+  const poller = new CachePoller({
+    userAgent: 'tm',
+    seed: '',
+    maxEarlyPolls: 0,
+    timers,
+    onResult: (result) => results.push(result),
+  });
+  t.after(() => poller.stop());
+  const target = { cache: edge1, fqdn: '', format: 'noop', timeoutMs: 2000, probes: [probe] };
+  poller.apply([target], { intervalMs: 3000, keepAlive: true, accept: '*/*', maxBodyBytes: 100 });
+  while (!poller.isPolling) timers.pass(1);
+  await until('the request', () => waiting.length === 1);
+  timers.pass(700);
+  waiting[0]?.end();
+  await until('the result', () => results.length === 1);
+  assert.deepEqual([results[0]?.durationMs, results[0]?.stalledMs], [0, 700]);
 });
