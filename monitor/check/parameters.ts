@@ -63,7 +63,7 @@ const isKnown = (name: string, { names, prefixes }: ProfileKind): boolean =>
   names.includes(name) ||
   prefixes.some((prefix) => (prefix === THRESHOLD_PREFIX ? name : name.toLowerCase()).startsWith(prefix));
 
-/** Profiles have parameters for other programs too, so a name counts only if it looks like one of ours. */
+/** Returns a warning for a misplaced or misspelled parameter. It ignores the parameters of other programs. */
 function nameProblem(name: string, own: ProfileKind, other: ProfileKind): string | null {
   if (isKnown(name, own) || HARMLESS.has(name)) return null;
   if (isKnown(name, other)) return `${name} has no effect here: it belongs in ${other.place}`;
