@@ -8,9 +8,10 @@ import { until } from '../../common/testing/waiting.ts';
 import { freePort } from '../../sim/listening.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
-import { buildWorld, type World } from '../../sim/world.ts';
+import type { World } from '../../sim/world.ts';
 import type { WorldMonitor } from '../../sim/world-parts.ts';
 import type { BackgroundProgram } from '../api/background-program.ts';
+import { worldOfRealCache } from '../trafficserver/real-cache-world.ts';
 import type { CacheStatus } from '../trafficserver/watching-monitor.ts';
 import { missingPrograms, nginx, nodeExporter, recipeParameter, varnish } from './cache-programs.ts';
 
@@ -41,13 +42,9 @@ function worldOf(monitor: WorldMonitor, cachePort: number, pollingUrl: string): 
   const parameters = Object.fromEntries(
     ['health.polling.format', 'health.service.url'].map((name) => [name, recipeParameter(name)]),
   );
-  const world = buildWorld({
+  return worldOfRealCache('lo', {
     cachePort,
-    cachegroups: 1,
-    edges: 1,
-    deliveryServices: 1,
     monitors: [monitor],
-    oneAddress: '127.0.0.1',
     // The load is the machine's real one, and a busy machine answers late.
     profile: {
       pollingUrl,
@@ -57,12 +54,6 @@ function worldOf(monitor: WorldMonitor, cachePort: number, pollingUrl: string): 
     },
     intervals: { health: 150, stat: 150 },
   });
-  const { monitoring } = world;
-  const trafficServers = monitoring.trafficServers.map(({ interfaces, ...server }) => ({
-    ...server,
-    interfaces: interfaces.map((one) => ({ ...one, name: 'lo' })),
-  }));
-  return { ...world, monitoring: { ...monitoring, trafficServers } };
 }
 
 function describeSetup({ title, webServer, pollingUrl, options }: (typeof SETUPS)[number]): void {

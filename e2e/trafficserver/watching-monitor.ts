@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
-import { buildWorld, type World } from '../../sim/world.ts';
+import type { World } from '../../sim/world.ts';
 import type { WorldMonitor } from '../../sim/world-parts.ts';
+import { worldOfRealCache } from './real-cache-world.ts';
 
 /** The fields of `/api/cache-statuses` that these tests check. */
 export interface CacheStatus {
@@ -116,22 +117,13 @@ export class WatchingMonitor {
 }
 
 function worldOfOneCache({ cachePort, interfaceName }: WatchOptions, monitor: WorldMonitor): World {
-  const world = buildWorld({
+  return worldOfRealCache(interfaceName, {
     cachePort,
-    cachegroups: 1,
-    edges: 1,
-    deliveryServices: 1,
     monitors: [monitor],
     formats: ['stats_over_http'],
-    oneAddress: '127.0.0.1',
     // The cache reports the machine's real load. A busy machine must not make the cache unavailable,
     // and the cache may answer late.
     profile: { thresholds: { loadavg: 10_000 }, connectionTimeoutMs: 6000 },
     intervals: { health: 300, stat: 600, peers: 1000, trafficOps: 1000 },
   });
-  const trafficServers = world.monitoring.trafficServers.map((server) => ({
-    ...server,
-    interfaces: server.interfaces.map((one) => ({ ...one, name: interfaceName })),
-  }));
-  return { ...world, monitoring: { ...world.monitoring, trafficServers } };
 }
