@@ -20,6 +20,7 @@ describe('the rules', () => {
     ['monitor/parse/a.test.ts', `import fs from 'node:fs'; import { x } from '../../operator/y.ts';`],
     ['operator/kube/a.ts', `import { KubeConfig } from '@kubernetes/client-node';`],
     ['common/kube/a.ts', `import type { V1Lease } from '@kubernetes/client-node';`],
+    ['monitor/ui/page/a.ts', `import type { X } from '../../health/y.ts'; import { z } from './z.ts';`],
   ];
   for (const [file, text] of allowed) {
     test(`${file} may: ${text}`, () => assert.deepEqual(breaches(file, text), []));
@@ -32,6 +33,7 @@ describe('the rules', () => {
     ['monitor/parse/a.ts', `import { readFile } from 'node:fs/promises';`],
     ['monitor/poll/a.ts', `import 'undici';`],
     ['monitor/peers/a.ts', `import 'express';`],
+    ['monitor/ui/page/a.ts', `import { type X } from '../../health/y.ts';`],
     ['monitor/pipeline/a.ts', `import type { X } from '../distributed/y.ts';`],
     ['monitor/health/a.ts', `export type { X } from '../poll/y.ts';`],
     ['monitor/stats/a.ts', `const now = new Date();`],

@@ -117,6 +117,10 @@ export function findBreaches(modules: Modules): string[] {
         breaches.push(`${file} imports ${target}: only ${folders.join(' and ')} may load it`);
       if (mayNotImport[stage]?.some((later) => target.startsWith(`monitor/${later}/`)))
         breaches.push(`${file} imports ${target}, which belongs to a later stage`);
+      if (isIn('monitor/ui') && !typeOnly && !target.startsWith('monitor/ui/page/'))
+        breaches.push(
+          `${file} imports ${target}: the browser can load only monitor/ui/page; use import type`,
+        );
     }
     if (pureFiles.includes(file) || pureFolders.some(isIn)) breaches.push(...findImpurities(file, parsed));
   }

@@ -5,7 +5,7 @@ import { readDashboard } from '../dashboards/dashboard.ts';
 import { DASHBOARDS_DIRECTORY, filesIn, readAlerts } from './rule-files.ts';
 
 // Only tsconfig.browser.json has types for the web UI, so the compiler must not follow this import.
-const pageState = '../../monitor/ui/page/page-state.js';
+const pageState = '../../monitor/ui/page/page-state.ts';
 const { readState, writeState } = (await import(pageState)) as {
   readState(fragment: string): object;
   writeState(state: object): string;

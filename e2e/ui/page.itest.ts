@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { views } from '../../monitor/ui/page/page-state.js';
+import { views } from '../../monitor/ui/page/page-state.ts';
 import { type Behaviour, healthy } from '../../sim/simulated-cache.ts';
 import { withoutHalf } from '../../sim/traffic-ops.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { until } from '../../common/testing/waiting.ts';
-import { views } from '../../monitor/ui/page/page-state.js';
+import { views } from '../../monitor/ui/page/page-state.ts';
 import { desktop, launchBrowser, missingBrowser, openPage, phone } from './browser.ts';
 import { rows } from './testing/page-checks.ts';
 import { watchCdn } from './testing/watched-cdn.ts';

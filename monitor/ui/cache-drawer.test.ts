@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { listVerdicts } from './page/cache-drawer.js';
+import { listVerdicts } from './page/cache-drawer.ts';
 import type { CacheDetail } from './types.ts';
 
 const own = {

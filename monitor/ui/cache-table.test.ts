@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { cacheTableFields } from '../serve/web-ui/caches.ts';
-import { CacheIndex, CacheTable, conditionOf, countCaches, pick } from './page/cache-table.js';
-import { initialState } from './page/page-state.js';
+import { CacheIndex, CacheTable, conditionOf, countCaches, pick } from './page/cache-table.ts';
+import { initialState } from './page/page-state.ts';
 import type { CacheFilter, CacheTableDocument, Condition } from './types.ts';
 
 const cachegroups = ['london', 'paris'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lostPathText } from './page/caches-panel.js';
+import { lostPathText } from './page/caches-panel.ts';
 import type { Cache } from './types.ts';
 
 const cache = (cachegroup: string, upFrom: string | null): Cache => ({ cachegroup, upFrom }) as Cache;

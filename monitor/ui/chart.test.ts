@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { chooseTicks, fitSpan, roundTop, withGaps } from './page/chart.js';
+import { chooseTicks, fitSpan, roundTop, withGaps } from './page/chart.ts';
 
 const MINUTE = 60_000;
 

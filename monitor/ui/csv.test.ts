@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Cell, csvText } from './page/csv.js';
+import { type Cell, csvText } from './page/csv.ts';
 
 const cases: [cell: Cell, text: string][] = [
   ['edge-1', 'edge-1'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { joined } from './page/events-view.js';
+import { joined } from './page/events-view.ts';
 import type { MonitorEvent } from './types.ts';
 
 const event = (name: string, time: number): MonitorEvent => ({

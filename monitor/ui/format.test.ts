@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import * as format from './page/format.js';
+import * as format from './page/format.ts';
 
 function table<A extends unknown[]>(
   name: string,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthOf, homesOf, othersOf, pollersOf, stateOf, webUiUrl } from './page/groups.js';
+import { healthOf, homesOf, othersOf, pollersOf, stateOf, webUiUrl } from './page/groups.ts';
 import type { GroupMember, MonitorGroup, MonitorGroups } from './types.ts';
 
 const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember => ({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { monitorNow, Reader, setMonitorClock } from './page/monitor-api.js';
+import { monitorNow, Reader, setMonitorClock } from './page/monitor-api.ts';
 
 describe('a reader that is refreshed while a request runs', () => {
   for (const [what, isStopped, requests] of [

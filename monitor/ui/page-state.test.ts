@@ -12,7 +12,7 @@ import {
   trendRanges,
   views,
   writeState,
-} from './page/page-state.js';
+} from './page/page-state.ts';
 
 describe('the fragment of the URL', () => {
   it('has all that the page shows', async () => {

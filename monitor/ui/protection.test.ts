@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { NO_PROTECTION } from '../health/protection.ts';
-import { CacheTable, countCaches, pick } from './page/cache-table.js';
-import { asIncident, incidentTexts, loggedChanges } from './page/incidents.js';
-import { initialState } from './page/page-state.js';
+import { CacheTable, countCaches, pick } from './page/cache-table.ts';
+import { asIncident, incidentTexts, loggedChanges } from './page/incidents.ts';
+import { initialState } from './page/page-state.ts';
 import {
   keptNotice,
   outlierNotice,
   outlierText,
   protectionList,
   protectionNotes,
-} from './page/protection.js';
+} from './page/protection.ts';
 import type { CacheFilter } from './types.ts';
 
 const table = new CacheTable();

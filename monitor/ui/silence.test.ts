@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { silenceUrl } from './page/silence.js';
+import { silenceUrl } from './page/silence.ts';
 
 it('a name stays one value in the matchers of a silence', () => {
   const url = silenceUrl('https://alerts.test', 'cdn', 'cachegroup', 'a", b="\\ &c');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { membersOf, othersOf, pollersOf } from './page/groups.js';
-import { describeOtherSite, describeSite, isPolledBySite, otherSiteOf, siteProblems } from './page/sites.js';
+import { membersOf, othersOf, pollersOf } from './page/groups.ts';
+import { describeOtherSite, describeSite, isPolledBySite, otherSiteOf, siteProblems } from './page/sites.ts';
 import type { MonitorGroup, MonitorGroups, OtherSite, Site } from './types.ts';
 
 const NOW_MS = Date.UTC(2026, 4, 1);

@@ -1,4 +1,4 @@
-/** Types for the web UI's JSDoc comments. This file is not sent to the browser. */
+/** Types that the web UI's modules share. This file is not sent to the browser. */
 
 import type { Protection } from '../health/protection.ts';
 import type { CachePoint } from '../history/trends.ts';
@@ -66,6 +66,14 @@ export interface Cache {
   searched: string;
   /** The time at which the page last saw its condition change, or 0 if it has not. */
   changedMs: number;
+}
+
+/** The cells of a row of `/api/caches`, by field. */
+export interface CacheRow
+  extends Omit<Cache, 'cachegroup' | 'condition' | 'isDisputed' | 'searched' | 'changedMs'> {
+  /** An index into `cachegroups`. */
+  cachegroup: number;
+  state: string;
 }
 
 /** `/api/caches`. */

@@ -8,6 +8,8 @@ import { rolldown } from 'rolldown';
 import { BUILD_FILE, readBuildInfo } from '../../common/program-info.ts';
 import { withoutOutsideLinks } from '../../common/runbook-html.ts';
 import { RUNBOOKS_FOLDER } from '../../common/runbook-pages.ts';
+import { browserName, browserScript } from '../../monitor/serve/http/browser-script.ts';
+import { builtInFiles } from '../../monitor/serve/http/static-pages.ts';
 import { projectRoot } from '../project-files.ts';
 import { licencesOf } from './licences.ts';
 import { commandFile, commands, type ProgramName, programs, workers } from './programs.ts';
@@ -32,11 +34,7 @@ export async function build(
   fs.writeFileSync(file, `${JSON.stringify({ ...info, builtAt }, null, 2)}\n`);
   const engine = readEngine();
   const packages = await bundle(target, wanted, engine);
-  const pages = 'monitor/ui';
-  fs.cpSync(path.join(projectRoot, pages), path.join(target, pages), {
-    recursive: true,
-    filter: (page) => !page.endsWith('.ts'),
-  });
+  await writeWebUi(target);
   const write = (name: string, text: string): void => fs.writeFileSync(path.join(target, name), text);
   fs.mkdirSync(path.join(target, RUNBOOKS_FOLDER), { recursive: true });
   for (const name of fs.readdirSync(path.join(projectRoot, RUNBOOKS_FOLDER))) {
@@ -48,6 +46,16 @@ export async function build(
   write('package.json', `${JSON.stringify({ type: 'module' })}\n`);
   write('LICENSES.packages', licencesOf(packages));
   return packages;
+}
+
+async function writeWebUi(target: string): Promise<void> {
+  const folder = 'monitor/ui';
+  for (const name of await builtInFiles()) {
+    const bytes = fs.readFileSync(path.join(projectRoot, folder, name));
+    const file = path.join(target, folder, browserName(name));
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    fs.writeFileSync(file, name.endsWith('.ts') ? browserScript(bytes.toString()) : bytes);
+  }
 }
 
 async function bundle(

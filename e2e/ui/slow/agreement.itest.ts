@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
 import { httpServer } from '../../../monitor/testing/servers.ts';
-import { views } from '../../../monitor/ui/page/page-state.js';
+import { views } from '../../../monitor/ui/page/page-state.ts';
 import { launchBrowser, missingBrowser, openPage, screens } from '../browser.ts';
 import { axeFindings, namesInOrder, savedCsv, shows } from '../testing/page-checks.ts';
 import { watchCdn, withPeerAt } from '../testing/watched-cdn.ts';

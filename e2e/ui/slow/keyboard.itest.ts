@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
-import { views } from '../../../monitor/ui/page/page-state.js';
+import { views } from '../../../monitor/ui/page/page-state.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from '../browser.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { parseSync } from 'rolldown/utils';
+import { projectFolder } from '../../../common/program-info.ts';
 import { ask, type TestRequest } from '../../testing/asking.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { createApp } from './app.ts';
@@ -66,6 +69,60 @@ describe('the built-in web UI', () => {
     }
     assert.equal((await get('/page/../package.json')).status, 301);
     assert.equal((await get('/index.html')).status, 404);
+  });
+});
+
+describe('the scripts of the built-in web UI', () => {
+  it('are served as JavaScript, with every module that they import', async (t) => {
+    const { pages, get } = await serve(t, null);
+    const tags = (await get('/')).text.matchAll(/<script src="([^"]+)"/g);
+    const routes = new Set([...tags].map(([, file]) => `/${file}`));
+    for (const route of routes) {
+      const { status, headers, text } = await get(route);
+      assert.deepEqual([status, headers['content-type']], [200, 'text/javascript; charset=utf-8'], route);
+      const { errors, module } = parseSync(route, text, { lang: 'js', sourceType: 'module' });
+      assert.deepEqual(errors, [], route);
+      const reexports = module.staticExports.flatMap(({ entries }) => entries);
+      for (const { moduleRequest } of [...module.staticImports, ...reexports])
+        if (moduleRequest !== null) routes.add(posix.join(posix.dirname(route), moduleRequest.value));
+    }
+    assert.deepEqual(routes, new Set([...pages.keys()].filter((route) => route.endsWith('.js'))));
+  });
+
+  it('are compressed, and not sent again to a client that has them', async (t) => {
+    const { get } = await serve(t, null);
+    const { headers, body } = await get('/script.js', withGzip);
+    assert.equal(gunzipSync(body).toString(), (await get('/script.js')).text);
+    const again = await get('/script.js', { headers: { 'If-None-Match': String(headers['etag']) } });
+    assert.equal(again.status, 304);
+  });
+
+  it('do not include sources, types or tests', async (t) => {
+    const { get } = await serve(t, null);
+    for (const route of [
+      '/script.ts',
+      '/page/dom.ts',
+      '/types.ts',
+      '/types.js',
+      '/csv.test.ts',
+      '/csv.test.js',
+    ])
+      assert.equal((await get(route)).status, 404, route);
+  });
+
+  it('are converted without a warning', () => {
+    const converter = JSON.stringify(import.meta.resolve('./browser-script.ts'));
+    const program = `import(${converter}).then(({ browserScript }) => console.log(browserScript('1 as 1')))`;
+    const { stdout, stderr } = spawnSync(process.execPath, ['--eval', program], { encoding: 'utf8' });
+    assert.deepEqual([stdout.trim(), stderr], ['1', '']);
+  });
+
+  it('are all written in TypeScript', () => {
+    const names = readdirSync(join(projectFolder, 'monitor/ui'), { recursive: true, encoding: 'utf8' });
+    assert.deepEqual(
+      names.filter((name) => /\.[cm]?js$/.test(name)),
+      [],
+    );
   });
 });
 

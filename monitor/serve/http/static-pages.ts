@@ -4,6 +4,7 @@ import path from 'node:path';
 import { messageOf } from '../../../common/log.ts';
 import { projectFolder } from '../../../common/program-info.ts';
 import { RUNBOOK_HEADERS, type Runbook, readRunbooks } from '../../../common/runbook-pages.ts';
+import { browserName, browserScript } from './browser-script.ts';
 import { type ResponseBody, responseBody } from './cached-response.ts';
 import type { Reply } from './reply.ts';
 
@@ -61,12 +62,17 @@ async function runbooks(onError: (message: string) => void): Promise<StaticPages
   }
 }
 
-/** Converts the runbook on its first request, because most monitors never serve one. */
 function runbookReply({ source, html }: Runbook): Reply {
+  const body = convertedBody(source, html);
+  return { status: 200, contentType: contentTypeOf('page.html'), body, headers: RUNBOOK_HEADERS };
+}
+
+/** Converts the source on its first request, because most monitors never serve it. */
+function convertedBody(source: string | Buffer, convert: () => Promise<string>): ResponseBody {
   const etag = etagOf(source);
   let page: Promise<ResponseBody> | null = null;
   const load = (): Promise<ResponseBody> => {
-    page ??= html().then(
+    page ??= convert().then(
       (text) => responseBody(Buffer.from(text), etag),
       (error: unknown) => {
         page = null;
@@ -75,13 +81,12 @@ function runbookReply({ source, html }: Runbook): Reply {
     );
     return page;
   };
-  const body: ResponseBody = {
+  return {
     size: Number.POSITIVE_INFINITY,
     etag,
     plain: async () => (await load()).plain(),
     gzipped: async () => (await load()).gzipped(),
   };
-  return { status: 200, contentType: contentTypeOf('page.html'), body, headers: RUNBOOK_HEADERS };
 }
 
 async function webUi(directory: string | null, onError: (message: string) => void): Promise<StaticPages> {
@@ -103,13 +108,26 @@ async function customPages(directory: string): Promise<StaticPages> {
   return new Map(await Promise.all(pages));
 }
 
-async function builtInPages(): Promise<StaticPages> {
+/** Lists the files of the built-in web UI, relative to its folder. Scripts are TypeScript only in a clone. */
+export async function builtInFiles(): Promise<string[]> {
+  const top = (await readdir(BUILT_IN_UI)).filter((name) =>
+    files.some(({ file }) => file === browserName(name)),
+  );
   const parts = (await readdir(path.join(BUILT_IN_UI, PARTS)))
-    .filter((file) => path.extname(file) in contentTypes)
-    .map((file) => ({ route: `/${PARTS}/${file}`, file: path.join(PARTS, file) }));
-  const pages = [...files, ...parts].map(async ({ route, file }) => {
-    const bytes = await readFile(path.join(BUILT_IN_UI, file));
-    const body = responseBody(bytes, etagOf(bytes));
+    .filter((name) => path.extname(browserName(name)) in contentTypes && !/\.i?test\.ts$/.test(name))
+    .map((name) => `${PARTS}/${name}`);
+  return [...top, ...parts];
+}
+
+async function builtInPages(): Promise<StaticPages> {
+  const pages = (await builtInFiles()).map(async (source) => {
+    const file = browserName(source);
+    const route = files.find((known) => known.file === file)?.route ?? `/${file}`;
+    const bytes = await readFile(path.join(BUILT_IN_UI, source));
+    const body =
+      file === source
+        ? responseBody(bytes, etagOf(bytes))
+        : convertedBody(bytes, async () => browserScript(bytes.toString()));
     return [route, { status: 200, contentType: contentTypeOf(file), body, headers: builtInHeaders }] as const;
   });
   return new Map(await Promise.all(pages));

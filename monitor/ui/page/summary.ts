@@ -1,30 +1,24 @@
-/**
- * The top of the page: the monitor's identity, the state of the CDN, and warnings about the data shown.
- * @import { GroupMember, MonitorGroups, Overview } from '../types.ts'
- */
-import { byId, element, setAttribute, setMeter, setText } from './dom.js';
-import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.js';
-import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.js';
-import { setMonitorClock } from './monitor-api.js';
-import { lostSitesOf, siteProblems } from './sites.js';
-import { hasNoResults } from './status.js';
+/** The top of the page: the monitor's identity, the state of the CDN, and warnings about the data shown. */
+import type { GroupMember, MonitorGroups, Overview } from '../types.ts';
+import { byId, element, setAttribute, setMeter, setText } from './dom.ts';
+import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.ts';
+import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.ts';
+import { setMonitorClock } from './monitor-api.ts';
+import { lostSitesOf, siteProblems } from './sites.ts';
+import { hasNoResults } from './status.ts';
 
 const NO_CONFIGURATION = 'no configuration';
 
 export class Summary {
-  /** @type {Overview | null} */
-  #overview = null;
-  /** @type {MonitorGroups | null} */
-  #groups = null;
-  /** @type {{ count: number, available: number, down: number } | null} */
-  #services = null;
+  #overview: Overview | null = null;
+  #groups: MonitorGroups | null = null;
+  #services: { count: number; available: number; down: number } | null = null;
 
-  /** @param {Overview} overview */
-  show(overview) {
+  show(overview: Overview) {
     const { caches, protection, bandwidthKbps, capacityKbps, snapshot, nowMs } = overview;
     this.#overview = overview;
     // Nothing is known without a snapshot, and zeros would look like a healthy CDN.
-    const known = (/** @type {number} */ value) => (snapshot === null ? null : value);
+    const known = (value: number) => (snapshot === null ? null : value);
     setMonitorClock(nowMs);
     setText(byId('monitor'), overview.monitor);
     setText(byId('cdn'), overview.cdn || '?');
@@ -45,11 +39,11 @@ export class Summary {
     setText(byId('caches-rest'), rest.filter(Boolean).join(' · '));
     const hasWarning = caches.unpolled + protection.kept + protection.outliers > 0 || caches.available === 0;
     this.#setLevel('tile-caches', caches.down > 0 ? 'bad' : hasWarning ? 'warn' : 'good');
-    for (const [id, part] of /** @type {const} */ ([
+    for (const [id, part] of [
       ['share-available', caches.available],
       ['share-down', caches.down],
       ['share-waiting', caches.unpolled],
-    ])) {
+    ] as const) {
       byId(id).style.flexGrow = String(part);
     }
     byId('share-out').style.flexGrow = String(caches.outOfService);
@@ -70,17 +64,13 @@ export class Summary {
     this.#drawAgreement();
   }
 
-  /** @param {{ count: number, available: number, down: number }} services */
-  showServices(services) {
+  showServices(services: { count: number; available: number; down: number }) {
     this.#services = services;
     this.#drawServices();
   }
 
-  /**
-   * A tile is green only while the monitor's data is current.
-   * @param {string} id @param {'good' | 'warn' | 'bad'} level
-   */
-  #setLevel(id, level) {
+  /** A tile is green only while the monitor's data is current. */
+  #setLevel(id: string, level: 'good' | 'warn' | 'bad') {
     const overview = this.#overview;
     const isSure = overview !== null && overview.closedBecause === null && !hasNoResults(overview);
     const shown = overview?.snapshot === null ? 'bad' : level === 'good' && !isSure ? 'warn' : level;
@@ -129,8 +119,7 @@ export class Summary {
     byId('trends-partial').hidden = !isPartial;
   }
 
-  /** @param {MonitorGroups | null} groups */
-  showGroups(groups) {
+  showGroups(groups: MonitorGroups | null) {
     this.#groups = groups;
     this.#drawAgreement();
     const refused = groups?.refused ?? null;
@@ -168,9 +157,8 @@ export class Summary {
     );
   }
 
-  /** @param {readonly string[]} routes @param {number} sinceMs
-   * @param {readonly GroupMember[]} others monitors that may answer */
-  showFailures(routes, sinceMs, others) {
+  /** @param others monitors that may answer */
+  showFailures(routes: readonly string[], sinceMs: number, others: readonly GroupMember[]) {
     const notice = byId('notice-silent');
     notice.hidden = routes.length === 0;
     document.body.classList.toggle('silent', routes.length > 0);
@@ -184,8 +172,7 @@ export class Summary {
     );
   }
 
-  /** @param {Overview} overview */
-  #showNotices(overview) {
+  #showNotices(overview: Overview) {
     const { snapshot, closedBecause, quorumProblem, usingDummyTO, isTrafficOpsReachable, trafficOpsError } =
       overview;
     const notServingReason = closedBecause ?? quorumProblem;
@@ -217,6 +204,5 @@ export class Summary {
   }
 }
 
-/** @param {string} source */
-const sourceLabel = (source) =>
+const sourceLabel = (source: string) =>
   source === 'traffic-ops' ? 'Traffic Ops' : source === 'backup' ? 'backup files' : source;

@@ -1,9 +1,9 @@
 /**
  * Interprets the member `site` of `/api/monitor-groups`: this monitor's site, and what it knows of the others.
- * @import { MonitorGroup, MonitorGroups, OtherSite, Site } from '../types.ts'
  */
-import { dateAndTime, duration, shortReason } from './format.js';
-import { healthOf } from './groups.js';
+import type { MonitorGroup, MonitorGroups, OtherSite, Site } from '../types.ts';
+import { dateAndTime, duration, shortReason } from './format.ts';
+import { healthOf } from './groups.ts';
 
 /** The same as in the alert TrafficMonitorSiteCertificateExpiring. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
@@ -15,33 +15,28 @@ const BADGES = {
   unknown: 'not asked yet',
 };
 
-/** @param {Site} site @param {OtherSite} other */
-const disagrees = (site, { split }) => split !== null && split !== site.split;
+const disagrees = (site: Site, { split }: OtherSite) => split !== null && split !== site.split;
 
-/** @param {readonly OtherSite[]} sites */
-const namesOf = (sites) => sites.map(({ name }) => name).join(', ');
+const namesOf = (sites: readonly OtherSite[]) => sites.map(({ name }) => name).join(', ');
 
 /**
  * Returns the site that a group stands for, or null. The group's name has a suffix if a local group has the
  * site's name.
- * @param {MonitorGroups} document @param {MonitorGroup} group
  */
-export const otherSiteOf = ({ site }, group) =>
+export const otherSiteOf = ({ site }: MonitorGroups, group: MonitorGroup) =>
   (group.site && site?.others.find(({ name }) => [name, `${name} (site)`].includes(group.name))) || null;
 
-/** @param {MonitorGroups | null} document */
-export const lostSitesOf = (document) =>
+export const lostSitesOf = (document: MonitorGroups | null) =>
   (document?.groups ?? []).filter((group) => group.site && healthOf(group) === 'dead');
 
-/** Returns true if a cachegroup belongs only to other sites, so that its monitors are not known.
- * @param {MonitorGroups | null} document @param {string} cachegroup */
-export function isPolledBySite(document, cachegroup) {
+/** Returns true if a cachegroup belongs only to other sites, so that its monitors are not known. */
+export function isPolledBySite(document: MonitorGroups | null, cachegroup: string) {
   const pollers = (document?.groups ?? []).filter(({ cachegroups }) => cachegroups.includes(cachegroup));
   return pollers.length > 0 && pollers.every(({ site }) => site);
 }
 
-/** Returns one line about this monitor's site. @param {Site} site */
-export function describeSite({ name, listed, certificate, takenOver }) {
+/** Returns one line about this monitor's site. */
+export function describeSite({ name, listed, certificate, takenOver }: Site) {
   const expiresMs = Date.parse(certificate.expires);
   return [
     `Its site is ${name}`,
@@ -54,11 +49,8 @@ export function describeSite({ name, listed, certificate, takenOver }) {
     .join(' · ');
 }
 
-/**
- * Returns what the card of another site shows.
- * @param {MonitorGroups} document @param {MonitorGroup} group @param {OtherSite} other
- */
-export function describeOtherSite({ site, failovers }, group, other) {
+/** Returns what the card of another site shows. */
+export function describeOtherSite({ site, failovers }: MonitorGroups, group: MonitorGroup, other: OtherSite) {
   const { state, error, silent } = other;
   const isDifferent = site !== undefined && disagrees(site, other);
   const isLost = state === 'unreachable' || state === 'certificate';
@@ -81,9 +73,8 @@ export function describeOtherSite({ site, failovers }, group, other) {
 
 /**
  * Returns the problems that an administrator has to correct, each with a short title and a sentence or two.
- * @param {Site | undefined} site @param {number} nowMs @returns {{ title: string, text: string }[]}
  */
-export function siteProblems(site, nowMs) {
+export function siteProblems(site: Site | undefined, nowMs: number): { title: string; text: string }[] {
   if (site === undefined) return [];
   const { name, listed, certificate, others } = site;
   const isValid = certificate.problem === null;

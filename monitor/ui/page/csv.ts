@@ -1,21 +1,16 @@
-/**
- * Exports tables as CSV files (RFC 4180).
- * @import { Cache, CdnPoint, Change, DeliveryService, GroupMember, MonitorGroup } from '../types.ts'
- */
-import { element } from './dom.js';
-import { healthOf, stateOf } from './groups.js';
-import { monitorNow } from './monitor-api.js';
-import { conditionOfService } from './services-view.js';
+/** Exports tables as CSV files (RFC 4180). */
+import type { Cache, CdnPoint, Change, DeliveryService, GroupMember, MonitorGroup } from '../types.ts';
+import { element } from './dom.ts';
+import { healthOf, stateOf } from './groups.ts';
+import { monitorNow } from './monitor-api.ts';
+import { conditionOfService } from './services-view.ts';
 
-/** @typedef {string | number | boolean | null | undefined} Cell */
+export type Cell = string | number | boolean | null | undefined;
 
-/**
- * The columns of a table, keyed by title.
- * @template T @typedef {Readonly<Record<string, (item: T) => Cell>>} Columns
- */
+/** The columns of a table, keyed by title. */
+type Columns<T> = Readonly<Record<string, (item: T) => Cell>>;
 
-/** @param {Cell} cell */
-function cellText(cell) {
+function cellText(cell: Cell) {
   if (typeof cell !== 'string') return String(cell ?? '');
   // Spreadsheets run a cell as a formula if it starts with one of these characters, even after spaces. Some
   // also split cells at a semicolon or tab, regardless of quotes. An apostrophe prevents both.
@@ -23,17 +18,17 @@ function cellText(cell) {
   return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/** @template T @param {Columns<T>} columns @param {readonly T[]} items */
-export function csvText(columns, items) {
+export function csvText<T>(columns: Columns<T>, items: readonly T[]) {
   const rows = items.map((item) => Object.values(columns).map((cellOf) => cellOf(item)));
   return [Object.keys(columns), ...rows].map((row) => `${row.map(cellText).join(',')}\r\n`).join('');
 }
 
-/** Formats a UTC time for spreadsheets. @param {number | null | undefined} ms */
-const csvTime = (ms) => (ms == null ? '' : new Date(ms).toISOString().slice(0, 19).replace('T', ' '));
+/** Formats a UTC time for spreadsheets. */
+const csvTime = (ms: number | null | undefined) =>
+  ms == null ? '' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
 
-/** @param {string} name of the table @param {string} text */
-export function saveCsv(name, text) {
+/** @param name the name of the table */
+export function saveCsv(name: string, text: string) {
   // Without the byte order mark, Excel does not read UTF-8.
   const url = URL.createObjectURL(new Blob(['\uFEFF', text], { type: 'text/csv;charset=utf-8' }));
   const time = csvTime(monitorNow()).replace(' ', '-').replaceAll(':', '');
@@ -41,8 +36,7 @@ export function saveCsv(name, text) {
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
-/** @param {(cachegroup: string) => string} pollerOf @returns {Columns<Cache>} */
-export const cacheColumns = (pollerOf) => ({
+export const cacheColumns = (pollerOf: (cachegroup: string) => string): Columns<Cache> => ({
   cache: ({ name }) => name,
   state: ({ condition }) => condition,
   'since (UTC)': ({ sinceMs }) => csvTime(sinceMs),
@@ -65,8 +59,7 @@ export const cacheColumns = (pollerOf) => ({
   'share of 5xx': ({ errorShare }) => errorShare,
 });
 
-/** @type {Columns<DeliveryService>} */
-export const serviceColumns = {
+export const serviceColumns: Columns<DeliveryService> = {
   'delivery service': ({ xmlId }) => xmlId,
   state: conditionOfService,
   'since (UTC)': ({ since }) => csvTime(since?.timeMs),
@@ -81,8 +74,7 @@ export const serviceColumns = {
   'cachegroups without a cache': ({ cachegroupsDown }) => cachegroupsDown.join(' '),
 };
 
-/** @type {Columns<{ group: MonitorGroup, member: GroupMember }>} */
-export const memberColumns = {
+export const memberColumns: Columns<{ group: MonitorGroup; member: GroupMember }> = {
   monitor: ({ member }) => member.name,
   state: ({ group, member }) => stateOf(member, group.own),
   'since (UTC)': ({ member }) => csvTime(member.since?.timeMs),
@@ -95,8 +87,7 @@ export const memberColumns = {
   'group since (UTC)': ({ group }) => csvTime(group.since?.timeMs),
 };
 
-/** @type {Columns<Change>} */
-export const changeColumns = {
+export const changeColumns: Columns<Change> = {
   'time (UTC)': ({ timeMs }) => csvTime(timeMs),
   kind: ({ subject }) => subject,
   name: ({ name }) => name,
@@ -106,8 +97,7 @@ export const changeColumns = {
   incident: ({ incident }) => incident,
 };
 
-/** @type {Columns<CdnPoint>} */
-export const trendColumns = {
+export const trendColumns: Columns<CdnPoint> = {
   'time (UTC)': ({ timeMs }) => csvTime(timeMs),
   kbps: ({ kbps }) => kbps,
   'capacity (kbps)': ({ capacityKbps }) => capacityKbps,

@@ -1,7 +1,7 @@
 /** Helpers to create and update DOM elements. Strings are always inserted as text, never as markup. */
 
-/** Returns an element that must exist. @param {string} id */
-export function byId(id) {
+/** Returns an element that must exist. */
+export function byId(id: string) {
   const found = document.getElementById(id);
   if (found === null) throw new Error(`the page has no element "${id}"`);
   return found;
@@ -9,50 +9,48 @@ export function byId(id) {
 
 /**
  * Creates an HTML element.
- * @template {keyof HTMLElementTagNameMap} T
- * @param {T} tag @param {Record<string, string | number | boolean>} [attributes] true sets an empty attribute
- * @param {(Node | string)[]} children
- * @returns {HTMLElementTagNameMap[T]}
+ * @param attributes true sets an empty attribute
  */
-export function element(tag, attributes = {}, ...children) {
+export function element<T extends keyof HTMLElementTagNameMap>(
+  tag: T,
+  attributes: Record<string, string | number | boolean> = {},
+  ...children: (Node | string)[]
+): HTMLElementTagNameMap[T] {
   const created = document.createElement(tag);
   setAttributes(created, attributes);
   created.append(...children);
   return created;
 }
 
-/**
- * Creates an SVG element.
- * @param {string} tag @param {Record<string, string | number | boolean>} [attributes] @param {Node[]}
- * children
- */
-export function svg(tag, attributes = {}, ...children) {
+/** Creates an SVG element. */
+export function svg(
+  tag: string,
+  attributes: Record<string, string | number | boolean> = {},
+  ...children: Node[]
+) {
   const created = document.createElementNS('http://www.w3.org/2000/svg', tag);
   setAttributes(created, attributes);
   created.append(...children);
   return created;
 }
 
-/** @param {Element} created @param {Record<string, string | number | boolean>} attributes */
-function setAttributes(created, attributes) {
+function setAttributes(created: Element, attributes: Record<string, string | number | boolean>) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false) continue;
     created.setAttribute(name, value === true ? '' : String(value));
   }
 }
 
-/**
- * Sets the text only if it differs, because every change forces a new layout.
- * @param {Element} target @param {string} text
- */
-export function setText(target, text) {
+/** Sets the text only if it differs, because every change forces a new layout. */
+export function setText(target: Element, text: string) {
   if (target.textContent !== text) target.textContent = text;
 }
 
-/** Puts `children` into `target`, but keeps nodes that are equal, and with them their selection and focus.
+/**
+ * Puts `children` into `target`, but keeps nodes that are equal, and with them their selection and focus.
  * Elements that differ only in their content stay too, so `children` must have no listeners of their own.
- * @param {Node} target @param {readonly Node[]} children */
-export function replaceChanged(target, children) {
+ */
+export function replaceChanged(target: Node, children: readonly Node[]) {
   for (const [index, child] of children.entries()) {
     const old = target.childNodes[index];
     if (old === undefined) target.appendChild(child);
@@ -66,9 +64,8 @@ export function replaceChanged(target, children) {
 /**
  * Makes `children` the children of `target`. Only misplaced ones are moved, because a moved element loses the
  * focus.
- * @param {Element} target @param {readonly Element[]} children
  */
-export function placeInOrder(target, children) {
+export function placeInOrder(target: Element, children: readonly Element[]) {
   const wanted = new Set(children);
   for (const old of [...target.children]) if (!wanted.has(old)) old.remove();
   let next = target.firstElementChild;
@@ -78,24 +75,19 @@ export function placeInOrder(target, children) {
   }
 }
 
-/** @param {Element} target @param {string} name @param {string} value */
-export function setAttribute(target, name, value) {
+export function setAttribute(target: Element, name: string, value: string) {
   if (target.getAttribute(name) !== value) target.setAttribute(name, value);
 }
 
-/**
- * Creates a bar from 0 to 1. With `use` a high value is bad, with `health` a low one.
- * @param {number | null} share @param {'use' | 'health'} kind
- */
-export function meter(share, kind) {
+/** Creates a bar from 0 to 1. With `use` a high value is bad, with `health` a low one. */
+export function meter(share: number | null, kind: 'use' | 'health') {
   const fill = element('span', { class: 'meter-fill' });
   const bar = element('span', { class: `meter ${kind}`, 'aria-hidden': 'true' }, fill);
   setMeter(bar, share);
   return bar;
 }
 
-/** @param {HTMLElement} bar @param {number | null} share */
-export function setMeter(bar, share) {
+export function setMeter(bar: HTMLElement, share: number | null) {
   const fill = bar.firstElementChild;
   if (!(fill instanceof HTMLElement)) return;
   fill.style.transform = `scaleX(${share ?? 0})`;

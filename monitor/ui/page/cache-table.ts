@@ -1,48 +1,49 @@
 /**
  * The data behind the table of caches: parsing, filtering, sorting and counting. Each cache has one object
  * that is updated in place, so that 5,000 caches cost only a few milliseconds.
- * @import { Cache, CacheFilter, CacheIndexDocument, CacheTableDocument, Condition, Pickable, SortKey } from '../types.ts'
  */
-import { shareOf, wordsIn } from './format.js';
-import { isOutlier } from './protection.js';
-import { ageRank, sortedBy } from './sorting.js';
+import type {
+  Cache,
+  CacheFilter,
+  CacheIndexDocument,
+  CacheRow,
+  CacheTableDocument,
+  Condition,
+  Pickable,
+  SortKey,
+} from '../types.ts';
+import { shareOf, wordsIn } from './format.ts';
+import { isOutlier } from './protection.ts';
+import { ageRank, sortedBy } from './sorting.ts';
 
 /** Worst first. */
 const RANK = { down: 0, waiting: 1, out: 2, available: 3 };
 
-/** @param {string} state @param {string} status @returns {Condition} */
-export function conditionOf(state, status) {
+export function conditionOf(state: string, status: string): Condition {
   if (state === 'available') return 'available';
   if (status !== 'REPORTED' && status !== 'ONLINE') return 'out';
   return state === 'down' ? 'down' : 'waiting';
 }
 
 export class CacheTable {
-  /** @type {Map<string, Cache>} */
-  #caches = new Map();
+  #caches = new Map<string, Cache>();
 
-  /** @returns {readonly Cache[]} */
-  get all() {
+  get all(): readonly Cache[] {
     return [...this.#caches.values()];
   }
 
-  /** @param {string} name */
-  get(name) {
+  get(name: string) {
     return this.#caches.get(name);
   }
 
-  /**
-   * Loads a new table. Caches that are still there keep their object.
-   * @param {CacheTableDocument} document @param {number} nowMs
-   */
-  update({ fields, cachegroups, rows, disputed = [] }, nowMs) {
+  /** Loads a new table. Caches that are still there keep their object. */
+  update({ fields, cachegroups, rows, disputed = [] }: CacheTableDocument, nowMs: number) {
     const disputes = new Set(disputed);
     const at = Object.fromEntries(fields.map((field, index) => [field, index]));
-    /** @type {(row: unknown[], field: string) => any} */
-    const cell = (row, field) => row[at[field] ?? -1];
+    const cell = <Field extends keyof CacheRow>(row: unknown[], field: Field) =>
+      row[at[field] ?? -1] as CacheRow[Field];
     const before = this.#caches;
-    /** @type {Map<string, Cache>} */
-    const caches = new Map();
+    const caches = new Map<string, Cache>();
     for (const row of rows) {
       const name = String(cell(row, 'name'));
       const known = before.get(name);
@@ -98,8 +99,7 @@ export class CacheTable {
   }
 }
 
-/** @param {string} name @returns {Cache} */
-function newCache(name) {
+function newCache(name: string): Cache {
   return {
     name,
     cachegroup: '',
@@ -129,8 +129,7 @@ function newCache(name) {
   };
 }
 
-/** @param {Cache} cache @param {Pickable} picked */
-function matchesState(cache, picked) {
+function matchesState(cache: Cache, picked: Pickable) {
   switch (picked) {
     case 'disputed':
       return cache.isDisputed;
@@ -147,18 +146,20 @@ function matchesState(cache, picked) {
   }
 }
 
-/** Returns true if a cache is available but needs attention. @param {Cache} cache */
-export const hasWarning = (cache) =>
+/** Returns true if a cache is available but needs attention. */
+export const hasWarning = (cache: Cache) =>
   cache.condition === 'available' && (cache.upFrom !== null || cache.keptBy !== null || isOutlier(cache));
 
 /**
  * Returns the caches that pass the filter, sorted as it specifies.
- * @param {readonly Cache[]} caches @param {CacheFilter} filter
- * @param {(cachegroup: string) => string} [pollerOf] group that polls a cachegroup
- * @param {CacheIndex} [index]
- * @returns {Cache[]}
+ * @param pollerOf group that polls a cachegroup
  */
-export function pick(caches, filter, pollerOf = () => '', index = new CacheIndex()) {
+export function pick(
+  caches: readonly Cache[],
+  filter: CacheFilter,
+  pollerOf: (cachegroup: string) => string = () => '',
+  index: CacheIndex = new CacheIndex(),
+): Cache[] {
   const searches = wordsIn(filter.text).map((word) => searchFor(word, caches, index));
   const ofService = filter.ds ? index.ofService(filter.ds) : null;
   const passing = caches.filter(
@@ -175,22 +176,21 @@ export function pick(caches, filter, pollerOf = () => '', index = new CacheIndex
 /**
  * A partial delivery service name only counts if the word matches nothing else. Otherwise a search for
  * `london` would find every cache that serves `london-news`.
- * @param {string} word @param {readonly Cache[]} caches @param {CacheIndex} index
- * @returns {(cache: Cache) => boolean}
  */
-function searchFor(word, caches, index) {
+function searchFor(word: string, caches: readonly Cache[], index: CacheIndex): (cache: Cache) => boolean {
   const known = index.matching(word);
-  const hasWord = (/** @type {Cache} */ { searched }) => searched.includes(word);
+  const hasWord = ({ searched }: Cache) => searched.includes(word);
   const names = known.size > 0 || caches.some(hasWord) ? known : index.ofServicesLike(word);
   return (cache) => hasWord(cache) || names.has(cache.name);
 }
 
-/** @param {Cache} cache */
-export const sinceOf = ({ sinceMs, isLonger }) => (sinceMs === null ? null : { timeMs: sinceMs, isLonger });
+export const sinceOf = ({ sinceMs, isLonger }: Cache) =>
+  sinceMs === null ? null : { timeMs: sinceMs, isLonger };
 
-/** @param {SortKey} key @param {(cachegroup: string) => string} pollerOf
- * @returns {(cache: Cache) => string | number | null} */
-function sortValue(key, pollerOf) {
+function sortValue(
+  key: SortKey,
+  pollerOf: (cachegroup: string) => string,
+): (cache: Cache) => string | number | null {
   switch (key) {
     case 'condition':
       // Disputed caches and those with a warning sort before other available ones.
@@ -206,11 +206,9 @@ function sortValue(key, pollerOf) {
   }
 }
 
-/** Counts the caches, for the filters and the strip of cachegroups.
- * @param {readonly Cache[]} caches */
-export function countCaches(caches) {
-  /** @type {Record<Pickable, number>} */
-  const numbers = {
+/** Counts the caches, for the filters and the strip of cachegroups. */
+export function countCaches(caches: readonly Cache[]) {
+  const numbers: Record<Pickable, number> = {
     down: 0,
     waiting: 0,
     out: 0,
@@ -221,9 +219,8 @@ export function countCaches(caches) {
     held: 0,
     errors: 0,
   };
-  /** @type {Map<string, { all: number, available: number, down: number }>} */
-  const cachegroups = new Map();
-  const types = new Set();
+  const cachegroups = new Map<string, { all: number; available: number; down: number }>();
+  const types = new Set<string>();
   for (const cache of caches) {
     const { condition, isDisputed, upFrom, keptBy, heldFor, cachegroup, type } = cache;
     numbers[condition]++;
@@ -243,23 +240,22 @@ export function countCaches(caches) {
 }
 
 export class CacheIndex {
-  #document;
+  readonly #document;
 
-  /** @param {CacheIndexDocument} document */
-  constructor(document = { caches: [], serviceLists: [] }) {
+  constructor(document: CacheIndexDocument = { caches: [], serviceLists: [] }) {
     this.#document = document;
   }
 
-  /** The caches of a delivery service. @param {string} xmlId */
-  ofService(xmlId) {
+  /** The caches of a delivery service. */
+  ofService(xmlId: string) {
     return this.#serving((id) => id === xmlId);
   }
 
   /**
    * Returns the caches with this word in an address or their full host name, or as a delivery service.
-   * @param {string} word in lower case
+   * @param word in lower case
    */
-  matching(word) {
+  matching(word: string) {
     const names = this.#serving((id) => id.toLowerCase() === word);
     // A word without a dot or colon would match every cache by its domain or by digits of its address.
     if (!/[.:]/.test(word)) return names;
@@ -269,13 +265,12 @@ export class CacheIndex {
     return names;
   }
 
-  /** Returns the caches of all delivery services whose name contains this word. @param {string} word */
-  ofServicesLike(word) {
+  /** Returns the caches of all delivery services whose name contains this word. */
+  ofServicesLike(word: string) {
     return this.#serving((id) => id.toLowerCase().includes(word));
   }
 
-  /** @param {(xmlId: string) => boolean} isWanted */
-  #serving(isWanted) {
+  #serving(isWanted: (xmlId: string) => boolean) {
     const { caches, serviceLists } = this.#document;
     const wanted = serviceLists.map((list) => list.some(isWanted));
     return new Set(caches.filter(({ services }) => wanted[services]).map(({ name }) => name));

@@ -1,27 +1,24 @@
 /**
  * Keyboard and mouse input: tabs, fields, buttons and shortcuts. In the HTML, `data-key` names the part of
  * the page state that a control sets.
- * @import { PageState, ViewName } from '../types.ts'
  */
-import { byId, element, setAttribute, setText } from './dom.js';
-import { views } from './page-state.js';
+import type { PageState, ViewName } from '../types.ts';
+import { byId, element, setAttribute, setText } from './dom.ts';
+import { views } from './page-state.ts';
 
-/** @param {Element} control */
-const keyOf = (control) =>
-  /** @type {keyof PageState} */ (control.closest('[data-key]')?.getAttribute('data-key'));
+const keyOf = (control: Element) =>
+  control.closest('[data-key]')?.getAttribute('data-key') as keyof PageState;
 
-const fields = /** @type {NodeListOf<HTMLInputElement | HTMLSelectElement>} */ (
-  document.querySelectorAll('input[data-key], select[data-key]')
+const fields = document.querySelectorAll<HTMLInputElement | HTMLSelectElement>(
+  'input[data-key], select[data-key]',
 );
 /** Choices are groups in which one button is pressed; toggles switch a flag. */
 const choices = document.querySelectorAll('[data-key] > button');
 const toggles = document.querySelectorAll('button[data-key]');
 
-/** @param {Element} button */
-const choiceOf = (button) => button.getAttribute('data-show') ?? button.getAttribute('value') ?? '';
+const choiceOf = (button: Element) => button.getAttribute('data-show') ?? button.getAttribute('value') ?? '';
 
-/** @param {(change: Partial<PageState>) => void} navigate */
-export function listenToControls(navigate) {
+export function listenToControls(navigate: (change: Partial<PageState>) => void) {
   for (const field of fields)
     field.addEventListener('input', () => navigate({ [keyOf(field)]: field.value }));
   for (const button of choices) {
@@ -38,8 +35,7 @@ export function listenToControls(navigate) {
   }
 }
 
-/** @param {PageState} state */
-export function showControls(state) {
+export function showControls(state: PageState) {
   for (const view of views) {
     byId(`view-${view}`).hidden = view !== state.view;
     const tab = byId(`tab-${view}`);
@@ -56,9 +52,11 @@ export function showControls(state) {
   for (const button of toggles) setAttribute(button, 'aria-pressed', String(state[keyOf(button)]));
 }
 
-/** Sets the options of a list. An option with an empty value stays.
- * @param {string} id of a `select` or `datalist` @param {readonly string[]} names */
-export function fillOptions(id, names) {
+/**
+ * Sets the options of a list. An option with an empty value stays.
+ * @param id of a `select` or `datalist`
+ */
+export function fillOptions(id: string, names: readonly string[]) {
   const list = byId(id);
   const key = names.join('\n');
   if (list.dataset['names'] === key) return;
@@ -67,29 +65,31 @@ export function fillOptions(id, names) {
   list.replaceChildren(...list.querySelectorAll('option[value=""]'), ...options);
 }
 
-/**
- * @typedef {object} Commands
- * @property {(view: ViewName) => void} goTo
- * @property {(rows: number) => void} move moves down, or up if negative
- * @property {(end: 'first' | 'last') => void} jump
- * @property {() => void} open opens the selected row
- * @property {() => void} back closes the topmost panel
- * @property {() => void} find
- * @property {() => void} toggleDown toggles the filter for caches that are down
- * @property {(by: 'next column' | 'reverse') => void} sort
- * @property {() => void} theme
- * @property {(isOpen: boolean) => void} help
- * @property {() => number} page returns the number of rows on screen
- */
+interface Commands {
+  readonly goTo: (view: ViewName) => void;
+  /** Moves down, or up if negative. */
+  readonly move: (rows: number) => void;
+  readonly jump: (end: 'first' | 'last') => void;
+  /** Opens the selected row. */
+  readonly open: () => void;
+  /** Closes the topmost panel. */
+  readonly back: () => void;
+  readonly find: () => void;
+  /** Toggles the filter for caches that are down. */
+  readonly toggleDown: () => void;
+  readonly sort: (by: 'next column' | 'reverse') => void;
+  readonly theme: () => void;
+  readonly help: (isOpen: boolean) => void;
+  /** Returns the number of rows on screen. */
+  readonly page: () => number;
+}
 
 /** The browser uses these keys to scroll the focused element. */
 const scrollKeys = ['ArrowDown', 'ArrowUp', 'PageDown', 'PageUp', 'Home', 'End'];
 
-/** @param {Commands} commands */
-export function listenToKeys(commands) {
-  const help = /** @type {HTMLDialogElement} */ (byId('help'));
-  /** @type {Record<string, () => void>} */
-  const keys = {
+export function listenToKeys(commands: Commands) {
+  const help = byId('help') as HTMLDialogElement;
+  const keys: Record<string, () => void> = {
     j: () => commands.move(1),
     ArrowDown: () => commands.move(1),
     k: () => commands.move(-1),
@@ -150,8 +150,7 @@ export function listenToKeys(commands) {
 const THEME_KEY = 'traffic-monitor-theme';
 const themes = ['auto', 'light', 'dark'];
 
-/** @returns {string} */
-function storedTheme() {
+function storedTheme(): string {
   try {
     return localStorage.getItem(THEME_KEY) ?? 'auto';
   } catch {
@@ -160,8 +159,7 @@ function storedTheme() {
   }
 }
 
-/** @param {string} theme */
-function applyTheme(theme) {
+function applyTheme(theme: string) {
   document.documentElement.dataset['theme'] = theme;
   setText(byId('theme'), `Theme: ${theme}`);
 }
@@ -183,8 +181,8 @@ export function startTheme() {
 
 const SHOWN_MS = 2000;
 
-/** @param {string} text @returns {Promise<boolean>} true on success */
-async function copy(text) {
+/** @returns true on success */
+async function copy(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
     return true;

@@ -1,28 +1,40 @@
-/**
- * The Caches view: applies the filters to the table and shows the result.
- * @import { Cache, CacheTableDocument, DeliveryService, PageState, SortKey } from '../types.ts'
- */
-import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.js';
-import { CachesView, conditionWords } from './caches-view.js';
-import { byId, element, placeInOrder, replaceChanged, setAttribute, setText } from './dom.js';
-import { count, lastingText, listOf } from './format.js';
-import { monitorNow, Reader } from './monitor-api.js';
-import { initialState, writeState } from './page-state.js';
-import { keptNotice, outlierNotice } from './protection.js';
-import { conditionOfService } from './services-view.js';
-import { silenceLinks } from './silence.js';
+/** The Caches view: applies the filters to the table and shows the result. */
+import type {
+  Cache,
+  CacheIndexDocument,
+  CacheTableDocument,
+  DeliveryService,
+  PageState,
+  SortKey,
+} from '../types.ts';
+import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.ts';
+import { CachesView, conditionWords } from './caches-view.ts';
+import { byId, element, placeInOrder, replaceChanged, setAttribute, setText } from './dom.ts';
+import { count, lastingText, listOf } from './format.ts';
+import { monitorNow, Reader } from './monitor-api.ts';
+import { initialState, writeState } from './page-state.ts';
+import { keptNotice, outlierNotice } from './protection.ts';
+import { conditionOfService } from './services-view.ts';
+import { silenceLinks } from './silence.ts';
 
 /** These filters stay hidden until a cache matches. */
-const RARE_FILTERS = /** @type {const} */ (['path-lost', 'kept', 'held', 'errors']);
+const RARE_FILTERS = ['path-lost', 'kept', 'held', 'errors'] as const;
+
+interface CachesPanelOptions {
+  readonly navigate: (change: Partial<PageState>) => void;
+  readonly onSort: (key: SortKey) => void;
+  readonly pollerOf: (cachegroup: string) => string;
+  readonly serviceOf: (xmlId: string) => DeliveryService | undefined;
+}
 
 export class CachesPanel {
   table = new CacheTable();
   counts = countCaches([]);
   view;
   #state = initialState;
-  /** Null until a search needs it and the monitor has responded. @type {CacheIndex | null} */
-  #index = null;
-  #indexReader = new Reader({
+  /** Null until a search needs it and the monitor has responded. */
+  #index: CacheIndex | null = null;
+  #indexReader = new Reader<CacheIndexDocument>({
     route: 'api/cache-index',
     everyMs: 10_000,
     show: (document) => {
@@ -30,17 +42,10 @@ export class CachesPanel {
       this.draw();
     },
   });
-  #troubledGroups;
-  #options;
+  readonly #troubledGroups;
+  readonly #options;
 
-  /**
-   * @param {object} options
-   * @param {(change: Partial<PageState>) => void} options.navigate
-   * @param {(key: SortKey) => void} options.onSort
-   * @param {(cachegroup: string) => string} options.pollerOf
-   * @param {(xmlId: string) => DeliveryService | undefined} options.serviceOf
-   */
-  constructor(options) {
+  constructor(options: CachesPanelOptions) {
     const { navigate, onSort, pollerOf } = options;
     this.#options = options;
     this.view = new CachesView({
@@ -54,15 +59,13 @@ export class CachesPanel {
     this.#troubledGroups = new TroubledGroups((cachegroup) => navigate({ cachegroup }));
   }
 
-  /** @param {CacheTableDocument} document */
-  update(document) {
+  update(document: CacheTableDocument) {
     this.table.update(document, Date.now());
     this.counts = countCaches(this.table.all);
     this.draw();
   }
 
-  /** @param {PageState} state */
-  filter(state) {
+  filter(state: PageState) {
     this.#state = state;
     this.#indexReader.follow(state.text !== '' || state.ds !== '');
     this.draw();
@@ -132,8 +135,7 @@ export class CachesPanel {
   }
 }
 
-/** @param {string} xmlId @param {DeliveryService | undefined} service */
-function serviceLine(xmlId, service) {
+function serviceLine(xmlId: string, service: DeliveryService | undefined) {
   const name = element('b', {}, `Delivery service ${xmlId}`);
   if (service === undefined)
     return element('p', {}, name, element('span', {}, 'is not known to this monitor'));
@@ -154,8 +156,14 @@ function serviceLine(xmlId, service) {
   );
 }
 
-/** @param {string} cachegroup @param {{ all: number, available: number, down: number }} [counts] */
-function cachegroupLine(cachegroup, { all, available, down } = { all: 0, available: 0, down: 0 }) {
+function cachegroupLine(
+  cachegroup: string,
+  { all, available, down }: { all: number; available: number; down: number } = {
+    all: 0,
+    available: 0,
+    down: 0,
+  },
+) {
   return element(
     'p',
     {},
@@ -176,15 +184,14 @@ class TroubledGroups {
   #more = element('span');
   /**
    * Keyed by cachegroup. Each keeps its element, because a click must end on the element on which it began.
-   * @type {Map<string, { node: HTMLElement, downCount: HTMLElement }>}
    */
-  #chips = new Map();
+  #chips = new Map<string, { node: HTMLElement; downCount: HTMLElement }>();
   #isPointedAt = false;
   #chosen = '';
-  #onChoose;
+  readonly #onChoose;
 
-  /** @param {(cachegroup: string) => void} onChoose gets an empty name for all */
-  constructor(onChoose) {
+  /** @param onChoose gets an empty name for all */
+  constructor(onChoose: (cachegroup: string) => void) {
     this.#onChoose = onChoose;
     this.#strip.append(this.#title, this.#more);
     // Unlike :hover, this ends when a finger is lifted.
@@ -196,8 +203,7 @@ class TroubledGroups {
     });
   }
 
-  /** @param {Map<string, { all: number, available: number, down: number }>} cachegroups @param {string} chosen */
-  show(cachegroups, chosen) {
+  show(cachegroups: Map<string, { all: number; available: number; down: number }>, chosen: string) {
     this.#chosen = chosen;
     const troubled = [...cachegroups]
       .filter(([, { down }]) => down > 0)
@@ -218,19 +224,15 @@ class TroubledGroups {
     this.#strip.hidden = this.#chips.size === 0;
   }
 
-  /**
-   * Shows chips for these names in this order, moving as few as possible.
-   * @param {readonly string[]} names
-   */
-  #place(names) {
+  /** Shows chips for these names in this order, moving as few as possible. */
+  #place(names: readonly string[]) {
     const before = this.#chips;
     this.#chips = new Map(names.map((name) => [name, before.get(name) ?? this.#makeChip(name)]));
     const chips = [...this.#chips.values()].map(({ node }) => node);
     placeInOrder(this.#strip, [this.#title, ...chips, this.#more]);
   }
 
-  /** @param {string} name */
-  #makeChip(name) {
+  #makeChip(name: string) {
     const downCount = element('span');
     const node = element('button', { type: 'button', class: 'chip' }, element('b', {}, name), ' ', downCount);
     node.addEventListener('click', () => this.#onChoose(name === this.#chosen ? '' : name));
@@ -238,14 +240,9 @@ class TroubledGroups {
   }
 }
 
-/**
- * Returns the notice about caches that only another group reaches: one sentence per pair of groups.
- * @param {readonly Cache[]} caches @param {(cachegroup: string) => string} pollerOf
- * @returns {string}
- */
-export function lostPathText(caches, pollerOf) {
-  /** @type {Map<string, { caches: number, cachegroups: Set<string> }>} */
-  const paths = new Map();
+/** Returns the notice about caches that only another group reaches: one sentence per pair of groups. */
+export function lostPathText(caches: readonly Cache[], pollerOf: (cachegroup: string) => string): string {
+  const paths = new Map<string, { caches: number; cachegroups: Set<string> }>();
   for (const { upFrom, cachegroup } of caches) {
     if (upFrom === null) continue;
     const between = `Down from ${pollerOf(cachegroup) || 'their own group'}, up from ${upFrom}`;

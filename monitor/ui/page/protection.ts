@@ -1,25 +1,22 @@
-/**
- * The texts about kept, held and outlier caches; see docs/protection.md.
- * @import { Cache, CacheDetail, Protection } from '../types.ts'
- */
-import { count, duration, listOf, moment, percent, plural, roughly } from './format.js';
+/** The texts about kept, held and outlier caches; see docs/protection.md. */
+import type { Cache, CacheDetail, Protection } from '../types.ts';
+import { count, duration, listOf, moment, percent, plural, roughly } from './format.ts';
 
-/** Returns true if a cache serves far more 5xx than its cachegroup, or is ejected for that. @param {Cache} cache */
-export const isOutlier = ({ typicalErrorShare }) => typicalErrorShare !== null;
+/** Returns true if a cache serves far more 5xx than its cachegroup, or is ejected for that. */
+export const isOutlier = ({ typicalErrorShare }: Cache) => typicalErrorShare !== null;
 
-/** Like `percent`, but a share that would round to 0.0 is not shown as if it were none. @param {number | null} share */
-export const errorPercent = (share) =>
+/** Like `percent`, but a share that would round to 0.0 is not shown as if it were none. */
+export const errorPercent = (share: number | null) =>
   share !== null && share > 0 && share < 0.0005 ? '< 0.1 %' : percent(share);
 
-/** Returns the finding on an available outlier, or an empty string. An ejected cache has it in its status.
- * @param {Cache} cache */
-export const outlierText = ({ condition, errorShare, typicalErrorShare }) =>
+/** Returns the finding on an available outlier, or an empty string. An ejected cache has it in its status. */
+export const outlierText = ({ condition, errorShare, typicalErrorShare }: Cache) =>
   typicalErrorShare === null || condition !== 'available'
     ? ''
     : `5xx far above its cachegroup (${errorPercent(errorShare)}, cachegroup ${errorPercent(typicalErrorShare)})`;
 
-/** Returns the notice about kept caches, or an empty string if there are none. @param {readonly Cache[]} caches */
-export function keptNotice(caches) {
+/** Returns the notice about kept caches, or an empty string if there are none. */
+export function keptNotice(caches: readonly Cache[]) {
   const kept = caches.filter(({ keptBy }) => keptBy !== null);
   if (kept.length === 0) return '';
   const cachegroups = [...new Set(kept.map(({ cachegroup }) => cachegroup))].sort();
@@ -30,8 +27,8 @@ export function keptNotice(caches) {
   return `${plural(kept.length, 'overloaded cache')} ${are} kept available in ${listOf(cachegroups)}. ${why}`;
 }
 
-/** Returns the notice about outliers, or an empty string if there are none. @param {readonly Cache[]} caches */
-export function outlierNotice(caches) {
+/** Returns the notice about outliers, or an empty string if there are none. */
+export function outlierNotice(caches: readonly Cache[]) {
   const names = caches
     .filter(isOutlier)
     .map(
@@ -41,9 +38,16 @@ export function outlierNotice(caches) {
   return names.length === 0 ? '' : `Far more 5xx than the rest of the cachegroup: ${listOf(names)}.`;
 }
 
-/** Returns what happens next to a protected cache, one sentence or two per rule.
- * @param {Pick<CacheDetail, 'keptBy' | 'hold' | 'typicalErrorShare' | 'protection'>} detail @param {number} nowMs */
-export function protectionNotes({ keptBy, hold, typicalErrorShare, protection }, nowMs) {
+/** Returns what happens next to a protected cache, one sentence or two per rule. */
+export function protectionNotes(
+  {
+    keptBy,
+    hold,
+    typicalErrorShare,
+    protection,
+  }: Pick<CacheDetail, 'keptBy' | 'hold' | 'typicalErrorShare' | 'protection'>,
+  nowMs: number,
+) {
   if (hold !== null) {
     const left = hold.untilMs > nowMs ? `, in ${roughly(hold.untilMs - nowMs)}` : '';
     const end = `at ${moment(hold.untilMs, nowMs)} UTC${left}`;
@@ -65,8 +69,8 @@ export function protectionNotes({ keptBy, hold, typicalErrorShare, protection },
   ];
 }
 
-/** Lists the protections that are on. @param {Protection | null} protection */
-export function protectionList(protection) {
+/** Lists the protections that are on. */
+export function protectionList(protection: Protection | null) {
   if (protection === null) return [];
   const { minPercent, cdnMinPercent, fall, rise, maxHoldMs, maxErrorPercent } = protection;
   return [

@@ -1,9 +1,7 @@
-/**
- * Renders the header and rows of the table of caches.
- * @import { Cache, Condition, Since, SortKey } from '../types.ts'
- */
-import { hasWarning, sinceOf } from './cache-table.js';
-import { byId, element, meter, setAttribute, setMeter, setText } from './dom.js';
+/** Renders the header and rows of the table of caches. */
+import type { Cache, Condition, Since, SortKey } from '../types.ts';
+import { hasWarning, sinceOf } from './cache-table.ts';
+import { byId, element, meter, setAttribute, setMeter, setText } from './dom.ts';
 import {
   bitRate,
   count,
@@ -13,16 +11,13 @@ import {
   lastingText,
   shareOf,
   shortReason,
-} from './format.js';
-import { monitorNow } from './monitor-api.js';
-import { errorPercent, isOutlier, outlierText } from './protection.js';
-import { VirtualList } from './virtual-list.js';
+} from './format.ts';
+import { monitorNow } from './monitor-api.ts';
+import { errorPercent, isOutlier, outlierText } from './protection.ts';
+import { VirtualList } from './virtual-list.ts';
 
-/**
- * Each condition has a symbol and a label, so that it does not depend on colour.
- * @type {Record<Condition, { sign: string, word: string }>}
- */
-export const conditionWords = {
+/** Each condition has a symbol and a label, so that it does not depend on colour. */
+export const conditionWords: Record<Condition, { sign: string; word: string }> = {
   down: { sign: '✕', word: 'Down' },
   waiting: { sign: '…', word: 'Waiting' },
   out: { sign: '–', word: 'Out' },
@@ -31,15 +26,13 @@ export const conditionWords = {
 
 const holdWords = { overload: 'Held', errors: 'Ejected' };
 
-/** @param {Cache} cache */
-export function wordsOf(cache) {
+export function wordsOf(cache: Cache) {
   const { sign, word } = conditionWords[cache.condition];
   if (cache.heldFor !== null) return { sign, word: holdWords[cache.heldFor] };
   return { sign: hasWarning(cache) ? '!' : sign, word: cache.keptBy === null ? word : 'Kept' };
 }
 
-/** @type {readonly { key: SortKey | '', name: string, title: string, className: string }[]} */
-const columns = [
+const columns: readonly { key: SortKey | ''; name: string; title: string; className: string }[] = [
   { key: 'condition', name: 'State', title: 'state reported to routers', className: 'c-state' },
   { key: 'since', name: 'For', title: 'time in this state', className: 'c-since' },
   { key: 'name', name: 'Cache', title: 'host name', className: 'c-name' },
@@ -74,21 +67,20 @@ const columns = [
 /** The time for which a changed row is highlighted. */
 const FLASH_MS = 6000;
 
+interface CachesViewOptions {
+  readonly onSort: (key: SortKey) => void;
+  readonly onOpen: (cache: Cache, index: number) => void;
+  readonly pollerOf: (cachegroup: string) => string;
+}
+
 export class CachesView {
   #grid = byId('caches-grid');
-  #list;
-  #options;
-  /** @type {Map<SortKey, HTMLElement>} */
-  #heads = new Map();
+  readonly #list;
+  readonly #options;
+  #heads = new Map<SortKey, HTMLElement>();
   #rows = 0;
 
-  /**
-   * @param {object} options
-   * @param {(key: SortKey) => void} options.onSort
-   * @param {(cache: Cache, index: number) => void} options.onOpen
-   * @param {(cachegroup: string) => string} options.pollerOf
-   */
-  constructor(options) {
+  constructor(options: CachesViewOptions) {
     this.#options = options;
     this.#grid.append(this.#makeHead());
     this.#list = new VirtualList(this.#grid, () => this.#makeRow(), 1);
@@ -98,8 +90,7 @@ export class CachesView {
     return this.#list;
   }
 
-  /** @param {readonly Cache[]} caches @param {SortKey} sort @param {boolean} descending */
-  show(caches, sort, descending) {
+  show(caches: readonly Cache[], sort: SortKey, descending: boolean) {
     for (const [key, head] of this.#heads) {
       setAttribute(head, 'aria-sort', key !== sort ? 'none' : descending ? 'descending' : 'ascending');
     }
@@ -107,8 +98,8 @@ export class CachesView {
     byId('caches-empty').hidden = caches.length > 0;
   }
 
-  /** The next visible column that can be sorted. @param {SortKey} key */
-  columnAfter(key) {
+  /** The next visible column that can be sorted. */
+  columnAfter(key: SortKey) {
     const shown = [...this.#heads].filter(([, head]) => head.checkVisibility()).map(([each]) => each);
     return shown[(shown.indexOf(key) + 1) % shown.length] ?? key;
   }
@@ -131,7 +122,7 @@ export class CachesView {
 
   #makeRow() {
     const node = element('div', { role: 'row', class: 'row', id: `cache-row-${this.#rows++}` });
-    const cell = (/** @type {string} */ className, /** @type {Node[]} */ ...children) => {
+    const cell = (className: string, ...children: Node[]) => {
       const made = element('div', { role: 'gridcell', class: className }, ...children);
       node.append(made);
       return made;
@@ -154,12 +145,11 @@ export class CachesView {
     const [v4, v6] = [element('span'), element('span')];
     cell('c-families', v4, v6);
     const poll = cell('c-poll num');
-    /** @type {Cache | null} */
-    let shown = null;
+    let shown: Cache | null = null;
     node.addEventListener('click', () => {
       if (shown !== null) this.#options.onOpen(shown, this.#list.items.indexOf(shown));
     });
-    const show = (/** @type {Cache} */ cache) => {
+    const show = (cache: Cache) => {
       shown = cache;
       const words = wordsOf(cache);
       setAttribute(node, 'data-condition', cache.condition);
@@ -189,22 +179,21 @@ export class CachesView {
   }
 }
 
-/** Writes the age of a state into a cell. @param {HTMLElement} target @param {Since | null} since */
-export function showSince(target, since) {
+/** Writes the age of a state into a cell. */
+export function showSince(target: HTMLElement, since: Since | null) {
   setText(target, since === null ? '' : lastingText(since, monitorNow()));
   const before = since?.isLonger ? 'before ' : '';
   setAttribute(target, 'title', since === null ? '' : `since ${before}${dateAndTime(since.timeMs)}`);
 }
 
-/** Puts the finding on an outlier first. @param {Cache} cache @param {string} reason */
-export function withOutlierText(cache, reason) {
+/** Puts the finding on an outlier first. */
+export function withOutlierText(cache: Cache, reason: string) {
   const finding = outlierText(cache);
   if (finding === '') return reason;
   return shortReason(reason) === 'available' ? finding : `${finding}; ${reason}`;
 }
 
-/** @param {Cache} cache */
-function reasonOf({ condition, status, reason, isDisputed, own, keptBy }) {
+function reasonOf({ condition, status, reason, isDisputed, own, keptBy }: Cache) {
   if (isDisputed && keptBy === null) {
     const isUp = own ?? condition === 'available';
     const overruled = own !== null && own !== (condition === 'available');
@@ -216,8 +205,8 @@ function reasonOf({ condition, status, reason, isDisputed, own, keptBy }) {
   return status === 'REPORTED' ? short : `${status} · ${short}`;
 }
 
-/** @param {HTMLElement} target @param {string} family @param {boolean | null} isUp null without an address */
-function showFamily(target, family, isUp) {
+/** @param isUp null without an address */
+function showFamily(target: HTMLElement, family: string, isUp: boolean | null) {
   setAttribute(target, 'class', isUp === null ? 'family none' : isUp ? 'family up' : 'family down');
   setText(target, isUp === null ? '–' : isUp ? '✓' : '✕');
   const label = isUp === null ? `no ${family} address` : `${family} ${isUp ? 'available' : 'not available'}`;

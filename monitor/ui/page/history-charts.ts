@@ -1,28 +1,21 @@
-/**
- * History charts for one cache in its details, and for the whole CDN in the Trends view.
- * @import { CachePoint, CdnPoint, HistoryPoll, Trend, TrendRange } from '../types.ts'
- */
-import { availabilityChart, chart, fitSpan, sparkline, verdictBand, withGaps } from './chart.js';
-import { byId, element, replaceChanged } from './dom.js';
-import { bitRate, count, decimal, interval, timeOfDay } from './format.js';
-import { monitorNow } from './monitor-api.js';
+/** History charts for one cache in its details, and for the whole CDN in the Trends view. */
+import type { CachePoint, CdnPoint, HistoryPoll, Trend, TrendRange } from '../types.ts';
+import { availabilityChart, chart, fitSpan, sparkline, verdictBand, withGaps } from './chart.ts';
+import { byId, element, replaceChanged } from './dom.ts';
+import { bitRate, count, decimal, interval, timeOfDay } from './format.ts';
+import { monitorNow } from './monitor-api.ts';
 
-/** @param {readonly HistoryPoll[]} polls oldest first */
-export function drawPolls(polls) {
+/** @param polls oldest first */
+export function drawPolls(polls: readonly HistoryPoll[]) {
   const [first, last] = [polls[0], polls.at(-1)];
   if (first === undefined || last === undefined) {
     return [element('p', { class: 'quiet' }, 'This monitor has not polled it yet.')];
   }
   const up = polls.filter(({ isAvailable }) => isAvailable).length;
   const label = `${polls.length} polls since ${timeOfDay(first.timeMs)}: up after ${up}, down after ${polls.length - up}`;
-  /** @type {(value: (poll: HistoryPoll) => number) => { timeMs: number, value: number | null }[]} */
-  const points = (value) =>
+  const points = (value: (poll: HistoryPoll) => number): { timeMs: number; value: number | null }[] =>
     polls.map((poll) => ({ timeMs: poll.timeMs, value: poll.isAnswered ? value(poll) : null }));
-  const metric = (
-    /** @type {string} */ name,
-    /** @type {(poll: HistoryPoll) => number} */ value,
-    /** @type {(value: number) => string} */ format,
-  ) => {
+  const metric = (name: string, value: (poll: HistoryPoll) => number, format: (value: number) => string) => {
     const values = polls.filter(({ isAnswered }) => isAnswered).map(value);
     const [now, max] = [values.at(-1), values.length === 0 ? undefined : Math.max(...values)];
     const text = now === undefined || max === undefined ? '–' : `${format(now)} · max ${format(max)}`;
@@ -47,12 +40,14 @@ export function drawPolls(polls) {
   ];
 }
 
-/** @param {Trend<CachePoint>} trend */
-export function drawTrend({ points, stepMs }) {
+export function drawTrend({ points, stepMs }: Trend<CachePoint>) {
   if (points.length === 0) return [element('p', { class: 'quiet' }, 'No history yet.')];
   const options = { span: fitSpan(points, Number.POSITIVE_INFINITY, monitorNow()), stepMs };
-  /** @type {(name: string, key: 'kbps' | 'loadAverage', format: (value: number) => string) => Element[]} */
-  const chartOf = (name, key, format) => {
+  const chartOf = (
+    name: string,
+    key: 'kbps' | 'loadAverage',
+    format: (value: number) => string,
+  ): Element[] => {
     const line = points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
     return line.some(({ value }) => value !== null) ? [chart(name, line, { ...options, format })] : [];
   };
@@ -63,20 +58,18 @@ export function drawTrend({ points, stepMs }) {
   ];
 }
 
-/** @type {Record<TrendRange, number>} */
-const rangesMs = { '15m': 900_000, '1h': 3_600_000, '6h': 21_600_000 };
+const rangesMs: Record<TrendRange, number> = { '15m': 900_000, '1h': 3_600_000, '6h': 21_600_000 };
 
-/** The points of the chosen range. @param {Trend<CdnPoint>} trend @param {TrendRange} range */
-export function pointsIn({ points }, range) {
+/** The points of the chosen range. */
+export function pointsIn({ points }: Trend<CdnPoint>, range: TrendRange) {
   const fromMs = monitorNow() - rangesMs[range];
   return points.filter(({ timeMs }) => timeMs >= fromMs);
 }
 
-/** @param {readonly CdnPoint[]} points @param {'kbps' | 'available' | 'down'} key */
-const lineOf = (points, key) => points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
+const lineOf = (points: readonly CdnPoint[], key: 'kbps' | 'available' | 'down') =>
+  points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
 
-/** @param {Trend<CdnPoint>} trend @param {TrendRange} range */
-export function showTrends({ points, stepMs }, range) {
+export function showTrends({ points, stepMs }: Trend<CdnPoint>, range: TrendRange) {
   byId('trends-empty').hidden = points.length > 0;
   const options = { span: fitSpan(points, rangesMs[range], monitorNow()), stepMs };
   replaceChanged(
@@ -91,8 +84,8 @@ export function showTrends({ points, stepMs }, range) {
   );
 }
 
-/** Draws the sparkline in the bandwidth tile. @param {Trend<CdnPoint>} trend */
-export function showRecentTraffic(trend) {
+/** Draws the sparkline in the bandwidth tile. */
+export function showRecentTraffic(trend: Trend<CdnPoint>) {
   const line = withGaps(lineOf(pointsIn(trend, '1h'), 'kbps'), trend.stepMs);
   byId('bandwidth-spark').replaceChildren(sparkline(line, { label: 'Total bandwidth in the last hour' }));
 }

@@ -1,31 +1,27 @@
-/**
- * Gets data from the monitor: polled routes, the event stream and the monitor's clock.
- * @import { MonitorEvent } from '../types.ts'
- */
+/** Gets data from the monitor: polled routes, the event stream and the monitor's clock. */
+
+import type { MonitorEvent } from '../types.ts';
 
 const TIMEOUT_MS = 8000;
 
-/** Reads a route once. Paths are relative, so that the page also works behind a proxy's prefix.
- * @param {string} route */
-export async function read(route) {
+/** Reads a route once. Paths are relative, so that the page also works behind a proxy's prefix. */
+export async function read<Body>(route: string) {
   const response = await fetch(route, { cache: 'no-cache', signal: AbortSignal.timeout(TIMEOUT_MS) });
   if (response.status !== 200) throw new Error(`${route} returned status ${response.status}`);
-  return { document: await response.json(), etag: response.headers.get('etag') };
+  return { document: (await response.json()) as Body, etag: response.headers.get('etag') };
 }
 
 /** Tracks the routes that are failing. */
 export class Failures {
-  #failing = new Set();
+  #failing = new Set<string>();
   #sinceMs = 0;
-  #onChange;
+  readonly #onChange;
 
-  /** @param {(routes: readonly string[], sinceMs: number) => void} onChange */
-  constructor(onChange) {
+  constructor(onChange: (routes: readonly string[], sinceMs: number) => void) {
     this.#onChange = onChange;
   }
 
-  /** @param {string} route @param {boolean} failed */
-  report(route, failed) {
+  report(route: string, failed: boolean) {
     if (failed === this.#failing.has(route)) return;
     if (failed && this.#failing.size === 0) this.#sinceMs = monitorNow();
     if (failed) this.#failing.add(route);
@@ -34,27 +30,28 @@ export class Failures {
   }
 }
 
+interface ReaderOptions<Body> {
+  readonly route: string | (() => string);
+  readonly everyMs: number;
+  /** The interval while the page is hidden; by default it pauses. */
+  readonly hiddenMs?: number;
+  /** Called when the response has changed. */
+  readonly show: (document: Body) => void;
+  /** For routes that must answer. */
+  readonly failures?: Failures;
+  readonly onFailure?: () => void;
+}
+
 /** Polls one route, without overlapping requests. A hidden page polls slowly or not at all. */
-export class Reader {
-  /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #timer;
-  /** @type {string | null} */
-  #etag = null;
+export class Reader<Body> {
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #etag: string | null = null;
   #busy = false;
   #again = false;
   #readMs = Number.NEGATIVE_INFINITY;
-  #options;
+  readonly #options;
 
-  /**
-   * @param {object} options
-   * @param {string | (() => string)} options.route
-   * @param {number} options.everyMs
-   * @param {number} [options.hiddenMs] the interval while the page is hidden; by default it pauses
-   * @param {(document: any) => void} options.show called when the response has changed
-   * @param {Failures} [options.failures] for routes that must answer
-   * @param {() => void} [options.onFailure]
-   */
-  constructor(options) {
+  constructor(options: ReaderOptions<Body>) {
     this.#options = options;
     document.addEventListener('visibilitychange', () => {
       if (!document.hidden) this.refreshIfRunning();
@@ -73,9 +70,9 @@ export class Reader {
 
   /**
    * Starts or stops polling.
-   * @param {boolean} isNeeded @param {boolean} [isOtherRoute] reads the new route now
+   * @param isOtherRoute reads the new route now
    */
-  follow(isNeeded, isOtherRoute = false) {
+  follow(isNeeded: boolean, isOtherRoute: boolean = false) {
     if (isOtherRoute) this.forget();
     if (!isNeeded || isOtherRoute) this.stop();
     if (isNeeded) this.start();
@@ -112,7 +109,7 @@ export class Reader {
     const route = this.#route;
     this.#busy = true;
     this.#readMs = Date.now();
-    const answer = await read(route).catch(() => null);
+    const answer = await read<Body>(route).catch(() => null);
     this.#busy = false;
     failures?.report(route, answer === null);
     const isWanted = route === this.#route;
@@ -130,27 +127,25 @@ export class Reader {
 /** Events are batched for this long, so that a burst causes one redraw. */
 const BATCH_MS = 50;
 
+interface LiveEventsOptions {
+  /** Oldest first. */
+  readonly onEvents: (events: MonitorEvent[], isOtherProcess: boolean) => void;
+  readonly onState: (isLive: boolean) => void;
+}
+
 /**
  * The event stream. A browser opens at most six connections to a server, and every listening page holds one.
  * So a hidden page closes its stream, and requests the missed events when it is visible again.
  */
 export class LiveEvents {
-  /** @type {EventSource | null} */
-  #source = null;
-  /** @type {string} */
-  #lastId = '';
+  #source: EventSource | null = null;
+  #lastId: string = '';
   /** The process name that prefixes event ids, or empty before the first event. */
   #process = '';
-  /** @type {MonitorEvent[]} */
-  #batch = [];
-  #options;
+  #batch: MonitorEvent[] = [];
+  readonly #options;
 
-  /**
-   * @param {object} options
-   * @param {(events: MonitorEvent[], isOtherProcess: boolean) => void} options.onEvents oldest first
-   * @param {(isLive: boolean) => void} options.onState
-   */
-  constructor(options) {
+  constructor(options: LiveEventsOptions) {
     this.#options = options;
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#close() : this.open()));
   }
@@ -194,9 +189,9 @@ let aheadMs = 0;
 
 /**
  * Sets the monitor's time. The UI compares timestamps with it, because the browser's clock may be wrong.
- * @param {number} nowMs since 1970
+ * @param nowMs since 1970
  */
-export function setMonitorClock(nowMs) {
+export function setMonitorClock(nowMs: number) {
   aheadMs = nowMs - Date.now();
 }
 

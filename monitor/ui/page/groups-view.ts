@@ -1,20 +1,20 @@
-/**
- * The Groups view: which monitors are live, which group polls what, and which handovers are in progress.
- * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts'
- */
-import { byId, element, replaceChanged, setText } from './dom.js';
-import { duration, lastingText, shortReason } from './format.js';
-import { healthOf, homesOf, signOf, sortedGroups, stateOf, webUiUrl } from './groups.js';
-import { monitorNow } from './monitor-api.js';
-import { describeOtherSite, describeSite, otherSiteOf } from './sites.js';
+/** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
+import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts';
+import { byId, element, replaceChanged, setText } from './dom.ts';
+import { duration, lastingText, shortReason } from './format.ts';
+import { healthOf, homesOf, signOf, sortedGroups, stateOf, webUiUrl } from './groups.ts';
+import { monitorNow } from './monitor-api.ts';
+import { describeOtherSite, describeSite, otherSiteOf } from './sites.ts';
 
 /** A group's data counts as stale after this long. */
 const STALE_MS = 5000;
 
-/** @param {MonitorGroups | null} document null if not loaded yet
- * @param {Map<string, { all: number, available: number, down: number }>} cachegroups
- * @param {GroupSortKey} [sort] */
-export function showGroups(document, cachegroups, sort = 'name') {
+/** @param document null if not loaded yet */
+export function showGroups(
+  document: MonitorGroups | null,
+  cachegroups: Map<string, { all: number; available: number; down: number }>,
+  sort: GroupSortKey = 'name',
+) {
   const legacy = document === null || document.mode === 'legacy';
   byId('groups-legacy').hidden = !legacy;
   byId('groups-head').hidden = legacy;
@@ -67,8 +67,7 @@ export function showGroups(document, cachegroups, sort = 'name') {
   );
 }
 
-/** @param {readonly string[]} cachegroups */
-function withoutBackupOf(cachegroups) {
+function withoutBackupOf(cachegroups: readonly string[]) {
   if (cachegroups.length === 0) return [];
   return [
     element('h3', {}, 'Cachegroups without a backup group'),
@@ -81,17 +80,23 @@ function withoutBackupOf(cachegroups) {
   ];
 }
 
-/** @param {string} source */
-function sourceLabel(source) {
+function sourceLabel(source: string) {
   if (source === 'snapshot') return 'the Traffic Ops snapshot';
   return source === 'file' ? 'the assignment file' : 'the operator';
 }
 
-/** @param {MonitorGroup} group @param {string} note shown next to its name
- * @param {Map<string, { all: number, available: number, down: number }>} counts
- * @param {ReadonlyMap<string, string>} homes the home group of each cachegroup that it has taken over
- * @param {ReturnType<typeof describeOtherSite> | null} [site] set if the group is another site */
-function cardOf(group, note, counts, homes, site = null) {
+/**
+ * @param note shown next to its name
+ * @param homes the home group of each cachegroup that it has taken over
+ * @param site set if the group is another site
+ */
+function cardOf(
+  group: MonitorGroup,
+  note: string,
+  counts: Map<string, { all: number; available: number; down: number }>,
+  homes: ReadonlyMap<string, string>,
+  site: ReturnType<typeof describeOtherSite> | null = null,
+) {
   const health = site?.health ?? healthOf(group);
   const unreachable = group.unreachableCachegroups ?? [];
   const live = group.members.filter((member) => signOf(member, group.own) === 'live').length;
@@ -154,8 +159,7 @@ function cardOf(group, note, counts, homes, site = null) {
   );
 }
 
-/** @param {GroupMember} member @param {MonitorGroup} group */
-function memberOf(member, { own, site }) {
+function memberOf(member: GroupMember, { own, site }: MonitorGroup) {
   const { name, host, port, self, since, error } = member;
   const sign = signOf(member, own);
   const lasting = since == null ? '' : ` for ${lastingText(since, monitorNow())}`;

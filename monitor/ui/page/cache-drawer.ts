@@ -1,10 +1,16 @@
-/**
- * The side panel with the details of one cache.
- * @import { Cache, CacheDetail, CacheHistory, Change, GroupMember, HistoryPoll, PeerStates } from '../types.ts'
- */
-import { hasWarning } from './cache-table.js';
-import { conditionWords, withOutlierText, wordsOf } from './caches-view.js';
-import { byId, element, replaceChanged, setText } from './dom.js';
+/** The side panel with the details of one cache. */
+import type {
+  Cache,
+  CacheDetail,
+  CacheHistory,
+  Change,
+  GroupMember,
+  HistoryPoll,
+  PeerStates,
+} from '../types.ts';
+import { hasWarning } from './cache-table.ts';
+import { conditionWords, withOutlierText, wordsOf } from './caches-view.ts';
+import { byId, element, replaceChanged, setText } from './dom.ts';
 import {
   ago,
   bitRate,
@@ -17,37 +23,41 @@ import {
   percent,
   shareOf,
   shortReason,
-} from './format.js';
-import { webUiUrl } from './groups.js';
-import { drawPolls, drawTrend } from './history-charts.js';
-import { asIncident, changeWords, incidentTexts } from './incidents.js';
-import { monitorNow, Reader, read } from './monitor-api.js';
-import { writeState } from './page-state.js';
-import { errorPercent, protectionList, protectionNotes } from './protection.js';
-import { silenceLinks } from './silence.js';
+} from './format.ts';
+import { webUiUrl } from './groups.ts';
+import { drawPolls, drawTrend } from './history-charts.ts';
+import { asIncident, changeWords, incidentTexts } from './incidents.ts';
+import { monitorNow, Reader, read } from './monitor-api.ts';
+import { writeState } from './page-state.ts';
+import { errorPercent, protectionList, protectionNotes } from './protection.ts';
+import { silenceLinks } from './silence.ts';
 
 /** A link leads to the remaining events. */
 const MAX_EVENTS = 12;
 
+interface CacheDrawerOptions {
+  readonly cacheOf: (name: string) => Cache | undefined;
+  readonly pollerOf: (cachegroup: string) => string;
+  /** Its live pollers. */
+  readonly membersOf: (cachegroup: string) => readonly GroupMember[];
+  /** True if it belongs only to other sites. */
+  readonly isPolledBySite: (cachegroup: string) => boolean;
+  /** The routes with the verdicts of other monitors. */
+  readonly peerRoutes: () => readonly string[];
+  readonly onClose: () => void;
+  /** Called if the panel closes while it has the focus. */
+  readonly onLeave: () => void;
+}
+
 export class CacheDrawer {
   #drawer = byId('drawer');
   #name = '';
-  #reader;
-  #options;
+  readonly #reader;
+  readonly #options;
 
-  /**
-   * @param {object} options
-   * @param {(name: string) => Cache | undefined} options.cacheOf
-   * @param {(cachegroup: string) => string} options.pollerOf
-   * @param {(cachegroup: string) => readonly GroupMember[]} options.membersOf its live pollers
-   * @param {(cachegroup: string) => boolean} options.isPolledBySite true if it belongs only to other sites
-   * @param {() => readonly string[]} options.peerRoutes the routes with the verdicts of other monitors
-   * @param {() => void} options.onClose
-   * @param {() => void} options.onLeave called if the panel closes while it has the focus
-   */
-  constructor(options) {
+  constructor(options: CacheDrawerOptions) {
     this.#options = options;
-    this.#reader = new Reader({
+    this.#reader = new Reader<CacheDetail>({
       route: () => `api/cache?name=${encodeURIComponent(this.#name)}`,
       everyMs: 3000,
       show: (detail) => void this.#fill(detail),
@@ -61,8 +71,8 @@ export class CacheDrawer {
     return this.#name;
   }
 
-  /** @param {string} name empty to close the panel */
-  show(name) {
+  /** @param name empty to close the panel */
+  show(name: string) {
     if (name === this.#name) return;
     this.#name = name;
     // Return the focus to the table of caches, not to the top of the page.
@@ -90,21 +100,22 @@ export class CacheDrawer {
     );
   }
 
-  /** @param {CacheDetail} detail */
-  async #fill(detail) {
+  async #fill(detail: CacheDetail) {
     const { name } = detail;
     const [history, changes, ...opinions] = await Promise.all([
-      read(`api/cache-history?cache=${encodeURIComponent(name)}`).then(
-        ({ document }) => /** @type {CacheHistory} */ (document),
+      read<CacheHistory>(`api/cache-history?cache=${encodeURIComponent(name)}`).then(
+        ({ document }) => document,
         () => null,
       ),
-      read(`api/changes?only=all&limit=${MAX_EVENTS}&cache=${encodeURIComponent(name)}`).then(
-        ({ document }) => /** @type {Change[]} */ (document.changes),
+      read<{ changes: Change[] }>(
+        `api/changes?only=all&limit=${MAX_EVENTS}&cache=${encodeURIComponent(name)}`,
+      ).then(
+        ({ document }) => document.changes,
         () => null,
       ),
       ...this.#options.peerRoutes().map((route) =>
-        read(`${route}?stats=${encodeURIComponent(name)}`).then(
-          ({ document }) => /** @type {PeerStates} */ (document),
+        read<PeerStates>(`${route}?stats=${encodeURIComponent(name)}`).then(
+          ({ document }) => document,
           () => ({ peers: {} }),
         ),
       ),
@@ -126,11 +137,8 @@ export class CacheDrawer {
     ]);
   }
 
-  /**
-   * A cache's history exists only on the monitors that poll it. If those are others, this links to them.
-   * @param {CacheDetail} detail @param {readonly HistoryPoll[]} polls
-   */
-  #drawPolls({ name, status, cachegroup, isPolledHere }, polls) {
+  /** A cache's history exists only on the monitors that poll it. If those are others, this links to them. */
+  #drawPolls({ name, status, cachegroup, isPolledHere }: CacheDetail, polls: readonly HistoryPoll[]) {
     if (isPolledHere) return drawPolls(polls);
     if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') {
       return [element('p', { class: 'quiet' }, `${status}: it is not polled.`)];
@@ -159,13 +167,12 @@ export class CacheDrawer {
   }
 }
 
-/** @param {string} title @param {Node[]} content */
-const section = (title, ...content) => element('section', {}, element('h3', {}, title), ...content);
+const section = (title: string, ...content: Node[]) =>
+  element('section', {}, element('h3', {}, title), ...content);
 
 const noResponse = () => [element('p', { class: 'quiet' }, 'The monitor did not respond.')];
 
-/** @param {CacheDetail} detail @param {Cache | undefined} row */
-function summaryOf(detail, row) {
+function summaryOf(detail: CacheDetail, row: Cache | undefined) {
   const condition = row?.condition ?? 'waiting';
   const upFrom = row?.upFrom ?? null;
   const { sign, word } = row === undefined ? conditionWords.waiting : wordsOf(row);
@@ -205,12 +212,10 @@ function summaryOf(detail, row) {
   ];
 }
 
-/** @param {string} upFrom */
-const pathLostText = (upFrom) =>
+const pathLostText = (upFrom: string) =>
   `The cache stays in service while group ${upFrom} reaches it. Fix the network path from its own group.`;
 
-/** @param {CacheDetail} detail */
-function sinceText({ since }) {
+function sinceText({ since }: CacheDetail) {
   if (since === null) return '';
   const now = monitorNow();
   const at = `${moment(since.timeMs, now)} UTC`;
@@ -218,11 +223,12 @@ function sinceText({ since }) {
   return since.isLonger ? `since before ${at}, for more than ${lasted} · ` : `since ${at}, for ${lasted} · `;
 }
 
-/** @param {string} name @param {string | Node} value */
-const pair = (name, value) => [element('div', {}, element('dt', {}, name), element('dd', {}, value))];
+const pair = (name: string, value: string | Node) => [
+  element('div', {}, element('dt', {}, name), element('dd', {}, value)),
+];
 
-/** Only monitors that poll the cache know the state of its interfaces. @param {CacheDetail} detail */
-function interfacesOf({ isPolledHere, interfaces }) {
+/** Only monitors that poll the cache know the state of its interfaces. */
+function interfacesOf({ isPolledHere, interfaces }: CacheDetail) {
   return interfaces.map((each) => {
     const { name, isMonitored, status, isAvailable, kbps, speedKbps, maxBandwidthKbps, addresses } = each;
     // The part after a semicolon is the poll error, which is already shown at the top.
@@ -241,8 +247,7 @@ function interfacesOf({ isPolledHere, interfaces }) {
   });
 }
 
-/** @param {CacheDetail} detail @param {string} poller */
-function factsOf(detail, poller) {
+function factsOf(detail: CacheDetail, poller: string) {
   const thresholds = detail.thresholds.map(({ stat, comparator, value }) => `${stat} ${comparator} ${value}`);
   return element(
     'dl',
@@ -257,8 +262,7 @@ function factsOf(detail, poller) {
   );
 }
 
-/** @param {CacheDetail} detail */
-function pollsOf({ health, stat }) {
+function pollsOf({ health, stat }: CacheDetail) {
   const now = monitorNow();
   return element(
     'dl',
@@ -268,15 +272,14 @@ function pollsOf({ health, stat }) {
   );
 }
 
-/** @param {CacheDetail['health']} poller @param {number} nowMs */
-function pollText({ lastMs, error, spanMs, goodDurationMs }, nowMs) {
+function pollText({ lastMs, error, spanMs, goodDurationMs }: CacheDetail['health'], nowMs: number) {
   if (lastMs === null) return 'not polled by this monitor';
   const every = spanMs === 0 ? '' : `, every ${interval(spanMs)}`;
   return `${ago(lastMs, nowMs)}${every}: ${error ?? `answered in ${interval(goodDurationMs)}`}`;
 }
 
-/** @param {string} name @param {readonly Change[]} changes newest first */
-function eventsOf(name, changes) {
+/** @param changes newest first */
+function eventsOf(name: string, changes: readonly Change[]) {
   if (changes.length === 0)
     return [element('p', { class: 'quiet' }, 'No changes since this monitor started.')];
   const lines = changes.map((change) => {
@@ -295,22 +298,20 @@ function eventsOf(name, changes) {
   ];
 }
 
-/**
- * @typedef {object} OpinionRow
- * @property {string} who
- * @property {boolean | null} isAvailable null without a verdict
- * @property {boolean} ipv4
- * @property {boolean} ipv6
- */
+interface OpinionRow {
+  readonly who: string;
+  /** Null without a verdict. */
+  readonly isAvailable: boolean | null;
+  readonly ipv4: boolean;
+  readonly ipv6: boolean;
+}
 
-/**
- * Lists all verdicts on one cache: what routers get, then this monitor's, then peers and groups by name.
- * @param {CacheDetail} cache @param {readonly { kind: string, states: PeerStates }[]} reports
- * @returns {OpinionRow[]}
- */
-export function listVerdicts({ name, isAvailable, own }, reports) {
-  /** @type {OpinionRow[]} */
-  const opinions = [
+/** Lists all verdicts on one cache: what routers get, then this monitor's, then peers and groups by name. */
+export function listVerdicts(
+  { name, isAvailable, own }: CacheDetail,
+  reports: readonly { kind: string; states: PeerStates }[],
+): OpinionRow[] {
+  const opinions: OpinionRow[] = [
     {
       who: own?.from == null ? 'This monitor' : `This monitor, as reported by ${own.from}`,
       isAvailable: own?.isAvailable ?? null,
@@ -333,8 +334,7 @@ export function listVerdicts({ name, isAvailable, own }, reports) {
   return [{ who: 'Reported to routers', isAvailable, ipv4: false, ipv6: false }, ...opinions];
 }
 
-/** @param {readonly OpinionRow[]} opinions @param {boolean} isKept */
-function opinionTable(opinions, isKept) {
+function opinionTable(opinions: readonly OpinionRow[], isKept: boolean) {
   // A kept cache is reported available although the monitors see it down.
   const reported = isKept ? null : (opinions[0]?.isAvailable ?? null);
   const rows = opinions.map(({ who, isAvailable, ipv4, ipv6 }, index) => {
@@ -361,5 +361,5 @@ function opinionTable(opinions, isKept) {
   );
 }
 
-/** @param {boolean} ipv4 @param {boolean} ipv6 */
-const families = (ipv4, ipv6) => [ipv4 ? 'IPv4' : '', ipv6 ? 'IPv6' : ''].filter(Boolean).join(', ');
+const families = (ipv4: boolean, ipv6: boolean) =>
+  [ipv4 ? 'IPv4' : '', ipv6 ? 'IPv6' : ''].filter(Boolean).join(', ');

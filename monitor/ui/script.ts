@@ -1,10 +1,10 @@
 /**
  * The web UI: reads this monitor's routes, and connects the parts that show them. It has no framework and no
  * build, and loads nothing from other hosts; see docs/web-ui.md.
- * @import { CdnPoint, MonitorGroups, PageState, ServiceSortKey, SortKey, Trend } from './types.ts'
  */
-import { CacheDrawer } from './page/cache-drawer.js';
-import { CachesPanel } from './page/caches-panel.js';
+
+import { CacheDrawer } from './page/cache-drawer.ts';
+import { CachesPanel } from './page/caches-panel.ts';
 import {
   fillOptions,
   listenToControls,
@@ -13,7 +13,7 @@ import {
   showControls,
   startCopyButtons,
   startTheme,
-} from './page/controls.js';
+} from './page/controls.ts';
 import {
   cacheColumns,
   changeColumns,
@@ -22,20 +22,31 @@ import {
   saveCsv,
   serviceColumns,
   trendColumns,
-} from './page/csv.js';
-import { byId, setText } from './page/dom.js';
-import { EventsView } from './page/events-view.js';
-import { timeOfDay } from './page/format.js';
-import { membersOf, othersOf, pollersOf, sortedGroups } from './page/groups.js';
-import { showGroups } from './page/groups-view.js';
-import { pointsIn, showRecentTraffic, showTrends } from './page/history-charts.js';
-import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.js';
-import { Navigation, writeState } from './page/page-state.js';
-import { countServices, ServicesView } from './page/services-view.js';
-import { setAlertmanager } from './page/silence.js';
-import { isPolledBySite } from './page/sites.js';
-import { StatusSigns } from './page/status.js';
-import { Summary } from './page/summary.js';
+} from './page/csv.ts';
+import { byId, setText } from './page/dom.ts';
+import { EventsView } from './page/events-view.ts';
+import { timeOfDay } from './page/format.ts';
+import { membersOf, othersOf, pollersOf, sortedGroups } from './page/groups.ts';
+import { showGroups } from './page/groups-view.ts';
+import { pointsIn, showRecentTraffic, showTrends } from './page/history-charts.ts';
+import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.ts';
+import { Navigation, writeState } from './page/page-state.ts';
+import { countServices, ServicesView } from './page/services-view.ts';
+import { setAlertmanager } from './page/silence.ts';
+import { isPolledBySite } from './page/sites.ts';
+import { StatusSigns } from './page/status.ts';
+import { Summary } from './page/summary.ts';
+import type {
+  CacheTableDocument,
+  CdnPoint,
+  DeliveryService,
+  MonitorGroups,
+  Overview,
+  PageState,
+  ServiceSortKey,
+  SortKey,
+  Trend,
+} from './types.ts';
 
 /** Tables are refreshed this long after an event, once per burst. */
 const REFRESH_DELAY_MS = 400;
@@ -49,27 +60,25 @@ const HIDDEN_MS = 30_000;
 const SUGGESTED_CACHES = 20;
 
 const navigation = new Navigation(show);
-const navigate = (/** @type {Partial<PageState>} */ change) => navigation.change(change);
+const navigate = (change: Partial<PageState>) => navigation.change(change);
 const summary = new Summary();
 const signs = new StatusSigns();
-/** @type {MonitorGroups | null} */
-let groups = null;
-/** @type {Trend<CdnPoint>} */
-let trend = { stepMs: 0, points: [] };
+let groups: MonitorGroups | null = null;
+let trend: Trend<CdnPoint> = { stepMs: 0, points: [] };
 let pollers = pollersOf(null);
-const pollerOf = (/** @type {string} */ cachegroup) => pollers.get(cachegroup) ?? '';
+const pollerOf = (cachegroup: string) => pollers.get(cachegroup) ?? '';
 
 /** These columns sort in descending order first, because their largest values matter most. */
 const largestFirst = ['loadAverage', 'kbps', 'use', 'errorShare', 'connections', 'healthMs', 'tps'];
 
-/** @param {SortKey} sort the current key reverses the order */
-function sortBy(sort) {
+/** @param sort the current key reverses the order */
+function sortBy(sort: SortKey) {
   const { state } = navigation;
   navigate({ sort, descending: state.sort === sort ? !state.descending : largestFirst.includes(sort) });
 }
 
-/** @param {ServiceSortKey} sort the current key reverses the order */
-function sortServicesBy(sort) {
+/** @param sort the current key reverses the order */
+function sortServicesBy(sort: ServiceSortKey) {
   const { serviceSort, serviceDescending } = navigation.state;
   navigate({
     serviceSort: sort,
@@ -77,7 +86,7 @@ function sortServicesBy(sort) {
   });
 }
 
-const noCacheFilters = /** @type {const} */ ({ text: '', cachegroup: '', type: '', ds: '', condition: '' });
+const noCacheFilters = { text: '', cachegroup: '', type: '', ds: '', condition: '' } as const;
 
 const services = new ServicesView(sortServicesBy);
 const caches = new CachesPanel({
@@ -107,7 +116,7 @@ const drawer = new CacheDrawer({
   onClose: () => navigate({ cache: '' }),
   onLeave: enterView,
 });
-const help = /** @type {HTMLDialogElement} */ (byId('help'));
+const help = byId('help') as HTMLDialogElement;
 
 /** Renders the page state: the view, the filters and the open details. */
 function show() {
@@ -133,8 +142,8 @@ function show() {
  */
 function showLists() {
   const { state } = navigation;
-  /** @type {(names: Iterable<string>, chosen: string) => string[]} */
-  const offered = (names, chosen) => [...new Set([...names, chosen])].filter(Boolean).sort();
+  const offered = (names: Iterable<string>, chosen: string): string[] =>
+    [...new Set([...names, chosen])].filter(Boolean).sort();
   const cachegroups = offered(caches.counts.cachegroups.keys(), state.cachegroup);
   fillOptions('filter-group', cachegroups);
   fillOptions('filter-type', offered(caches.counts.types, state.type));
@@ -163,7 +172,7 @@ const failures = new Failures((routes, sinceMs) => {
   signs.setFailures(routes);
 });
 
-const cachesReader = new Reader({
+const cachesReader = new Reader<CacheTableDocument>({
   route: 'api/caches',
   everyMs: 3000,
   failures,
@@ -173,7 +182,7 @@ const cachesReader = new Reader({
     drawGroups();
   },
 });
-const overviewReader = new Reader({
+const overviewReader = new Reader<Overview>({
   route: 'api/overview',
   everyMs: 2500,
   hiddenMs: HIDDEN_MS,
@@ -188,7 +197,7 @@ const overviewReader = new Reader({
     drawTrends();
   },
 });
-const servicesReader = new Reader({
+const servicesReader = new Reader<{ deliveryServices: DeliveryService[] }>({
   route: 'api/delivery-services',
   everyMs: 5000,
   hiddenMs: HIDDEN_MS,
@@ -201,7 +210,7 @@ const servicesReader = new Reader({
     if (navigation.state.ds !== '') caches.draw();
   },
 });
-const groupsReader = new Reader({
+const groupsReader = new Reader<MonitorGroups>({
   route: 'api/monitor-groups?brief',
   everyMs: 5000,
   hiddenMs: HIDDEN_MS,
@@ -215,7 +224,7 @@ const groupsReader = new Reader({
     if (JSON.stringify([...pollers]) !== before) caches.draw();
   },
 });
-const trendsReader = new Reader({
+const trendsReader = new Reader<Trend<CdnPoint>>({
   route: 'api/trends',
   everyMs: 15_000,
   show: (document) => {
@@ -276,8 +285,7 @@ function enterView() {
 
 const { list } = caches.view;
 
-/** @param {number} index */
-function select(index) {
+function select(index: number) {
   enterView();
   const { state } = navigation;
   if (state.view !== 'caches' || list.items.length === 0) return;

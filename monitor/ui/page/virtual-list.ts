@@ -1,41 +1,35 @@
 /** Shows thousands of rows with the few elements that fit on the screen. */
-import { setAttribute } from './dom.js';
+import { setAttribute } from './dom.ts';
 
 /** Extra rows above and below the visible ones, so that fast scrolling shows no gap. */
 const OVERSCAN = 10;
 
-/**
- * @template T
- * @typedef {object} RowParts
- * @property {HTMLElement} node
- * @property {(item: T, index: number) => void} show writes the item into the row, and changes only what
- * differs
- */
+interface RowParts<T> {
+  readonly node: HTMLElement;
+  /** Writes the item into the row, and changes only what differs. */
+  readonly show: (item: T, index: number) => void;
+}
 
 /**
  * All rows have the same height, set by the scroller's `--row`. Elements are reused as rows scroll by, and
  * each row updates only what has changed.
- * @template T
  */
-export class VirtualList {
-  /** @type {readonly T[]} */
-  #items = [];
-  /** @type {{ row: RowParts<T>, index: number }[]} */
-  #pool = [];
+export class VirtualList<T> {
+  #items: readonly T[] = [];
+  #pool: { row: RowParts<T>; index: number }[] = [];
   #rowHeight = 30;
   #isFrameRequested = false;
   #selected = -1;
-  #scroller;
-  #makeRow;
-  #spacer;
-  #ariaOffset;
+  readonly #scroller;
+  readonly #makeRow;
+  readonly #spacer;
+  readonly #ariaOffset;
 
   /**
-   * @param {HTMLElement} scroller its last child gets the rows
-   * @param {() => RowParts<T>} makeRow
-   * @param {number} [ariaOffset] the number of header rows
+   * @param scroller its last child gets the rows
+   * @param ariaOffset the number of header rows
    */
-  constructor(scroller, makeRow, ariaOffset = 0) {
+  constructor(scroller: HTMLElement, makeRow: () => RowParts<T>, ariaOffset: number = 0) {
     this.#scroller = scroller;
     this.#makeRow = makeRow;
     this.#ariaOffset = ariaOffset;
@@ -50,8 +44,7 @@ export class VirtualList {
     }).observe(scroller);
   }
 
-  /** @param {readonly T[]} items */
-  set(items) {
+  set(items: readonly T[]) {
     this.#items = items;
     if (this.#ariaOffset > 0)
       this.#scroller.setAttribute('aria-rowcount', String(items.length + this.#ariaOffset));
@@ -78,8 +71,8 @@ export class VirtualList {
     });
   }
 
-  /** @param {number} index -1 for none @param {{ scroll: boolean }} options */
-  select(index, { scroll }) {
+  /** @param index -1 for none */
+  select(index: number, { scroll }: { scroll: boolean }) {
     this.#selected = index;
     if (scroll && index >= 0) this.#reveal(index);
     this.refresh();
@@ -106,8 +99,7 @@ export class VirtualList {
     return this.#scroller.clientHeight - this.#headHeight();
   }
 
-  /** @param {number} index */
-  #reveal(index) {
+  #reveal(index: number) {
     const top = index * this.#rowHeight;
     const { scrollTop } = this.#scroller;
     if (top < scrollTop) this.#scroller.scrollTop = top;
@@ -147,8 +139,7 @@ export class VirtualList {
     this.#pool.push({ row, index: -1 });
   }
 
-  /** @param {number} index */
-  #show(index) {
+  #show(index: number) {
     const slot = this.#pool[index % this.#pool.length];
     const item = this.#items[index];
     if (slot === undefined || item === undefined || slot.index === index) return;

@@ -1,13 +1,11 @@
-/**
- * The CDN's events, newest first: in the sidebar and in the Events view.
- * @import { Change, Incident, MonitorEvent, PageState } from '../types.ts'
- * @import { OpenIncident } from './incidents.js'
- */
-import { byId, setText } from './dom.js';
-import { count, dayAndTime, moment } from './format.js';
-import { asIncident, buildQuery, IncidentList, loggedChanges } from './incidents.js';
-import { monitorNow, Reader, read } from './monitor-api.js';
-import { initialState } from './page-state.js';
+/** The CDN's events, newest first: in the sidebar and in the Events view. */
+import type { Change, Incident, MonitorEvent, PageState } from '../types.ts';
+import { byId, setText } from './dom.ts';
+import { count, dayAndTime, moment } from './format.ts';
+import type { OpenIncident } from './incidents.ts';
+import { asIncident, buildQuery, IncidentList, loggedChanges } from './incidents.ts';
+import { monitorNow, Reader, read } from './monitor-api.ts';
+import { initialState } from './page-state.ts';
 
 /** The number of lines in the sidebar, initially in the view, and in an expanded incident. */
 const LINES = { beside: 30, view: 200, opened: 500 };
@@ -18,22 +16,22 @@ const MAX_EVENTS = 2000;
 /**
  * Merges known and new events, newest first. After a restart, or if another monitor responds at the same
  * address, the new events are its whole log, and replace the known ones from their start time on.
- * @template {{ time: number }} T @param {readonly T[]} known newest first @param {readonly T[]} incoming oldest
- * first
- * @param {boolean} isOtherProcess
+ * @param known newest first
+ * @param incoming oldest first
  */
-export function joined(known, incoming, isOtherProcess) {
+export function joined<T extends { time: number }>(
+  known: readonly T[],
+  incoming: readonly T[],
+  isOtherProcess: boolean,
+) {
   const beganAt = (isOtherProcess ? incoming[0]?.time : undefined) ?? Number.POSITIVE_INFINITY;
   return [...incoming.toReversed(), ...known.filter(({ time }) => time < beganAt)];
 }
 
-/** @typedef {Incident & { time: number }} TimedIncident */
+type TimedIncident = Incident & { time: number };
 
-/**
- * Returns the monitor's incidents plus the older ones that the page kept from before a monitor restart.
- * @param {readonly TimedIncident[]} known @param {readonly Incident[]} fetched @param {number} limit
- */
-function withEarlier(known, fetched, limit) {
+/** Returns the monitor's incidents plus the older ones that the page kept from before a monitor restart. */
+function withEarlier(known: readonly TimedIncident[], fetched: readonly Incident[], limit: number) {
   const ids = new Set(fetched.map(({ id }) => id));
   const incoming = fetched.map((incident) => ({ ...incident, time: incident.timeMs })).reverse();
   return joined(
@@ -43,32 +41,27 @@ function withEarlier(known, fetched, limit) {
   ).slice(0, limit);
 }
 
+interface EventsViewOptions {
+  readonly onOpen: (change: Change) => void;
+  readonly navigate: (change: Partial<PageState>) => void;
+  readonly cachegroupOf: (cache: string) => string | null;
+}
+
 export class EventsView {
   #state = initialState;
   #limit = LINES.view;
-  /** This monitor's own event log, newest first. @type {MonitorEvent[]} */
-  #log = [];
-  /** @type {TimedIncident[]} */
-  #latest = [];
-  /**
-   * The incidents that pass the filters, or null until the monitor responds.
-   * @type {TimedIncident[] | null}
-   */
-  #found = null;
+  /** This monitor's own event log, newest first. */
+  #log: MonitorEvent[] = [];
+  #latest: TimedIncident[] = [];
+  /** The incidents that pass the filters, or null until the monitor responds. */
+  #found: TimedIncident[] | null = null;
   #foundCount = 0;
-  /** @type {OpenIncident | null} */
-  #open = null;
-  #lists;
-  #readers;
-  #cachegroupOf;
+  #open: OpenIncident | null = null;
+  readonly #lists;
+  readonly #readers;
+  readonly #cachegroupOf;
 
-  /**
-   * @param {object} options
-   * @param {(change: Change) => void} options.onOpen
-   * @param {(change: Partial<PageState>) => void} options.navigate
-   * @param {(cache: string) => string | null} options.cachegroupOf
-   */
-  constructor({ onOpen, navigate, cachegroupOf }) {
+  constructor({ onOpen, navigate, cachegroupOf }: EventsViewOptions) {
     this.#cachegroupOf = cachegroupOf;
     const unfiltered = { only: initialState.only, event: '', eventCache: '', cachegroup: '' };
     this.#lists = {
@@ -95,8 +88,7 @@ export class EventsView {
     this.#readers.beside.start();
   }
 
-  /** @param {PageState} state */
-  filter(state) {
+  filter(state: PageState) {
     const isOtherQuery = buildQuery(state) !== buildQuery(this.#state);
     const isOtherIncident = isOtherQuery || state.incident !== this.#state.incident;
     this.#state = state;
@@ -110,9 +102,9 @@ export class EventsView {
 
   /**
    * Adds events from this monitor's own log.
-   * @param {readonly MonitorEvent[]} events oldest first @param {boolean} isOtherProcess
+   * @param events oldest first
    */
-  add(events, isOtherProcess) {
+  add(events: readonly MonitorEvent[], isOtherProcess: boolean) {
     this.#log = joined(this.#log, events, isOtherProcess).slice(0, MAX_EVENTS);
     if (this.#state.only === 'log') this.#draw();
   }
@@ -122,15 +114,15 @@ export class EventsView {
     for (const reader of Object.values(this.#readers)) reader.refreshIfRunning();
   }
 
-  /** Returns all individual changes that pass the filters. @returns {Promise<readonly Change[]>} */
-  async changes() {
+  /** Returns all individual changes that pass the filters. */
+  async changes(): Promise<readonly Change[]> {
     if (this.#state.only === 'log') return loggedChanges(this.#log, this.#state, this.#cachegroupOf);
-    return (await read(`api/changes?${buildQuery(this.#state)}`)).document.changes;
+    return (await read<{ changes: Change[] }>(`api/changes?${buildQuery(this.#state)}`)).document.changes;
   }
 
   #makeReaders() {
     return {
-      beside: new Reader({
+      beside: new Reader<{ incidents: Incident[] }>({
         route: 'api/incidents',
         everyMs: 5000,
         show: ({ incidents }) => {
@@ -139,7 +131,7 @@ export class EventsView {
           byId('beside-empty').hidden = this.#latest.length > 0;
         },
       }),
-      view: new Reader({
+      view: new Reader<{ count: number; incidents: Incident[] }>({
         route: () => `api/incidents?limit=${this.#limit}&${buildQuery(this.#state)}`,
         everyMs: 3000,
         show: ({ count: all, incidents }) => {
@@ -148,7 +140,7 @@ export class EventsView {
           this.#draw();
         },
       }),
-      opened: new Reader({
+      opened: new Reader<{ count: number; changes: Change[] }>({
         route: () =>
           `api/changes?limit=${LINES.opened}&incident=${encodeURIComponent(this.#state.incident)}&${buildQuery(this.#state)}`,
         everyMs: 3000,

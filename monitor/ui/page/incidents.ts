@@ -1,38 +1,41 @@
 /**
  * A list of incidents, one line each, with its texts and queries. A line with several changes can be
  * expanded.
- * @import { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts'
  */
-import { element, placeInOrder, replaceChanged, setAttribute } from './dom.js';
-import { count, dateAndTime, eventReason, eventSign, listOf, shortReason, wordsIn } from './format.js';
+import type { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts';
+import { element, placeInOrder, replaceChanged, setAttribute } from './dom.ts';
+import { count, dateAndTime, eventReason, eventSign, listOf, shortReason, wordsIn } from './format.ts';
 
-/** @typedef {{ id: string, count: number, changes: readonly Change[] }} OpenIncident */
+interface IncidentListOptions {
+  readonly timeText: (ms: number) => string;
+  /** A click on a single change. */
+  readonly onChange: (change: Change) => void;
+  /** A click on a line with several. */
+  readonly onIncident: (incident: Incident) => void;
+}
+
+export interface OpenIncident {
+  readonly id: string;
+  readonly count: number;
+  readonly changes: readonly Change[];
+}
 
 export class IncidentList {
-  #list;
-  #options;
-  /**
-   * Keyed by id. Each incident keeps its elements, so that it keeps the focus when newer ones arrive.
-   * @type {Map<string, { node: HTMLElement, line: HTMLElement, members: HTMLElement, incident: Incident }>}
-   */
-  #items = new Map();
-  /** @type {readonly Change[]} */
-  #opened = [];
+  readonly #list;
+  readonly #options;
+  /** Keyed by id. Each incident keeps its elements, so that it keeps the focus when newer ones arrive. */
+  #items = new Map<
+    string,
+    { node: HTMLElement; line: HTMLElement; members: HTMLElement; incident: Incident }
+  >();
+  #opened: readonly Change[] = [];
 
-  /**
-   * @param {HTMLElement} list
-   * @param {object} options
-   * @param {(ms: number) => string} options.timeText
-   * @param {(change: Change) => void} options.onChange a click on a single change
-   * @param {(incident: Incident) => void} options.onIncident a click on a line with several
-   */
-  constructor(list, options) {
+  constructor(list: HTMLElement, options: IncidentListOptions) {
     this.#list = list;
     this.#options = options;
   }
 
-  /** @param {readonly Incident[]} incidents @param {OpenIncident | null} [open] */
-  show(incidents, open = null) {
+  show(incidents: readonly Incident[], open: OpenIncident | null = null) {
     const before = this.#items;
     this.#items = new Map();
     this.#opened = open?.changes ?? [];
@@ -52,8 +55,7 @@ export class IncidentList {
     );
   }
 
-  /** @param {Incident} incident */
-  #makeItem(incident) {
+  #makeItem(incident: Incident) {
     const line = element('button', { type: 'button', class: 'event' });
     const members = element('ul', { class: 'incident-members', hidden: true });
     const item = { node: element('li', {}, line, members), line, members, incident };
@@ -70,8 +72,7 @@ export class IncidentList {
     return item;
   }
 
-  /** @param {OpenIncident} open */
-  #membersOf({ count: all, changes }) {
+  #membersOf({ count: all, changes }: OpenIncident) {
     const lines = changes.map((change, index) => {
       const { condition } = changeWords[change.kind];
       const attributes = { type: 'button', class: 'event', 'data-condition': condition, 'data-index': index };
@@ -81,8 +82,7 @@ export class IncidentList {
     return all > changes.length ? [...lines, element('li', { class: 'quiet rest' }, rest)] : lines;
   }
 
-  /** @param {Incident} incident */
-  #cellsOf(incident) {
+  #cellsOf(incident: Incident) {
     const { who, where, what } = incidentTexts(incident);
     return [
       element('time', { title: dateAndTime(incident.timeMs) }, this.#options.timeText(incident.timeMs)),
@@ -94,8 +94,7 @@ export class IncidentList {
   }
 }
 
-/** @type {Record<ChangeKind, { sign: string, word: string, condition: string }>} */
-export const changeWords = {
+export const changeWords: Record<ChangeKind, { sign: string; word: string; condition: string }> = {
   down: { sign: '▼', word: 'down', condition: 'down' },
   'already-down': { sign: '▼', word: 'already down', condition: 'down' },
   up: { sign: '▲', word: 'up', condition: 'available' },
@@ -106,13 +105,17 @@ export const changeWords = {
   agreed: { sign: '=', word: 'agreed', condition: 'out' },
 };
 
-/** @type {Record<SubjectKind, string>} */
-const nouns = { cache: 'cache', service: 'delivery service', peer: 'peer', group: 'group' };
+const nouns: Record<SubjectKind, string> = {
+  cache: 'cache',
+  service: 'delivery service',
+  peer: 'peer',
+  group: 'group',
+};
 
 const KEPT = /^kept available: /;
 
-/** Returns the texts for an incident's line. @param {Incident} incident */
-export function incidentTexts({ subject, kind, count: all, cachegroups, first }) {
+/** Returns the texts for an incident's line. */
+export function incidentTexts({ subject, kind, count: all, cachegroups, first }: Incident) {
   const names = first.map(({ name }) => name);
   const { word } = changeWords[kind];
   const reasons = new Set(first.map(({ reason }) => shortReason(reason).replace(KEPT, '')));
@@ -133,43 +136,38 @@ export function incidentTexts({ subject, kind, count: all, cachegroups, first })
   };
 }
 
-/** Wraps a single change as an incident. @param {Change} change @returns {Incident} */
-export function asIncident(change) {
+/** Wraps a single change as an incident. */
+export function asIncident(change: Change): Incident {
   const { incident: id, subject, kind, timeMs, cachegroup } = change;
   const names = cachegroup === null ? [] : [cachegroup];
   const cachegroups = { count: names.length, first: names };
   return { id, subject, kind, timeMs, lastMs: timeMs, count: 1, cachegroups, first: [change] };
 }
 
-/**
- * Returns the query for `/api/incidents` and `/api/changes` that matches the view's filters.
- * @param {PageState} state
- */
-export function buildQuery({ only, eventCache, cachegroup, event }) {
+/** Returns the query for `/api/incidents` and `/api/changes` that matches the view's filters. */
+export function buildQuery({ only, eventCache, cachegroup, event }: PageState) {
   const given = { only, cache: eventCache.trim(), cachegroup, q: wordsIn(event).slice(0, 20).join(' ') };
   return new URLSearchParams(Object.entries(given).filter(([, value]) => value !== '')).toString();
 }
 
-/** @type {ReadonlyMap<string, SubjectKind>} */
-const subjects = new Map([
+const subjects: ReadonlyMap<string, SubjectKind> = new Map([
   ['DELIVERYSERVICE', 'service'],
   ['PEER', 'peer'],
   ['DISTRIBUTED_PEER', 'group'],
 ]);
 
-/** @param {MonitorEvent} event @returns {ChangeKind} */
-function kindOf(event) {
+function kindOf(event: MonitorEvent): ChangeKind {
   if (!event.isAvailable) return 'down';
   if (KEPT.test(eventReason(event.description))) return 'kept';
   return eventSign(event) === '!' ? 'path-lost' : 'up';
 }
 
-/**
- * Converts this monitor's own event log to changes and applies the filters.
- * @param {readonly MonitorEvent[]} events @param {PageState} state
- * @param {(cache: string) => string | null} cachegroupOf @returns {Change[]}
- */
-export function loggedChanges(events, { eventCache, cachegroup, event: text }, cachegroupOf) {
+/** Converts this monitor's own event log to changes and applies the filters. */
+export function loggedChanges(
+  events: readonly MonitorEvent[],
+  { eventCache, cachegroup, event: text }: PageState,
+  cachegroupOf: (cache: string) => string | null,
+): Change[] {
   const words = wordsIn(text);
   return events
     .map((event) => {

@@ -1,15 +1,10 @@
-/**
- * Interprets `/api/monitor-groups`: which group polls what, and which members are live.
- * @import { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts'
- */
-import { ageRank, sortedBy } from './sorting.js';
+/** Interprets `/api/monitor-groups`: which group polls what, and which members are live. */
+import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups, Since } from '../types.ts';
+import { ageRank, sortedBy } from './sorting.ts';
 
-/**
- * Maps each cachegroup to the group that polls it, or to both during a handover. Empty in legacy mode.
- * @param {MonitorGroups | null} document @returns {ReadonlyMap<string, string>}
- */
-export function pollersOf(document) {
-  const pollers = new Map();
+/** Maps each cachegroup to the group that polls it, or to both during a handover. Empty in legacy mode. */
+export function pollersOf(document: MonitorGroups | null): ReadonlyMap<string, string> {
+  const pollers = new Map<string, string>();
   if (document?.mode !== 'distributed') return pollers;
   for (const { name, cachegroups } of document.groups) {
     for (const cachegroup of cachegroups) {
@@ -27,10 +22,12 @@ export function pollersOf(document) {
  * Returns a member's liveness. This monitor polls all members of its own group but only one member of another
  * group at a time, so the rest may be unknown. A member whose last response was unusable is silent, even if
  * it still has its share of the polls.
- * @param {GroupMember} member @param {boolean} own true in this monitor's group
- * @returns {'live' | 'silent' | 'unknown'}
+ * @param own true in this monitor's group
  */
-export function signOf({ self, live, lastSeenMs, since, error }, own) {
+export function signOf(
+  { self, live, lastSeenMs, since, error }: GroupMember,
+  own: boolean,
+): 'live' | 'silent' | 'unknown' {
   if (self) return 'live';
   if (error) return 'silent';
   if (since === null) return 'unknown';
@@ -38,8 +35,8 @@ export function signOf({ self, live, lastSeenMs, since, error }, own) {
   return lastSeenMs === null && !own ? 'unknown' : 'silent';
 }
 
-/** The state of a member in words. @param {GroupMember} member @param {boolean} own */
-export function stateOf(member, own) {
+/** The state of a member in words. */
+export function stateOf(member: GroupMember, own: boolean) {
   const sign = signOf(member, own);
   if (sign !== 'silent') return sign === 'live' ? 'live' : 'not polled yet';
   if (member.error?.includes('its answer cannot be read')) return 'unreadable';
@@ -47,25 +44,20 @@ export function stateOf(member, own) {
   return member.error === null ? 'recovering' : 'lost';
 }
 
-/**
- * Returns the other monitors in this monitor's group, whose verdicts it combines with its own.
- * @param {MonitorGroups | null} document
- */
-export const peersOf = (document) =>
+/** Returns the other monitors in this monitor's group, whose verdicts it combines with its own. */
+export const peersOf = (document: MonitorGroups | null) =>
   (document?.groups.find(({ own }) => own)?.members ?? []).filter(({ self }) => !self);
 
-/** Peers whose verdicts are missing. @param {MonitorGroups | null} document */
-export const lostPeersOf = (document) => peersOf(document).filter(({ error }) => error);
+/** Peers whose verdicts are missing. */
+export const lostPeersOf = (document: MonitorGroups | null) => peersOf(document).filter(({ error }) => error);
 
-/**
- * Sorts the groups and the members of each.
- * @param {readonly MonitorGroup[]} groups @param {GroupSortKey} key @returns {MonitorGroup[]}
- */
-export function sortedGroups(groups, key) {
+/** Sorts the groups and the members of each. */
+export function sortedGroups(groups: readonly MonitorGroup[], key: GroupSortKey): MonitorGroup[] {
   const ranks = { dead: 0, silent: 0, partly: 1, unknown: 1, live: 2 };
-  /** @template {{ name: string, since?: Since | null }} T
-   * @param {readonly T[]} items @param {(item: T) => keyof typeof ranks} conditionOf */
-  const sorted = (items, conditionOf) =>
+  const sorted = <T extends { name: string; since?: Since | null }>(
+    items: readonly T[],
+    conditionOf: (item: T) => keyof typeof ranks,
+  ) =>
     sortedBy(
       items,
       (item) =>
@@ -82,9 +74,8 @@ export function sortedGroups(groups, key) {
 /**
  * Returns `dead` if no member is live or the group is unreachable, `partly` if a member is silent, else
  * `live`.
- * @param {MonitorGroup} group @returns {'live' | 'partly' | 'dead'}
  */
-export function healthOf({ members, reachable, own }) {
+export function healthOf({ members, reachable, own }: MonitorGroup): 'live' | 'partly' | 'dead' {
   const signs = members.map((member) => signOf(member, own));
   if (!reachable || !signs.includes('live')) return 'dead';
   return signs.includes('silent') ? 'partly' : 'live';
@@ -92,37 +83,29 @@ export function healthOf({ members, reachable, own }) {
 
 /**
  * Returns the URL of a member's web UI. Monitors of one CDN usually use the same scheme.
- * @param {Pick<GroupMember, 'host' | 'port'>} member @param {string} protocol of this page, `http:` or
- * `https:`
+ * @param protocol of this page, `http:` or `https:`
  */
-export function webUiUrl({ host, port }, protocol) {
+export function webUiUrl({ host, port }: Pick<GroupMember, 'host' | 'port'>, protocol: string) {
   const name = host.includes(':') ? `[${host}]` : host;
   return `${protocol}//${name}:${port}/`;
 }
 
-/** Live members of the groups that poll a cachegroup. Other sites have none that a browser can open.
- * @param {MonitorGroups | null} document @param {string} cachegroup */
-export const membersOf = (document, cachegroup) =>
+/** Live members of the groups that poll a cachegroup. Other sites have none that a browser can open. */
+export const membersOf = (document: MonitorGroups | null, cachegroup: string) =>
   (document?.groups ?? [])
     .filter(({ cachegroups, site }) => !site && cachegroups.includes(cachegroup))
     .flatMap(({ members }) => members.filter(({ live }) => live));
 
-/**
- * Returns a few other monitors that were live at the last report, this monitor's group first.
- * @param {MonitorGroups | null} document
- */
-export const othersOf = (document) =>
+/** Returns a few other monitors that were live at the last report, this monitor's group first. */
+export const othersOf = (document: MonitorGroups | null) =>
   (document?.groups ?? [])
     .filter(({ site }) => !site)
     .sort((a, b) => Number(b.own) - Number(a.own))
     .flatMap(({ members }) => members.filter(({ self, live, error }) => live && !self && !error))
     .slice(0, 6);
 
-/**
- * Maps each cachegroup that `group` has taken over to its home group.
- * @param {MonitorGroups} document @param {string} group @returns {ReadonlyMap<string, string>}
- */
-export const homesOf = ({ failovers }, group) =>
+/** Maps each cachegroup that `group` has taken over to its home group. */
+export const homesOf = ({ failovers }: MonitorGroups, group: string): ReadonlyMap<string, string> =>
   new Map(
     failovers.filter(({ standIn }) => standIn === group).map(({ cachegroup, home }) => [cachegroup, home]),
   );

@@ -1,13 +1,19 @@
-/**
- * The page state, and its form as a URL fragment: `#caches?state=down&q=london`.
- * @import { EventChoice, GroupSortKey, PageState, Pickable, ServiceSortKey, SortKey, TrendRange, ViewName } from '../types.ts'
- */
+/** The page state, and its form as a URL fragment: `#caches?state=down&q=london`. */
 
-/** @type {readonly ViewName[]} */
-export const views = ['caches', 'services', 'groups', 'events', 'trends', 'routes'];
+import type {
+  EventChoice,
+  GroupSortKey,
+  PageState,
+  Pickable,
+  ServiceSortKey,
+  SortKey,
+  TrendRange,
+  ViewName,
+} from '../types.ts';
 
-/** @type {readonly Pickable[]} */
-export const pickables = [
+export const views: readonly ViewName[] = ['caches', 'services', 'groups', 'events', 'trends', 'routes'];
+
+export const pickables: readonly Pickable[] = [
   'down',
   'waiting',
   'out',
@@ -19,8 +25,7 @@ export const pickables = [
   'errors',
 ];
 
-/** @type {readonly SortKey[]} */
-export const sortKeys = [
+export const sortKeys: readonly SortKey[] = [
   'condition',
   'since',
   'name',
@@ -36,20 +41,23 @@ export const sortKeys = [
   'polledBy',
 ];
 
-/** @type {readonly ServiceSortKey[]} */
-export const serviceSortKeys = ['condition', 'since', 'name', 'type', 'caches', 'kbps', 'tps'];
+export const serviceSortKeys: readonly ServiceSortKey[] = [
+  'condition',
+  'since',
+  'name',
+  'type',
+  'caches',
+  'kbps',
+  'tps',
+];
 
-/** @type {readonly GroupSortKey[]} */
-export const groupSortKeys = ['name', 'condition', 'since', 'longest'];
+export const groupSortKeys: readonly GroupSortKey[] = ['name', 'condition', 'since', 'longest'];
 
-/** @type {readonly EventChoice[]} */
-export const eventChoices = ['', 'down', 'disputes', 'log'];
+export const eventChoices: readonly EventChoice[] = ['', 'down', 'disputes', 'log'];
 
-/** @type {readonly TrendRange[]} */
-export const trendRanges = ['15m', '1h', '6h'];
+export const trendRanges: readonly TrendRange[] = ['15m', '1h', '6h'];
 
-/** @type {Readonly<PageState>} */
-export const initialState = {
+export const initialState: Readonly<PageState> = {
   view: 'caches',
   text: '',
   cachegroup: '',
@@ -74,10 +82,12 @@ export const initialState = {
 /**
  * The URL parameter for each part of the state. `values` lists the allowed values; `flag` is the value for
  * true.
- * @type {readonly [key: keyof PageState, name: string, rule?: { values?: readonly string[], flag?: string
- * }][]}
  */
-const parameters = [
+const parameters: readonly [
+  key: keyof PageState,
+  name: string,
+  rule?: { values?: readonly string[]; flag?: string },
+][] = [
   ['text', 'q'],
   ['cachegroup', 'cachegroup'],
   ['type', 'type'],
@@ -98,9 +108,11 @@ const parameters = [
   ['help', 'help', { flag: 'keys' }],
 ];
 
-/** Reads a fragment. Missing and invalid parts have their initial values.
- * @param {string} fragment with or without `#` @returns {PageState} */
-export function readState(fragment) {
+/**
+ * Reads a fragment. Missing and invalid parts have their initial values.
+ * @param fragment with or without `#`
+ */
+export function readState(fragment: string): PageState {
   const [name = '', ...query] = fragment.replace(/^#/, '').split('?');
   const given = new URLSearchParams(query.join('?'));
   const parts = parameters.map(([key, parameter, { values, flag } = {}]) => {
@@ -111,11 +123,8 @@ export function readState(fragment) {
   return { ...Object.fromEntries(parts), view: views.find((view) => view === name) ?? initialState.view };
 }
 
-/**
- * Returns the shortest fragment for a state. Missing parts have their initial values.
- * @param {Partial<PageState>} state
- */
-export function writeState(state) {
+/** Returns the shortest fragment for a state. Missing parts have their initial values. */
+export function writeState(state: Partial<PageState>) {
   const query = new URLSearchParams();
   for (const [key, parameter, { flag } = {}] of parameters) {
     const value = state[key] ?? initialState[key];
@@ -126,16 +135,15 @@ export function writeState(state) {
 }
 
 /** The parts of the state that open a panel. Opening adds a history entry, so Back closes it. */
-const openers = /** @type {const} */ (['help', 'cache', 'incident', 'ds']);
+const openers = ['help', 'cache', 'incident', 'ds'] as const;
 
 /** Keeps the page state in the URL and in the browser's history. */
 export class Navigation {
   #state = readState(location.hash);
   #isUndoing = false;
-  #onChange;
+  readonly #onChange;
 
-  /** @param {() => void} onChange */
-  constructor(onChange) {
+  constructor(onChange: () => void) {
     this.#onChange = onChange;
     addEventListener('popstate', () => {
       if (this.#isUndoing) {
@@ -153,9 +161,8 @@ export class Navigation {
     return this.#state;
   }
 
-  /** Back undoes a change of the view, and closes what was opened. It does not undo filters or typing.
-   * @param {Partial<PageState>} change */
-  change(change) {
+  /** Back undoes a change of the view, and closes what was opened. It does not undo filters or typing. */
+  change(change: Partial<PageState>) {
     const before = this.#state;
     const state = { ...before, ...change };
     this.#state = state;

@@ -1,25 +1,21 @@
-/**
- * The table of delivery services. Clicking one lists its caches.
- * @import { Condition, DeliveryService, PageState, ServiceSortKey } from '../types.ts'
- */
-import { conditionWords, showSince } from './caches-view.js';
-import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.js';
-import { bitRate, count, wordsIn } from './format.js';
-import { initialState, serviceSortKeys, writeState } from './page-state.js';
-import { silenceLinks } from './silence.js';
-import { ageRank, sortedBy } from './sorting.js';
+/** The table of delivery services. Clicking one lists its caches. */
+import type { Condition, DeliveryService, PageState, ServiceSortKey } from '../types.ts';
+import { conditionWords, showSince } from './caches-view.ts';
+import { byId, element, meter, replaceChanged, setAttribute, setText } from './dom.ts';
+import { bitRate, count, wordsIn } from './format.ts';
+import { initialState, serviceSortKeys, writeState } from './page-state.ts';
+import { silenceLinks } from './silence.ts';
+import { ageRank, sortedBy } from './sorting.ts';
 
 /** Further rows are available through the search and the CSV file. */
 const MAX_ROWS = 500;
 
 export class ServicesView {
-  /** @type {readonly DeliveryService[]} */
-  #services = [];
+  #services: readonly DeliveryService[] = [];
   #filter = initialState;
   #heads = serviceSortKeys.map((key) => ({ key, head: byId(`services-by-${key}`) }));
 
-  /** @param {(key: ServiceSortKey) => void} onSort */
-  constructor(onSort) {
+  constructor(onSort: (key: ServiceSortKey) => void) {
     for (const { key, head } of this.#heads) head.addEventListener('click', () => onSort(key));
     byId('services-rows').addEventListener('click', ({ target }) => {
       // Ignore clicks that select text or hit a link.
@@ -30,14 +26,12 @@ export class ServicesView {
     });
   }
 
-  /** @param {PageState} filter */
-  filter(filter) {
+  filter(filter: PageState) {
     this.#filter = filter;
     this.#draw();
   }
 
-  /** @param {{ deliveryServices: DeliveryService[] }} document */
-  show({ deliveryServices }) {
+  show({ deliveryServices }: { deliveryServices: DeliveryService[] }) {
     this.#services = deliveryServices;
     this.#draw();
   }
@@ -70,8 +64,7 @@ export class ServicesView {
   }
 }
 
-/** @param {DeliveryService} service */
-function rowOf(service) {
+function rowOf(service: DeliveryService) {
   const { xmlId, type, caches, cachesAvailable, kbps, tps } = service;
   const condition = conditionOfService(service);
   const { sign, word } = conditionWords[condition];
@@ -106,11 +99,14 @@ function rowOf(service) {
   );
 }
 
-/**
- * Describes the problem, with links to the affected caches and cachegroups.
- * @param {DeliveryService} service
- */
-function problemOf({ isAvailable, reason, caches, cachesDown: { count: down, first }, cachegroupsDown }) {
+/** Describes the problem, with links to the affected caches and cachegroups. */
+function problemOf({
+  isAvailable,
+  reason,
+  caches,
+  cachesDown: { count: down, first },
+  cachegroupsDown,
+}: DeliveryService) {
   const why =
     reason || (isAvailable ? '' : caches === 0 ? 'no caches are assigned' : 'no cache is available');
   const more = down > first.length ? ` and ${down - first.length} more` : '';
@@ -123,28 +119,21 @@ function problemOf({ isAvailable, reason, caches, cachesDown: { count: down, fir
     .flatMap((part, index) => (index === 0 ? part : ['; ', ...part]));
 }
 
-/** @param {'cache' | 'cachegroup'} kind @param {readonly string[]} names */
-const linksTo = (kind, names) =>
+const linksTo = (kind: 'cache' | 'cachegroup', names: readonly string[]) =>
   names.flatMap((name, index) => [
     index === 0 ? '' : ', ',
     element('a', { href: writeState({ [kind]: name }) }, name),
   ]);
 
-/**
- * Steering services have no caches, so they are never available but not down either.
- * @param {DeliveryService} service @returns {Condition}
- */
-export const conditionOfService = ({ isAvailable, caches }) =>
+/** Steering services have no caches, so they are never available but not down either. */
+export const conditionOfService = ({ isAvailable, caches }: DeliveryService): Condition =>
   isAvailable ? 'available' : caches > 0 ? 'down' : 'out';
 
-/**
- * Returns the share of its caches that are available, or null if it has none.
- * @param {DeliveryService} service
- */
-const availableShare = ({ caches, cachesAvailable }) => (caches === 0 ? null : cachesAvailable / caches);
+/** Returns the share of its caches that are available, or null if it has none. */
+const availableShare = ({ caches, cachesAvailable }: DeliveryService) =>
+  caches === 0 ? null : cachesAvailable / caches;
 
-/** @type {Record<ServiceSortKey, (service: DeliveryService) => string | number | null>} */
-const sortValues = {
+const sortValues: Record<ServiceSortKey, (service: DeliveryService) => string | number | null> = {
   // Services that are down come first, then those that have lost the most caches.
   condition: (service) => (availableShare(service) ?? 1) - (conditionOfService(service) === 'down' ? 2 : 0),
   since: ({ since }) => ageRank(since),
@@ -155,12 +144,15 @@ const sortValues = {
   tps: ({ tps }) => tps,
 };
 
-/**
- * Returns the services that match all search words, sorted as selected.
- * @param {readonly DeliveryService[]} services
- * @param {Pick<PageState, 'service' | 'serviceSort' | 'serviceDescending'>} filter
- */
-function pickServices(services, { service: text, serviceSort, serviceDescending }) {
+/** Returns the services that match all search words, sorted as selected. */
+function pickServices(
+  services: readonly DeliveryService[],
+  {
+    service: text,
+    serviceSort,
+    serviceDescending,
+  }: Pick<PageState, 'service' | 'serviceSort' | 'serviceDescending'>,
+) {
   const words = wordsIn(text);
   const passing = services.filter((service) => {
     const searched = `${service.xmlId} ${service.type ?? ''} ${service.reason}`.toLowerCase();
@@ -169,8 +161,7 @@ function pickServices(services, { service: text, serviceSort, serviceDescending 
   return sortedBy(passing, sortValues[serviceSort], serviceDescending, ({ xmlId }) => xmlId);
 }
 
-/** @param {readonly DeliveryService[]} services */
-export const countServices = (services) => ({
+export const countServices = (services: readonly DeliveryService[]) => ({
   count: services.length,
   available: services.filter(({ isAvailable }) => isAvailable).length,
   down: services.filter((service) => conditionOfService(service) === 'down').length,

@@ -1,20 +1,22 @@
 /**
  * The browser tab's title and icon, and the "live" indicator. They must never look healthier than the CDN is.
- * @import { MonitorGroups, Overview } from '../types.ts'
  */
-import { byId, setAttribute, setText } from './dom.js';
-import { count, plural } from './format.js';
-import { healthOf, lostPeersOf } from './groups.js';
-import { lostSitesOf, siteProblems } from './sites.js';
+import type { MonitorGroups, Overview } from '../types.ts';
+import { byId, setAttribute, setText } from './dom.ts';
+import { count, plural } from './format.ts';
+import { healthOf, lostPeersOf } from './groups.ts';
+import { lostSitesOf, siteProblems } from './sites.ts';
 
 /** The page is not live after this long without a response, which is two missed requests. */
 const LIVE_MS = 6000;
 
 export class StatusSigns {
-  /** @type {{ overview: Overview | null, servicesDown: number, groups: MonitorGroups | null }} */
-  #known = { overview: null, servicesDown: 0, groups: null };
-  /** @type {readonly string[]} */
-  #failing = [];
+  #known: { overview: Overview | null; servicesDown: number; groups: MonitorGroups | null } = {
+    overview: null,
+    servicesDown: 0,
+    groups: null,
+  };
+  #failing: readonly string[] = [];
   #answeredMs = 0;
   #isPaused = false;
 
@@ -28,15 +30,14 @@ export class StatusSigns {
     this.#show();
   }
 
-  /** @param {{ overview?: Overview, servicesDown?: number, groups?: MonitorGroups }} changes */
-  update(changes) {
+  update(changes: { overview?: Overview; servicesDown?: number; groups?: MonitorGroups }) {
     this.#known = { ...this.#known, ...changes };
     if (changes.overview !== undefined) [this.#answeredMs, this.#isPaused] = [Date.now(), false];
     this.#show();
   }
 
-  /** @param {readonly string[]} routes the failing ones */
-  setFailures(routes) {
+  /** @param routes the failing ones */
+  setFailures(routes: readonly string[]) {
     this.#failing = routes;
     this.#show();
   }
@@ -57,26 +58,26 @@ export class StatusSigns {
   }
 }
 
-/** @typedef {'good' | 'warn' | 'bad' | 'unknown'} Level */
+type Level = 'good' | 'warn' | 'bad' | 'unknown';
 
-/**
- * Returns true if the monitor responds but has had no poll result or verdict for three intervals.
- * @param {Overview} overview
- */
-export const hasNoResults = ({ lastResultAgeMs, healthIntervalMs, pollTimeoutMs }) =>
+/** Returns true if the monitor responds but has had no poll result or verdict for three intervals. */
+export const hasNoResults = ({ lastResultAgeMs, healthIntervalMs, pollTimeoutMs }: Overview) =>
   (lastResultAgeMs ?? 0) > 3 * healthIntervalMs + pollTimeoutMs + 5000;
 
-/**
- * @param {object} known
- * @param {Overview | null} known.overview null until the monitor has responded
- * @param {string | null} known.silence the reason if the page gets no data
- * @param {number} known.servicesDown
- * @param {MonitorGroups | null} known.groups
- * @returns {{ level: Level, title: string }}
- */
-export function summarizeStatus({ overview, silence, servicesDown, groups }) {
-  /** @type {(level: Level, words: readonly string[]) => { level: Level, title: string }} */
-  const status = (level, words) => ({
+interface KnownStatus {
+  /** Null until the monitor has responded. */
+  readonly overview: Overview | null;
+  /** The reason if the page gets no data. */
+  readonly silence: string | null;
+  readonly servicesDown: number;
+  readonly groups: MonitorGroups | null;
+}
+
+export function summarizeStatus({ overview, silence, servicesDown, groups }: KnownStatus): {
+  level: Level;
+  title: string;
+} {
+  const status = (level: Level, words: readonly string[]): { level: Level; title: string } => ({
     level,
     title: [...words, overview?.cdn, 'Traffic Monitor'].filter(Boolean).join(' · '),
   });
@@ -116,8 +117,8 @@ const icons = {
   unknown: ['#566171', 'M3 8h10'],
 };
 
-/** The icon of the browser's tab, as a URL. @param {Level} level */
-function iconOf(level) {
+/** The icon of the browser's tab, as a URL. */
+function iconOf(level: Level) {
   const [colour, path] = icons[level];
   const picture = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" fill="${colour}"/><path d="${path}" fill="none" stroke="#fff" stroke-width="2" stroke-linecap="round" stroke-linejoin="round"/></svg>`;
   return `data:image/svg+xml,${encodeURIComponent(picture)}`;

@@ -1,9 +1,15 @@
 /** Charts with a time axis. They scale to the available width, but their labels keep their size. */
-import { element, svg } from './dom.js';
-import { timeOfDay } from './format.js';
+import { element, svg } from './dom.ts';
+import { timeOfDay } from './format.ts';
 
-/** @typedef {{ fromMs: number, toMs: number }} Span */
-/** @typedef {{ timeMs: number, value: number | null }} Point */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+export interface Point {
+  readonly timeMs: number;
+  readonly value: number | null;
+}
 
 const MINUTE_MS = 60_000;
 const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120];
@@ -15,15 +21,15 @@ const TOOLTIPS = 60;
 
 /**
  * Returns the time range of a chart: from the first point until now, limited to `rangeMs`.
- * @param {readonly { timeMs: number }[]} points oldest first @param {number} rangeMs @param {number} nowMs
+ * @param points oldest first
  */
-export function fitSpan(points, rangeMs, nowMs) {
+export function fitSpan(points: readonly { timeMs: number }[], rangeMs: number, nowMs: number) {
   const fromMs = Math.max(nowMs - rangeMs, points[0]?.timeMs ?? nowMs);
   return { fromMs: Math.min(fromMs, nowMs - MIN_SPAN_MS), toMs: nowMs };
 }
 
-/** Returns the round times within the span. @param {Span} span */
-export function chooseTicks({ fromMs, toMs }) {
+/** Returns the round times within the span. */
+export function chooseTicks({ fromMs, toMs }: Span) {
   const stepMs =
     (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MAX_TICKS) ?? 240) * MINUTE_MS;
   const ticks = [];
@@ -31,35 +37,36 @@ export function chooseTicks({ fromMs, toMs }) {
   return ticks;
 }
 
-/** Rounds up to a round number. @param {number} value */
-export function roundTop(value) {
+/** Rounds up to a round number. */
+export function roundTop(value: number) {
   if (value <= 0) return 1;
   const unit = 10 ** Math.floor(Math.log10(value));
   return unit * ([1, 2, 3, 4, 5, 6, 8].find((factor) => factor * unit >= value) ?? 10);
 }
 
-/** Adds a gap wherever points are missing, so that no line covers a time without data.
- * @param {readonly Point[]} points @param {number} stepMs usual time between two points @returns {Point[]} */
-export const withGaps = (points, stepMs) =>
+/**
+ * Adds a gap wherever points are missing, so that no line covers a time without data.
+ * @param stepMs usual time between two points
+ */
+export const withGaps = (points: readonly Point[], stepMs: number): Point[] =>
   points.flatMap((point, index) =>
     point.timeMs - (points[index - 1]?.timeMs ?? point.timeMs) > 2.5 * stepMs
       ? [{ timeMs: point.timeMs - stepMs, value: null }, point]
       : point,
   );
 
-/** Returns the position of a time in the span, from 0 to 100. @param {number} ms @param {Span} span */
-const percentAt = (ms, { fromMs, toMs }) => Math.max(0, ((ms - fromMs) / (toMs - fromMs)) * 100);
+/** Returns the position of a time in the span, from 0 to 100. */
+const percentAt = (ms: number, { fromMs, toMs }: Span) =>
+  Math.max(0, ((ms - fromMs) / (toMs - fromMs)) * 100);
 
-/** A rectangle over the full height, between two times.
- * @param {number} fromMs @param {number} toMs @param {Span} span @param {string} kind @param {string} title */
-function column(fromMs, toMs, span, kind, title) {
+/** A rectangle over the full height, between two times. */
+function column(fromMs: number, toMs: number, span: Span, kind: string, title: string) {
   const [left, right] = [percentAt(fromMs, span), percentAt(toMs, span)];
   const place = { x: `${left.toFixed(2)}%`, width: `${(right - left).toFixed(2)}%`, height: '100%' };
   return svg('rect', { class: kind, ...place }, svg('title', {}, new Text(title)));
 }
 
-/** @param {Span} span */
-function axisOf(span) {
+function axisOf(span: Span) {
   const labels = chooseTicks(span).flatMap((ms) => {
     const at = percentAt(ms, span);
     const x = `${at.toFixed(2)}%`;
@@ -72,10 +79,18 @@ function axisOf(span) {
 
 /**
  * Draws a line chart with its name, its latest, lowest and highest value, and a time axis.
- * @param {string} name @param {readonly Point[]} all oldest first
- * @param {{ span: Span, stepMs: number, format: (value: number) => string, kind?: string }} options
+ * @param all oldest first
  */
-export function chart(name, all, { span, stepMs, format, kind = 'plain' }) {
+export function chart(
+  name: string,
+  all: readonly Point[],
+  {
+    span,
+    stepMs,
+    format,
+    kind = 'plain',
+  }: { span: Span; stepMs: number; format: (value: number) => string; kind?: string },
+) {
   const points = all.filter(({ timeMs }) => timeMs >= span.fromMs);
   const values = points.map(({ value }) => value).filter((value) => value !== null);
   const last = points.at(-1);
@@ -113,12 +128,11 @@ export function chart(name, all, { span, stepMs, format, kind = 'plain' }) {
   );
 }
 
-/**
- * Draws a cache's availability over time. Each point stands for the step before it.
- * @param {readonly { timeMs: number, isAvailable: boolean }[]} points @param {{ span: Span, stepMs: number }}
- * options
- */
-export function availabilityChart(points, { span, stepMs }) {
+/** Draws a cache's availability over time. Each point stands for the step before it. */
+export function availabilityChart(
+  points: readonly { timeMs: number; isAvailable: boolean }[],
+  { span, stepMs }: { span: Span; stepMs: number },
+) {
   const down = points.filter(({ isAvailable }) => !isAvailable).length;
   const text = down === 0 ? 'available all the time' : `unavailable in ${down} of ${points.length} intervals`;
   const columns = points.map(({ timeMs, isAvailable }, index) => {
@@ -142,10 +156,12 @@ const HEIGHT = 44;
 /**
  * Draws a line with the area under it, and gaps where there is no value. The scale ends at `top`, or fits the
  * values and is at least `from`. `span` defaults to the time range of the points.
- * @param {readonly { timeMs: number, value: number | null }[]} points oldest first
- * @param {{ label: string, from?: number, top?: number, span?: Span }} options
+ * @param points oldest first
  */
-export function sparkline(points, { label, from = 0, top, span }) {
+export function sparkline(
+  points: readonly { timeMs: number; value: number | null }[],
+  { label, from = 0, top, span }: { label: string; from?: number; top?: number; span?: Span },
+) {
   const picture = svg('svg', {
     class: 'spark',
     viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
@@ -158,9 +174,8 @@ export function sparkline(points, { label, from = 0, top, span }) {
   if (first === undefined || last === undefined || values.length === 0) return picture;
   const max = top ?? (Math.max(from, ...values) * 1.1 || 1);
   const { fromMs, toMs } = span ?? { fromMs: first.timeMs, toMs: last.timeMs };
-  const x = (/** @type {number} */ timeMs) =>
-    (((timeMs - fromMs) / Math.max(1, toMs - fromMs)) * WIDTH).toFixed(1);
-  const y = (/** @type {number} */ value) => (HEIGHT - (value / max) * (HEIGHT - 2) - 1).toFixed(1);
+  const x = (timeMs: number) => (((timeMs - fromMs) / Math.max(1, toMs - fromMs)) * WIDTH).toFixed(1);
+  const y = (value: number) => (HEIGHT - (value / max) * (HEIGHT - 2) - 1).toFixed(1);
   let line = '';
   let area = '';
   for (const run of runs(points)) {
@@ -176,15 +191,10 @@ export function sparkline(points, { label, from = 0, top, span }) {
   return picture;
 }
 
-/**
- * Splits the points into runs without gaps.
- * @param {readonly { timeMs: number, value: number | null }[]} points
- */
-function runs(points) {
-  /** @type {{ timeMs: number, value: number }[][]} */
-  const found = [];
-  /** @type {{ timeMs: number, value: number }[]} */
-  let run = [];
+/** Splits the points into runs without gaps. */
+function runs(points: readonly { timeMs: number; value: number | null }[]) {
+  const found: { timeMs: number; value: number }[][] = [];
+  let run: { timeMs: number; value: number }[] = [];
   for (const { timeMs, value } of points) {
     if (value === null) {
       if (run.length > 0) found.push(run);
@@ -197,10 +207,12 @@ function runs(points) {
 
 /**
  * Draws one block per poll: up, down or no response.
- * @param {readonly { timeMs: number, isAvailable: boolean, isAnswered: boolean }[]} polls oldest first
- * @param {string} label
+ * @param polls oldest first
  */
-export function verdictBand(polls, label) {
+export function verdictBand(
+  polls: readonly { timeMs: number; isAvailable: boolean; isAnswered: boolean }[],
+  label: string,
+) {
   return element(
     'div',
     { class: 'band', role: 'img', 'aria-label': label },
