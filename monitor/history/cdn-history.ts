@@ -5,13 +5,21 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import { statusText } from '../health/status-text.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
+import type { Availability } from './availability.ts';
 import { type ChangeKind, ChangeLog } from './change-log.ts';
-import { Trends } from './trends.ts';
+import { type CachePoint, Trends } from './trends.ts';
 
 /** The delivery services as published to routers. */
 export interface PublishedServices {
   readonly sorted: readonly DeliveryServiceId[];
   isAvailable(id: DeliveryServiceId): boolean;
+}
+
+/** The past of one cache. `trend` covers six hours. `week` has the peaks of each hour. */
+export interface CachePast {
+  readonly trend: { readonly stepMs: number; readonly points: readonly CachePoint[] };
+  readonly week: CachePast['trend'];
+  readonly availability: { readonly day: Availability; readonly week: Availability };
 }
 
 /** The history of the CDN since this monitor started. `ChangeLog` and `Trends` bound its memory. */
@@ -82,6 +90,16 @@ export class CdnHistory {
   serviceSince(id: DeliveryServiceId, isAvailable: boolean, nowMs: number): Since | null {
     const known = this.#services.get(id);
     return known === undefined ? null : sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
+  }
+
+  sinceOf(cache: CombinedCache | undefined): Since | null {
+    return cache === undefined ? null : (this.keptSince(cache.monitored.name) ?? cache.since);
+  }
+
+  ofCache(name: string, _nowMs: number): CachePast {
+    const trend = { stepMs: this.trends.cacheStepMs, points: this.trends.ofCache(name) };
+    const none = { share: null, outages: 0, downMs: 0, watchedMs: 0 };
+    return { trend, week: { stepMs: 3_600_000, points: [] }, availability: { day: none, week: none } };
   }
 
   /** Returns since when a minimum has kept a cache available, or null if none does. */

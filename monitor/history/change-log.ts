@@ -8,11 +8,22 @@ import { keepOnly } from '../../common/maps.ts';
  * - `path-lost`: only another group reaches the cache.
  * - `kept`: it is overloaded, but a minimum keeps it available. The next change ends that.
  * - `disputed`, `agreed`: monitors started or stopped disagreeing.
+ * - `applied`, `held`, `refused`, `withdrawn`: the fate of a snapshot. Only a held one can be withdrawn.
+ * - `handover`, `failover`, `failback`: another group polls a cachegroup.
+ * - `started`, `stopped`: a monitor's process.
  */
-export type ChangeKind =
-  'down' | 'already-down' | 'up' | 'out' | 'path-lost' | 'kept' | 'disputed' | 'agreed';
+export const CHANGE_KINDS = [
+  ...['down', 'already-down', 'up', 'out', 'path-lost', 'kept', 'disputed', 'agreed'],
+  ...['applied', 'held', 'refused', 'withdrawn', 'handover', 'failover', 'failback', 'started', 'stopped'],
+] as const;
 
-export type SubjectKind = 'cache' | 'service' | 'peer' | 'group';
+export type ChangeKind = (typeof CHANGE_KINDS)[number];
+
+/** The subjects whose changes explain those of the others. */
+export const CAUSES = ['snapshot', 'traffic-ops', 'cachegroup', 'monitor'] as const;
+export const SUBJECTS = ['cache', 'service', 'peer', 'group', ...CAUSES] as const;
+
+export type SubjectKind = (typeof SUBJECTS)[number];
 
 /** A change in the state published to routers, or in the reachability of another monitor. */
 export interface NewChange {
@@ -20,15 +31,19 @@ export interface NewChange {
   readonly timeMs: number;
   readonly subject: SubjectKind;
   readonly name: string;
-  /** The cachegroup, or null if the subject is not a cache. */
+  /** The cachegroup, or null unless the subject is a cache or a cachegroup. */
   readonly cachegroup: string | null;
   readonly kind: ChangeKind;
   readonly reason: string;
+  /** Lines of text, such as what a snapshot changed. */
+  readonly details?: readonly string[];
 }
 
 export interface Change extends NewChange {
   /** The incident id, shared by changes of the same kind that happened together. */
   readonly incident: string;
+  /** The monitor that recorded it, unless that is this one. */
+  readonly seenBy?: string;
 }
 
 export const isDispute = (kind: ChangeKind): boolean => kind === 'disputed' || kind === 'agreed';
@@ -73,7 +88,16 @@ export class ChangeLog {
     const own = subject === 'cache' ? this.ofCache(name) : NONE;
     const reason = storedReason(change.reason, own);
     const incident = this.#incidentOf(change, groupingKey({ kind, reason }, own));
-    const stored = { timeMs, subject, name, cachegroup, kind, reason, incident };
+    const stored = {
+      timeMs,
+      subject,
+      name,
+      cachegroup,
+      kind,
+      reason,
+      incident,
+      ...(change.details && { details: change.details }),
+    };
     const [list, limit] = isDispute(kind)
       ? [this.#all.disputes, MAX_DISPUTES]
       : [this.#all.changes, MAX_CHANGES];

@@ -16,6 +16,8 @@ export interface CdnPoint {
   readonly timeMs: number;
   readonly kbps: number;
   readonly capacityKbps: number;
+  /** The capacity of the caches that routers may use. */
+  readonly availableCapacityKbps: number;
   readonly available: number;
   readonly down: number;
 }
@@ -64,7 +66,14 @@ export class Trends {
       if (state === AVAILABLE) available++;
       else if (state === UNAVAILABLE && cache.monitored.status === 'REPORTED') down++;
     }
-    const point = { timeMs, kbps: Math.round(kbps), capacityKbps, available, down };
+    const point = {
+      timeMs,
+      kbps: Math.round(kbps),
+      capacityKbps,
+      availableCapacityKbps: capacityKbps,
+      available,
+      down,
+    };
     this.#points = withNewest(this.#points, point, CDN_STEP_MS);
   }
 

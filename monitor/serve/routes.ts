@@ -33,6 +33,7 @@ import type { Served } from './served.ts';
 import { servedCache } from './statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
 import { availableCount, cacheCount, downCount, sharedValues } from './totals.ts';
+import { siteHistoryRoutes } from './web-ui/history-routes.ts';
 import { webUiRoutes } from './web-ui/routes.ts';
 
 const GROUPS_SETTLE_MS = 1000;
@@ -172,6 +173,7 @@ export const createSiteRoutes = (served: Served): readonly Route[] => [
     answer: ({ query }) => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } }),
   },
   siteStatisticsRoute(statisticsOf(served)),
+  ...siteHistoryRoutes(served),
 ];
 
 const statisticsOf = (served: Served): StatisticsServed => ({

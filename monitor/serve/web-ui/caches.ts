@@ -7,8 +7,8 @@ import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
 import type { PollerState } from '../../health/local-polls.ts';
 import { statusText } from '../../health/status-text.ts';
 import { interfaceVitals } from '../../health/vitals.ts';
+import type { CdnHistory } from '../../history/cdn-history.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
-import type { Trends } from '../../history/trends.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
 import { currentVitals, interfaceStatus, localStatusText, shownStatusText } from '../cache-statuses.ts';
@@ -249,12 +249,11 @@ export function cacheDetail(query: Query, source: CacheDetailSource): Reply {
 }
 
 /** Serves `/api/cache-history?cache=NAME`: the latest health polls and the trend of a cache, oldest first. */
-export function cacheHistory(query: Query, recent: RecentPolls, trends?: Trends): Reply {
+export function cacheHistory(query: Query, recent: RecentPolls, history?: CdnHistory): Reply {
   const name = query.get('cache')?.[0];
   if (name === undefined) return textError(400, 'name the cache: /api/cache-history?cache=NAME');
-  const trend =
-    trends === undefined ? undefined : { stepMs: trends.cacheStepMs, points: trends.ofCache(name) };
-  return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), trend }));
+  const past = history?.ofCache(name, Date.now());
+  return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), ...past }));
 }
 
 /** Lists the peers that have a verdict on the cache, and those that do not answer. */

@@ -5,6 +5,7 @@ import type { Settings } from '../../config/settings.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Identity, versionText } from '../identity.ts';
 import type { MarksOf } from '../protection-marks.ts';
+import type { Usage } from './usage.ts';
 
 /** The input of `/api/overview`. */
 export interface Overview {
@@ -29,10 +30,11 @@ export interface CountedCaches {
   readonly marksOf: MarksOf;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
+  readonly usage: Usage;
   readonly nowMs: number;
 }
 
-export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capacityKbps'> {
+export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capacityKbps' | 'usage'> {
   readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
   readonly disputed: number;
   /** An ejected cache counts both as held and as an outlier. */
@@ -83,7 +85,7 @@ function dateMs(date: unknown): number | null {
 
 /** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
 export function countCaches(source: CountedCaches): CacheCounts {
-  const { isAvailable, isDisputed, marksOf, bandwidthKbps, capacityKbps, nowMs } = source;
+  const { isAvailable, isDisputed, marksOf, bandwidthKbps, capacityKbps, usage, nowMs } = source;
   const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
   const protection = { kept: 0, held: 0, outliers: 0 };
   let [disputed, lastResultMs] = [0, 0];
@@ -100,7 +102,7 @@ export function countCaches(source: CountedCaches): CacheCounts {
     else caches.outOfService++;
   }
   const lastResultAgeMs = lastResultMs === 0 ? null : Math.max(0, Math.round(nowMs - lastResultMs));
-  return { caches, disputed, protection, lastResultAgeMs, bandwidthKbps, capacityKbps };
+  return { caches, disputed, protection, lastResultAgeMs, bandwidthKbps, capacityKbps, usage };
 }
 
 /** Returns the local time of the last poll or received verdict, or 0 if there was none. */

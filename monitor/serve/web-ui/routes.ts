@@ -21,9 +21,10 @@ import {
   filteredCacheTable,
 } from './caches.ts';
 import { serviceTableParts } from './delivery-services.ts';
-import { changesReply, incidentsReply, latestIncidents, trendsText } from './history.ts';
+import { historyRoutes } from './history-routes.ts';
 import { limitsOf } from './limits.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
+import { usageOf } from './usage.ts';
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
 
@@ -52,7 +53,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     isAvailable,
     isDisputed,
     marksOf: marks,
-    sinceOf: ({ monitored: { name } }) => cdnHistory.keptSince(name) ?? combined.get(name)?.since ?? null,
+    sinceOf: ({ monitored: { name } }) => cdnHistory.sinceOf(combined.get(name)),
     capacityKbps,
     reportedKbps: (state) => reportedKbps(served, state),
     downFamilyOf: ({ monitored: { name } }) => {
@@ -93,14 +94,9 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       }),
     ),
   );
-  const incidents = cached(version, () => latestIncidents(cdnHistory.log));
   const index = cached(
     () => states.pollersRevision,
     () => encodeInSlices(cacheIndexParts(states.configured)),
-  );
-  const trends = cached(
-    () => cdnHistory.trends.points.at(-1)?.timeMs ?? 0,
-    () => trendsText(cdnHistory.trends),
   );
   const count = (): CacheCounts =>
     countCaches({
@@ -110,6 +106,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       marksOf: marks,
       bandwidthKbps: Number(values.bandwidthKbps()),
       capacityKbps: values.capacityKbps(),
+      usage: usageOf(served),
       nowMs: Date.now(),
     });
   let counted: { readonly counts: CacheCounts; readonly version: number } | null = null;
@@ -145,14 +142,10 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       parameters: CACHE_FILTERS,
     },
     open('/api/cache', ({ query }) => cacheDetail(query, detailSource(query))),
-    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory.trends)),
+    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory)),
     open('/api/cache-index', () => json(index.current())),
     open('/api/delivery-services', () => json(services.current())),
-    open('/api/incidents', ({ query }) =>
-      query.size === 0 ? json(incidents.current()) : incidentsReply(query, cdnHistory.log),
-    ),
-    open('/api/changes', ({ query }) => changesReply(query, cdnHistory.log)),
-    open('/api/trends', () => json(trends.current())),
+    ...historyRoutes(served, cached, version),
   ];
 }
 
