@@ -14,6 +14,7 @@ export interface SnapshotsOptions {
   readonly userAgent: string;
   readonly log: Log;
   readonly onSnapshot: (received: ReceivedSnapshot) => void;
+  readonly onFeedEvent?: TrafficOpsFeedOptions['onEvent'];
 }
 
 /** The entry point of every snapshot: receives it from Traffic Ops or the backup files. */
@@ -41,11 +42,12 @@ export class Snapshots {
   }
 
   #feedOptions(): TrafficOpsFeedOptions {
-    const { settings, userAgent, log } = this.#options;
+    const { settings, userAgent, log, onFeedEvent } = this.#options;
     return buildFeedOptions(settings(), {
       userAgent,
       log,
       onSnapshot: (snapshot) => this.#receive(snapshot),
+      onEvent: onFeedEvent,
     });
   }
 }
@@ -53,7 +55,7 @@ export class Snapshots {
 /** Returns the options of the Traffic Ops feed for these settings. */
 export function buildFeedOptions(
   { monitor, ops }: Settings,
-  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'onSnapshot'>,
+  rest: Pick<TrafficOpsFeedOptions, 'userAgent' | 'log' | 'onSnapshot' | 'onEvent'>,
 ): TrafficOpsFeedOptions {
   return {
     ...rest,

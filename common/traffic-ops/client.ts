@@ -101,7 +101,7 @@ export class TrafficOpsClient {
         return { value: await decode(document), document, remoteAddress };
       } catch (error) {
         const reason = session.withoutSecrets(messageOf(error));
-        throw new TrafficOpsError('decode', `GET ${path}: ${reason}`, { remoteAddress });
+        throw new TrafficOpsError('decode', `GET ${path}: ${reason}`, { remoteAddress, isBadSnapshot: true });
       }
     });
   }
@@ -140,6 +140,7 @@ function bothFailed(first: TrafficOpsError, second: TrafficOpsError): TrafficOps
     ...(relevant.status === undefined ? {} : { status: relevant.status }),
     remoteAddress: second.remoteAddress || first.remoteAddress,
     retryAfterMs: second.retryAfterMs,
+    isBadSnapshot: relevant.isBadSnapshot,
   });
 }
 

@@ -70,6 +70,9 @@ export interface PreviousCrConfig {
   readonly acceptedAt: number;
 }
 
+/** Returns a snapshot's date in ms since 1970, or null if it has none. Traffic Ops gives seconds. */
+export const dateMsOf = ({ date }: CrConfigStats): number | null => (date === undefined ? null : date * 1000);
+
 const MAX_CLOCK_SKEW_MS = 300_000;
 
 /** Returns true if a snapshot's date, in seconds, is in the future and therefore a mistake. */

@@ -29,17 +29,20 @@ export class TrafficOpsError extends Error {
   readonly remoteAddress: string;
   /** The pause that the response asks for, or 0. */
   readonly retryAfterMs: number;
+  /** True if Traffic Ops works, but a document of its snapshot is invalid or too large. */
+  readonly isBadSnapshot: boolean;
 
   constructor(
     kind: TrafficOpsErrorKind,
     message: string,
-    details: { status?: number; remoteAddress?: string; retryAfterMs?: number } = {},
+    details: { status?: number; remoteAddress?: string; retryAfterMs?: number; isBadSnapshot?: boolean } = {},
   ) {
     super(message);
     this.kind = kind;
     this.status = details.status;
     this.remoteAddress = details.remoteAddress ?? '';
     this.retryAfterMs = details.retryAfterMs ?? 0;
+    this.isBadSnapshot = details.isBadSnapshot ?? kind === 'too-large';
   }
 }
 

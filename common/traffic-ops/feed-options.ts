@@ -1,6 +1,7 @@
 import type { Log } from '../log.ts';
 import type { Clock, Timers } from '../time.ts';
 import type { BackupDocuments, BackupPaths } from './backup-files.ts';
+import type { FeedEvent } from './feed-setbacks.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { Snapshot } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
@@ -50,6 +51,8 @@ export interface TrafficOpsFeedOptions {
    * @param monitoringDocument the monitoring config as Traffic Ops sent it
    */
   readonly onSnapshot: (snapshot: Snapshot, monitoringDocument: GzippedDocument) => void | Promise<void>;
+  /** Called when an outage, a hold or a refusal begins or ends, before any snapshot that follows from it. */
+  readonly onEvent?: ((event: FeedEvent) => void) | undefined;
   /** Timeout of one request. Defaults to 10 s, as in the Go monitor. */
   readonly requestTimeoutMs?: number;
   /** The response size limit. Defaults to 128 MiB. */

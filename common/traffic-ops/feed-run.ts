@@ -6,15 +6,15 @@ import { type BackupDocuments, BackupFiles } from './backup-files.ts';
 import { CdnFinder } from './cdn-finder.ts';
 import { TrafficOpsClient } from './client.ts';
 import { validityProblem } from './client-certificate.ts';
-import { crConfigProblem } from './cr-config.ts';
+import { crConfigProblem, dateMsOf } from './cr-config.ts';
 import { DecodeOnce } from './decode-once.ts';
 import { hasResponded, pauseAfter, retryAfterOf, SnapshotRejected, TrafficOpsError } from './errors.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
-import { type Accepted, type FeedState, isSameSnapshot } from './feed-state.ts';
+import { type Accepted, type FeedState, isSameSnapshot, OWN_COPY } from './feed-state.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import { loadCrConfig, loadMonitoring, withStatuses } from './load-documents.ts';
-import type { CrConfigStats, Snapshot } from './monitoring.ts';
+import type { Snapshot } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 import {
   changedStatuses,
@@ -24,9 +24,6 @@ import {
   ShrinkGuard,
 } from './shrink-guard.ts';
 import { StartupWait } from './startup-wait.ts';
-
-/** The address that the Go monitor records in the history when it continues with its own copy. */
-const OWN_COPY = '127.0.0.1';
 
 type FreshDocuments = Pick<Snapshot, 'crConfig' | 'monitoring'>;
 
@@ -126,6 +123,7 @@ export class FeedRun {
         }
         state.reachable = false;
         state.lastError = problem;
+        state.setbacks.failed(problem, this.#clock.now());
         if (mayUseDisk(failures, retry.diskAfterFailures) || delayMs > backoffMs) {
           await this.#useBackups();
           state.usingDummyTo = state.accepted !== undefined;
@@ -166,7 +164,7 @@ export class FeedRun {
       this.#pauseMs = pauseAfter(error);
       this.#state.reachable = hasResponded(error);
       this.#state.lastError = messageOf(error);
-      this.#recordFailure(error);
+      this.#state.recordFailure(error, this.#clock.now());
       if (this.#isSessionExpired(error)) this.#state.client = undefined;
       // A rejected snapshot affects every monitor, so it is not reported as this process's problem.
       const pollError = error instanceof SnapshotRejected ? null : messageOf(error);
@@ -215,11 +213,14 @@ export class FeedRun {
     const fresh = { crConfig, monitoring: monitoring.value };
     await this.#preferRecentBackups(cdn, fresh);
     const problem = this.#problemOf(cdn, fresh);
+    const nowMs = this.#clock.now();
     if (problem !== undefined) {
+      this.#state.recordRejection(problem, crConfig.stats, monitoring.document, nowMs);
       if (this.#state.shrinkGuard.lost > 0) await this.#applyStatuses(fresh);
       throw new SnapshotRejected(problem, crConfig.stats, remoteAddress);
     }
-    this.#addHistory(null, remoteAddress, crConfig.stats);
+    this.#state.addHistory(null, remoteAddress, crConfig.stats, nowMs);
+    this.#state.setbacks.accept(dateMsOf(crConfig.stats), monitoring.document, nowMs);
     await this.#accept(
       { cdn, monitoring: monitoring.value, crConfig, source: 'traffic-ops' },
       monitoring.document,
@@ -266,6 +267,7 @@ export class FeedRun {
         ? new ShrinkGuard().problem(backup, fresh, { ...conditions, holdMs })
         : lostPolls(backup, fresh, conditions.pollingProtocol);
     if (problem !== undefined) await this.#acceptCopy(backup);
+    else this.#options.onEvent?.({ kind: 'found', timeMs: nowMs, snapshot: backup });
   }
 
   /**
@@ -357,22 +359,8 @@ export class FeedRun {
     const cdn = this.#state.confirmedCdn ?? (isOurs ? backupCdn : this.#configuredCdn) ?? backupCdn;
     if (cdn !== backupCdn) throw new Error(`the backup files belong to CDN ${backupCdn}, not to CDN ${cdn}`);
     if (this.#signal.aborted) return;
-    this.#addHistory(null, OWN_COPY, crConfig.stats);
+    this.#state.addHistory(null, OWN_COPY, crConfig.stats, this.#clock.now());
     await this.#accept({ cdn, monitoring, crConfig, source: 'backup' }, monitoringDocument);
-  }
-
-  #recordFailure(error: unknown): void {
-    if (error instanceof SnapshotRejected) {
-      this.#addHistory(error.message, error.remoteAddress, error.stats);
-      return;
-    }
-    const remoteAddress = error instanceof TrafficOpsError ? error.remoteAddress : '';
-    this.#addHistory(messageOf(error), this.#state.accepted === undefined ? remoteAddress : OWN_COPY, {});
-  }
-
-  #addHistory(error: string | null, address: string, stats: CrConfigStats): void {
-    const time = new Date(this.#clock.now()).toISOString();
-    this.#state.history.add({ error, request_address: address, request_time: time, stats });
   }
 
   get #intervalMs(): number {

@@ -1,9 +1,15 @@
 import type { CdnName } from '../ids.ts';
+import { messageOf } from '../log.ts';
 import type { TrafficOpsClient } from './client.ts';
-import type { PreviousCrConfig } from './cr-config.ts';
+import { dateMsOf, type PreviousCrConfig } from './cr-config.ts';
+import { SnapshotRejected, TrafficOpsError } from './errors.ts';
+import { type FeedEvent, type RejectedSnapshot, Setbacks } from './feed-setbacks.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import type { CrConfigStats, Snapshot } from './monitoring.ts';
 import { ShrinkGuard } from './shrink-guard.ts';
+
+/** The address that the Go monitor records in the history when it continues with its own copy. */
+export const OWN_COPY = '127.0.0.1';
 
 /** The snapshot in force. */
 export interface Accepted {
@@ -34,12 +40,15 @@ export interface TrafficOpsStatus {
   readonly remoteAddress: string;
   /** The number of caches that the held-back snapshot would drop, or 0 if none is held back. */
   readonly heldBackCaches: number;
+  /** Absent unless the newest snapshot is held back or refused. */
+  readonly rejected?: RejectedSnapshot;
 }
 
 /** The state that survives a configuration change. */
 export class FeedState {
   readonly history: SnapshotHistory;
   readonly shrinkGuard = new ShrinkGuard();
+  readonly setbacks: Setbacks;
   accepted: Accepted | undefined;
   /** This monitor's CDN according to Traffic Ops. */
   confirmedCdn: CdnName | undefined;
@@ -53,8 +62,9 @@ export class FeedState {
   reachable = false;
   remoteAddress = '';
 
-  constructor(historyCount: number) {
+  constructor(historyCount: number, onEvent: (event: FeedEvent) => void = () => {}) {
     this.history = new SnapshotHistory(historyCount);
+    this.setbacks = new Setbacks(onEvent);
   }
 
   /**
@@ -81,7 +91,34 @@ export class FeedState {
     this.lastingProblem.observe(problem, nowMs);
   }
 
+  addHistory(error: string | null, address: string, stats: CrConfigStats, nowMs: number): void {
+    this.history.add({ error, request_address: address, request_time: new Date(nowMs).toISOString(), stats });
+  }
+
+  /** Call when a readable snapshot must not replace the one in force. */
+  recordRejection(problem: string, stats: CrConfigStats, monitoring: GzippedDocument, nowMs: number): void {
+    const { hold } = this.shrinkGuard;
+    const { reason = problem, untilMs = null } = hold ?? {};
+    const kind = hold === null ? 'refused' : 'held';
+    this.setbacks.reject({ kind, dateMs: dateMsOf(stats), reason, untilMs }, monitoring, nowMs);
+  }
+
+  /** Call when a poll fails. */
+  recordFailure(error: unknown, nowMs: number): void {
+    const reason = messageOf(error);
+    if (error instanceof SnapshotRejected) {
+      this.addHistory(reason, error.remoteAddress, error.stats, nowMs);
+      return;
+    }
+    const { remoteAddress = '', isBadSnapshot = false } = error instanceof TrafficOpsError ? error : {};
+    this.addHistory(reason, this.accepted === undefined ? remoteAddress : OWN_COPY, {}, nowMs);
+    if (isBadSnapshot)
+      this.setbacks.reject({ kind: 'refused', dateMs: null, reason, untilMs: null }, null, nowMs);
+    else this.setbacks.failed(reason, nowMs);
+  }
+
   status(configured: CdnName | undefined): TrafficOpsStatus {
+    const { rejected } = this.setbacks;
     return {
       cdn: this.cdn(configured),
       usingDummyTo: this.usingDummyTo,
@@ -91,6 +128,7 @@ export class FeedState {
       acceptedAt: this.accepted?.acceptedAt ?? null,
       remoteAddress: this.remoteAddress,
       heldBackCaches: this.shrinkGuard.lost,
+      ...(rejected && { rejected }),
     };
   }
 }

@@ -5,6 +5,7 @@ import { FeedRun } from './feed-run.ts';
 import { FeedState, type SnapshotHistoryEntry, type TrafficOpsStatus } from './feed-state.ts';
 
 export type { TrafficOpsFeedOptions } from './feed-options.ts';
+export type { FeedEvent, RejectedSnapshot } from './feed-setbacks.ts';
 export type { SnapshotHistoryEntry, TrafficOpsStatus } from './feed-state.ts';
 
 /**
@@ -20,7 +21,7 @@ export class TrafficOpsFeed {
 
   constructor(options: TrafficOpsFeedOptions) {
     this.#options = options;
-    this.#state = new FeedState(options.historyCount);
+    this.#state = new FeedState(options.historyCount, (event) => this.#options.onEvent?.(event));
   }
 
   /** Starts logging in and polling. Does nothing if already running. */

@@ -41,6 +41,13 @@ export interface GuardConditions {
   readonly pollingProtocol: PollingProtocol;
 }
 
+export interface Hold {
+  /** What the snapshot loses. */
+  readonly reason: string;
+  /** In ms since 1970, or null if the hold lasts until Traffic Ops is corrected. */
+  readonly untilMs: number | null;
+}
+
 /**
  * Holds back a snapshot that loses many caches at once, because routers would drop healthy caches.
  *
@@ -55,6 +62,12 @@ export class ShrinkGuard {
   /** The time for which Traffic Ops has omitted the caches and when it last did, or null if it does not. */
   #missing: { readonly forMs: number; readonly lastMs: number } | null = null;
   #lost = 0;
+  #hold: Hold | null = null;
+
+  /** Null unless a snapshot is held back. */
+  get hold(): Hold | null {
+    return this.#lost > 0 ? this.#hold : null;
+  }
 
   /** The number of caches lost in the held-back snapshot, or 0 if none is held back. */
   get lost(): number {
@@ -83,6 +96,7 @@ export class ShrinkGuard {
     const leftMs = holdMs - this.#missing.forMs;
     if (leftMs <= 0) return this.#accept();
     this.#lost = lost;
+    this.#hold = { reason: describeLosses(losses), untilMs: isBroken ? null : nowMs + leftMs };
     const end = isBroken
       ? 'until Traffic Ops is corrected; caches that monitors should not poll must be ONLINE or OFFLINE'
       : `until ${new Date(nowMs + leftMs).toISOString()}, or until Traffic Ops has them again`;

@@ -1,4 +1,5 @@
 import { withoutCredentials } from '../../../common/secrets.ts';
+import { dateMsOf } from '../../../common/traffic-ops/cr-config.ts';
 import type { TrafficOpsStatus } from '../../../common/traffic-ops/feed.ts';
 import type { Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -69,18 +70,23 @@ export function overviewText(source: Overview, counts: CacheCounts): string {
         ? null
         : {
             source: snapshot.source,
-            // Traffic Ops gives seconds.
-            dateMs: dateMs(snapshot.crConfig.stats.date),
+            dateMs: dateMsOf(snapshot.crConfig.stats),
             acceptedMs: trafficOps.acceptedAt,
           },
+    ...rejectedSnapshots(trafficOps),
     pollTimeoutMs: settings.monitor.httpTimeoutMs,
     alertmanagerUrl: settings.monitor.alertmanagerUrl,
     ...counts,
   });
 }
 
-function dateMs(date: unknown): number | null {
-  return typeof date === 'number' ? date * 1000 : null;
+function rejectedSnapshots({ rejected }: TrafficOpsStatus) {
+  if (rejected === undefined) return { heldSnapshot: null, refusedSnapshot: null };
+  const { kind, dateMs, sinceMs, untilMs, reason } = rejected;
+  return {
+    heldSnapshot: kind === 'held' ? { dateMs, sinceMs, untilMs, reason } : null,
+    refusedSnapshot: kind === 'refused' ? { sinceMs, reason } : null,
+  };
 }
 
 /** Counts the caches by state. `down` means REPORTED but not available, as in `/api/cache-down-count`. */
