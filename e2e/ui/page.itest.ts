@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { reportTime } from '../../common/testing/timings.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { views } from '../../monitor/ui/page/page-state.ts';
+import { viewKeys, views } from '../../monitor/ui/page/page-state.ts';
 import { type Behaviour, healthy } from '../../sim/simulated-cache.ts';
 import { withoutHalf } from '../../sim/traffic-ops.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from './browser.ts';
@@ -313,7 +313,7 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
       const [red = 0] = luminance.match(/\d+/g)?.map(Number) ?? [];
       assert.equal(red < 100, colorScheme === 'dark', luminance);
       for (const view of views) {
-        await page.keyboard.press(String(views.indexOf(view) + 1));
+        await page.keyboard.press(viewKeys[view]);
         assert.deepEqual(await faintTexts(page, 4.5), [], view);
         assert.deepEqual(await namelessControls(page), [], view);
       }

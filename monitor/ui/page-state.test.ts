@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import {
+  cachegroupSortKeys,
   eventChoices,
   groupSortKeys,
   initialState,
+  periods,
   pickables,
   readState,
   serviceSortKeys,
@@ -31,6 +33,12 @@ describe('the fragment of the URL', () => {
       serviceSort: fc.constantFrom(...serviceSortKeys),
       serviceDescending: fc.boolean(),
       groupSort: fc.constantFrom(...groupSortKeys),
+      cachegroupText: fc.string(),
+      cachegroupSort: fc.constantFrom(...cachegroupSortKeys),
+      cachegroupDescending: fc.boolean(),
+      period: fc.constantFrom(...periods),
+      from: fc.constant(''),
+      to: fc.constant(''),
       only: fc.constantFrom(...eventChoices),
       eventCache: fc.string(),
       incident: fc.string(),
@@ -38,6 +46,12 @@ describe('the fragment of the URL', () => {
       help: fc.boolean(),
     });
     await fc.assert(fc.property(state, (each) => assert.deepEqual(readState(writeState(each)), { ...each })));
+  });
+
+  it('has a custom time range, which takes precedence over a quick one', () => {
+    const state = { ...initialState, view: 'events', period: 'custom', from: '2026-12-28T22:00' } as const;
+    assert.deepEqual(readState(writeState(state)), state);
+    assert.deepEqual(readState('#events?period=1h&from=2026-12-28T22:00&to=2026-02-31T00:00'), state);
   });
 
   it('is short while nothing is chosen', () => {

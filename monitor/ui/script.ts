@@ -4,6 +4,7 @@
  */
 
 import { CacheDrawer } from './page/cache-drawer.ts';
+import { CachegroupsView } from './page/cachegroups-view.ts';
 import { CachesPanel } from './page/caches-panel.ts';
 import {
   fillOptions,
@@ -16,6 +17,7 @@ import {
 } from './page/controls.ts';
 import {
   cacheColumns,
+  cachegroupColumns,
   changeColumns,
   csvText,
   memberColumns,
@@ -24,26 +26,26 @@ import {
   trendColumns,
 } from './page/csv.ts';
 import { byId, setText } from './page/dom.ts';
-import { EventsView } from './page/events-view.ts';
+import { EventsView, noEventFilters } from './page/events-view.ts';
 import { timeOfDay } from './page/format.ts';
-import { membersOf, othersOf, pollersOf, sortedGroups } from './page/groups.ts';
+import { othersOf, pollersOf, sortedGroups } from './page/groups.ts';
 import { showGroups } from './page/groups-view.ts';
-import { pointsIn, showRecentTraffic, showTrends } from './page/history-charts.ts';
+import { needsWeek, pointsIn, showRecentTraffic, showTrends } from './page/history-charts.ts';
 import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.ts';
 import { Navigation, writeState } from './page/page-state.ts';
 import { countServices, ServicesView } from './page/services-view.ts';
 import { setAlertmanager } from './page/silence.ts';
-import { isPolledBySite } from './page/sites.ts';
 import { StatusSigns } from './page/status.ts';
 import { Summary } from './page/summary.ts';
+import { aroundCause, choosePeriod } from './page/time-filter.ts';
 import type {
   CacheTableDocument,
   CdnPoint,
+  Change,
   DeliveryService,
   MonitorGroups,
   Overview,
   PageState,
-  ServiceSortKey,
   SortKey,
   Trend,
 } from './types.ts';
@@ -64,31 +66,22 @@ const navigate = (change: Partial<PageState>) => navigation.change(change);
 const summary = new Summary();
 const signs = new StatusSigns();
 let groups: MonitorGroups | null = null;
-let trend: Trend<CdnPoint> = { stepMs: 0, points: [] };
+let hasCaches = false;
+const trends: Record<'hours' | 'week', Trend<CdnPoint> | null> = { hours: null, week: null };
+const shownTrend = () => trends[needsWeek(navigation.state.range) ? 'week' : 'hours'];
 let pollers = pollersOf(null);
 const pollerOf = (cachegroup: string) => pollers.get(cachegroup) ?? '';
 
-/** These columns sort in descending order first, because their largest values matter most. */
-const largestFirst = ['loadAverage', 'kbps', 'use', 'errorShare', 'connections', 'healthMs', 'tps'];
-
-/** @param sort the current key reverses the order */
-function sortBy(sort: SortKey) {
-  const { state } = navigation;
-  navigate({ sort, descending: state.sort === sort ? !state.descending : largestFirst.includes(sort) });
-}
-
-/** @param sort the current key reverses the order */
-function sortServicesBy(sort: ServiceSortKey) {
-  const { serviceSort, serviceDescending } = navigation.state;
-  navigate({
-    serviceSort: sort,
-    serviceDescending: serviceSort === sort ? !serviceDescending : largestFirst.includes(sort),
-  });
-}
-
 const noCacheFilters = { text: '', cachegroup: '', type: '', ds: '', condition: '' } as const;
 
-const services = new ServicesView(sortServicesBy);
+const sortBy = (key: SortKey) => navigation.sort('sort', 'descending', key);
+
+const services = new ServicesView((key) => navigation.sort('serviceSort', 'serviceDescending', key));
+const cachegroups = new CachegroupsView({
+  caches: () => (hasCaches ? caches.table.all : null),
+  pollerOf,
+  onSort: (key) => navigation.sort('cachegroupSort', 'cachegroupDescending', key),
+});
 const caches = new CachesPanel({
   navigate,
   onSort: sortBy,
@@ -98,21 +91,22 @@ const caches = new CachesPanel({
 const events = new EventsView({
   navigate,
   cachegroupOf: (name) => caches.table.get(name)?.cachegroup ?? null,
-  onOpen: ({ subject, name }) => {
-    if (subject === 'cache') navigate({ cache: name });
-    else
-      navigate(subject === 'service' ? { ...noCacheFilters, view: 'caches', ds: name } : { view: 'groups' });
-  },
+  onOpen: openChange,
 });
+
+/** Shows the subject of a change. For a snapshot or Traffic Ops, it shows the events that followed. */
+function openChange({ subject, name, timeMs, incident }: Change) {
+  if (subject === 'cache') navigate({ cache: name });
+  else if (subject === 'service') navigate({ ...noCacheFilters, view: 'caches', ds: name });
+  else if (subject === 'cachegroup') navigate({ ...noCacheFilters, view: 'caches', cachegroup: name });
+  else if (subject !== 'snapshot' && subject !== 'traffic-ops') navigate({ view: 'groups' });
+  else navigation.visit({ ...noEventFilters, ...aroundCause(timeMs), view: 'events', incident });
+}
+
 const drawer = new CacheDrawer({
   cacheOf: (name) => caches.table.get(name),
   pollerOf,
-  membersOf: (cachegroup) => membersOf(groups, cachegroup),
-  isPolledBySite: (cachegroup) => isPolledBySite(groups, cachegroup),
-  peerRoutes: () =>
-    groups?.mode === 'distributed'
-      ? ['publish/PeerStates', 'publish/DistributedPeerStates']
-      : ['publish/PeerStates'],
+  groups: () => groups,
   onClose: () => navigate({ cache: '' }),
   onLeave: enterView,
 });
@@ -127,9 +121,11 @@ function show() {
   }
   caches.filter(state);
   services.filter(state);
+  cachegroups.filter(state);
   events.filter(state);
   drawGroups();
   if (state.view === 'trends') trendsReader.refreshIfRunning();
+  weekReader.follow(state.view === 'trends' && needsWeek(state.range));
   drawTrends();
   drawer.show(state.cache);
   if (state.help && !help.open) help.showModal();
@@ -144,11 +140,11 @@ function showLists() {
   const { state } = navigation;
   const offered = (names: Iterable<string>, chosen: string): string[] =>
     [...new Set([...names, chosen])].filter(Boolean).sort();
-  const cachegroups = offered(caches.counts.cachegroups.keys(), state.cachegroup);
-  fillOptions('filter-group', cachegroups);
+  const names = offered(caches.counts.cachegroups.keys(), state.cachegroup);
+  fillOptions('filter-group', names);
   fillOptions('filter-type', offered(caches.counts.types, state.type));
   if (state.view === 'events') {
-    fillOptions('events-group', cachegroups);
+    fillOptions('events-group', names);
     const like = caches.table.all.filter(({ name }) => name.includes(state.eventCache));
     fillOptions(
       'cache-names',
@@ -164,11 +160,11 @@ function drawGroups() {
 }
 
 function drawTrends() {
-  if (navigation.state.view === 'trends') showTrends(trend, navigation.state.range);
+  if (navigation.state.view === 'trends') showTrends(shownTrend(), navigation.state.range);
 }
 
 const failures = new Failures((routes, sinceMs) => {
-  summary.showFailures(routes, sinceMs, othersOf(groups));
+  summary.showFailures(routes, sinceMs, othersOf(groups, location.host));
   signs.setFailures(routes);
 });
 
@@ -178,6 +174,8 @@ const cachesReader = new Reader<CacheTableDocument>({
   failures,
   show: (document) => {
     caches.update(document);
+    hasCaches = true;
+    cachegroups.draw();
     showLists();
     drawGroups();
   },
@@ -221,15 +219,25 @@ const groupsReader = new Reader<MonitorGroups>({
     summary.showGroups(groups);
     signs.update({ groups: document });
     drawGroups();
-    if (JSON.stringify([...pollers]) !== before) caches.draw();
+    if (JSON.stringify([...pollers]) === before) return;
+    caches.draw();
+    cachegroups.draw();
   },
 });
 const trendsReader = new Reader<Trend<CdnPoint>>({
   route: 'api/trends',
   everyMs: 15_000,
   show: (document) => {
-    trend = document;
-    showRecentTraffic(trend);
+    trends.hours = document;
+    showRecentTraffic(document);
+    drawTrends();
+  },
+});
+const weekReader = new Reader<Trend<CdnPoint>>({
+  route: 'api/trends?range=7d',
+  everyMs: 60_000,
+  show: (document) => {
+    trends.week = document;
     drawTrends();
   },
 });
@@ -262,8 +270,9 @@ const tables = {
         group.members.map((member) => ({ group, member })),
       ),
     ),
+  cachegroups: () => csvText(cachegroupColumns, cachegroups.picked),
   events: async () => csvText(changeColumns, await events.changes()),
-  trends: () => csvText(trendColumns, pointsIn(trend, navigation.state.range)),
+  trends: () => csvText(trendColumns, pointsIn(shownTrend(), navigation.state.range)),
 };
 for (const [name, textOf] of Object.entries(tables)) {
   const button = byId(`csv-${name}`);
@@ -311,9 +320,9 @@ listenToKeys({
     const { cache, view, incident } = navigation.state;
     if (cache !== '') navigate({ cache: '' });
     else if (view === 'services') navigate({ service: '' });
+    else if (view === 'cachegroups') navigate({ cachegroupText: '' });
     else if (view !== 'events') navigate(noCacheFilters);
-    else
-      navigate(incident === '' ? { event: '', only: '', eventCache: '', cachegroup: '' } : { incident: '' });
+    else navigate(incident === '' ? noEventFilters : { incident: '' });
   },
   find: () => {
     const fieldOf = () => document.querySelector(`#view-${navigation.state.view} input[type="search"]`);
@@ -337,7 +346,9 @@ listenToKeys({
   page: () => list.page,
 });
 
-listenToControls(navigate);
+listenToControls(({ period, ...change }) =>
+  navigate(period === undefined ? change : choosePeriod(period, navigation.state, monitorNow())),
+);
 byId('clear-filters').addEventListener('click', () => navigate(noCacheFilters));
 startCopyButtons();
 startTheme();

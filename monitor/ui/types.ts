@@ -1,5 +1,6 @@
 /** Types that the web UI's modules share. This file is not sent to the browser. */
 
+import type { Usage } from '../serve/web-ui/usage.ts';
 import type { Pickable, Since, SortKey } from './cache-types.ts';
 
 export type { Protection } from '../health/protection.ts';
@@ -9,7 +10,10 @@ export type { CachePoint, CdnPoint } from '../history/trends.ts';
 export type { Limit } from '../serve/web-ui/limits.ts';
 export type * from './cache-types.ts';
 
-export type ViewName = 'caches' | 'services' | 'groups' | 'events' | 'trends' | 'routes';
+export type ViewName = 'caches' | 'services' | 'groups' | 'events' | 'trends' | 'cachegroups' | 'routes';
+
+export type CachegroupSortKey =
+  'condition' | 'name' | 'caches' | 'kbps' | 'capacity' | 'use' | 'survival' | 'polledBy';
 
 export type ServiceSortKey = 'condition' | 'since' | 'name' | 'type' | 'caches' | 'kbps' | 'tps';
 
@@ -17,9 +21,12 @@ export type ServiceSortKey = 'condition' | 'since' | 'name' | 'type' | 'caches' 
 export type GroupSortKey = 'name' | 'condition' | 'since' | 'longest';
 
 /** The event filter. Empty means all changes except disputes; `log` is this monitor's own event log. */
-export type EventChoice = '' | 'down' | 'disputes' | 'log';
+export type EventChoice = '' | 'down' | 'causes' | 'disputes' | 'log';
 
-export type TrendRange = '15m' | '1h' | '6h';
+/** The time filter for events. Empty means the whole history. */
+export type Period = '' | '1h' | '12h' | '24h' | 'custom';
+
+export type TrendRange = '15m' | '1h' | '6h' | '24h' | '7d';
 
 /** The filters and sort order of the table of caches. */
 export interface CacheFilter {
@@ -41,9 +48,17 @@ export interface PageState extends CacheFilter {
   serviceSort: ServiceSortKey;
   serviceDescending: boolean;
   groupSort: GroupSortKey;
+  /** The search text for cachegroups. */
+  cachegroupText: string;
+  cachegroupSort: CachegroupSortKey;
+  cachegroupDescending: boolean;
   /** The search text for events. */
   event: string;
   only: EventChoice;
+  period: Period;
+  /** The ends of a custom period as `2026-12-29T10:20` in UTC, or empty for an open end. */
+  from: string;
+  to: string;
   /** Shows only the events of this cache, unless empty. */
   eventCache: string;
   /** The id of the expanded incident, or empty. */
@@ -79,6 +94,10 @@ export interface Overview {
   alertmanagerUrl: string | null;
   bandwidthKbps: number;
   capacityKbps: number;
+  /** Older monitors lack these three. */
+  usage?: Usage;
+  heldSnapshot?: { dateMs: number | null; sinceMs: number; untilMs: number | null; reason: string } | null;
+  refusedSnapshot?: { sinceMs: number; reason: string } | null;
 }
 
 /** An element of `/api/delivery-services`. */

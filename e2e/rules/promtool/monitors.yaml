@@ -250,7 +250,7 @@ tests:
                 Since then, or since tm-1 has started, Traffic Ops has returned no usable snapshot. Polling continues with
                 the last one; changes in Traffic Ops do not arrive.
               runbook: &stale-page docs/runbooks/TrafficMonitorSnapshotStale.md
-              web_ui: "#caches"
+              web_ui: "#events?only=causes"
       - { eval_time: 30m, alertname: TrafficMonitorSnapshotStale, exp_alerts: [] }
 
   - name: no monitor reaches Traffic Ops, which fires one alert; then only one does not
@@ -270,7 +270,7 @@ tests:
               summary: Traffic Ops has not confirmed the snapshot of tm-1 for 40m 5s.
               description: *stale
               runbook: *stale-page
-              web_ui: "#caches"
+              web_ui: "#events?only=causes"
 
   - name: a monitor starts from its backup files while Traffic Ops has only an older snapshot, which is then fixed
     interval: 1m
@@ -290,7 +290,7 @@ tests:
               summary: Traffic Ops has not confirmed the snapshot of tm-1 for 7m 5s.
               description: *stale
               runbook: *stale-page
-              web_ui: "#caches"
+              web_ui: "#events?only=causes"
       - { eval_time: 12m, alertname: TrafficMonitorSnapshotStale, exp_alerts: [] }
 
   - name: Traffic Ops loses half of the caches, and finds them again
@@ -315,13 +315,13 @@ tests:
                 The snapshot drops many caches, or what monitors need to poll them. The logs and the web UI say which. If
                 they name a time, routers lose these caches then. Until then only cache statuses can be changed.
               runbook: &page docs/runbooks/TrafficMonitorSnapshotHeldBack.md
-              web_ui: "#caches"
+              web_ui: "#events?only=causes"
           - exp_labels: { severity: critical, cdn: cdn2 }
             exp_annotations:
               summary: The new snapshot of CDN cdn2 would take 12 caches down and is held back.
               description: *held
               runbook: *page
-              web_ui: "#caches"
+              web_ui: "#events?only=causes"
       - { eval_time: 12m, alertname: TrafficMonitorSnapshotHeldBack, exp_alerts: [] }
 
   - name: Traffic Ops is unreachable for all monitors, then recovers
@@ -339,5 +339,5 @@ tests:
               summary: No monitor of CDN cdn1 reaches Traffic Ops.
               description: Polling continues with the last snapshot; changes in Traffic Ops do not arrive.
               runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
-              web_ui: "#caches"
+              web_ui: "#events?only=causes"
       - { eval_time: 25m, alertname: TrafficMonitorTrafficOpsUnreachable, exp_alerts: [] }

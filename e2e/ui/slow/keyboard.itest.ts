@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../common/testing/waiting.ts';
-import { views } from '../../../monitor/ui/page/page-state.ts';
+import { viewKeys, views } from '../../../monitor/ui/page/page-state.ts';
 import { desktop, launchBrowser, missingBrowser, openPage } from '../browser.ts';
 import { watchCdn } from '../testing/watched-cdn.ts';
 
@@ -46,8 +46,8 @@ test('the web UI with the keyboard', { skip: missingBrowser ?? false }, async (t
     await page.locator('#help').waitFor();
     await page.keyboard.press('Escape');
     await page.locator('#help').waitFor({ state: 'hidden' });
-    for (const [index, view] of views.entries()) {
-      await page.keyboard.press(String(index + 1));
+    for (const view of views) {
+      await page.keyboard.press(viewKeys[view]);
       await page.locator(`#view-${view}`).waitFor();
     }
     await page.close();

@@ -120,7 +120,7 @@ groups:
             Since then, or since {{ $labels.instance }} has started, Traffic Ops has returned no usable snapshot.
             Polling continues with the last one; changes in Traffic Ops do not arrive.
           runbook: docs/runbooks/TrafficMonitorSnapshotStale.md
-          web_ui: "#caches"
+          web_ui: "#events?only=causes"
 
       # Fires immediately: a snapshot with missing caches is applied after five minutes, and needs a check before that.
       - alert: TrafficMonitorSnapshotHeldBack
@@ -135,7 +135,7 @@ groups:
             The snapshot drops many caches, or what monitors need to poll them. The logs and the web UI say which. If
             they name a time, routers lose these caches then. Until then only cache statuses can be changed.
           runbook: docs/runbooks/TrafficMonitorSnapshotHeldBack.md
-          web_ui: "#caches"
+          web_ui: "#events?only=causes"
 
       - alert: TrafficMonitorTrafficOpsUnreachable
         expr: max by (namespace, cdn) (tm_traffic_ops_reachable) == 0
@@ -146,4 +146,4 @@ groups:
           summary: No monitor of CDN {{ $labels.cdn }} reaches Traffic Ops.
           description: Polling continues with the last snapshot; changes in Traffic Ops do not arrive.
           runbook: docs/runbooks/TrafficMonitorTrafficOpsUnreachable.md
-          web_ui: "#caches"
+          web_ui: "#events?only=causes"

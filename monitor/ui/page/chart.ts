@@ -1,6 +1,6 @@
 /** Charts with a time axis. They scale to the available width, but their labels keep their size. */
 import { element, svg } from './dom.ts';
-import { timeOfDay } from './format.ts';
+import { dayAndTime, moment, timeOfDay } from './format.ts';
 
 export interface Span {
   readonly fromMs: number;
@@ -12,7 +12,8 @@ export interface Point {
 }
 
 const MINUTE_MS = 60_000;
-const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120];
+const TICK_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 240, 360, 720];
+const DAY_MINUTES = 1440;
 
 /** Few enough to fit on a phone. */
 const MAX_TICKS = 6;
@@ -31,11 +32,15 @@ export function fitSpan(points: readonly { timeMs: number }[], rangeMs: number, 
 /** Returns the round times within the span. */
 export function chooseTicks({ fromMs, toMs }: Span) {
   const stepMs =
-    (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MAX_TICKS) ?? 240) * MINUTE_MS;
+    (TICK_MINUTES.find((step) => toMs - fromMs <= step * MINUTE_MS * MAX_TICKS) ?? DAY_MINUTES) * MINUTE_MS;
   const ticks = [];
   for (let ms = Math.ceil(fromMs / stepMs) * stepMs; ms <= toMs; ms += stepMs) ticks.push(ms);
   return ticks;
 }
+
+/** Labels midnight with its date, and any other tick with its time. */
+export const tickLabel = (ms: number) =>
+  ms % (DAY_MINUTES * MINUTE_MS) === 0 ? dayAndTime(ms).slice(0, 6) : timeOfDay(ms).slice(0, 5);
 
 /** Rounds up to a round number. */
 export function roundTop(value: number) {
@@ -57,7 +62,7 @@ export const withGaps = (points: readonly Point[], stepMs: number): Point[] =>
 
 /** Returns the position of a time in the span, from 0 to 100. */
 const percentAt = (ms: number, { fromMs, toMs }: Span) =>
-  Math.max(0, ((ms - fromMs) / (toMs - fromMs)) * 100);
+  Math.min(100, Math.max(0, ((ms - fromMs) / (toMs - fromMs)) * 100));
 
 /** A rectangle over the full height, between two times. */
 function column(fromMs: number, toMs: number, span: Span, kind: string, title: string) {
@@ -70,11 +75,24 @@ function axisOf(span: Span) {
   const labels = chooseTicks(span).flatMap((ms) => {
     const at = percentAt(ms, span);
     const x = `${at.toFixed(2)}%`;
-    const anchor = at < 6 ? 'start' : at > 94 ? 'end' : 'middle';
-    const label = svg('text', { x, y: 16, 'text-anchor': anchor }, new Text(timeOfDay(ms).slice(0, 5)));
+    const label = svg('text', { x, y: 16, 'text-anchor': 'middle' }, new Text(tickLabel(ms)));
+    // A label at the very edge would be cut off.
+    if (at < 3 || at > 97) return [];
     return [svg('line', { x1: x, x2: x, y1: 0, y2: 4 }), label];
   });
   return svg('svg', { class: 'axis', 'aria-hidden': 'true' }, ...labels);
+}
+
+/** Divides the span into columns, and returns the lowest and highest point of each column that has values. */
+export function columnsOf(points: readonly Point[], span: Span, stepMs: number) {
+  const widthMs = stepMs * Math.ceil((span.toMs - span.fromMs) / TOOLTIPS / stepMs);
+  const known = points.flatMap(({ timeMs, value }) => (value === null ? [] : { timeMs, value }));
+  return [...Map.groupBy(known, ({ timeMs }) => Math.floor(timeMs / widthMs))].map(([index, inside]) => ({
+    fromMs: index * widthMs,
+    toMs: (index + 1) * widthMs,
+    low: inside.reduce((a, b) => (b.value < a.value ? b : a)),
+    high: inside.reduce((a, b) => (b.value > a.value ? b : a)),
+  }));
 }
 
 /**
@@ -100,17 +118,11 @@ export function chart(
       ? 'no values'
       : `${isCurrent ? format(last.value ?? 0) : 'no current value'} · min ${format(Math.min(...values))} · max ${format(Math.max(...values))}`;
   const top = roundTop(Math.max(0, ...values));
-  const every = Math.ceil(points.length / TOOLTIPS);
-  const tooltips = points.flatMap(({ timeMs, value }, index) => {
-    if (index % every !== 0 || value === null) return [];
-    const halfMs = (every * stepMs) / 2;
-    return column(
-      timeMs - halfMs,
-      timeMs + halfMs,
-      span,
-      'tooltip',
-      `${timeOfDay(timeMs)} UTC: ${format(value)}`,
-    );
+  const describe = ({ timeMs, value }: { timeMs: number; value: number }) =>
+    `${format(value)} at ${moment(timeMs, span.toMs)} UTC`;
+  const tooltips = columnsOf(points, span, stepMs).map(({ fromMs, toMs, low, high }) => {
+    const title = low === high ? describe(low) : `max ${describe(high)}\nmin ${describe(low)}`;
+    return column(fromMs, toMs, span, 'tooltip', title);
   });
   return element(
     'div',
@@ -128,16 +140,30 @@ export function chart(
   );
 }
 
+/** Summarises a cache's states. The points can be minutes old, so the current state comes first. */
+export function statesText(
+  points: readonly { timeMs: number; isAvailable: boolean }[],
+  isAvailableNow: boolean | null,
+  nowMs: number,
+) {
+  const down = points.filter(({ isAvailable }) => !isAvailable).length;
+  const often = `in ${down} of ${points.length} intervals`;
+  if (isAvailableNow === false) return down === 0 ? 'unavailable now' : `unavailable now, and ${often}`;
+  return down > 0
+    ? `unavailable ${often}`
+    : `no outage recorded since ${moment(points[0]?.timeMs ?? nowMs, nowMs)}`;
+}
+
 /** Draws a cache's availability over time. Each point stands for the step before it. */
 export function availabilityChart(
   points: readonly { timeMs: number; isAvailable: boolean }[],
   { span, stepMs }: { span: Span; stepMs: number },
+  isAvailableNow: boolean | null,
 ) {
-  const down = points.filter(({ isAvailable }) => !isAvailable).length;
-  const text = down === 0 ? 'available all the time' : `unavailable in ${down} of ${points.length} intervals`;
+  const text = statesText(points, isAvailableNow, span.toMs);
   const columns = points.map(({ timeMs, isAvailable }, index) => {
     const fromMs = Math.max(timeMs - 1.5 * stepMs, points[index - 1]?.timeMs ?? timeMs - stepMs / 20);
-    const title = `${timeOfDay(fromMs)} to ${timeOfDay(timeMs)} UTC: ${isAvailable ? 'available' : 'unavailable'}`;
+    const title = `${moment(fromMs, span.toMs)} to ${moment(timeMs, span.toMs)} UTC: ${isAvailable ? 'available' : 'unavailable at least once'}`;
     return column(fromMs, timeMs, span, isAvailable ? 'up' : 'down', title);
   });
   return element(

@@ -4,7 +4,7 @@
  */
 import type { PageState, ViewName } from '../types.ts';
 import { byId, element, setAttribute, setText } from './dom.ts';
-import { views } from './page-state.ts';
+import { viewKeys, views } from './page-state.ts';
 
 const keyOf = (control: Element) =>
   control.closest('[data-key]')?.getAttribute('data-key') as keyof PageState;
@@ -43,6 +43,7 @@ export function showControls(state: PageState) {
     else tab.removeAttribute('aria-current');
   }
   document.body.dataset['view'] = state.view;
+  byId('events-times').hidden = state.period !== 'custom';
   for (const field of fields) {
     const value = String(state[keyOf(field)]);
     if (field.value !== value) field.value = value;
@@ -108,9 +109,7 @@ export function listenToKeys(commands: Commands) {
     '/': () => commands.find(),
     '?': () => commands.help(true),
   };
-  views.forEach((view, index) => {
-    keys[String(index + 1)] = () => commands.goTo(view);
-  });
+  for (const view of views) keys[viewKeys[view]] = () => commands.goTo(view);
   byId('help-open').addEventListener('click', () => commands.help(true));
   help.addEventListener('click', ({ target }) => {
     if (target === help) help.close();

@@ -1,5 +1,7 @@
 /** Exports tables as CSV files (RFC 4180). */
 import type { Cache, CdnPoint, Change, DeliveryService, GroupMember, MonitorGroup } from '../types.ts';
+import { type Cachegroup, knownCapacity } from './cachegroups.ts';
+import { survivalOf, useOf } from './capacity.ts';
 import { element } from './dom.ts';
 import { healthOf, stateOf } from './groups.ts';
 import { monitorNow } from './monitor-api.ts';
@@ -74,6 +76,22 @@ export const serviceColumns: Columns<DeliveryService> = {
   'cachegroups without a cache': ({ cachegroupsDown }) => cachegroupsDown.join(' '),
 };
 
+const csvShare = (share: number | null) => (share === null ? null : Math.round(share * 1000) / 1000);
+
+export const cachegroupColumns: Columns<Cachegroup> = {
+  cachegroup: ({ name }) => name,
+  caches: ({ caches }) => caches,
+  'caches available': ({ available }) => available,
+  'caches down': ({ down }) => down,
+  'caches not measured': ({ unmeasured }) => unmeasured,
+  kbps: ({ kbps }) => kbps,
+  'available capacity (kbps)': knownCapacity,
+  use: (load) => csvShare(useOf(load)),
+  'survives losing its largest cache': (load) => survivalOf(load).answer,
+  'use without its largest cache': (load) => csvShare(survivalOf(load).use),
+  'polled by': ({ polledBy }) => polledBy,
+};
+
 export const memberColumns: Columns<{ group: MonitorGroup; member: GroupMember }> = {
   monitor: ({ member }) => member.name,
   state: ({ group, member }) => stateOf(member, group.own),
@@ -95,6 +113,8 @@ export const changeColumns: Columns<Change> = {
   change: ({ kind }) => kind,
   reason: ({ reason }) => reason,
   incident: ({ incident }) => incident,
+  details: ({ details }) => details?.join(' | '),
+  'seen by': ({ seenBy }) => seenBy,
 };
 
 export const trendColumns: Columns<CdnPoint> = {
@@ -103,4 +123,5 @@ export const trendColumns: Columns<CdnPoint> = {
   'capacity (kbps)': ({ capacityKbps }) => capacityKbps,
   'caches available': ({ available }) => available,
   'caches down': ({ down }) => down,
+  'available capacity (kbps)': ({ availableCapacityKbps }) => availableCapacityKbps,
 };

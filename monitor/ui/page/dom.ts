@@ -1,5 +1,7 @@
 /** Helpers to create and update DOM elements. Strings are always inserted as text, never as markup. */
 
+import { FULL } from './capacity.ts';
+
 /** Returns an element that must exist. */
 export function byId(id: string) {
   const found = document.getElementById(id);
@@ -79,6 +81,16 @@ export function setAttribute(target: Element, name: string, value: string) {
   if (target.getAttribute(name) !== value) target.setAttribute(name, value);
 }
 
+/** Makes a click on a table row follow the link in its header cell. */
+export function followRowLinks(rows: HTMLElement) {
+  rows.addEventListener('click', ({ target }) => {
+    // Ignore clicks that select text or hit a link.
+    if (!(target instanceof Element) || target.closest('a') !== null || String(getSelection()) !== '') return;
+    const link = target.closest('tr')?.querySelector('th a');
+    if (link instanceof HTMLElement) link.click();
+  });
+}
+
 /** Creates a bar from 0 to 1. With `use` a high value is bad, with `health` a low one. */
 export function meter(share: number | null, kind: 'use' | 'health') {
   const fill = element('span', { class: 'meter-fill' });
@@ -90,6 +102,6 @@ export function meter(share: number | null, kind: 'use' | 'health') {
 export function setMeter(bar: HTMLElement, share: number | null) {
   const fill = bar.firstElementChild;
   if (!(fill instanceof HTMLElement)) return;
-  fill.style.transform = `scaleX(${share ?? 0})`;
-  setAttribute(bar, 'data-level', share !== null && share >= 0.9 ? 'high' : 'usual');
+  fill.style.transform = `scaleX(${Math.min(1, share ?? 0)})`;
+  setAttribute(bar, 'data-level', share !== null && share >= FULL ? 'high' : 'usual');
 }

@@ -1,11 +1,14 @@
 /** The CDN's events, newest first: in the sidebar and in the Events view. */
 import type { Change, Incident, MonitorEvent, PageState } from '../types.ts';
-import { byId, setText } from './dom.ts';
+import { byId, setAttribute, setText } from './dom.ts';
 import { count, dayAndTime, moment } from './format.ts';
 import type { OpenIncident } from './incidents.ts';
 import { asIncident, buildQuery, IncidentList, loggedChanges } from './incidents.ts';
 import { monitorNow, Reader, read } from './monitor-api.ts';
 import { initialState } from './page-state.ts';
+import { allTimes, coverageOf, isReversed, overlaps, rangeOf, rangeQuery } from './time-filter.ts';
+
+export const noEventFilters = { only: '', event: '', eventCache: '', cachegroup: '', ...allTimes } as const;
 
 /** The number of lines in the sidebar, initially in the view, and in an expanded incident. */
 const LINES = { beside: 30, view: 200, opened: 500 };
@@ -41,6 +44,16 @@ function withEarlier(known: readonly TimedIncident[], fetched: readonly Incident
   ).slice(0, limit);
 }
 
+/** `/api/incidents`. Older monitors lack `historyFromMs`. */
+interface IncidentsDocument {
+  readonly count: number;
+  readonly incidents: Incident[];
+  readonly historyFromMs?: number | null;
+}
+
+/** Unlike the query, this stays the same while a quick range moves with the clock. */
+const filterKey = (state: PageState) => [buildQuery(state), state.period, state.from, state.to].join(' ');
+
 interface EventsViewOptions {
   readonly onOpen: (change: Change) => void;
   readonly navigate: (change: Partial<PageState>) => void;
@@ -56,6 +69,8 @@ export class EventsView {
   /** The incidents that pass the filters, or null until the monitor responds. */
   #found: TimedIncident[] | null = null;
   #foundCount = 0;
+  /** Undefined until a monitor has reported it. */
+  #historyFromMs: number | null | undefined;
   #open: OpenIncident | null = null;
   readonly #lists;
   readonly #readers;
@@ -63,12 +78,11 @@ export class EventsView {
 
   constructor({ onOpen, navigate, cachegroupOf }: EventsViewOptions) {
     this.#cachegroupOf = cachegroupOf;
-    const unfiltered = { only: initialState.only, event: '', eventCache: '', cachegroup: '' };
     this.#lists = {
       beside: new IncidentList(byId('events-beside'), {
         timeText: (ms) => moment(ms, monitorNow()),
         onChange: onOpen,
-        onIncident: ({ id }) => navigate({ ...unfiltered, view: 'events', incident: id }),
+        onIncident: ({ id }) => navigate({ ...noEventFilters, view: 'events', incident: id }),
       }),
       view: new IncidentList(byId('events-all'), {
         timeText: dayAndTime,
@@ -89,12 +103,12 @@ export class EventsView {
   }
 
   filter(state: PageState) {
-    const isOtherQuery = buildQuery(state) !== buildQuery(this.#state);
+    const isOtherQuery = filterKey(state) !== filterKey(this.#state);
     const isOtherIncident = isOtherQuery || state.incident !== this.#state.incident;
     this.#state = state;
     if (isOtherQuery) [this.#found, this.#limit] = [null, LINES.view];
     if (isOtherIncident) this.#open = null;
-    const isNeeded = state.view === 'events' && state.only !== 'log';
+    const isNeeded = state.view === 'events' && state.only !== 'log' && !isReversed(this.#range);
     this.#readers.view.follow(isNeeded, isOtherQuery);
     this.#readers.opened.follow(isNeeded && state.incident !== '', isOtherIncident);
     this.#draw();
@@ -116,33 +130,52 @@ export class EventsView {
 
   /** Returns all individual changes that pass the filters. */
   async changes(): Promise<readonly Change[]> {
-    if (this.#state.only === 'log') return loggedChanges(this.#log, this.#state, this.#cachegroupOf);
-    return (await read<{ changes: Change[] }>(`api/changes?${buildQuery(this.#state)}`)).document.changes;
+    if (this.#state.only === 'log' || isReversed(this.#range)) return this.#logged();
+    return (await read<{ changes: Change[] }>(`api/changes?${this.#query}`)).document.changes;
+  }
+
+  get #range() {
+    return rangeOf(this.#state, monitorNow());
+  }
+
+  get #query() {
+    return `${buildQuery(this.#state)}${rangeQuery(this.#range)}`.replace(/^&/, '');
+  }
+
+  #logged() {
+    const range = this.#range;
+    const inRange = this.#log.filter(({ time }) => overlaps(range, time * 1000));
+    return loggedChanges(inRange, this.#state, this.#cachegroupOf);
   }
 
   #makeReaders() {
     return {
-      beside: new Reader<{ incidents: Incident[] }>({
+      beside: new Reader<IncidentsDocument>({
         route: 'api/incidents',
         everyMs: 5000,
-        show: ({ incidents }) => {
+        show: ({ incidents, historyFromMs }) => {
           this.#latest = withEarlier(this.#latest, incidents, LINES.beside);
           this.#lists.beside.show(this.#latest);
           byId('beside-empty').hidden = this.#latest.length > 0;
+          setText(byId('beside-empty'), calmText(historyFromMs));
         },
       }),
-      view: new Reader<{ count: number; incidents: Incident[] }>({
-        route: () => `api/incidents?limit=${this.#limit}&${buildQuery(this.#state)}`,
+      view: new Reader<IncidentsDocument>({
+        route: () => `api/incidents?limit=${this.#limit}&${this.#query}`,
         everyMs: 3000,
-        show: ({ count: all, incidents }) => {
-          this.#found = withEarlier(this.#found ?? [], incidents, this.#limit);
+        show: ({ count: all, incidents, historyFromMs }) => {
+          const range = this.#range;
+          this.#found = withEarlier(this.#found ?? [], incidents, this.#limit).filter(({ timeMs, lastMs }) =>
+            overlaps(range, timeMs, lastMs),
+          );
           this.#foundCount = Math.max(all, this.#found.length);
+          this.#historyFromMs = historyFromMs;
           this.#draw();
         },
       }),
       opened: new Reader<{ count: number; changes: Change[] }>({
         route: () =>
-          `api/changes?limit=${LINES.opened}&incident=${encodeURIComponent(this.#state.incident)}&${buildQuery(this.#state)}`,
+          `api/changes?limit=${LINES.opened}&incident=${encodeURIComponent(this.#state.incident)}&${this.#query}`,
         everyMs: 3000,
         show: ({ count: all, changes }) => {
           this.#open =
@@ -157,7 +190,7 @@ export class EventsView {
   #draw() {
     const state = this.#state;
     if (state.view !== 'events') return;
-    const logged = state.only === 'log' ? loggedChanges(this.#log, state, this.#cachegroupOf) : null;
+    const logged = state.only === 'log' || isReversed(this.#range) ? this.#logged() : null;
     const shown = logged?.slice(0, this.#limit).map(asIncident) ?? this.#found;
     const all = logged?.length ?? this.#foundCount;
     // An expanded incident shows its first changes until the monitor responds, or if it has dropped the rest.
@@ -169,7 +202,25 @@ export class EventsView {
     const empty = byId('events-empty');
     empty.hidden = shown !== null && shown.length > 0;
     const none =
-      buildQuery(state) === '' ? 'Nothing has changed since this monitor started.' : 'No event matches.';
-    setText(empty, shown === null ? 'Loading…' : none);
+      filterKey(state) === filterKey(initialState) ? calmText(this.#historyFromMs) : 'No event matches.';
+    const text = isReversed(this.#range) ? '"From" is later than "To". Correct one of them.' : none;
+    setText(empty, shown === null ? 'Loading…' : text);
+    this.#drawCoverage();
+  }
+
+  #drawCoverage() {
+    const oldest = this.#log.at(-1);
+    const [source, startMs] =
+      this.#state.only === 'log'
+        ? ["This monitor's own log", oldest === undefined ? null : oldest.time * 1000]
+        : ['The history', this.#historyFromMs];
+    const { text, isShort } = coverageOf(source, startMs ?? null, this.#range, monitorNow());
+    const line = byId('events-history');
+    line.hidden = startMs === undefined;
+    setText(line, text);
+    setAttribute(line, 'data-short', String(isShort));
   }
 }
+
+const calmText = (historyFromMs: number | null | undefined) =>
+  historyFromMs == null ? 'No events yet.' : `No events since ${dayAndTime(historyFromMs)} UTC.`;

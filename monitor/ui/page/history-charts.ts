@@ -1,18 +1,19 @@
 /** History charts for one cache in its details, and for the whole CDN in the Trends view. */
 import type { CachePoint, CdnPoint, HistoryPoll, Trend, TrendRange } from '../types.ts';
 import { availabilityChart, chart, fitSpan, sparkline, verdictBand, withGaps } from './chart.ts';
-import { byId, element, replaceChanged } from './dom.ts';
-import { bitRate, count, decimal, interval, timeOfDay } from './format.ts';
+import { byId, element, replaceChanged, setText } from './dom.ts';
+import { bitRate, count, decimal, interval, moment, timeOfDay } from './format.ts';
 import { monitorNow } from './monitor-api.ts';
+import { coverageOf } from './time-filter.ts';
 
 /** @param polls oldest first */
 export function drawPolls(polls: readonly HistoryPoll[]) {
   const [first, last] = [polls[0], polls.at(-1)];
   if (first === undefined || last === undefined) {
-    return [element('p', { class: 'quiet' }, 'This monitor has not polled it yet.')];
+    return [element('p', { class: 'quiet' }, 'No polls to show.')];
   }
   const up = polls.filter(({ isAvailable }) => isAvailable).length;
-  const label = `${polls.length} polls since ${timeOfDay(first.timeMs)}: up after ${up}, down after ${polls.length - up}`;
+  const label = `${polls.length} polls since ${moment(first.timeMs, monitorNow())}: up after ${up}, down after ${polls.length - up}`;
   const points = (value: (poll: HistoryPoll) => number): { timeMs: number; value: number | null }[] =>
     polls.map((poll) => ({ timeMs: poll.timeMs, value: poll.isAnswered ? value(poll) : null }));
   const metric = (name: string, value: (poll: HistoryPoll) => number, format: (value: number) => string) => {
@@ -40,7 +41,7 @@ export function drawPolls(polls: readonly HistoryPoll[]) {
   ];
 }
 
-export function drawTrend({ points, stepMs }: Trend<CachePoint>) {
+export function drawTrend({ points, stepMs }: Trend<CachePoint>, isAvailableNow: boolean | null = null) {
   if (points.length === 0) return [element('p', { class: 'quiet' }, 'No history yet.')];
   const options = { span: fitSpan(points, Number.POSITIVE_INFINITY, monitorNow()), stepMs };
   const chartOf = (
@@ -52,32 +53,65 @@ export function drawTrend({ points, stepMs }: Trend<CachePoint>) {
     return line.some(({ value }) => value !== null) ? [chart(name, line, { ...options, format })] : [];
   };
   return [
-    availabilityChart(points, options),
+    availabilityChart(points, options, isAvailableNow),
     ...chartOf('Sending', 'kbps', bitRate),
     ...chartOf('Load average', 'loadAverage', (value) => decimal(value, 2)),
   ];
 }
 
-const rangesMs: Record<TrendRange, number> = { '15m': 900_000, '1h': 3_600_000, '6h': 21_600_000 };
+const rangesMs: Record<TrendRange, number> = {
+  '15m': 900_000,
+  '1h': 3_600_000,
+  '6h': 21_600_000,
+  '24h': 86_400_000,
+  '7d': 604_800_000,
+};
+
+/** Returns true if a range needs `/api/trends?range=7d`. */
+export const needsWeek = (range: TrendRange) => rangesMs[range] > rangesMs['6h'];
 
 /** The points of the chosen range. */
-export function pointsIn({ points }: Trend<CdnPoint>, range: TrendRange) {
+export function pointsIn(trend: Trend<CdnPoint> | null, range: TrendRange) {
   const fromMs = monitorNow() - rangesMs[range];
-  return points.filter(({ timeMs }) => timeMs >= fromMs);
+  return trend?.points.filter(({ timeMs }) => timeMs >= fromMs) ?? [];
 }
 
 const lineOf = (points: readonly CdnPoint[], key: 'kbps' | 'available' | 'down') =>
   points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
 
-export function showTrends({ points, stepMs }: Trend<CdnPoint>, range: TrendRange) {
-  byId('trends-empty').hidden = points.length > 0;
-  const options = { span: fitSpan(points, rangesMs[range], monitorNow()), stepMs };
+/** A capacity of 0 is unknown if caches were available. */
+const capacityLine = (points: readonly CdnPoint[]) =>
+  points.map(({ timeMs, available, availableCapacityKbps }) => ({
+    timeMs,
+    value: availableCapacityKbps || (available === 0 ? 0 : null),
+  }));
+
+/** @param trend null until the monitor has responded */
+export function showTrends(trend: Trend<CdnPoint> | null, range: TrendRange) {
+  const { points, stepMs } = trend ?? { points: [], stepMs: 0 };
+  const nowMs = monitorNow();
+  const [startMs, fromMs] = [points[0]?.timeMs ?? null, nowMs - rangesMs[range]];
+  byId('trends-empty').hidden = startMs !== null;
+  setText(
+    byId('trends-empty'),
+    trend === null
+      ? 'Loading…'
+      : 'No data yet. Recording starts once the monitor has a state for every cache.',
+  );
+  byId('trends-start').hidden = startMs === null || startMs < fromMs + 2 * stepMs;
+  setText(byId('trends-start'), coverageOf('The history', startMs, { fromMs, toMs: null }, nowMs).text);
+  const step = needsWeek(range)
+    ? 'Each point is the worst of 5 minutes.'
+    : 'There is a point every 15 seconds.';
+  setText(byId('trends-step'), step);
+  const options = { span: fitSpan(points, rangesMs[range], nowMs), stepMs };
   replaceChanged(
     byId('trends-charts'),
     points.length === 0
       ? []
       : [
           chart('Sending', lineOf(points, 'kbps'), { ...options, format: bitRate }),
+          chart('Available capacity', capacityLine(points), { ...options, format: bitRate }),
           chart('Caches available', lineOf(points, 'available'), { ...options, format: count, kind: 'good' }),
           chart('Caches down', lineOf(points, 'down'), { ...options, format: count, kind: 'bad' }),
         ],

@@ -1,17 +1,39 @@
 /** The page state, and its form as a URL fragment: `#caches?state=down&q=london`. */
 
 import type {
+  CachegroupSortKey,
   EventChoice,
   GroupSortKey,
   PageState,
+  Period,
   Pickable,
   ServiceSortKey,
   SortKey,
   TrendRange,
   ViewName,
 } from '../types.ts';
+import { parseMinute } from './time-filter.ts';
 
-export const views: readonly ViewName[] = ['caches', 'services', 'groups', 'events', 'trends', 'routes'];
+export const views: readonly ViewName[] = [
+  'caches',
+  'services',
+  'groups',
+  'events',
+  'trends',
+  'cachegroups',
+  'routes',
+];
+
+/** The keyboard shortcut of each view. */
+export const viewKeys: Readonly<Record<ViewName, string>> = {
+  caches: '1',
+  services: '2',
+  groups: '3',
+  events: '4',
+  trends: '5',
+  cachegroups: 'c',
+  routes: '6',
+};
 
 export const pickables: readonly Pickable[] = [
   'down',
@@ -53,9 +75,22 @@ export const serviceSortKeys: readonly ServiceSortKey[] = [
 
 export const groupSortKeys: readonly GroupSortKey[] = ['name', 'condition', 'since', 'longest'];
 
-export const eventChoices: readonly EventChoice[] = ['', 'down', 'disputes', 'log'];
+export const cachegroupSortKeys: readonly CachegroupSortKey[] = [
+  'condition',
+  'name',
+  'caches',
+  'kbps',
+  'capacity',
+  'use',
+  'survival',
+  'polledBy',
+];
 
-export const trendRanges: readonly TrendRange[] = ['15m', '1h', '6h'];
+export const periods: readonly Period[] = ['', '1h', '12h', '24h', 'custom'];
+
+export const eventChoices: readonly EventChoice[] = ['', 'down', 'causes', 'disputes', 'log'];
+
+export const trendRanges: readonly TrendRange[] = ['15m', '1h', '6h', '24h', '7d'];
 
 export const initialState: Readonly<PageState> = {
   view: 'caches',
@@ -70,8 +105,14 @@ export const initialState: Readonly<PageState> = {
   serviceSort: 'condition',
   serviceDescending: false,
   groupSort: 'name',
+  cachegroupText: '',
+  cachegroupSort: 'condition',
+  cachegroupDescending: false,
   event: '',
   only: '',
+  period: '',
+  from: '',
+  to: '',
   eventCache: '',
   incident: '',
   range: '6h',
@@ -99,8 +140,14 @@ const parameters: readonly [
   ['serviceSort', 'service-sort', { values: serviceSortKeys }],
   ['serviceDescending', 'service-order', { flag: 'down' }],
   ['groupSort', 'group-sort', { values: groupSortKeys }],
+  ['cachegroupText', 'name'],
+  ['cachegroupSort', 'cachegroup-sort', { values: cachegroupSortKeys }],
+  ['cachegroupDescending', 'cachegroup-order', { flag: 'down' }],
   ['event', 'event'],
   ['only', 'only', { values: eventChoices }],
+  ['period', 'period', { values: periods }],
+  ['from', 'from'],
+  ['to', 'to'],
   ['eventCache', 'of'],
   ['incident', 'incident'],
   ['range', 'range', { values: trendRanges }],
@@ -120,7 +167,15 @@ export function readState(fragment: string): PageState {
     if (flag !== undefined) return [key, text === flag];
     return [key, values === undefined || values.includes(text) ? text : initialState[key]];
   });
-  return { ...Object.fromEntries(parts), view: views.find((view) => view === name) ?? initialState.view };
+  const state: PageState = {
+    ...Object.fromEntries(parts),
+    view: views.find((view) => view === name) ?? initialState.view,
+  };
+  for (const end of ['from', 'to'] as const) {
+    if (parseMinute(state[end]) === null) state[end] = '';
+    else state.period = 'custom';
+  }
+  return state;
 }
 
 /** Returns the shortest fragment for a state. Missing parts have their initial values. */
@@ -134,8 +189,24 @@ export function writeState(state: Partial<PageState>) {
   return `#${state.view ?? initialState.view}${text === '' ? '' : `?${text}`}`;
 }
 
+/** Links to the caches of a cachegroup, the fullest first, as the capacity alerts do. */
+export const linkToFullest = (cachegroup: string) =>
+  writeState({ cachegroup, sort: 'use', descending: true });
+
 /** The parts of the state that open a panel. Opening adds a history entry, so Back closes it. */
 const openers = ['help', 'cache', 'incident', 'ds'] as const;
+
+/** These columns sort in descending order first, because their largest values matter most. */
+const largestFirst = [
+  'loadAverage',
+  'kbps',
+  'capacity',
+  'use',
+  'errorShare',
+  'connections',
+  'healthMs',
+  'tps',
+];
 
 /** Keeps the page state in the URL and in the browser's history. */
 export class Navigation {
@@ -159,6 +230,24 @@ export class Navigation {
 
   get state() {
     return this.#state;
+  }
+
+  /** Sorts a table by a column. Choosing the current column reverses the order. */
+  sort<Key extends 'sort' | 'serviceSort' | 'cachegroupSort'>(
+    key: Key,
+    order: 'descending' | 'serviceDescending' | 'cachegroupDescending',
+    column: PageState[Key],
+  ) {
+    const state = this.#state;
+    this.change({
+      [key]: column,
+      [order]: state[key] === column ? !state[order] : largestFirst.includes(column),
+    });
+  }
+
+  /** Changes the state as a link does, so that Back undoes all of it. */
+  visit(change: Partial<PageState>) {
+    location.hash = writeState({ ...this.#state, ...change });
   }
 
   /** Back undoes a change of the view, and closes what was opened. It does not undo filters or typing. */

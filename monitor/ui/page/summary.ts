@@ -1,10 +1,14 @@
 /** The top of the page: the monitor's identity, the state of the CDN, and warnings about the data shown. */
 import type { GroupMember, MonitorGroups, Overview } from '../types.ts';
-import { byId, element, setAttribute, setMeter, setText } from './dom.ts';
-import { ago, bitRate, count, dateAndTime, duration, percent, plural, shareOf, timeOfDay } from './format.ts';
+import { FULL } from './capacity.ts';
+import { capacityTile, partialText, usePercent } from './capacity-texts.ts';
+import { byId, element, replaceChanged, setAttribute, setMeter, setText } from './dom.ts';
+import { bitRate, count, duration, moment, plural } from './format.ts';
 import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.ts';
-import { setMonitorClock } from './monitor-api.ts';
+import { monitorNow, setMonitorClock } from './monitor-api.ts';
+import { linkToFullest } from './page-state.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
+import { snapshotNotice, snapshotTile } from './snapshot-texts.ts';
 import { hasNoResults } from './status.ts';
 
 const NO_CONFIGURATION = 'no configuration';
@@ -15,7 +19,7 @@ export class Summary {
   #services: { count: number; available: number; down: number } | null = null;
 
   show(overview: Overview) {
-    const { caches, protection, bandwidthKbps, capacityKbps, snapshot, nowMs } = overview;
+    const { caches, protection, snapshot, nowMs } = overview;
     this.#overview = overview;
     // Nothing is known without a snapshot, and zeros would look like a healthy CDN.
     const known = (value: number) => (snapshot === null ? null : value);
@@ -48,17 +52,12 @@ export class Summary {
     }
     byId('share-out').style.flexGrow = String(caches.outOfService);
 
-    setText(byId('bandwidth'), bitRate(known(bandwidthKbps)));
-    const share = shareOf(bandwidthKbps, capacityKbps);
-    setText(byId('capacity'), snapshot === null ? '' : `of ${bitRate(capacityKbps)} · ${percent(share)}`);
-    setMeter(byId('bandwidth-meter'), share);
-
-    setText(byId('snapshot-source'), snapshot === null ? 'none yet' : sourceLabel(snapshot.source));
-    setText(byId('snapshot-age'), snapshot === null ? '' : `confirmed ${ago(snapshot.acceptedMs, nowMs)}`);
-    const date = snapshot?.dateMs ?? null;
-    setAttribute(byId('tile-snapshot'), 'title', date === null ? '' : `snapshot of ${dateAndTime(date)}`);
-    const isOld = snapshot === null || overview.usingDummyTO || !overview.isTrafficOpsReachable;
-    setAttribute(byId('tile-snapshot'), 'data-level', isOld ? 'bad' : 'good');
+    const { level, age, text, title } = snapshotTile(overview);
+    setText(byId('snapshot-age'), age);
+    setText(byId('snapshot-state'), text);
+    setAttribute(byId('tile-snapshot'), 'title', title);
+    setAttribute(byId('tile-snapshot'), 'data-level', level);
+    this.#drawCapacity(overview);
     this.#showNotices(overview);
     this.#drawServices();
     this.#drawAgreement();
@@ -70,11 +69,39 @@ export class Summary {
   }
 
   /** A tile is green only while the monitor's data is current. */
-  #setLevel(id: string, level: 'good' | 'warn' | 'bad') {
+  #setLevel(id: string, level: 'good' | 'unknown' | 'warn' | 'bad') {
     const overview = this.#overview;
     const isSure = overview !== null && overview.closedBecause === null && !hasNoResults(overview);
     const shown = overview?.snapshot === null ? 'bad' : level === 'good' && !isSure ? 'warn' : level;
     setAttribute(byId(id), 'data-level', shown);
+  }
+
+  #drawCapacity(overview: Overview) {
+    const { usage, snapshot } = overview;
+    const { level, use, total, problem } = capacityTile(overview);
+    const unmeasured = usage?.unmeasured ?? 0;
+    setText(byId('bandwidth-name'), unmeasured > 0 ? 'Sending (partial)' : 'Sending');
+    setText(byId('bandwidth'), bitRate(snapshot === null ? null : (usage?.kbps ?? overview.bandwidthKbps)));
+    setText(byId('capacity'), total);
+    setText(byId('capacity-problem'), snapshot === null ? NO_CONFIGURATION : problem);
+    setMeter(byId('bandwidth-meter'), use);
+    this.#setLevel('tile-bandwidth', level);
+    byId('trends-partial').hidden = unmeasured === 0;
+    setText(byId('trends-partial'), `The current traffic and capacity are ${partialText(unmeasured)}.`);
+
+    const { count: all, first } = usage?.full ?? { count: 0, first: [] };
+    const isFull = first.some((cachegroup) => cachegroup.use >= FULL);
+    byId('notice-full').hidden = all === 0;
+    byId('notice-full').classList.toggle('bad', isFull);
+    replaceChanged(byId('about-full'), [
+      new Text('Little capacity is left: '),
+      ...first.flatMap(({ name, use: share }, index) => [
+        new Text(index === 0 ? '' : ', '),
+        element('a', { href: linkToFullest(name) }, name),
+        new Text(` at ${usePercent(share)}`),
+      ]),
+      new Text(all > first.length ? ` and ${count(all - first.length)} more.` : '.'),
+    ]);
   }
 
   #drawServices() {
@@ -93,30 +120,27 @@ export class Summary {
   /** Shows the number of disputed caches and of lost peers. */
   #drawAgreement() {
     if (this.#overview === null) return;
-    const { disputed, snapshot, statPolling } = this.#overview;
+    const { disputed, snapshot } = this.#overview;
     const [peers, lost] = [peersOf(this.#groups), lostPeersOf(this.#groups)];
+    const others =
+      this.#groups?.groups.filter((group) => !group.own && healthOf(group) !== 'dead').length ?? 0;
+    const compared = [peers.length > 0 && plural(peers.length, 'peer'), others > 0 && plural(others, 'group')]
+      .filter(Boolean)
+      .join(', ');
     const peersText =
       lost.length > 0
         ? `${lost.length} of ${plural(peers.length, 'peer')} lost`
-        : `with ${plural(peers.length, 'peer')}`;
+        : compared === ''
+          ? 'no peers'
+          : `with ${compared}`;
     setText(byId('disputed'), count(snapshot === null ? null : disputed));
     setText(
       byId('peers-text'),
-      snapshot === null
-        ? NO_CONFIGURATION
-        : this.#groups === null
-          ? ''
-          : peers.length === 0
-            ? 'no peers'
-            : peersText,
+      snapshot === null ? NO_CONFIGURATION : this.#groups === null ? '' : peersText,
     );
     this.#setLevel('tile-disputed', disputed > 0 || lost.length > 0 ? 'warn' : 'good');
     byId('notice-peers').hidden = lost.length === 0;
     setText(byId('lost-peers'), lost.map((peer) => `${peer.name} is ${stateOf(peer, true)}`).join(', '));
-    // Monitors only report their traffic to each other if stat polling is on.
-    const isPartial = this.#groups?.mode === 'distributed' && !statPolling;
-    setText(byId('bandwidth-name'), isPartial ? 'Sending (polled here)' : 'Sending');
-    byId('trends-partial').hidden = !isPartial;
   }
 
   showGroups(groups: MonitorGroups | null) {
@@ -163,7 +187,7 @@ export class Summary {
     notice.hidden = routes.length === 0;
     document.body.classList.toggle('silent', routes.length > 0);
     notice.replaceChildren(
-      `This monitor has not answered since ${timeOfDay(sinceMs)} UTC: this page shows its last known state. (${routes.join(', ')})`,
+      `This monitor has not answered since ${moment(sinceMs, monitorNow())} UTC: this page shows its last known state. (${routes.join(', ')})`,
       ...(others.length === 0 ? [] : [' Try another monitor: ']),
       ...others.flatMap((member) => [
         element('a', { href: webUiUrl(member, location.protocol) + location.hash }, member.name),
@@ -196,13 +220,8 @@ export class Summary {
       byId('notice-traffic-ops'),
       `This monitor gets no new data from Traffic Ops, and the last good snapshot stays in force: ${reason}.`,
     );
-    byId('notice-snapshot').hidden = usingDummyTO || !isTrafficOpsReachable || reason === '';
-    setText(
-      byId('notice-snapshot'),
-      `This monitor rejected the new data from Traffic Ops, and the last good snapshot stays in force: ${reason}.`,
-    );
+    const aboutSnapshot = snapshotNotice(overview);
+    byId('notice-snapshot').hidden = aboutSnapshot === '';
+    setText(byId('about-snapshot'), aboutSnapshot);
   }
 }
-
-const sourceLabel = (source: string) =>
-  source === 'traffic-ops' ? 'Traffic Ops' : source === 'backup' ? 'backup files' : source;

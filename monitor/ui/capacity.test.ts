@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { cachegroupsOf, pickCachegroups } from './page/cachegroups.ts';
+import { cdnLoadOf, FULL, loadOf, type MeasuredCache, NEARLY_FULL } from './page/capacity.ts';
+import { capacityTile, survivalText, usePercent, useText } from './page/capacity-texts.ts';
+import { initialState } from './page/page-state.ts';
+
+const GBPS = 1_000_000;
+
+/** An available edge of london with a link of 10 Gbps. */
+const cache = (gbps: number | null, other: Partial<MeasuredCache> = {}): MeasuredCache => ({
+  cachegroup: 'london',
+  type: 'EDGE',
+  condition: 'available',
+  kbps: gbps === null ? null : gbps * GBPS,
+  capacityKbps: 10 * GBPS,
+  ...other,
+});
+const down = { condition: 'down' } as const;
+const out = { condition: 'out' } as const;
+const paris = { cachegroup: 'paris', capacityKbps: 90 * GBPS };
+const mid = { cachegroup: 'mids', type: 'MID' };
+
+it('the thresholds are those of the capacity alerts', () => {
+  const rules = readFileSync(
+    new URL('../../helm/traffic-monitor/rules/capacity.yaml', import.meta.url),
+    'utf8',
+  );
+  assert.deepEqual(
+    [...rules.matchAll(/>= ([\d.]+)/g)].map(([, value]) => Number(value)),
+    [NEARLY_FULL, FULL],
+  );
+});
+
+it('a percentage never looks as if it had reached a threshold that it has not', () => {
+  assert.deepEqual([0.05, 0.29, 0.799, 0.8, 1.5].map(usePercent), ['5.0 %', '29 %', '79 %', '80 %', '150 %']);
+});
+
+describe('the capacity tile', () => {
+  const cases: [title: string, caches: MeasuredCache[], expected: string][] = [
+    ['counts only available capacity', [cache(2), cache(null, down)], 'good|20 % of 10.0 Gbps available|'],
+    ['counts the traffic of down caches', [cache(2), cache(3, down)], 'good|50 % of 10.0 Gbps available|'],
+    [
+      'ignores caches that are out of service',
+      [cache(2), cache(9, out)],
+      'good|20 % of 10.0 Gbps available|',
+    ],
+    ['has no percentage with none up', [cache(2, down), cache(0, out)], 'bad||no cache available'],
+    ['does not let mids replace edges', [cache(2, out), cache(1, mid)], 'bad||no edge available'],
+    [
+      'shows a full cachegroup',
+      [cache(9.5), cache(0.5, paris)],
+      'bad|10 % of 100 Gbps available|95 % in london',
+    ],
+    [
+      'shows nearly full cachegroups, the fullest first',
+      [cache(8), cache(8.5, mid), cache(0, { ...paris, capacityKbps: 80 * GBPS })],
+      'warn|16 % of 100 Gbps available|85 % in mids and 1 more',
+    ],
+    [
+      'shows a failed cachegroup',
+      [cache(9, down), cache(0, paris)],
+      'bad|10 % of 90.0 Gbps available|none up in london',
+    ],
+    [
+      'is partial without the traffic of a cache',
+      [cache(2), cache(null, paris)],
+      'unknown|20 % of 10.0 Gbps measured|partial: 1 cache not measured',
+    ],
+    [
+      'does not compare traffic with an unknown speed',
+      [cache(2), cache(50, { capacityKbps: 0 })],
+      'unknown|20 % of 10.0 Gbps measured|partial: 1 cache not measured',
+    ],
+    [
+      'raises an alarm even if partial',
+      [cache(9), cache(null)],
+      'bad|90 % of 10.0 Gbps measured|90 % in london',
+    ],
+    ['knows nothing without values', [cache(null)], 'unknown|use unknown|partial: 1 cache not measured'],
+  ];
+  for (const [title, caches, expected] of cases) {
+    it(title, () => {
+      const { level, total, problem } = capacityTile({
+        usage: { ...cdnLoadOf(caches), kbps: 0, capacityKbps: 0, availableCapacityKbps: 0 },
+        caches: { ...loadOf(caches), all: caches.length, outOfService: 0, unpolled: 0 },
+      });
+      assert.equal(`${level}|${total}|${problem}`, expected);
+    });
+  }
+});
+
+describe('a cachegroup that loses its largest available cache', () => {
+  const cases: [expected: string, caches: MeasuredCache[]][] = [
+    ['Yes: 40 %', [cache(2), cache(2), cache(null, { ...down, capacityKbps: 99 * GBPS })]],
+    ['Barely: 100 %', [cache(5), cache(5)]],
+    ['No: 120 %', [cache(2), cache(10, { capacityKbps: 100 * GBPS })]],
+    ['No: 110 %', [cache(1), cache(1), cache(9, down)]],
+    ['No: only one cache up', [cache(null), cache(0, out)]],
+    ['No: none available', [cache(0, down)]],
+    ['Unknown', [cache(1), cache(1), cache(null)]],
+    ['Unknown', [cache(1), cache(null, { condition: 'waiting' })]],
+  ];
+  for (const [expected, caches] of cases)
+    it(expected, () => assert.equal(survivalText(loadOf(caches)), expected));
+});
+
+it('the use of a cachegroup says when it is partial', () => {
+  assert.equal(useText(loadOf([cache(9), cache(6, down)])), '150 % of 10.0 Gbps available');
+  assert.equal(useText(loadOf([cache(1), cache(null)])), '10 % of 10.0 Gbps (partial: 1 cache not measured)');
+});
+
+describe('the table of cachegroups', () => {
+  const members = {
+    failed: [cache(null, down)],
+    full: [cache(9.5), cache(9.5)],
+    'nearly-full': [cache(8)],
+    'at-risk': [cache(6), cache(6)],
+    single: [cache(0)],
+    barely: [cache(4.6), cache(4.6)],
+    unknown: [cache(null), cache(null)],
+    busy: [cache(3), cache(3)],
+    idle: [cache(0), cache(0)],
+    drained: [cache(0, out)],
+  };
+  const caches = Object.entries(members).flatMap(([cachegroup, own]) =>
+    own.map((each) => ({ ...each, cachegroup })),
+  );
+  const all = cachegroupsOf(caches.toReversed(), (name) => (name === 'idle' ? 'amer' : 'emea'));
+  const names = (state: Partial<typeof initialState>) =>
+    pickCachegroups(all, { ...initialState, ...state }).map(({ name }) => name);
+
+  it('has the worst first', () => assert.deepEqual(names({}), Object.keys(members)));
+
+  it('is searched by name and by polling group', () => {
+    assert.deepEqual(names({ cachegroupText: 'FULL emea' }), ['full', 'nearly-full']);
+    assert.deepEqual(names({ cachegroupText: 'amer' }), ['idle']);
+  });
+
+  it('sorts an unknown capacity last, and not as zero', () => {
+    assert.equal(names({ cachegroupSort: 'capacity' }).at(-1), 'unknown');
+  });
+});

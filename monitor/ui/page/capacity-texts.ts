@@ -1,0 +1,57 @@
+/** Describes how full the CDN and its cachegroups are. */
+import type { Overview } from '../types.ts';
+import { type Load, levelOfUse, survivalOf, type UseLevel, useOf } from './capacity.ts';
+import { bitRate, count, percent, plural } from './format.ts';
+
+/** Rounds down, so that 79.6 % does not look as if it had reached the threshold of 80 %. */
+export const usePercent = (use: number | null) =>
+  percent(use === null || use < 0.1 ? use : Math.floor(use * 100 + 1e-9) / 100);
+
+/** `95 % of 30.0 Gbps available`, or the reason why the use is unknown. */
+export function useText(load: Pick<Load, 'available' | 'demandKbps' | 'usableKbps' | 'unmeasured'>) {
+  if (load.available === 0) return 'no cache available';
+  const use = useOf(load);
+  if (use === null) return 'use unknown';
+  const text = `${usePercent(use)} of ${bitRate(load.usableKbps)}`;
+  return load.unmeasured > 0 ? `${text} (${partialText(load.unmeasured)})` : `${text} available`;
+}
+
+export const partialText = (unmeasured: number) => `partial: ${plural(unmeasured, 'cache')} not measured`;
+
+/** Answers "would it survive the loss of its largest cache?". */
+export function survivalText(load: Load) {
+  const { answer, use } = survivalOf(load);
+  if (answer === 'unknown') return 'Unknown';
+  if (use === null) return load.available === 0 ? 'No: none available' : 'No: only one cache up';
+  return `${{ yes: 'Yes', barely: 'Barely', no: 'No' }[answer]}: ${usePercent(use)}`;
+}
+
+interface CapacityTile {
+  readonly level: UseLevel;
+  readonly use: number | null;
+  /** The use of the whole CDN, or empty if there is none. */
+  readonly total: string;
+  /** The worst problem, or empty. */
+  readonly problem: string;
+}
+
+export function capacityTile({ usage, caches }: Pick<Overview, 'usage' | 'caches'>): CapacityTile {
+  const without = (level: UseLevel, problem: string) => ({ level, use: null, total: '', problem });
+  if (caches.available === 0) return without('bad', 'no cache available');
+  if (usage === undefined) return without('unknown', 'use unknown');
+  if (usage.hasNoEdge) return without('bad', 'no edge available');
+  const { full, failed, unmeasured } = usage;
+  const use = useOf(usage);
+  const scope = unmeasured > 0 ? 'measured' : 'available';
+  const total = use === null ? 'use unknown' : `${usePercent(use)} of ${bitRate(usage.usableKbps)} ${scope}`;
+  const [fullest] = full.first;
+  const level =
+    failed.count > 0 ? 'bad' : levelOfUse(use && Math.max(use, fullest?.use ?? 0), unmeasured > 0);
+  const more = (all: number) => (all > 1 ? ` and ${count(all - 1)} more` : '');
+  const problems = [
+    fullest !== undefined && `${usePercent(fullest.use)} in ${fullest.name}${more(full.count)}`,
+    failed.count > 0 && `none up in ${failed.first[0]}${more(failed.count)}`,
+    unmeasured > 0 && partialText(unmeasured),
+  ];
+  return { level, use, total, problem: problems.find((problem) => problem !== false) ?? '' };
+}

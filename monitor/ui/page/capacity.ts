@@ -1,0 +1,121 @@
+/**
+ * How full a set of caches is, by the rule of the capacity alerts. The monitor uses this module too, so it must
+ * not use the DOM.
+ */
+import type { Cache } from '../cache-types.ts';
+
+/** The thresholds of TrafficMonitorCachegroupNearlyFull and TrafficMonitorCachegroupFull. */
+export const NEARLY_FULL = 0.8;
+export const FULL = 0.9;
+
+export type MeasuredCache = Pick<Cache, 'cachegroup' | 'type' | 'condition' | 'kbps' | 'capacityKbps'>;
+
+export interface Load {
+  caches: number;
+  available: number;
+  down: number;
+  waiting: number;
+  /** Available or waiting caches whose traffic or speed is unknown. They count in neither part of the use. */
+  unmeasured: number;
+  /** All known traffic, or null if none is known. */
+  kbps: number | null;
+  /** The traffic that the available caches must carry. It includes what down caches still send. */
+  demandKbps: number;
+  /** The capacity of the available caches that are measured. */
+  usableKbps: number;
+  /** The capacity of the largest of them. */
+  largestKbps: number;
+}
+
+export function loadOf(caches: readonly MeasuredCache[]): Load {
+  const counts = { caches: caches.length, available: 0, down: 0, waiting: 0, unmeasured: 0 };
+  const load: Load = { ...counts, kbps: null, demandKbps: 0, usableKbps: 0, largestKbps: 0 };
+  for (const { condition, kbps, capacityKbps } of caches) {
+    if (kbps !== null) load.kbps = (load.kbps ?? 0) + kbps;
+    if (condition === 'out') continue;
+    load[condition]++;
+    if (kbps === null || capacityKbps <= 0) {
+      if (condition !== 'down') load.unmeasured++;
+      continue;
+    }
+    load.demandKbps += kbps;
+    if (condition !== 'available') continue;
+    load.usableKbps += capacityKbps;
+    load.largestKbps = Math.max(load.largestKbps, capacityKbps);
+  }
+  return load;
+}
+
+export const loadsByCachegroup = (caches: readonly MeasuredCache[]) =>
+  [...Map.groupBy(caches, ({ cachegroup }) => cachegroup)].map(([name, members]) => ({
+    name,
+    ...loadOf(members),
+  }));
+
+/** As in Traffic Control, the start of the type's name gives the tier. */
+export const tierOf = (caches: readonly MeasuredCache[], tier: 'EDGE' | 'MID') =>
+  caches.filter(({ type }) => type.startsWith(tier));
+
+/** Returns the share of the capacity in use, which can exceed 1, or null if no capacity is known. */
+export const useOf = ({ demandKbps, usableKbps }: Pick<Load, 'demandKbps' | 'usableKbps'>) =>
+  usableKbps > 0 ? demandKbps / usableKbps : null;
+
+/** Returns true if failures have left no cache. Taking all caches out of service is not a failure. */
+export const hasFailed = ({ available, waiting, down }: Load) => available + waiting === 0 && down > 0;
+
+export type UseLevel = 'good' | 'unknown' | 'warn' | 'bad';
+
+/** A partial value can raise an alarm, but is never `good`. */
+export function levelOfUse(use: number | null, isPartial: boolean): UseLevel {
+  if (use !== null && use >= NEARLY_FULL) return use >= FULL ? 'bad' : 'warn';
+  return use === null || isPartial ? 'unknown' : 'good';
+}
+
+export const levelOf = (load: Load): UseLevel =>
+  hasFailed(load) ? 'bad' : levelOfUse(useOf(load), load.unmeasured > 0);
+
+export interface Survival {
+  /** `barely` means that the other caches would be full, but not overloaded. */
+  readonly answer: 'yes' | 'barely' | 'no' | 'unknown';
+  /** The use that would result, or null if it is unknown or no cache would be left. */
+  readonly use: number | null;
+}
+
+/** Returns whether the other caches could carry the traffic if the largest available one failed. */
+export function survivalOf(load: Load): Survival {
+  if (load.available + load.waiting < 2) return { answer: 'no', use: null };
+  const use = useOf({ ...load, usableKbps: load.usableKbps - load.largestKbps });
+  if (use === null || load.unmeasured > 0) return { answer: 'unknown', use: null };
+  return { answer: use > 1 ? 'no' : use >= FULL ? 'barely' : 'yes', use };
+}
+
+const MAX_NAMED = 5;
+
+/** The state of the whole CDN, including the problems that its total would hide. */
+export interface CdnLoad extends Pick<Load, 'demandKbps' | 'usableKbps' | 'unmeasured'> {
+  /** True if the CDN has edges and none is available. Mids cannot replace them. */
+  readonly hasNoEdge: boolean;
+  /** The cachegroups that are at least nearly full, the fullest first. */
+  readonly full: { readonly count: number; readonly first: readonly { name: string; use: number }[] };
+  /** The cachegroups in which failures have left no cache. */
+  readonly failed: { readonly count: number; readonly first: readonly string[] };
+}
+
+export function cdnLoadOf(caches: readonly MeasuredCache[]): CdnLoad {
+  const { demandKbps, usableKbps, unmeasured } = loadOf(caches);
+  const edges = tierOf(caches, 'EDGE');
+  const cachegroups = loadsByCachegroup(caches);
+  const full = cachegroups
+    .map((load) => ({ name: load.name, use: useOf(load) ?? 0 }))
+    .filter(({ use }) => use >= NEARLY_FULL)
+    .sort((a, b) => b.use - a.use);
+  const failed = cachegroups.filter(hasFailed).map(({ name }) => name);
+  return {
+    demandKbps,
+    usableKbps,
+    unmeasured,
+    hasNoEdge: edges.length > 0 && !edges.some(({ condition }) => condition === 'available'),
+    full: { count: full.length, first: full.slice(0, MAX_NAMED) },
+    failed: { count: failed.length, first: failed.sort().slice(0, MAX_NAMED) },
+  };
+}
