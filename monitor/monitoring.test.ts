@@ -98,6 +98,28 @@ it('states and polls follow a change of ownership immediately', (t) => {
   );
 });
 
+it('a snapshot is in the timeline before the changes that it causes, and only once', (t) => {
+  const monitoring = monitoringFor(t);
+  monitoring.receive(cdnWith(['edge-1']));
+  recordGood(monitoring.states, 'edge-1', 1000);
+  const add = t.mock.method(monitoring.history.log, 'add');
+  const { snapshot } = cdnWith(['edge-1']);
+  const caches = new Map([[cacheName('edge-1'), cacheServer('edge-1', { status: 'ADMIN_DOWN' })]]);
+  monitoring.receive({
+    snapshot: { ...snapshot, monitoring: { ...snapshot.monitoring, caches } },
+    crConfigServices: null,
+  });
+  monitoring.applyLatest();
+  monitoring.receive(cdnWith(['edge-1'], [other]));
+  monitoring.applyLatest();
+  assert.deepEqual(
+    add.mock.calls.map(({ arguments: [{ subject, kind }] }) => `${subject} ${kind}`),
+    ['snapshot applied', 'cache out', 'snapshot refused'],
+  );
+  const [cause, effect] = add.mock.calls.map(({ arguments: [{ timeMs }] }) => timeMs);
+  assert.ok(Number(cause) <= Number(effect));
+});
+
 it('a stopped monitor applies no snapshot', async (t) => {
   const monitoring = monitoringFor(t);
   await monitoring.stop();

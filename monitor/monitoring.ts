@@ -1,4 +1,5 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
+import { CauseRecorder } from './cause-recorder.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode, type DistributedOptions } from './distributed/distributed-mode.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
@@ -57,6 +58,7 @@ export class Monitoring {
   readonly combined: CombinedStates;
   readonly protectionLoop: ProtectionLoop;
   readonly history = new CdnHistory();
+  readonly causes: CauseRecorder;
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
   readonly extraPolls: ExtraPolls;
@@ -102,6 +104,10 @@ export class Monitoring {
         this.states.adoptHoldsOf(caches, timeMs);
         this.distributed?.memberReported(peer, caches, timeMs);
       },
+      onEtag: (peer, etag, timeMs) => {
+        // In distributed mode, reports have the start and the version.
+        if (this.distributed === null) this.causes.starts.receiveEtag(peer, etag, timeMs);
+      },
       onFault,
     });
     this.combined = new CombinedStates({
@@ -132,6 +138,13 @@ export class Monitoring {
           onOwnershipChange: () => this.#updateOwnership(),
         })
       : null;
+    const { startedMs, version } = options.identity;
+    this.causes = new CauseRecorder({
+      own: { name: self, startedMs, version, site: settings().monitor.site?.name ?? '' },
+      add: (change) => this.history.log.add(change),
+      distributed: this.distributed,
+      onFault,
+    });
     this.polling = new PollProcessor({
       userAgent,
       secureContext,
@@ -212,8 +225,14 @@ export class Monitoring {
 
   /** Call it before the first snapshot. */
   async start(): Promise<void> {
+    this.causes.starts.started();
     await this.protectionLoop.start();
     await this.distributed?.start();
+  }
+
+  /** Adds this monitor's shutdown to the timeline. Call it before the drain. */
+  recordStop(): void {
+    this.causes.starts.stopped(Date.now());
   }
 
   async stop(): Promise<void> {
@@ -248,17 +267,21 @@ export class Monitoring {
     } catch (error) {
       if (!(error instanceof MissingAssignmentError)) throw error;
       onError('groups', `the snapshot is not applied: ${error.message}; keeping the previous state`);
+      this.causes.notApplied(this.#latest.snapshot, error.message);
       return null;
     }
   }
 
   /** Gives each part its piece of the plan. Returns the warnings of the statistics. */
-  #apply({ snapshot, caches, targets, peers, groups }: Plan): readonly string[] {
+  #apply(plan: Plan): readonly string[] {
+    const { snapshot, caches, targets, peers, groups } = plan;
     const { health, settings } = caches;
     const nowMs = Date.now();
+    this.causes.applying(plan, nowMs);
     this.#gate.update();
     this.#applied = { snapshot, caches };
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
+    this.causes.reviewOwnership(nowMs);
     this.states.apply({ ...health, polledElsewhere: this.#polledElsewhere }, nowMs);
     this.peering.apply(peers);
     if (groups !== null) this.distributed?.apply(groups, groups.verdicts);
@@ -290,6 +313,7 @@ export class Monitoring {
   #updateOwnership(): void {
     if (this.#applied === null || this.#isStopped) return;
     const { caches } = this.#applied;
+    this.causes.reviewOwnership(Date.now());
     this.#gate.update();
     this.states.setPolledElsewhere(this.#polledElsewhere);
     this.#gate.update();

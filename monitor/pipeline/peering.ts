@@ -30,6 +30,8 @@ export interface PeeringOptions {
   readonly onResult: (polled: PolledPeer<MonitorName>) => void;
   /** Called with the caches in each valid answer, after `onResult`. */
   readonly onCaches?: (peer: MonitorName, caches: PeerAnswer['caches'], timeMs: number) => void;
+  /** Called with the `ETag` header of each answer, before `onChange`. */
+  readonly onEtag?: (peer: MonitorName, etag: string, timeMs: number) => void;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -54,7 +56,7 @@ export class Peering {
   readonly #onCaches: PeeringOptions['onCaches'];
   #timer: NodeJS.Timeout | null = null;
 
-  constructor({ userAgent, seed, onEvent, onChange, onResult, onCaches, onFault }: PeeringOptions) {
+  constructor({ userAgent, seed, onEvent, onChange, onResult, onCaches, onEtag, onFault }: PeeringOptions) {
     this.states = new PeerStates(PEERS, onEvent);
     this.#onChange = onChange;
     this.#onResult = onResult;
@@ -65,6 +67,8 @@ export class Peering {
       listen: changeListeners(userAgent),
       onResult: (result) => {
         try {
+          const { target, outcome, endMs } = result;
+          if (outcome.kind === 'answer') onEtag?.(target.peer, outcome.etag ?? '', endMs);
           this.#record(result);
         } catch (error) {
           // One peer's answer must not stop the polls of the others.

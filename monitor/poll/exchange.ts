@@ -24,6 +24,8 @@ export type FetchOutcome =
       readonly retriedMs?: number | undefined;
       /** The `Date` header in ms since the epoch, if there is a valid one. */
       readonly dateMs?: number | undefined;
+      /** The `ETag` header, or empty. */
+      readonly etag?: string;
       /** The time from its arrival until the service URL had responded too. */
       readonly waitedMs?: number;
     }
@@ -101,6 +103,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   #gzip = false;
   #contentType = '';
   #dateMs: number | undefined;
+  #etag = '';
   #location = '';
   readonly #body: ReceivedBody;
   #skippedBytes = 0;
@@ -140,9 +143,18 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#requestMs = this.#first.timers.now();
   }
 
-  onHead({ status, length, contentType, contentEncoding, location, date }: Readonly<ResponseHead>): void {
+  onHead({
+    status,
+    length,
+    contentType,
+    contentEncoding,
+    location,
+    date,
+    etag,
+  }: Readonly<ResponseHead>): void {
     this.#roundTripMs = this.#first.timers.now() - this.#requestMs;
     this.#dateMs = dateMsOf(date);
+    this.#etag = etag;
     this.#status = status;
     this.#contentType = contentType;
     this.#gzip = contentEncoding.toLowerCase() === 'gzip';
@@ -244,6 +256,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
       sentMs: this.#sentMs,
       retriedMs: this.#retriedMs,
       dateMs: this.#dateMs,
+      etag: this.#etag,
     });
   }
 

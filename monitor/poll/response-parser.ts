@@ -9,6 +9,7 @@ export interface ResponseHead {
   contentEncoding: string;
   location: string;
   date: string;
+  etag: string;
 }
 
 /** Both methods may throw to abort the response. */
@@ -39,7 +40,7 @@ const NAME = "[!#$%&'*+.^_`|~0-9A-Za-z-][ !#$%&'*+.^_`|~0-9A-Za-z-]*";
 const TEXT = String.raw`[\t -~\x80-\xff]*`;
 const EOL = String.raw`\r?\n`;
 const USED_HEADERS =
-  'content-type|content-length|connection|content-encoding|transfer-encoding|location|date';
+  'content-type|content-length|connection|content-encoding|transfer-encoding|location|date|etag';
 
 const STATUS_LINE = /HTTP\/(\d\.\d) +([1-9]\d\d)(?: [^\n]*|\r)?\n/y;
 const CHUNK_LINE = /([0-9A-Fa-f]{1,16})[ \t]*(?:;[^\r\n]*)?\r?\n/y;
@@ -213,6 +214,9 @@ export class ResponseParser {
       case 'location':
         head.location ||= value;
         break;
+      case 'etag':
+        head.etag ||= value;
+        break;
       case 'date':
         head.date ||= value;
     }
@@ -258,6 +262,7 @@ const newHead = (): ResponseHead => ({
   contentEncoding: '',
   location: '',
   date: '',
+  etag: '',
 });
 
 const malformed = (reason: string): ResponseError => new ResponseError('malformed', reason);

@@ -23,7 +23,7 @@ import { OwnNetwork } from './own-network.ts';
 import { type OwnPoll, OwnPolls } from './own-polls.ts';
 import { scheduledResult } from './poll-results.ts';
 import { Probes, type ProbeTarget, type SendPoll } from './probes.ts';
-import type { Report, ReportRequest } from './report-format.ts';
+import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
 import { mergeReport, writeReport } from './reports.ts';
 import type { VerdictRules } from './timing.ts';
 import { wantedChecks } from './wanted-checks.ts';
@@ -88,6 +88,7 @@ export class CdnVerdicts implements PollReview {
   readonly #older: OlderMonitors;
   #config: VerdictsConfig | null = null;
   #self: Observer;
+  #causes: ReportCauses | null = null;
   #pollersRevision = 0;
   #tickedMs = NEVER;
   #slowTickedMs = NEVER;
@@ -169,6 +170,10 @@ export class CdnVerdicts implements PollReview {
     this.sites.tick(this.#self);
     this.#caches.apply(config, polling, nowMs);
     this.#observers.prune(this.#caches.byCachegroup, nowMs);
+  }
+
+  shareCauses(causes: ReportCauses): void {
+    this.#causes = causes;
   }
 
   isUndecided({ cache, family, outcome }: ParsedPoll): boolean {
@@ -261,7 +266,8 @@ export class CdnVerdicts implements PollReview {
       ...(snapshot === null ? {} : { snapshot }),
       ...(stays.length === 0 ? {} : { stays }),
     } as const;
-    return this.sites.reportOut(report, request, this.#self, nowMs);
+    const withCauses = this.#causes?.addToReport(report, request, wallNow()) ?? report;
+    return this.sites.reportOut(withCauses, request, this.#self, nowMs);
   }
 
   /**
@@ -279,7 +285,9 @@ export class CdnVerdicts implements PollReview {
     const own = this.#self.group;
     const report = this.sites.reportIn(group, received, sentMs);
     if (group !== own) this.network.groupResponded(group, sentMs, arrivedMs);
-    if (report.snapshot !== undefined && this.statuses.offer(report.snapshot, wallNow())) onStatuses(group);
+    this.#causes?.readReport(report, group, wallNow() - Math.round(now() - arrivedMs));
+    if (report.snapshot !== undefined && this.statuses.offer(report.snapshot, wallNow(), group))
+      onStatuses(group);
     const nowMs = now();
     this.#updateSelf(nowMs);
     if (report.stays !== undefined) minimums.reviewMinimums(wallNow(), readStays(report.stays));

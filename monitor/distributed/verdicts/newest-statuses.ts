@@ -10,12 +10,18 @@ type Servers = Snapshot['monitoring']['caches'];
 export class NewestStatuses {
   #own: { readonly date: number; readonly servers: Servers } = { date: 0, servers: new Map() };
   #newer: SnapshotStatuses | null = null;
+  #newerGroup = '';
   /** The statuses that differ from those in the own snapshot. */
   #changes = new Map<CacheName, string>();
 
   /** The date of the statuses in force, in seconds since 1970. */
   get date(): number {
     return this.#newer?.date ?? this.#own.date;
+  }
+
+  /** The newer snapshot whose statuses are in force and the group that reported it, or null if there is none. */
+  get origin(): { readonly dateMs: number; readonly group: string } | null {
+    return this.#newer && { dateMs: this.#newer.date * 1000, group: this.#newerGroup };
   }
 
   /** The number of caches whose status comes from another monitor. */
@@ -39,10 +45,11 @@ export class NewestStatuses {
   }
 
   /** Takes another monitor's statuses if they are newer. Returns true if the snapshot must be applied again. */
-  offer(offered: SnapshotStatuses, wallMs: number): boolean {
+  offer(offered: SnapshotStatuses, wallMs: number, group = ''): boolean {
     if (offered.date <= this.date || isAhead(offered.date, wallMs)) return false;
     const before = this.#changes;
     this.#newer = offered;
+    this.#newerGroup = group;
     this.#changes = changesOf(this.#own.servers, offered);
     return (
       before.size !== this.#changes.size || [...before].some(([name, was]) => this.#changes.get(name) !== was)

@@ -45,10 +45,21 @@ export interface Report {
   readonly snapshot?: SnapshotStatuses;
   /** For `readStays`. Absent if there are none. */
   readonly stays?: unknown;
+  /** For `MonitorStarts`: when the sender and other monitors started. Only in whole reports. */
+  readonly starts?: unknown;
+  /** For `SnapshotCauses`: what `snapshot` has changed, if the sender knows. */
+  readonly snapshotEntry?: unknown;
   /** Only for another site. */
   readonly site?: AnsweringSite;
   /** Only within a site: the last request of each other site to any of its monitors. */
   readonly askedBy?: readonly (readonly [site: string, ageMs: number])[];
+}
+
+/** Writes and reads the members of a report that only the timeline needs. They have no effect on verdicts. */
+export interface ReportCauses {
+  addToReport(report: Report, request: ReportRequest, wallMs: number): Report;
+  /** Called before the report changes any cache. `wallMs` is the time of its arrival. */
+  readReport(report: Report, group: string, wallMs: number): void;
 }
 
 export interface AnsweringSite {

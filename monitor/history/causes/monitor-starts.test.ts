@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { MonitorStarts } from './monitor-starts.ts';
+
+const T = 1_800_000_000_000;
+
+function monitor(name: string, startedMs: number, site = '') {
+  const lines: string[] = [];
+  const starts = new MonitorStarts(
+    { name, startedMs, version: '1.2', site },
+    ({ name, kind, timeMs, reason }) => lines.push(`${name} ${kind} ${timeMs - T}: ${reason}`),
+  );
+  return { starts, lines };
+}
+
+it('logs its own start and stop', () => {
+  const { starts, lines } = monitor('a', T);
+  starts.started();
+  starts.stopped(T + 5);
+  assert.deepEqual(lines, ['a started 0: version 1.2', 'a stopped 5: version 1.2']);
+});
+
+it('logs a later start once, on its own clock, however late the reports arrive', () => {
+  const { starts, lines } = monitor('a', T);
+  starts.receive(monitor('b', T - 5000).starts.rows(T + 1000), T + 1000);
+  assert.deepEqual(lines, [], 'it was running already');
+  const skewMs = -3_600_000;
+  const b = monitor('b', T + 9000 + skewMs).starts;
+  for (const delayMs of [100, 20_000, 0]) starts.receive(b.rows(T + 10_000 + skewMs), T + 10_000 + delayMs);
+  assert.deepEqual(lines, ['b started 9100: version 1.2']);
+});
+
+it('hears of a start through a third monitor, and ignores earlier runs that it still passes on', () => {
+  const [a, relay] = [monitor('a', T), monitor('relay', T - 1)];
+  relay.starts.receive(monitor('c', T + 1000).starts.rows(T + 2000), T + 2000);
+  relay.starts.receive(a.starts.rows(T + 2000), T + 2000);
+  a.starts.receive(relay.starts.rows(T + 3000), T + 3000);
+  a.starts.receive(monitor('c', T + 4000).starts.rows(T + 5000), T + 5000);
+  a.starts.receive(relay.starts.rows(T + 6000), T + 6000);
+  assert.deepEqual(a.lines, ['c started 1000: version 1.2', 'c started 4000: version 1.2']);
+  assert.equal(relay.starts.rows(T + 70_000).length, 1, 'later it reports only itself');
+});
+
+it('tells monitors of the same name in two sites apart', () => {
+  const { starts, lines } = monitor('a', T, 'eu');
+  starts.receive(monitor('a', T + 1, 'us').starts.rows(T + 9), T + 9);
+  assert.deepEqual(lines, ['a started 1: version 1.2, site us']);
+});
+
+it("reads a legacy peer's start from its ETag", () => {
+  const { starts, lines } = monitor('a', T);
+  const etag = (ms: number, version: number): string => `W/"${(T + ms).toString(36)}-${version}"`;
+  for (const one of ['', '"proxy"', etag(-5, 1), etag(700, 1), etag(700, 2)])
+    starts.receiveEtag('b', one, T + 900);
+  assert.deepEqual(lines, ['b started 700: new process']);
+});
+
+it('skips invalid rows, and limits the others', () => {
+  const { starts, lines } = monitor('a', T);
+  for (const rows of [undefined, {}, [null, [], ['b', 1, -1, '', ''], ['x'.repeat(999), 1, 0, '', '']]])
+    starts.receive(rows, T + 1);
+  assert.deepEqual(lines, []);
+  starts.receive(
+    Array.from({ length: 500 }, (_, index) => [`m${index}`, 1, 0, '', '']),
+    T + 1,
+  );
+  assert.deepEqual([lines.length, starts.rows(T + 1).length], [20, 20]);
+});

@@ -1,0 +1,110 @@
+import type { NewChange } from '../change-log.ts';
+import { oneLine } from './texts.ts';
+
+/** One run of a monitor's process. */
+export interface MonitorRun {
+  readonly name: string;
+  /** On that monitor's clock. It identifies the run. */
+  readonly startedMs: number;
+  /** Empty if it is not known. */
+  readonly version: string;
+  /** Empty without sites. Two sites may use the same names for their monitors. */
+  readonly site: string;
+}
+
+/** A run in a report. Readers ignore additional elements. */
+export type StartRow = readonly [
+  name: string,
+  startedMs: number,
+  ageMs: number,
+  version: string,
+  site: string,
+];
+
+/** Monitors pass on the starts of others for this long, because not all of them poll each other. */
+const RELAY_MS = 60_000;
+const MAX_ROWS = 20;
+const MAX_MONITORS = 1000;
+const MAX_TEXT_LENGTH = 253;
+
+/** Writes the timeline's entries about this monitor's process, and about the starts of the others. */
+export class MonitorStarts {
+  readonly #own: MonitorRun;
+  readonly #add: (change: NewChange) => void;
+  /** The latest run of each monitor, least recently reported first. `timeMs` is on this monitor's clock. */
+  readonly #known = new Map<string, MonitorRun & { readonly timeMs: number }>();
+
+  constructor(own: MonitorRun, add: (change: NewChange) => void) {
+    this.#own = own;
+    this.#add = add;
+  }
+
+  started(): void {
+    this.#log('started', this.#own, this.#own.startedMs);
+  }
+
+  stopped(timeMs: number): void {
+    this.#log('stopped', this.#own, timeMs);
+  }
+
+  /** Returns this monitor's start, and the recent ones of others. */
+  rows(nowMs: number): StartRow[] {
+    const recent = [...this.#known.values()].filter(({ timeMs }) => nowMs - timeMs < RELAY_MS);
+    return [{ ...this.#own, timeMs: this.#own.startedMs }, ...recent.sort((a, b) => b.timeMs - a.timeMs)]
+      .slice(0, MAX_ROWS)
+      .map(({ name, startedMs, timeMs, version, site }) => [
+        name,
+        startedMs,
+        Math.max(0, Math.round(nowMs - timeMs)),
+        version,
+        site,
+      ]);
+  }
+
+  /** Takes another monitor's `rows` of that time. Invalid ones are skipped: they must not fail its report. */
+  receive(rows: unknown, timeMs: number): void {
+    if (!Array.isArray(rows)) return;
+    for (const [name, startedMs, ageMs, version, site] of rows.slice(0, MAX_ROWS).filter(isStartRow))
+      this.#record({ name, startedMs, version, site }, Math.round(timeMs - ageMs));
+  }
+
+  /** Takes the ETag of a peer's CrStates, which begins with the peer's start. Go monitors send none. */
+  receiveEtag(name: string, etag: string, nowMs: number): void {
+    const [, boot] = /^W\/"([\da-z]{8,9})-\d+"$/.exec(etag) ?? [];
+    if (boot === undefined) return;
+    const startedMs = Number.parseInt(boot, 36);
+    this.#record({ name, startedMs, version: '', site: '' }, Math.min(startedMs, nowMs));
+  }
+
+  #record(run: MonitorRun, timeMs: number): void {
+    if (run.name === this.#own.name && run.site === this.#own.site) return;
+    const key = JSON.stringify([run.site, run.name]);
+    const known = this.#known.get(key);
+    // A third monitor may still pass on an earlier run.
+    const isNew = known === undefined || (known.startedMs !== run.startedMs && timeMs > known.timeMs);
+    this.#known.delete(key);
+    this.#known.set(key, isNew ? { ...run, timeMs } : known);
+    if (this.#known.size > MAX_MONITORS) this.#known.delete(this.#known.keys().next().value ?? '');
+    if (isNew && (known !== undefined || timeMs >= this.#own.startedMs)) this.#log('started', run, timeMs);
+  }
+
+  #log(kind: 'started' | 'stopped', { name, version, site }: MonitorRun, timeMs: number): void {
+    const reason = oneLine(
+      [version && `version ${version}`, site && `site ${site}`].filter(Boolean).join(', '),
+    );
+    this.#add({ timeMs, subject: 'monitor', name, cachegroup: null, kind, reason: reason || 'new process' });
+  }
+}
+
+const isText = (value: unknown): boolean => typeof value === 'string' && value.length <= MAX_TEXT_LENGTH;
+
+function isStartRow(row: unknown): row is StartRow {
+  if (!Array.isArray(row)) return false;
+  const [name, startedMs, ageMs, version, site] = row;
+  return (
+    name !== '' &&
+    [name, version, site].every(isText) &&
+    [startedMs, ageMs].every(Number.isSafeInteger) &&
+    ageMs >= 0
+  );
+}

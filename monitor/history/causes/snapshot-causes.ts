@@ -1,0 +1,193 @@
+import { isJsonObject } from '../../../common/json/fields.ts';
+import { dateMsOf } from '../../../common/traffic-ops/cr-config.ts';
+import type { FeedEvent, RejectedSnapshot } from '../../../common/traffic-ops/feed-setbacks.ts';
+import type { MonitoringConfig, Snapshot } from '../../../common/traffic-ops/monitoring.ts';
+import type { ChangeKind, NewChange } from '../change-log.ts';
+import { describeChanges } from './snapshot-diff.ts';
+import { dateText, durationText, MAX_LINE_LENGTH, MAX_LINES, oneLine, plural, summaryOf } from './texts.ts';
+
+/** What a monitor is about to apply. */
+export interface Application {
+  /** As Traffic Ops or the backup files have it. */
+  readonly snapshot: Snapshot;
+  /** Its monitoring config, with the statuses of another monitor's newer snapshot. */
+  readonly inForce: MonitoringConfig;
+  /** The origin of those statuses, or null if there are none. */
+  readonly newer: { readonly dateMs: number; readonly group: string } | null;
+  /** True if no other monitor has watched the CDN while this one was stopped. */
+  readonly isAlone: boolean;
+}
+
+/** What a snapshot has changed, as monitors report it to each other. */
+export interface SnapshotEntry {
+  readonly changes: readonly string[];
+  /** The user of Traffic Ops who took it, or empty. */
+  readonly user: string;
+}
+
+type Documents = Pick<Snapshot, 'crConfig' | 'monitoring'>;
+type Text = Pick<NewChange, 'reason' | 'details'>;
+
+/** Monitors that apply a snapshot within this time need only one entry for it. */
+const SAME_MOMENT_MS = 15_000;
+
+/** More than `describeChanges` returns. */
+const MAX_REPORTED_CHANGES = 100;
+
+const dateOf = ({ crConfig }: Documents): number | null => dateMsOf(crConfig.stats);
+
+/** Writes the timeline's entries about snapshots and Traffic Ops. */
+export class SnapshotCauses {
+  readonly #add: (change: NewChange) => void;
+  #last: Application | null = null;
+  /** The snapshot in force before this process started. It is kept only until the first one is applied. */
+  #found: Documents | null = null;
+  /** The newest snapshot that this or another monitor has applied. */
+  #newest: { readonly dateMs: number; readonly timeMs: number; readonly entry: SnapshotEntry } | null = null;
+  #held: RejectedSnapshot | null = null;
+  #released: RejectedSnapshot | null = null;
+  #unusable: string | null = null;
+
+  constructor(add: (change: NewChange) => void) {
+    this.#add = add;
+  }
+
+  feedEvent(event: FeedEvent): void {
+    const { kind, timeMs } = event;
+    if (kind === 'found') this.#found = event.snapshot;
+    else if (kind === 'down' || kind === 'up') {
+      const text =
+        kind === 'down' ? causeFirst(event.reason) : `down for ${durationText(timeMs - event.sinceMs)}`;
+      this.#add({
+        timeMs,
+        subject: 'traffic-ops',
+        name: 'Traffic Ops',
+        cachegroup: null,
+        kind,
+        ...textOf(text),
+      });
+    } else {
+      const { snapshot } = event;
+      this.#held = kind === 'rejected' && snapshot.kind === 'held' ? snapshot : null;
+      this.#released = kind === 'released' ? snapshot : null;
+      if (kind === 'rejected')
+        this.#log(snapshot.kind, snapshot.dateMs, timeMs, textOf(rejectionText(snapshot)));
+      if (kind === 'withdrawn') {
+        const reason = `Traffic Ops no longer serves it; ${waitText(snapshot, timeMs)}`;
+        this.#log(kind, snapshot.dateMs, timeMs, { reason });
+      }
+    }
+  }
+
+  /** Call before every application, so that the entry precedes its effects. Repeats log nothing. */
+  applying(next: Application, timeMs: number): void {
+    const [last, found, { snapshot, inForce, newer }] = [this.#last, this.#found, next];
+    this.#last = next;
+    this.#found = null;
+    this.#unusable = null;
+    if (last === null) {
+      if (next.isAlone && found !== null && dateOf(found) !== dateOf(snapshot))
+        this.#logOwn(found, snapshot, timeMs, ['taken while this monitor was stopped']);
+    } else if (last.snapshot !== snapshot) {
+      const { source, cdn } = last.snapshot;
+      this.#logOwn(last.snapshot, snapshot, timeMs, [
+        ...(cdn === snapshot.cdn ? [] : [`replaces a snapshot of CDN ${cdn}`]),
+        ...(source === 'backup' ? [`replaces the backup of ${dateText(dateOf(last.snapshot))}`] : []),
+      ]);
+    } else if (newer !== null) {
+      const note = `only its statuses, from group ${newer.group}, until Traffic Ops sends it to this monitor`;
+      const changes = this.#unlogged(describeChanges(last.inForce, inForce), newer.dateMs);
+      this.#logStatuses(changes, newer.dateMs, note, timeMs);
+    }
+  }
+
+  /** Call when a valid snapshot cannot be applied. Waiting for the first assignment is no refusal. */
+  notApplied(snapshot: Snapshot, reason: string, timeMs: number): void {
+    const key = `${dateOf(snapshot)} ${reason}`;
+    if (this.#last === null || this.#last.snapshot === snapshot || this.#unusable === key) return;
+    this.#unusable = key;
+    this.#log('refused', dateOf(snapshot), timeMs, textOf(reason));
+  }
+
+  /** Returns what the snapshot of this date has changed, if it is the newest one and that is known. */
+  entryOf(dateMs: number): SnapshotEntry | null {
+    return this.#newest?.dateMs === dateMs ? this.#newest.entry : null;
+  }
+
+  /**
+   * Takes another monitor's `entryOf` a snapshot that this one does not have yet. That monitor's caches are
+   * affected from now on, so the entry cannot wait for Traffic Ops.
+   */
+  reported(entry: unknown, dateMs: number, group: string, timeMs: number): void {
+    const { changes, user } = isJsonObject(entry) ? entry : {};
+    if (!Array.isArray(changes) || typeof user !== 'string') return;
+    const lines = changes.slice(0, MAX_REPORTED_CHANGES).filter((line) => typeof line === 'string');
+    const checked = { changes: lines.map((line) => oneLine(line)), user: oneLine(user) };
+    this.#logApplied(checked, dateMs, timeMs, [`group ${group} had it before this monitor`]);
+  }
+
+  #logOwn(before: Documents, after: Snapshot, timeMs: number, notes: readonly string[]): void {
+    const changes = describeChanges(before.monitoring, after.monitoring);
+    const [dateMs, held, released] = [dateOf(after) ?? 0, this.#held, this.#released];
+    this.#released = null;
+    const allNotes = [...(released === null ? [] : [waitText(released, timeMs)]), ...notes];
+    if (dateOf(before) !== dateMs) {
+      const isRecent = this.#newest?.dateMs === dateMs && timeMs - this.#newest.timeMs < SAME_MOMENT_MS;
+      if (isRecent && released === null && this.#unlogged(changes, dateMs).length === 0) return;
+      this.#logApplied({ changes, user: after.crConfig.stats.tm_user ?? '' }, dateMs, timeMs, allNotes);
+    } else if (held !== null)
+      this.#logStatuses(changes, held.dateMs, 'only its statuses; the rest is held back', timeMs);
+    else if (changes.length > 0)
+      this.#logApplied({ changes, user: '' }, dateMs, timeMs, ['changed without a new date', ...allNotes]);
+  }
+
+  #unlogged(changes: readonly string[], dateMs: number): readonly string[] {
+    return changes.filter((line) => !this.entryOf(dateMs)?.changes.includes(line));
+  }
+
+  #logApplied(entry: SnapshotEntry, dateMs: number, timeMs: number, notes: readonly string[]): void {
+    const { changes, user } = entry;
+    this.#newest = { dateMs, timeMs, entry };
+    this.#log('applied', dateMs, timeMs, {
+      reason: summaryOf(changes) || 'no change that affects monitoring',
+      details: detailsOf(changes, [...(user === '' ? [] : [`taken by ${user}`]), ...notes]),
+    });
+  }
+
+  #logStatuses(changes: readonly string[], dateMs: number | null, note: string, timeMs: number): void {
+    if (changes.length === 0) return;
+    const text = { reason: summaryOf([...changes, note]), details: detailsOf(changes, [note]) };
+    this.#log('applied', dateMs, timeMs, text);
+  }
+
+  #log(kind: ChangeKind, dateMs: number | null, timeMs: number, text: Text): void {
+    this.#add({ timeMs, subject: 'snapshot', name: dateText(dateMs), cachegroup: null, kind, ...text });
+  }
+}
+
+function detailsOf(changes: readonly string[], notes: readonly string[] = []): string[] {
+  const room = MAX_LINES - notes.length;
+  const shown =
+    changes.length <= room
+      ? changes
+      : [...changes.slice(0, room - 1), `and ${plural(changes.length - room + 1, 'more change')}`];
+  return [...shown, ...notes].map((line) => oneLine(line));
+}
+
+/** A text that is too long for the reason goes into the details too. */
+const textOf = (text: string): Text => ({
+  reason: oneLine(text),
+  ...(text.length > MAX_LINE_LENGTH && { details: detailsOf(text.split('; ')) }),
+});
+
+/** Moves the request behind its error, because tables show only the start of a reason. */
+const causeFirst = (error: string): string =>
+  error.replace(/^(?:with API \S+ )?([A-Z]+ \S+): (.*?)(?=; with API |$)/s, '$2 ($1)');
+
+function rejectionText({ kind, reason, untilMs }: RejectedSnapshot): string {
+  if (kind === 'refused') return causeFirst(reason);
+  return `${reason}; held back until ${untilMs === null ? 'Traffic Ops is corrected' : dateText(untilMs)}`;
+}
+
+const waitText = ({ kind, sinceMs }: RejectedSnapshot, nowMs: number): string =>
+  `${kind === 'held' ? 'held back' : 'refused'} for ${durationText(nowMs - sinceMs)}`;

@@ -1,0 +1,210 @@
+/** Describes what a snapshot changes. Time is linear in the size of the CDN, and the output is bounded. */
+import { getOrCreate } from '../../../common/maps.ts';
+import type {
+  CacheServer,
+  DeliveryService,
+  MonitoringConfig,
+  MonitorServer,
+  NetworkInterface,
+  Profile,
+} from '../../../common/traffic-ops/monitoring.ts';
+import {
+  CACHEGROUPS_PREFIX,
+  MONITOR_PARAMETERS,
+  SITE_PREFIX,
+} from '../../../common/traffic-ops/parameters.ts';
+import { oneLine, plural, someNames } from './texts.ts';
+
+/** The settings of one thing, keyed by their names for people. Undefined means that it is not set. */
+type Values = Readonly<Record<string, unknown>>;
+
+/** A changed setting, and everything that has the same change. */
+interface Edit {
+  readonly setting: string;
+  /** Such as `: 1 → 2`. */
+  readonly change: string;
+  readonly names: string[];
+}
+
+/** Limits the lines of one kind, so that they cannot push out the other kinds. */
+const MAX_LINES_PER_KIND = 5;
+const MAX_VALUE_LENGTH = 60;
+
+/** URLs may hold credentials, even in their query, so their values are never shown. */
+const isSecret = (setting: string): boolean => setting.endsWith('.url') || setting.startsWith(SITE_PREFIX);
+
+/** Returns one line per change, with those first that are most likely to take caches down. */
+export function describeChanges(before: MonitoringConfig, after: MonitoringConfig): string[] {
+  if (before === after) return [];
+  const users = Map.groupBy(after.caches.values(), ({ profile }) => profile as string);
+  const profiles = new Map([...after.profiles].filter(([name]) => users.has(name)));
+  const inProfiles = (names: readonly string[]): string => {
+    const caches = names.reduce((sum, name) => sum + (users.get(name)?.length ?? 0), 0);
+    return ` in ${names.length === 1 ? 'profile' : 'profiles'} ${someNames(names)} (${plural(caches, 'cache')})`;
+  };
+  const lost = [...before.profiles.keys()].filter((name) => users.has(name) && !profiles.has(name));
+  const parameters = (config: MonitoringConfig) => new Map([['', config]]);
+  const [caches, services] = [named('cache'), named('delivery service')];
+  return [
+    ...linesOf(editsOf(before.profiles, profiles, thresholdsOf), inProfiles),
+    ...linesOf(
+      editsOf(before.caches, after.caches, ({ status }) => ({ status })),
+      caches,
+    ),
+    // Traffic Ops omits OFFLINE caches, so the two cannot be told apart.
+    ...membership('cache', before.caches, after.caches, 'removed or set OFFLINE'),
+    ...(lost.length === 0 ? [] : [`all parameters removed${inProfiles(lost)}`]),
+    ...linesOf(editsOf(before.profiles, profiles, profileValues), inProfiles),
+    ...linesOf(editsOf(before.caches, after.caches, cacheValues), caches),
+    ...linesOf(editsOf(parameters(before), parameters(after), monitorParameters), () => ''),
+    ...linesOf(editsOf(before.deliveryServices, after.deliveryServices, serviceValues), services),
+    ...membership('delivery service', before.deliveryServices, after.deliveryServices),
+    ...membership('monitor', before.monitors, after.monitors),
+    ...linesOf(editsOf(before.monitors, after.monitors, monitorValues), named('monitor')),
+    ...linesOf(reassignments(before, after), caches),
+    ...linesOf(
+      editsOf(before.topologies, after.topologies, (nodes) => ({ cachegroups: listText(nodes) })),
+      (names) => ` in topology ${someNames(names)}`,
+    ),
+    ...linesOf(
+      editsOf(before.cachegroups, after.cachegroups, (at) => ({
+        position: `${at.latitude}, ${at.longitude}`,
+      })),
+      named('cachegroup'),
+    ),
+  ].map((line) => oneLine(line));
+}
+
+const named =
+  (noun: string) =>
+  (names: readonly string[]): string =>
+    names.length === 1
+      ? ` for ${noun} ${names[0]}`
+      : ` for ${plural(names.length, noun)}: ${someNames(names)}`;
+
+function membership(
+  noun: string,
+  before: ReadonlyMap<string, unknown>,
+  after: ReadonlyMap<string, unknown>,
+  removed = 'removed',
+): string[] {
+  const line = (verb: string, from: typeof before, other: typeof before): string[] => {
+    const names = [...from.keys()].filter((name) => !other.has(name));
+    return names.length === 0 ? [] : [`${plural(names.length, noun)} ${verb}: ${someNames(names)}`];
+  };
+  return [...line(removed, before, after), ...line('added', after, before)];
+}
+
+/** Compares the things that are in both maps. */
+function editsOf<Thing>(
+  before: ReadonlyMap<string, Thing>,
+  after: ReadonlyMap<string, Thing>,
+  valuesOf: (thing: Thing) => Values,
+): Edit[] {
+  const edits = new Map<string, Edit>();
+  for (const [name, thing] of after) {
+    const old = before.get(name);
+    if (old === undefined || old === thing) continue;
+    const [was, is] = [valuesOf(old), valuesOf(thing)];
+    for (const setting of Object.keys({ ...was, ...is })) {
+      if (was[setting] === is[setting]) continue;
+      const change = changeText(setting, was[setting], is[setting]);
+      getOrCreate(edits, setting + change, (): Edit => ({ setting, change, names: [] })).names.push(name);
+    }
+  }
+  return [...edits.values()];
+}
+
+function changeText(setting: string, was: unknown, is: unknown): string {
+  const [from, to] = [was, is].map((value) => String(value ?? 'none'));
+  if (!isSecret(setting) && `${from}${to}`.length <= 2 * MAX_VALUE_LENGTH) return `: ${from} → ${to}`;
+  return was === undefined ? ' added' : is === undefined ? ' removed' : ' changed';
+}
+
+/** Lists the edits that affect the most things, and sums up the rest in one line. */
+function linesOf(edits: readonly Edit[], where: (names: readonly string[]) => string): string[] {
+  const sorted = edits.toSorted((a, b) => b.names.length - a.names.length);
+  const shown = sorted.length > MAX_LINES_PER_KIND ? sorted.slice(0, MAX_LINES_PER_KIND - 1) : sorted;
+  const lines = shown.map(({ setting, change, names }) => setting + change + where(names));
+  const rest = sorted.slice(shown.length);
+  if (rest.length === 0) return lines;
+  const settings = [...new Set(rest.map(({ setting }) => setting))];
+  return [
+    ...lines,
+    `${someNames(settings)} changed${where([...new Set(rest.flatMap(({ names }) => names))])}`,
+  ];
+}
+
+const listText = (items: readonly string[]): string | undefined => items.toSorted().join(', ') || undefined;
+
+const thresholdsOf = ({ thresholds }: Profile): Values =>
+  Object.fromEntries(
+    thresholds.map(({ stat, comparator, value }) => [`threshold ${stat}`, comparator + value]),
+  );
+
+const profileValues = (profile: Profile): Values => ({
+  'health.polling.url': profile.pollingUrl || undefined,
+  'credentials of health.polling.url': profile.pollingAuthorization,
+  'health.service.url': profile.service?.url,
+  'credentials of health.service.url': profile.service?.authorization,
+  'health.polling.format': profile.pollingFormat || undefined,
+  'health.polling.type': profile.pollingType || undefined,
+  'health.connection.timeout': profile.connectionTimeoutMs || undefined,
+  'history.count': profile.historyCount || undefined,
+  ...Object.fromEntries(
+    Object.entries(profile.protection ?? {}).map(([name, value]) => [
+      name,
+      typeof value === 'string' ? value : JSON.stringify(value),
+    ]),
+  ),
+});
+
+function cacheValues({ profile, cachegroup, type, fqdn, port, httpsPort, interfaces }: CacheServer): Values {
+  const each = (texts: (one: NetworkInterface) => string[]) => listText(interfaces.flatMap(texts));
+  return {
+    ...{ profile, cachegroup, type, 'host name': fqdn, port, 'HTTPS port': httpsPort || undefined },
+    'service addresses': each(({ addresses }) =>
+      addresses.flatMap(({ address, serviceAddress }) => (serviceAddress ? [address] : [])),
+    ),
+    'monitored interfaces': each(({ name, monitor }) => (monitor ? [name] : [])),
+    maxBandwidth: each(({ name, maxBandwidth }) => (maxBandwidth ? [`${name} ${maxBandwidth} kbps`] : [])),
+  };
+}
+
+/** Returns only the parameters that monitors read. The others are not ours to show. */
+function monitorParameters({ parameters }: MonitoringConfig): Values {
+  const isRead = (name: string): boolean =>
+    MONITOR_PARAMETERS.some((known) => known === name) ||
+    [CACHEGROUPS_PREFIX, SITE_PREFIX].some((prefix) => name.startsWith(prefix));
+  return Object.fromEntries([...parameters].filter(([name]) => isRead(name)));
+}
+
+const serviceValues = (service: DeliveryService): Values => ({
+  'threshold total kbps': service.totalKbpsThreshold || undefined,
+  'threshold total tps': service.totalTpsThreshold || undefined,
+  status: service.status || undefined,
+  type: service.type || undefined,
+  topology: service.topology || undefined,
+  'host regexes': listText(service.hostRegexes),
+});
+
+const monitorValues = ({ status, cachegroup, fqdn, port, ip, ip6 }: MonitorServer): Values => ({
+  ...{ status, cachegroup, 'host name': fqdn, port },
+  addresses: listText([ip, ip6].filter((address) => address !== '')),
+});
+
+/** Many caches share one long list of delivery services, so each pair of lists is compared once. */
+function reassignments(before: MonitoringConfig, after: MonitoringConfig): Edit[] {
+  type List = readonly string[];
+  const compared = new Map<List, Map<List, boolean>>();
+  const isSame = (was: List, is: List): boolean =>
+    was.length === is.length &&
+    (was.every((id, index) => id === is[index]) || listText(was) === listText(is));
+  const names: string[] = [];
+  for (const { name, deliveryServices: is } of after.caches.values()) {
+    const was = before.caches.get(name)?.deliveryServices ?? is;
+    const known = getOrCreate(compared, was, () => new Map<List, boolean>());
+    if (!getOrCreate(known, is, () => isSame(was, is))) names.push(name);
+  }
+  return names.length === 0 ? [] : [{ setting: 'assigned delivery services', change: ' changed', names }];
+}
