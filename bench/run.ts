@@ -1,4 +1,4 @@
-// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites operator memory ui] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites values operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
 import { measureFormats } from './format-cost.ts';
@@ -20,6 +20,7 @@ import {
 } from './shared-group.ts';
 import { measureSiteTraffic } from './site-traffic.ts';
 import { measureStatCost, STAT_WINDOW } from './stat-cost.ts';
+import { valueTraffic } from './value-traffic.ts';
 import { measureVerdictLatency } from './verdict-latency.ts';
 import { measureWebUi } from './web-ui.ts';
 
@@ -266,6 +267,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['overload', overload],
   ['share', sharedGroup],
   ['sites', siteTraffic],
+  ['values', valueTraffic],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
   ['ui', webUi],
@@ -281,6 +283,7 @@ const onRequest = [
   'overload',
   'share',
   'sites',
+  'values',
   'operator',
   'memory',
   'ui',

@@ -26,6 +26,8 @@ import { OpinionClient } from './second-opinions/opinion-client.ts';
 import type { CertificateFiles } from './sites/certificate-files.ts';
 import { Sites } from './sites/sites.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
+import { RemoteDetails } from './values/remote-details.ts';
+import { ValuesExchange } from './values/values-exchange.ts';
 import { CdnVerdicts, type CdnVerdictsOptions, TICK_MS } from './verdicts/cdn-verdicts.ts';
 import type { Report, ReportRequest } from './verdicts/report-format.ts';
 import type { VerdictsPlan } from './verdicts-plan.ts';
@@ -74,6 +76,8 @@ export class DistributedMode {
   readonly review: PollReview | null;
   /** The exchange of statistics, or null without stat polling and on a developer's monitor. */
   readonly exchange: StatisticsExchange | null;
+  readonly values: ValuesExchange;
+  readonly details: RemoteDetails;
   readonly #options: DistributedOptions;
   readonly #log: Log;
   readonly #groups: GroupPeering;
@@ -129,7 +133,7 @@ export class DistributedMode {
         return verdict && { ...verdict, lastPollMs };
       },
       onAnswer: (name, caches, timeMs) => {
-        if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) options.onOwnershipChange();
+        if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
       },
       onProgress: options.onProgress,
     });
@@ -164,9 +168,17 @@ export class DistributedMode {
             sitePem,
             log: logs.for('statistics'),
             hasGroupVerdict: (cache) => this.hasGroupVerdict(cache),
-            groupOf: (cache) => this.#groupOf(cache) ?? 'unknown',
+            groupOf: (cache) => this.groupOf(cache) ?? 'unknown',
           })
         : null;
+    const client = { userAgent, sitePem, now: monotonicNow };
+    this.values = new ValuesExchange({ ...client, self, isDeveloperMonitor, states, log });
+    this.details = new RemoteDetails({
+      ...client,
+      wallNow: Date.now,
+      cdn: () => this.verdicts.cdn,
+      pathsTo: (cache) => this.values.pathsTo(cache, this.#ownersOf(cache)),
+    });
   }
 
   async start(): Promise<void> {
@@ -198,6 +210,11 @@ export class DistributedMode {
       peerOptions,
     );
     this.exchange?.apply(document, peerOptions, parameters);
+    this.values.apply({
+      document,
+      site: sites?.split.own ?? null,
+      peerIntervalMs: parameters.peerIntervalMs,
+    });
   }
 
   /** Returns what the readiness gate waits for, or null. */
@@ -214,7 +231,7 @@ export class DistributedMode {
     await this.#groups.stop();
     await this.#opinions.stop();
     await this.sources.stop();
-    await this.exchange?.stop();
+    await Promise.all([this.exchange?.stop(), this.values.stop(), this.details.stop()]);
   }
 
   /** Updates the liveness of a member of this monitor's group. */
@@ -224,7 +241,7 @@ export class DistributedMode {
       ? 'is back: it polls its share of the caches again'
       : 'is down: the other members take over its caches';
     this.#log.info(`member ${peer} of this group ${change}`);
-    this.#options.onOwnershipChange();
+    this.#ownershipChanged();
   }
 
   /** Records the caches that a member of this monitor's group reports. */
@@ -232,7 +249,7 @@ export class DistributedMode {
     const group = this.#assignment?.document.group;
     if (group !== undefined && this.#groups.isOlder(name)) this.verdicts.receiveOlder(group, name, caches);
     if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
-      this.#options.onOwnershipChange();
+      this.#ownershipChanged();
   }
 
   /** The other groups, with their last answers. */
@@ -309,15 +326,23 @@ export class DistributedMode {
     );
     return {
       view: this.#sites?.addTo(view, nowMs) ?? view,
-      groupOf: ({ monitored }) => this.#groupOf(monitored.name),
+      groupOf: ({ monitored }) => this.groupOf(monitored.name),
     };
   }
 
   /** Returns the group that has to poll a cache, or null if the cache is unknown. */
-  #groupOf(cache: CacheName): GroupName | null {
+  groupOf(cache: CacheName): GroupName | null {
+    return this.#ownersOf(cache)[0] ?? null;
+  }
+
+  #ownersOf(cache: CacheName): readonly GroupName[] {
     const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
-    if (cachegroup === undefined) return null;
-    return this.ownership.responsibility?.groupsOf(cachegroup)[0] ?? null;
+    return cachegroup === undefined ? [] : (this.ownership.responsibility?.groupsOf(cachegroup) ?? []);
+  }
+
+  #ownershipChanged(): void {
+    this.values.pollSoon();
+    this.#options.onOwnershipChange();
   }
 
   /** Returns the report for the operator, or null if there is no assignment document yet. */
@@ -342,6 +367,7 @@ export class DistributedMode {
     const nowMs = Date.now();
     this.#groups.states.expire(monotonicNow(), nowMs);
     this.#sites?.logChanges(nowMs);
+    this.values.tick().catch(this.#options.onFault);
     if (this.isCutOff) return;
     const before = this.ownership.silentGroups;
     const { hasChanged, overdue } = this.ownership.tick(nowMs);
@@ -357,7 +383,7 @@ export class DistributedMode {
           `no monitor of group ${name} answers: this monitor polls its caches until one does`,
         );
     }
-    this.#options.onOwnershipChange();
+    this.#ownershipChanged();
   }
 }
 

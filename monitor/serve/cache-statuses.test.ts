@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { NO_VALUES } from '../distributed/values/cache-values.ts';
 import { parseStatusText } from '../health/status-text.ts';
 import { cacheServer, statesOf } from '../testing/configs.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
@@ -18,14 +19,17 @@ for (const isAvailable of [true, false]) {
       cause: parseStatusText(''),
     };
     states.receive(edge1, { verdict, lastPollMs: 1, from: 'apac', receivedMs: 2 });
+    const values = { ...NO_VALUES, loadAverage: 2.5, kbps: 9000, connections: 70, fastestKbps: 10_000 };
+    const status = JSON.parse([...cacheStatusParts(states.sorted, () => values)].join(''))['edge-1'];
     assert.deepEqual(
-      JSON.parse([...cacheStatusParts(states.sorted, () => 0)].join(''))['edge-1'].interfaces.bond0,
-      {
-        status: 'polled by apac',
-        status_poller: 'unknown',
-        bandwidth_kbps: 0,
-        available: isAvailable,
-      },
+      [status.load_average, status.bandwidth_kbps, status.bandwidth_capacity_kbps, status.connection_count],
+      [2.5, 9000, 10_000, 70],
     );
+    assert.deepEqual(status.interfaces.bond0, {
+      status: 'polled by apac',
+      status_poller: 'unknown',
+      bandwidth_kbps: 9000,
+      available: isAvailable,
+    });
   });
 }

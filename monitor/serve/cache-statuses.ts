@@ -1,4 +1,5 @@
 import type { NetworkInterface } from '../../common/traffic-ops/monitoring.ts';
+import type { CacheValues } from '../distributed/values/cache-values.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import { judgedBy } from '../health/cache-state.ts';
 import { float64, int64 } from '../health/go-numbers.ts';
@@ -7,28 +8,20 @@ import { interfaceVitals, type Vitals } from '../health/vitals.ts';
 import { objectParts } from './http/pieces.ts';
 import { type Marks, type MarksOf, NO_MARKS } from './protection-marks.ts';
 
-/**
- * Writes `/api/cache-statuses`.
- *
- * @param capacityKbps the capacity of a cache, from stat polls if they are on, otherwise from health polls
- */
+/** Writes `/api/cache-statuses`. As in the Go monitor, an unknown value is 0. */
 export const cacheStatusParts = (
   caches: readonly CacheState[],
-  capacityKbps: (state: CacheState) => number,
+  valuesOf: (state: CacheState) => CacheValues,
   marksOf: MarksOf = () => NO_MARKS,
 ): Iterable<string> =>
-  objectParts(caches, (state) => [
-    state.monitored.name,
-    cacheStatus(state, capacityKbps(state), marksOf(state)),
-  ]);
+  objectParts(caches, (state) => [state.monitored.name, cacheStatus(state, valuesOf(state), marksOf(state))]);
 
-function cacheStatus(state: CacheState, capacityKbps: number, marks: Marks): Record<string, unknown> {
+function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Record<string, unknown> {
   const { monitored, verdict } = state;
   const { health, stat } = state.polls;
-  const vitals = currentVitals(state);
   return {
     type: monitored.type === 'invalid' ? '' : monitored.type,
-    load_average: float64(vitals?.loadAverage ?? 0),
+    load_average: float64(values.loadAverage ?? 0),
     query_time_ms: Math.round(health.spanMs),
     health_time_ms: Math.round(health.goodDurationMs),
     stat_time_ms: Math.round(stat.goodDurationMs),
@@ -36,16 +29,16 @@ function cacheStatus(state: CacheState, capacityKbps: number, marks: Marks): Rec
     health_span_ms: Math.round(health.spanMs),
     status: shownStatusText(state, marks),
     status_poller: judgedBy(state) ?? 'unknown',
-    bandwidth_kbps: vitals?.kbpsOut ?? 0,
-    bandwidth_capacity_kbps: capacityKbps,
-    connection_count: int64(state.polls.connections),
+    bandwidth_kbps: values.kbps ?? 0,
+    bandwidth_capacity_kbps: values.fastestKbps,
+    connection_count: int64(values.connections ?? state.polls.connections),
     ipv4_available: verdict?.ipv4Available ?? false,
     ipv6_available: verdict?.ipv6Available ?? false,
     combined_available: verdict?.isAvailable ?? false,
     interfaces: Object.fromEntries(
       monitored.server.interfaces.map((networkInterface) => [
         networkInterface.name,
-        interfaceStatus(networkInterface, state),
+        interfaceStatus(networkInterface, state, values),
       ]),
     ),
   };
@@ -67,7 +60,11 @@ export interface InterfaceStatus {
   readonly available: boolean;
 }
 
-export function interfaceStatus(networkInterface: NetworkInterface, state: CacheState): InterfaceStatus {
+export function interfaceStatus(
+  networkInterface: NetworkInterface,
+  state: CacheState,
+  values: CacheValues,
+): InterfaceStatus {
   if (state.monitored.status === 'ONLINE') {
     return {
       status: 'available - server ONLINE',
@@ -80,7 +77,7 @@ export function interfaceStatus(networkInterface: NetworkInterface, state: Cache
     return {
       status: `polled by ${state.source.from}`,
       status_poller: 'unknown',
-      bandwidth_kbps: 0,
+      bandwidth_kbps: soleInterfaceKbps(networkInterface, state, values) ?? 0,
       available: state.verdict?.isAvailable ?? false,
     };
   }
@@ -96,6 +93,13 @@ export function interfaceStatus(networkInterface: NetworkInterface, state: Cache
     available: problem === null,
   };
 }
+
+/** Other monitors report only a cache's total traffic. That is an interface's if no other one is monitored. */
+export const soleInterfaceKbps = (
+  { monitor }: NetworkInterface,
+  { monitored }: CacheState,
+  { kbps }: CacheValues,
+): number | null => (monitor && monitored.monitoredInterfaces.length === 1 ? kbps : null);
 
 function interfaceProblem(
   { monitor, maxBandwidth }: NetworkInterface,

@@ -1,21 +1,31 @@
+import {
+  type CacheValues,
+  NO_VALUES,
+  ownValues,
+  prefersOwnValues,
+  withCapacityOf,
+} from '../distributed/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
-import { currentVitals } from './cache-statuses.ts';
 import type { Served } from './served.ts';
-import { ownCapacityKbps, reportedKbps } from './totals.ts';
+import { reportedKbps } from './totals.ts';
 
-/** The current measurements of a cache, whichever monitor polls it. A value is null if it is unknown. */
-export interface ShownValues {
-  readonly loadAverage: number | null;
-  readonly kbps: number | null;
-  /** The speed of the monitored interfaces, or 0 if it is unknown. It outlasts failed polls. */
-  readonly capacityKbps: number;
-}
+export type ShownValues = CacheValues;
 
+/** Returns the current measurements of a cache, whichever monitor polls it. */
 export function shownValues(served: Served, state: CacheState): ShownValues {
-  const vitals = currentVitals(state);
+  const { name } = state.monitored;
+  const { traffic } = served.statistics;
+  const own = ownValues(state);
+  // An ONLINE cache is no longer polled, but its last values would take a while to expire.
+  const received = (state.phase === 'online' ? null : served.groups?.values.of(name)) ?? NO_VALUES;
+  const isPolledHere = isPolledLocally(state);
+  const isOwn = isPolledHere && prefersOwnValues(state, received);
+  const values = isOwn ? withCapacityOf(own, received) : withCapacityOf(received, own);
   return {
-    loadAverage: vitals?.loadAverage ?? null,
-    kbps: isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : reportedKbps(served, state),
-    capacityKbps: ownCapacityKbps(state) || served.statistics.traffic.of(state.monitored.name).monitoredKbps,
+    ...values,
+    // With stat polling, the statistics are newer and not rounded, and earlier releases send them too.
+    kbps: (isPolledHere ? null : reportedKbps(served, state)) ?? values.kbps,
+    capacityKbps: values.capacityKbps || traffic.of(name).monitoredKbps,
+    fastestKbps: (served.settings().monitor.statPolling && traffic.capacityKbps(name)) || values.fastestKbps,
   };
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, deliveryServiceId, monitorName, profileName } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
+import { ownValues } from '../distributed/values/cache-values.ts';
 import { EventRing } from '../health/events.ts';
 import { PEERS, PeerStates } from '../peers/peer-states.ts';
 import { answered, answerOf, failed } from '../peers/testing/answers.ts';
@@ -79,7 +80,7 @@ describe('the counts', () => {
 });
 
 describe('cache-statuses', () => {
-  const written = JSON.parse(cacheStatuses(fiveCaches(), ({ polls }) => polls.capacityKbps));
+  const written = JSON.parse(cacheStatuses(fiveCaches(), ownValues));
 
   it('has all fields of a cache that is up, in this order', () => {
     assert.equal(
@@ -130,9 +131,7 @@ describe('cache-statuses', () => {
     const states = statesOf({ caches: [cacheServer('edge-1', { interfaces, type: 'WHAT' })] });
     recordGood(states, 'edge-1', T);
     recordGood(states, 'edge-1', T + 2000, 2_000_000n);
-    const { type, interfaces: published } = JSON.parse(
-      cacheStatuses(states.sorted, ({ polls }) => polls.capacityKbps),
-    )['edge-1'];
+    const { type, interfaces: published } = JSON.parse(cacheStatuses(states.sorted, ownValues))['edge-1'];
     assert.equal(type, '');
     assert.deepEqual(
       Object.entries<{ status: string; available: boolean }>(published).map(

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { ownValues } from '../distributed/values/cache-values.ts';
 import { errorsText, holdText } from '../health/hold.ts';
 import { parseStatusText } from '../health/status-text.ts';
 import { CdnHistory } from '../history/cdn-history.ts';
@@ -14,6 +15,7 @@ import { type MarksOf, marksOf } from './protection-marks.ts';
 import { NOW_MS } from './testing/monitor-state.ts';
 import { type CacheTableSource, cacheDetail, cacheTable } from './web-ui/caches.ts';
 import { countCaches } from './web-ui/overview.ts';
+import type { Usage } from './web-ui/usage.ts';
 
 const FULL = 'loadavg too high (30.00 > 25.00)';
 const KEPT = `REPORTED - kept available: only 2 of 4 caches pass their thresholds; ${FULL}`;
@@ -48,8 +50,7 @@ function cachegroup(reasons: readonly string[], parameters: Readonly<Record<stri
     isAvailable: ({ monitored }) => states.combined.get(monitored.name)?.isAvailable ?? false,
     marksOf: marks,
     sinceOf: () => null,
-    capacityKbps: () => 0,
-    reportedKbps: () => null,
+    valuesOf: ownValues,
   };
   return { states, report, found, source };
 }
@@ -89,7 +90,7 @@ describe('a kept cache', () => {
     ]));
 
   it('says so in /api/cache-statuses', () => {
-    const { e0, e1 } = JSON.parse([...cacheStatusParts(source.caches, () => 0, source.marksOf)].join(''));
+    const { e0, e1 } = JSON.parse([...cacheStatusParts(source.caches, ownValues, source.marksOf)].join(''));
     assert.deepEqual([e0.status, e1.status], [KEPT, 'REPORTED - connection refused']);
   });
 
@@ -142,7 +143,13 @@ describe('held caches and outliers', () => {
       'tm_outlier_cache_error_ratio e1 cg-1 0.425',
       'tm_outlier_cache_error_ratio e2 cg-1 0.3333',
     ]);
-    const others = { isDisputed: () => false, bandwidthKbps: 0, capacityKbps: 0, nowMs: NOW_MS };
+    const others = {
+      isDisputed: () => false,
+      bandwidthKbps: 0,
+      capacityKbps: 0,
+      usage: {} as Usage,
+      nowMs: NOW_MS,
+    };
     assert.deepEqual(countCaches({ ...source, ...others }).protection, { kept: 0, held: 2, outliers: 2 });
   });
 

@@ -7,11 +7,13 @@ import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
+import { shownValues } from './cache-values.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
 import { type CrStatesView, CrStatesWriter } from './cr-states.ts';
 import { crStatesViews } from './cr-states-views.ts';
 import { observationsReply } from './distributed/observations.ts';
 import { secondOpinionReply } from './distributed/second-opinion.ts';
+import { valuesRoutes } from './distributed/values-routes.ts';
 import { eventLog } from './events.ts';
 import type { Route } from './http/app.ts';
 import {
@@ -33,7 +35,6 @@ import type { Served } from './served.ts';
 import { servedCache } from './statistics/cache-document.ts';
 import { type StatisticsServed, siteStatisticsRoute, statisticsRoutes } from './statistics/routes.ts';
 import { availableCount, cacheCount, downCount, sharedValues } from './totals.ts';
-import { siteHistoryRoutes } from './web-ui/history-routes.ts';
 import { webUiRoutes } from './web-ui/routes.ts';
 
 const GROUPS_SETTLE_MS = 1000;
@@ -44,10 +45,10 @@ export function createRoutes(served: Served): readonly Route[] {
   const boot = identity.startedMs.toString(36);
   const settleMs = (): number => served.settings().monitor.healthFlushIntervalMs;
   /** Caches a body until the state of a cache changes. */
-  const stateBody = (build: BodySource['build']): CachedResponse => {
+  const stateBody = (build: BodySource['build'], revision = () => states.revision): CachedResponse => {
     // Thresholds can change a delivery service without a new verdict, but never without an event.
     const urgent = (): number => states.verdictRevision + combined.revision + served.events.revision;
-    return new CachedResponse({ urgent, revision: () => states.revision, build, settleMs, boot });
+    return new CachedResponse({ urgent, revision, build, settleMs, boot });
   };
   const values = sharedValues(served);
   const crStatesBody = (view: CrStatesView): CachedResponse => {
@@ -58,10 +59,16 @@ export function createRoutes(served: Served): readonly Route[] {
   const [all, raw, local] = [crStatesBody(views.all), crStatesBody(views.raw), crStatesBody(views.local)];
   const crStates = (query: Query): ResponseBody =>
     (query.has('raw') ? raw : query.has('local') && served.groups !== null ? local : all).current();
-  const statusesBody = stateBody(() =>
-    encodeInSlices(
-      cacheStatusParts(states.configured, values.goCapacityOf, (state) => marksOf(served, state)),
-    ),
+  const statusesBody = stateBody(
+    () =>
+      encodeInSlices(
+        cacheStatusParts(
+          states.configured,
+          (state) => shownValues(served, state),
+          (state) => marksOf(served, state),
+        ),
+      ),
+    () => states.revision + (served.groups?.values.revision ?? 0),
   );
   const events = new CachedResponse({
     urgent: () => served.events.revision,
@@ -160,6 +167,7 @@ export function createRoutes(served: Served): readonly Route[] {
       isUngated: true,
       answer: ({ query }) => observationsReply(query, served.groups),
     },
+    ...valuesRoutes(served, 'main'),
     ...webUiRoutes(served, values),
   ];
 }
@@ -173,7 +181,7 @@ export const createSiteRoutes = (served: Served): readonly Route[] => [
     answer: ({ query }) => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } }),
   },
   siteStatisticsRoute(statisticsOf(served)),
-  ...siteHistoryRoutes(served),
+  ...valuesRoutes(served, 'site'),
 ];
 
 const statisticsOf = (served: Served): StatisticsServed => ({

@@ -5,6 +5,8 @@ import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Settings } from '../config/settings.ts';
 import type { RemotePollResult } from '../distributed/second-opinions/opinion-format.ts';
 import type { OtherMonitors } from '../distributed/statistics-format.ts';
+import type { RemoteDetails } from '../distributed/values/remote-details.ts';
+import type { ValuesExchange } from '../distributed/values/values-exchange.ts';
 import type { Report, ReportRequest } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
@@ -45,6 +47,11 @@ export interface ServedGroups extends GroupVerdicts {
   isUnknown(cache: CacheName): boolean;
   /** Returns the observations that another monitor asks for, or null until there is a plan. */
   report(request: ReportRequest): Report | null;
+  /** Returns the group that has to poll a cache, or null if the cache is unknown. */
+  groupOf(cache: CacheName): GroupName | null;
+  /** Load, traffic and capacity of the caches that other monitors poll. */
+  readonly values: Pick<ValuesExchange, 'revision' | 'self' | 'of' | 'pollerOf' | 'groupOf' | 'write'>;
+  readonly details: Pick<RemoteDetails, 'fetch'>;
 }
 
 /** Polls caches on behalf of other groups. */

@@ -4,11 +4,13 @@ import { cacheName } from '../../common/ids.ts';
 import { CacheTraffic } from '../stats/cache-traffic.ts';
 import { readReportLine } from '../stats/report-lines.ts';
 import { cacheServer, networkInterface, recordGood, sample, settings } from '../testing/configs.ts';
+import { shownValues } from './cache-values.ts';
 import { metricValues } from './metrics/values.ts';
 import type { Served } from './served.ts';
 import { monitorOf } from './testing/monitor-state.ts';
 import { sharedValues } from './totals.ts';
 
+const shown = (served: Served) => served.states.sorted.map((state) => shownValues(served, state))[0];
 const cache = cacheName('edge-1');
 const at = { cache, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 } as const;
 
@@ -28,29 +30,30 @@ it("capacity counts the monitored interfaces, except on Go's routes", () => {
     states,
     statistics: { traffic: new CacheTraffic() },
     settings: () => settings({}, { statPolling: false }),
-  };
-  const values = sharedValues(served as unknown as Served);
-  assert.deepEqual(states.sorted.map(values.capacityOf), [20_000_000]);
+  } as unknown as Served;
+  const values = sharedValues(served);
+  assert.equal(shown(served)?.capacityKbps, 20_000_000);
   assert.equal(values.capacityKbps(), 20_000_000);
   assert.equal([...metricValues(readState()).tm_cachegroup_bandwidth_capacity_kbps][0]?.value, 20_000_000);
-  assert.deepEqual(states.sorted.map(values.goCapacityOf), [100_000_000]);
+  assert.equal(shown(served)?.fastestKbps, 100_000_000);
   assert.equal(values.goCapacityKbps(), '100000000');
 });
 
 it("the capacity of another monitor's cache comes from its report, also from an older version", () => {
   const { states } = monitorOf([cacheServer(cache)]);
   const traffic = new CacheTraffic();
-  const values = sharedValues({
+  const served = {
     states,
     statistics: { traffic },
     settings: () => settings(),
-  } as unknown as Served);
+  } as unknown as Served;
+  const values = sharedValues(served);
   for (const [added, kbps] of [
     ['', 100],
     [',20', 20],
   ] as const) {
     traffic.receive(cache, readReportLine(`["edge-1","tm-2",0,true,0,100,{}${added}]`, 0, 0));
-    assert.deepEqual([states.sorted.map(values.capacityOf), values.capacityKbps()], [[kbps], kbps]);
+    assert.deepEqual([shown(served)?.capacityKbps, values.capacityKbps()], [kbps, kbps]);
     assert.equal(values.goCapacityKbps(), '100');
   }
 });

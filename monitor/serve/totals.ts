@@ -18,14 +18,8 @@ export function sharedValues({ states, combined, statistics, settings }: Served)
     isAvailable: ({ monitored }: CacheState): boolean => combined.get(monitored.name)?.isAvailable ?? false,
     bandwidthKbps: (): string =>
       hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted),
-    capacityOf: (state: CacheState): number =>
-      state.polls.health.vitals === null
-        ? traffic.of(state.monitored.name).monitoredKbps
-        : ownCapacityKbps(state),
     capacityKbps: (): number =>
       hasStatPolling() ? traffic.totalMonitoredKbps : sum(states.sorted, ownCapacityKbps),
-    goCapacityOf: ({ monitored, polls: { capacityKbps: byHealth } }: CacheState): number =>
-      hasStatPolling() ? traffic.capacityKbps(monitored.name) : byHealth,
     goCapacityKbps: (): string =>
       hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(states.sorted),
   };

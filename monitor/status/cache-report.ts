@@ -1,10 +1,18 @@
 /** Collects what `status CACHE` shows. `--json` prints the report, so its members are public. */
-import type { CacheDetail, CacheHistory, Change, HistoryPoll, Limit, MonitorVerdict } from '../ui/types.ts';
-import type { CacheStatus } from './cache-rows.ts';
+import type { Availability } from '../history/availability.ts';
+import type {
+  CacheDetail,
+  CacheTableDocument,
+  Change,
+  HistoryPoll,
+  Limit,
+  MonitorGroups,
+  MonitorVerdict,
+} from '../ui/types.ts';
+import { type CacheStatus, type FamilyFailures, readCaches } from './cache-rows.ts';
 import { type MonitorStatus, readMonitor, readTable } from './cdn-report.ts';
 import { EXIT, StatusError } from './exit-codes.ts';
 import type { MonitorClient } from './monitor-client.ts';
-import { findPollingMonitor, type PollingMonitor, readDetail } from './polling-monitor.ts';
 import { suggest } from './suggestions.ts';
 
 const MAX_POLLS = 10;
@@ -21,55 +29,64 @@ export interface CacheReport {
   /** Newest first, like `changes`. */
   readonly polls: readonly HistoryPoll[];
   readonly changes: readonly Pick<Change, 'timeMs' | 'kind' | 'reason'>[];
+  /** Null if the monitor keeps none. */
+  readonly availability: Readonly<Record<'day' | 'week', Availability>> | null;
   /** The parts of the report that are missing, and why. */
   readonly notes: readonly string[];
 }
 
-/**
- * @param othersMs the time that other monitors get to answer
- * @throws {StatusError} if the monitor does not answer, or the cache does not exist
- */
-export async function readCacheReport(
-  client: MonitorClient,
-  given: string,
-  othersMs: number,
-): Promise<CacheReport> {
+/** Earlier releases lack these members of `/api/cache`. */
+interface Detail extends Omit<CacheDetail, 'polledBy' | 'pollerError'> {
+  readonly polledBy?: { readonly monitor: string } | null;
+  readonly pollerError?: string | null;
+  readonly pollerVerdicts?: readonly MonitorVerdict[];
+  readonly familyFailures?: FamilyFailures;
+}
+
+/** @throws {StatusError} if the monitor does not answer, or the cache does not exist */
+export async function readCacheReport(client: MonitorClient, given: string): Promise<CacheReport> {
   const { monitor, groups } = await readMonitor(client);
-  const row = await findCache(client, given, monitor);
+  const { row, table } = await findCache(client, given, monitor);
   const name = encodeURIComponent(row.name);
   const notes: string[] = [];
   const missing = (what: string) => (error: Error) => void notes.push(`no ${what}: ${error.message}`);
-  const [detail, log] = await Promise.all([
-    readDetail(client, row.name),
+  const [detail, history, log] = await Promise.all([
+    client.read<Detail>(`api/cache?name=${name}`, 'isPolledHere'),
+    client
+      .read<{ polls: HistoryPoll[]; availability?: CacheReport['availability'] }>(
+        `api/cache-history?cache=${name}`,
+        'polls',
+      )
+      .catch(missing('polls')),
     client
       .read<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_CHANGES}&cache=${name}`, 'changes')
       .catch(missing('changes')),
   ]);
-  const here: PollingMonitor = { name: monitor.name, client, detail };
-  const isPolled = groups.mode === 'distributed' && /^(REPORTED|ADMIN_DOWN)$/i.test(row.status);
-  const found = detail.isPolledHere
-    ? here
-    : isPolled
-      ? await findPollingMonitor(client, detail, groups, othersMs)
-      : null;
-  if (typeof found === 'string') notes.push(found);
-  const poller = typeof found === 'string' ? null : found;
-  const source = poller ?? here;
-  const [history, cache] = await Promise.all([
-    poller?.client.read<CacheHistory>(`api/cache-history?cache=${name}`, 'polls').catch(missing('polls')),
-    source === here ? row : withFamilyFailure(row, source.client),
-  ]);
-  const { fqdn, profile, hasIpv4, hasIpv6 } = detail;
+  const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError } = detail;
+  const isPolledElsewhere =
+    !isPolledHere && groups.mode === 'distributed' && /^(REPORTED|ADMIN_DOWN)$/i.test(row.status);
+  if (pollerError) notes.push(pollerError);
+  else if (isPolledElsewhere && polledBy === undefined) notes.push(olderMonitorNote(row, groups));
+  const measuredBy = isPolledHere ? monitor.name : pollerError ? null : (polledBy?.monitor ?? null);
+  const cache = readCaches(table, detail.familyFailures).find((one) => one.name === row.name) ?? row;
   return {
     monitor,
     cache: { ...cache, fqdn, profile, hasIpv4, hasIpv6 },
-    measuredBy: poller?.name ?? null,
-    limits: source.detail.limits ?? source.detail.thresholds.map(withoutValue),
-    verdicts: verdictsOf([here, source]),
-    polls: history?.polls.slice(-MAX_POLLS).reverse() ?? [],
+    measuredBy,
+    limits: detail.limits ?? detail.thresholds.map(withoutValue),
+    verdicts: verdictsOf(monitor.name, detail),
+    polls: measuredBy === null ? [] : (history?.polls.slice(-MAX_POLLS).reverse() ?? []),
     changes: log?.changes.map(({ timeMs, kind, reason }) => ({ timeMs, kind, reason })) ?? [],
+    availability: history?.availability ?? null,
     notes,
   };
+}
+
+function olderMonitorNote({ cachegroup }: CacheStatus, { groups }: MonitorGroups): string {
+  const owners = groups
+    .filter(({ cachegroups }) => cachegroups.includes(cachegroup))
+    .map(({ site, name }) => `${site ? 'site' : 'group'} ${name}`);
+  return `this release of the monitor has values and polls only for the caches that it polls; run this command on a monitor of ${owners.join(' or ') || 'another group'}`;
 }
 
 /** Letter case counts only if it tells two caches apart. */
@@ -77,12 +94,13 @@ async function findCache(
   client: MonitorClient,
   given: string,
   { name, cdn, notReady }: MonitorStatus,
-): Promise<CacheStatus> {
-  const rows = await readTable(client, `?name=${encodeURIComponent(given)}`);
+): Promise<{ row: CacheStatus; table: CacheTableDocument }> {
+  const table = await client.read<CacheTableDocument>(`api/caches?name=${encodeURIComponent(given)}`, 'rows');
+  const rows = readCaches(table);
   const found =
     rows.find((row) => row.name === given) ??
     rows.find((row) => row.name.toLowerCase() === given.toLowerCase());
-  if (found !== undefined) return found;
+  if (found !== undefined) return { row: found, table };
   const names = (await readTable(client)).map((row) => row.name);
   if (names.length === 0 && notReady !== null)
     throw new StatusError(
@@ -97,28 +115,20 @@ async function findCache(
   throw new StatusError(EXIT.usage, `CDN ${cdn} has no cache "${given}"; ${advice}`);
 }
 
-/** Only a monitor that polls the cache knows since when and why it is down over one IP family. */
-async function withFamilyFailure(row: CacheStatus, poller: MonitorClient): Promise<CacheStatus> {
-  if (!row.flags.some((flag) => flag === 'ipv4-down' || flag === 'ipv6-down')) return row;
-  // The row is right without this.
-  const rows = await readTable(poller, `?name=${encodeURIComponent(row.name)}`).catch(() => []);
-  return rows.find(({ name, flags }) => name === row.name && `${flags}` === `${row.flags}`) ?? row;
-}
-
-/** Lists each monitor once. What it says itself takes precedence over what its peers have heard from it. */
-function verdictsOf(asked: readonly PollingMonitor[]): CacheReport['verdicts'] {
+/** Lists each monitor once. What the poller says itself takes precedence over what its peers have heard from it. */
+function verdictsOf(name: string, { own, peers = [], pollerVerdicts = [] }: Detail): CacheReport['verdicts'] {
   const all = [
-    ...asked.map(({ name, detail: { own } }) => ({
+    {
       name,
       isAvailable: own?.isAvailable ?? null,
       ipv4Available: own?.ipv4Available ?? null,
       ipv6Available: own?.ipv6Available ?? null,
       reason: own?.reason ?? 'no verdict',
       from: own?.from ?? null,
-    })),
-    ...asked.flatMap(({ detail }) => detail.peers ?? []).map((peer) => ({ ...peer, from: null })),
+    },
+    ...[...pollerVerdicts, ...peers].map((other) => ({ ...other, from: null })),
   ];
-  return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
+  return all.filter((one, index) => all.findIndex((other) => other.name === one.name) === index);
 }
 
 const withoutValue = ({ stat, comparator, value }: CacheDetail['thresholds'][number]): Limit => ({

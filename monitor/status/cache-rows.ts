@@ -55,16 +55,22 @@ interface Row {
   readonly familyFailure?: FailedPolls | null;
 }
 
-/** Returns the caches of the table, in its order. */
-export function readCaches({
-  fields,
-  cachegroups,
-  rows,
-  disputed,
-}: CacheTableDocument): readonly CacheStatus[] {
+export type FamilyFailures = Readonly<Record<'ipv4' | 'ipv6', FailedPolls | null>>;
+
+/**
+ * Returns the caches of the table, in its order.
+ *
+ * @param failures those of a single cache that the caller wants. Its row has them only if this monitor polls it.
+ */
+export function readCaches(
+  { fields, cachegroups, rows, disputed }: CacheTableDocument,
+  failures?: FamilyFailures,
+): readonly CacheStatus[] {
   const disputedNames = new Set(disputed);
   return rows.map((cells) => {
-    const row = Object.fromEntries(fields.map((field, index) => [field, cells[index]])) as unknown as Row;
+    const listed = Object.fromEntries(fields.map((field, index) => [field, cells[index]])) as unknown as Row;
+    const row =
+      failures && listed.downFamily ? { ...listed, familyFailure: failures[listed.downFamily] } : listed;
     const { name, type, status } = row;
     const state = stateOf(row);
     const has: Readonly<Record<Flag, boolean>> = {

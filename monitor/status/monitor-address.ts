@@ -55,8 +55,7 @@ export async function findMonitor(
 }
 
 /** Returns `host:port` for a URL. */
-export const authorityOf = (host: string, port: number): string =>
-  `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+const authorityOf = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
 /** The address that reaches a listener on all addresses. */
 const LOOPBACK: ReadonlyMap<string | undefined, string> = new Map([

@@ -1,4 +1,5 @@
 /** Writes the reports as lines for people. Scripts use `--json`, so the layout may change. */
+import type { Availability } from '../history/availability.ts';
 import type { Limit } from '../ui/types.ts';
 import type { CacheReport } from './cache-report.ts';
 import { type CacheStatus, FLAGS } from './cache-rows.ts';
@@ -6,6 +7,7 @@ import type { CdnReport, MonitorStatus } from './cdn-report.ts';
 import { age, amount, table, utc } from './terminal.ts';
 
 const NONE = '-';
+const DAY_MS = 86_400_000;
 
 /** Returns the summary, and the table of the listed caches. */
 export function cdnLines(
@@ -39,7 +41,7 @@ export function cdnLines(
 
 /** Returns the details of one cache. */
 export function cacheLines(report: CacheReport): readonly string[] {
-  const { monitor, cache, measuredBy, limits, verdicts, polls, changes, notes } = report;
+  const { monitor, cache, measuredBy, limits, verdicts, polls, changes, availability, notes } = report;
   const { since } = cache;
   const measured = measuredBy === null ? '' : `, measured by ${measuredBy}`;
   const upOrDown = (isUp: boolean | null, exists = true): string =>
@@ -59,6 +61,12 @@ export function cacheLines(report: CacheReport): readonly string[] {
           : `${utc(since.timeMs)}${since.isLonger ? ' or earlier' : ''} (${age(since, monitor.nowMs)})`,
       ],
       ['Reason:', cache.state === 'out' ? outReason(cache) : cache.reason],
+      ...(availability === null
+        ? []
+        : [
+            ['Day:', availabilityText(availability.day, DAY_MS)],
+            ['Week:', availabilityText(availability.week, 7 * DAY_MS)],
+          ]),
       ...notes.map((note) => ['Note:', note]),
     ]),
     ...(limits.length === 0 ? ['', 'It has no thresholds.'] : []),
@@ -95,6 +103,18 @@ export function cacheLines(report: CacheReport): readonly string[] {
       changes.map(({ timeMs, kind, reason }) => [utc(timeMs), kind, brief(reason)]),
     ),
   ];
+}
+
+function availabilityText({ share, outages, downMs, watchedMs }: Availability, periodMs: number): string {
+  if (share === null) return 'no data';
+  const duration = (ms: number): string => age({ timeMs: 0, isLonger: false }, ms);
+  // Rounding down keeps a short outage from showing as 100 %.
+  const percent = amount(Math.floor(10_000 * share + 1e-9) / 100);
+  return [
+    `${percent} % available${watchedMs < 0.99 * periodMs ? ` in the ${duration(watchedMs)} on record` : ''}`,
+    outages === 0 ? 'no outages' : `${amount(outages)} ${outages === 1 ? 'outage' : 'outages'}`,
+    ...(downMs > 0 ? [`down for ${duration(downMs)}`] : []),
+  ].join(', ');
 }
 
 const notices = ({ name, notReady, warnings }: MonitorStatus): readonly string[] => [

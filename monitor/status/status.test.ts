@@ -81,18 +81,10 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of
 });
 
 describe('status of a cache', () => {
-  it('says where the values are if no monitor that polls the cache answers', async (t) => {
-    const { port } = await httpServer(t, (request) => request.socket.destroy());
-    const members = [{ name: 'tm-2', host: '127.0.0.1', port }];
+  it('says where the values are if the monitor is too old to fetch them', async (t) => {
     const groups = [
-      { name: 'emea', cachegroups: ['london'], members, reachable: false },
-      {
-        name: 'apac',
-        cachegroups: ['london'],
-        members: [{ ...members[0], name: 'url' }],
-        reachable: true,
-        site: true,
-      },
+      { name: 'emea', cachegroups: ['london'], reachable: false },
+      { name: 'apac', cachegroups: ['london'], reachable: true, site: true },
     ];
     const routes = {
       '/api/cache': { ...detail, isPolledHere: false },
@@ -100,11 +92,37 @@ describe('status of a cache', () => {
     };
     const { exitCode, stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('DEAD');
     assert.match(stdout, /^Warning: these monitor groups do not answer: emea$/m);
-    assert.match(
-      stdout,
-      /^Note: .*\(asked: tm-2\); run this command on a monitor of group emea or site apac$/m,
-    );
+    assert.match(stdout, /^Note: .*; run this command on a monitor of group emea or site apac$/m);
     assert.equal(exitCode, 1);
+  });
+
+  it("shows what the monitor has fetched from the cache's poller, or why it could not", async (t) => {
+    const fetched = {
+      ...{ ...detail, isPolledHere: false, polledBy: { monitor: 'tm-2' }, pollerError: null },
+      pollerVerdicts: [{ name: 'tm-2', isAvailable: true, reason: 'available' }],
+      familyFailures: { ipv4: null, ipv6: { timeMs: NOW_MS - 9000, isLonger: false, error: 'no route' } },
+    };
+    const report = async (cache: object) => {
+      const status = await statusAt(
+        t,
+        fakeMonitor([{ name: 'half', downFamily: 'ipv6' }], { '/api/cache': cache }),
+      );
+      return JSON.parse((await status('half', '--json')).stdout);
+    };
+    const { measuredBy, cache, verdicts } = await report(fetched);
+    assert.deepEqual([measuredBy, cache.since.timeMs, verdicts[1].name], ['tm-2', NOW_MS - 9000, 'tm-2']);
+    assert.match(cache.reason, /down over IPv6: no route$/);
+    const failed = await report({ ...fetched, pollerError: 'no answer' });
+    assert.deepEqual([failed.measuredBy, failed.notes.at(-1)], [null, 'no answer']);
+  });
+
+  it('shows the availability of a day and a week', async (t) => {
+    const day = { share: 0.99999, outages: 1, downMs: 1000, watchedMs: 86_400_000 };
+    const week = { share: 1, outages: 0, downMs: 0, watchedMs: 90_000_000 };
+    const routes = { '/api/cache': detail, '/api/cache-history': { polls: [], availability: { day, week } } };
+    const { stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('dead');
+    assert.match(stdout, /^Day: +99\.99 % available, 1 outage, down for 1s$/m);
+    assert.match(stdout, /^Week: +100 % available in the 1d1h on record, no outages$/m);
   });
 
   for (const [args, message] of [

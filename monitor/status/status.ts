@@ -65,7 +65,7 @@ async function collect(client: MonitorClient, options: StatusOptions) {
     const report = await readCdnReport(client, options);
     return { report, caches: report.caches, lines: () => cdnLines(report, options.cachegroups) };
   }
-  const report = await readCacheReport(client, options.cache, Math.ceil(options.timeoutMs / 2));
+  const report = await readCacheReport(client, options.cache);
   return { report, caches: [report.cache], lines: () => cacheLines(report) };
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName } from '../../../common/ids.ts';
+import { ownValues } from '../../distributed/values/cache-values.ts';
 import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
 import { isStreamed } from '../http/reply.ts';
 import { parseQuery, unknownParameter } from '../http/url.ts';
@@ -26,8 +27,7 @@ describe('the filters of /api/caches', () => {
     isDisputed: ({ monitored }) => monitored.name === 'b',
     marksOf: () => NO_MARKS,
     sinceOf: () => null,
-    capacityKbps: () => 0,
-    reportedKbps: () => null,
+    valuesOf: ownValues,
   };
   const whole = JSON.parse(cacheTable(source));
 

@@ -2,6 +2,8 @@ import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { CacheValues } from '../../distributed/values/cache-values.ts';
+import type { PollerDetails } from '../../distributed/values/details-format.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
 import type { PollerState } from '../../health/local-polls.ts';
@@ -11,7 +13,13 @@ import type { CdnHistory } from '../../history/cdn-history.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
-import { currentVitals, interfaceStatus, localStatusText, shownStatusText } from '../cache-statuses.ts';
+import {
+  currentVitals,
+  interfaceStatus,
+  localStatusText,
+  shownStatusText,
+  soleInterfaceKbps,
+} from '../cache-statuses.ts';
 import { upFromOf } from '../distributed/lost-paths.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
@@ -56,12 +64,10 @@ export interface CacheTableSource {
   readonly isAvailable: (state: CacheState) => boolean;
   /** Returns the time since which routers get this verdict or it is kept, or null if there is no verdict yet. */
   readonly sinceOf: (state: CacheState) => Since | null;
-  /** Returns true if this monitor and its peers disagree about the cache. Default: false. */
+  /** Returns true if monitors or groups disagree about the cache. Default: false. */
   readonly isDisputed?: (state: CacheState) => boolean;
   readonly marksOf: MarksOf;
-  readonly capacityKbps: (state: CacheState) => number;
-  /** Returns the outgoing traffic that other monitors report for the cache, or null if they report none. */
-  readonly reportedKbps: (state: CacheState) => number | null;
+  readonly valuesOf: (state: CacheState) => CacheValues;
   /** Returns the IP family over which routers get an available cache as down, if it is polled. */
   readonly downFamilyOf?: (state: CacheState) => Family | null;
   /** Returns true if the verdict is only the last known state, which no monitor can confirm now. */
@@ -74,6 +80,16 @@ export interface CacheDetailSource extends CacheTableSource {
   readonly limitsOf?: (state: CacheState) => readonly Limit[];
   readonly peers?: readonly PeerState<string>[];
 }
+
+/** The result of asking the monitor that polls a cache. All members are null if no other monitor does. */
+export interface FromPoller {
+  readonly details: PollerDetails | null;
+  readonly polledBy: { readonly monitor: string; readonly group: string } | null;
+  /** The reason why `details` is missing. */
+  readonly pollerError: string | null;
+}
+
+export const NOT_FORWARDED: FromPoller = { details: null, polledBy: null, pollerError: null };
 
 /**
  * Writes `/api/caches`: a row per configured cache, sorted by name. Rows are arrays, and the cachegroup is an
@@ -122,7 +138,7 @@ function cachegroupIndexes(caches: readonly CacheState[]): ReadonlyMap<string, n
 
 function rowOf(state: CacheState, source: CacheTableSource, cachegroups: ReadonlyMap<string, number>) {
   const { monitored, verdict } = state;
-  const vitals = currentVitals(state);
+  const values = source.valuesOf(state);
   const since = source.sinceOf(state);
   const marks = source.marksOf(state);
   const families = marks.kept?.verdict ?? verdict;
@@ -141,11 +157,11 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     // Null if the cache has no such address.
     monitored.hasIpv4 ? (families?.ipv4Available ?? false) : null,
     monitored.hasIpv6 ? (families?.ipv6Available ?? false) : null,
-    vitals?.loadAverage ?? null,
-    isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
-    source.capacityKbps(state),
-    vitals === null ? null : state.polls.connections,
-    Math.round(state.polls.health.goodDurationMs),
+    values.loadAverage,
+    values.kbps,
+    values.capacityKbps,
+    values.connections,
+    values.healthMs,
     state.lastPollMs,
     shownStatusText(state, marks),
     // The group that reaches the cache while its own group cannot, or null.
@@ -190,15 +206,15 @@ export function* cacheIndexParts(caches: readonly CacheState[]): Generator<strin
 }
 
 /** Serves `/api/cache?name=NAME`: everything known about one cache. */
-export function cacheDetail(query: Query, source: CacheDetailSource): Reply {
+export function cacheDetail(query: Query, source: CacheDetailSource, from = NOT_FORWARDED): Reply {
   const name = query.get('name')?.[0];
   if (name === undefined) return textError(400, 'name the cache: /api/cache?name=NAME');
   const state = source.caches.find(({ monitored }) => monitored.name === name);
   if (state === undefined) return textError(404, `no cache is called "${name}"`);
   const { monitored, verdict } = state;
-  const { health, stat } = state.polls;
   const { server } = monitored;
-  const vitals = currentVitals(state);
+  const values = source.valuesOf(state);
+  const measured = from.details?.measured ?? measuredDetail(state, values, source.limitsOf?.(state) ?? []);
   const marks = source.marksOf(state);
   return json(
     JSON.stringify({
@@ -230,34 +246,54 @@ export function cacheDetail(query: Query, source: CacheDetailSource): Reply {
       isPolledHere: isPolledLocally(state),
       hasIpv4: monitored.hasIpv4,
       hasIpv6: monitored.hasIpv6,
-      loadAverage: vitals?.loadAverage ?? null,
-      kbps: isPolledLocally(state) ? (vitals?.kbpsOut ?? null) : source.reportedKbps(state),
-      capacityKbps: source.capacityKbps(state),
-      connections: vitals === null ? null : state.polls.connections,
-      health: pollerDetail(health),
-      stat: pollerDetail(stat),
+      ...measured,
+      capacityKbps: measured.capacityKbps || values.capacityKbps,
+      polledBy: from.polledBy,
+      pollerError: from.pollerError,
+      pollerVerdicts: from.details?.verdicts ?? [],
       thresholds: [...monitored.computedThresholds, ...monitored.rawThresholds],
-      limits: source.limitsOf?.(state) ?? [],
       peers: peerVerdicts(source.peers ?? [], state),
       protection: monitored.protection ?? null,
       keptBy: marks.kept?.pool.scope ?? null,
       hold: marks.hold,
       ...errorShares(state, marks),
-      interfaces: server.interfaces.map((each) => interfaceDetail(each, state)),
     }),
   );
 }
 
+/** Returns the members of `/api/cache` that come from polls. */
+export const measuredDetail = (
+  state: CacheState,
+  values: CacheValues,
+  limits: readonly Limit[],
+): PollerDetails['measured'] => ({
+  loadAverage: values.loadAverage,
+  kbps: values.kbps,
+  capacityKbps: values.capacityKbps,
+  connections: values.connections,
+  health: pollerDetail(state.polls.health),
+  stat: pollerDetail(state.polls.stat),
+  familyFailures: state.polls.failing,
+  limits,
+  interfaces: state.monitored.server.interfaces.map((each) => interfaceDetail(each, state, values)),
+});
+
 /** Serves `/api/cache-history?cache=NAME`: the latest health polls and the trend of a cache, oldest first. */
-export function cacheHistory(query: Query, recent: RecentPolls, history?: CdnHistory): Reply {
+export function cacheHistory(
+  query: Query,
+  recent: RecentPolls,
+  history?: CdnHistory,
+  { details, ...poller } = NOT_FORWARDED,
+): Reply {
   const name = query.get('cache')?.[0];
   if (name === undefined) return textError(400, 'name the cache: /api/cache-history?cache=NAME');
   const past = history?.ofCache(name, Date.now());
-  return json(JSON.stringify({ cache: name, polls: recent.of(cacheName(name)), ...past }));
+  const polls = details?.polls ?? recent.of(cacheName(name));
+  return json(JSON.stringify({ cache: name, polls, ...poller, ...past }));
 }
 
 /** Lists the peers that have a verdict on the cache, and those that do not answer. */
-const peerVerdicts = (peers: readonly PeerState<string>[], { monitored }: CacheState) =>
+export const peerVerdicts = (peers: readonly PeerState<string>[], { monitored }: CacheState) =>
   peers.flatMap(({ name, answer, error }) => {
     const opinion = answer.caches.get(monitored.name);
     if (opinion === undefined && error === null) return [];
@@ -278,17 +314,17 @@ const pollerDetail = ({ last, spanMs, goodDurationMs, goodPolls }: PollerState) 
   goodPolls,
 });
 
-function interfaceDetail(networkInterface: NetworkInterface, state: CacheState) {
+function interfaceDetail(networkInterface: NetworkInterface, state: CacheState, values: CacheValues) {
   const { name, monitor, maxBandwidth, addresses } = networkInterface;
   const { vitals } = state.polls.health;
   const speedKbps = vitals === null ? 0 : (interfaceVitals(vitals, name)?.maxKbps ?? 0);
-  const { status, available, bandwidth_kbps } = interfaceStatus(networkInterface, state);
+  const { status, available, bandwidth_kbps } = interfaceStatus(networkInterface, state, values);
   return {
     name,
     isMonitored: monitor,
     status,
     isAvailable: available,
-    kbps: currentVitals(state) === null ? null : bandwidth_kbps,
+    kbps: currentVitals(state) === null ? soleInterfaceKbps(networkInterface, state, values) : bandwidth_kbps,
     speedKbps: speedKbps > 0 ? speedKbps : null,
     maxBandwidthKbps: maxBandwidth,
     addresses: addresses.map(({ address, serviceAddress }) => ({ address, isService: serviceAddress })),

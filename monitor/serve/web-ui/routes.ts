@@ -1,6 +1,7 @@
 import { cacheName } from '../../../common/ids.ts';
-import type { CacheState } from '../../health/cache-state.ts';
+import { type CacheState, upFromOf } from '../../health/cache-state.ts';
 import { statusText } from '../../health/status-text.ts';
+import { shownValues } from '../cache-values.ts';
 import type { Route } from '../http/app.ts';
 import { type BodySource, CachedResponse } from '../http/cached-response.ts';
 import { encodeInSlices } from '../http/pieces.ts';
@@ -9,7 +10,7 @@ import type { Query } from '../http/url.ts';
 import { isFamilyDown } from '../metrics/aggregates.ts';
 import { type MarksOf, marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
-import { reportedKbps, type SharedValues } from '../totals.ts';
+import type { SharedValues } from '../totals.ts';
 import { CACHE_FILTERS, hasFilter } from './cache-filter.ts';
 import {
   type CacheDetailSource,
@@ -22,8 +23,8 @@ import {
 } from './caches.ts';
 import { serviceTableParts } from './delivery-services.ts';
 import { historyRoutes } from './history-routes.ts';
-import { limitsOf } from './limits.ts';
 import { type CacheCounts, countCaches, overviewText } from './overview.ts';
+import { fromPoller, limitsOfCache } from './poller-details.ts';
 import { usageOf } from './usage.ts';
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
@@ -34,10 +35,10 @@ const FAMILIES = ['ipv4', 'ipv6'] as const;
  */
 export function webUiRoutes(served: Served, values: SharedValues): readonly Route[] {
   const { identity, states, combined, statistics, cdnHistory } = served;
-  const { isAvailable, capacityOf: capacityKbps } = values;
+  const { isAvailable } = values;
   const boot = `p${identity.startedMs.toString(36)}`;
-  const isDisputed = ({ monitored }: CacheState): boolean =>
-    combined.get(monitored.name)?.isDisputed ?? false;
+  const isDisputed = (state: CacheState): boolean =>
+    combined.get(state.monitored.name)?.isDisputed === true || upFromOf(state) !== null;
   const marks: MarksOf = (state) => marksOf(served, state);
   const throttle = new TableThrottle();
   const version = (): number => {
@@ -54,8 +55,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     isDisputed,
     marksOf: marks,
     sinceOf: ({ monitored: { name } }) => cdnHistory.sinceOf(combined.get(name)),
-    capacityKbps,
-    reportedKbps: (state) => reportedKbps(served, state),
+    valuesOf: (state) => shownValues(served, state),
     downFamilyOf: ({ monitored: { name } }) => {
       const [cache, protocol] = [combined.get(name), served.settings().monitor.cachePollingProtocol];
       return FAMILIES.find((family) => isFamilyDown(cache, family, protocol)) ?? null;
@@ -73,12 +73,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       ...tableSource(),
       ...(found && { caches: [found] }),
       peers: served.peering.states.sorted,
-      limitsOf: (state) =>
-        limitsOf(state, {
-          profile: served.snapshot()?.monitoring.profiles.get(state.monitored.server.profile) ?? null,
-          statPolling: served.settings().monitor.statPolling,
-          outlier: marks(state).outlier,
-        }),
+      limitsOf: (state) => limitsOfCache(served, state),
     };
   };
   const caches = cached(version, () => cacheTable(tableSource()));
@@ -141,8 +136,13 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
       ),
       parameters: CACHE_FILTERS,
     },
-    open('/api/cache', ({ query }) => cacheDetail(query, detailSource(query))),
-    open('/api/cache-history', ({ query }) => cacheHistory(query, served.recent, cdnHistory)),
+    open('/api/cache', async ({ query }) => {
+      const from = await fromPoller(served, query.get('name')?.[0]);
+      return cacheDetail(query, detailSource(query), from);
+    }),
+    open('/api/cache-history', async ({ query }) =>
+      cacheHistory(query, served.recent, cdnHistory, await fromPoller(served, query.get('cache')?.[0])),
+    ),
     open('/api/cache-index', () => json(index.current())),
     open('/api/delivery-services', () => json(services.current())),
     ...historyRoutes(served, cached, version),

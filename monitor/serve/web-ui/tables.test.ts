@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { ownValues } from '../../distributed/values/cache-values.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { parseStatusText } from '../../health/status-text.ts';
 import { RecentPolls } from '../../history/recent-polls.ts';
@@ -55,9 +56,7 @@ const seen = {
   isAvailable,
   marksOf: () => NO_MARKS,
   sinceOf: () => ({ timeMs: T, isLonger: true }),
-  capacityKbps: (state: CacheState): number => state.polls.capacityKbps,
-  /** 16 Mbps for caches that other monitors poll. */
-  reportedKbps: (): number | null => 16_000,
+  valuesOf: (one: CacheState) => ({ ...ownValues(one), ...(one.phase === 'remote' && { kbps: 16_000 }) }),
 };
 const read = ({ body }: Reply) => JSON.parse(String(body));
 const serviceTable = (source: ServiceTableSource): string => [...serviceTableParts(source)].join('');
@@ -209,7 +208,7 @@ describe('the detail of a cache', () => {
     // This monitor's older results are ignored.
     assert.deepEqual([detail.health.lastMs, detail.health.error], [null, null]);
     const [{ status, isAvailable: isUp, kbps }] = detail.interfaces;
-    assert.deepEqual([status, isUp, kbps], ['polled by tm-2', true, null]);
+    assert.deepEqual([status, isUp, kbps], ['polled by tm-2', true, 16_000]);
   });
 
   it('has no verdict on one that was not polled yet', () => {
@@ -258,10 +257,8 @@ describe('the history of a cache', () => {
     const poll = { isAvailable: true, isAnswered: true, loadAverage: 0.25, kbpsOut: 8000, durationMs: 5 };
     recent.record(cacheName('edge-1'), { ...poll, timeMs: T });
     recent.record(cacheName('edge-2'), { ...poll, timeMs: T + 1 });
-    assert.deepEqual(read(cacheHistory(parseQuery('cache=edge-1'), recent)), {
-      cache: 'edge-1',
-      polls: [{ ...poll, timeMs: T }],
-    });
+    const { cache, polls, polledBy } = read(cacheHistory(parseQuery('cache=edge-1'), recent));
+    assert.deepEqual([cache, polls, polledBy], ['edge-1', [{ ...poll, timeMs: T }], null]);
     assert.deepEqual(read(cacheHistory(parseQuery('cache=nobody'), recent)).polls, []);
   });
 
@@ -372,6 +369,7 @@ describe('the overview', () => {
         isDisputed: () => false,
         bandwidthKbps: 16_000,
         capacityKbps: 20_000_000,
+        usage: {} as CountedCaches['usage'],
         nowMs: T,
         ...changes,
       }),

@@ -1,0 +1,58 @@
+import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { monitoredCapacityKbps } from '../../health/vitals.ts';
+
+/** The measurements of a cache. The first three are null while polls fail. The others are 0 if they are unknown. */
+export interface CacheValues {
+  readonly loadAverage: number | null;
+  readonly kbps: number | null;
+  readonly connections: number | null;
+  /** The duration of the last successful health poll. */
+  readonly healthMs: number;
+  /** The speed of the monitored interfaces. It outlasts failed polls. */
+  readonly capacityKbps: number;
+  /** The capacity on Go's routes: the speed of the fastest interface. */
+  readonly fastestKbps: number;
+}
+
+export const NO_VALUES: CacheValues = {
+  loadAverage: null,
+  kbps: null,
+  connections: null,
+  healthMs: 0,
+  capacityKbps: 0,
+  fastestKbps: 0,
+};
+
+export const isAnswered = ({ kbps }: CacheValues): boolean => kbps !== null;
+
+/** Returns what this monitor's own polls have measured. */
+export function ownValues({ polls }: CacheState): CacheValues {
+  const { isAnswering, vitals, goodDurationMs } = polls.health;
+  const current = isAnswering ? vitals : null;
+  return {
+    loadAverage: current?.loadAverage ?? null,
+    kbps: current?.kbpsOut ?? null,
+    connections: current === null ? null : polls.connections,
+    healthMs: Math.round(goodDurationMs),
+    capacityKbps: monitoredCapacityKbps(vitals),
+    fastestKbps: polls.capacityKbps,
+  };
+}
+
+/**
+ * Returns true if this monitor's own polls take precedence over another monitor's values. They do not while it
+ * has too few for a rate, or while they fail although the cache is up.
+ */
+export const prefersOwnValues = (state: CacheState, other: CacheValues): boolean =>
+  !isAnswered(other) ||
+  (hasOwnVerdict(state) && (state.polls.health.isAnswering || state.verdict?.isAvailable !== true));
+
+/** Fills unknown capacities from other values of the same cache. */
+export const withCapacityOf = (values: CacheValues, other: CacheValues): CacheValues =>
+  values.capacityKbps > 0 && values.fastestKbps > 0
+    ? values
+    : {
+        ...values,
+        capacityKbps: values.capacityKbps || other.capacityKbps,
+        fastestKbps: values.fastestKbps || other.fastestKbps,
+      };

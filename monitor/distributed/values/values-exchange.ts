@@ -1,0 +1,284 @@
+import type { AssignmentDocument } from '../../../common/assignment/document.ts';
+import type { CacheName, GroupName } from '../../../common/ids.ts';
+import type { Log } from '../../../common/log.ts';
+import { keepOnly } from '../../../common/maps.ts';
+import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import { Unreadable } from '../../parse/unreadable.ts';
+import type { SitePem } from '../sites/certificate.ts';
+import { groupOfSite } from '../verdicts/other-sites.ts';
+import { type CacheValues, NO_VALUES, ownValues, prefersOwnValues, withCapacityOf } from './cache-values.ts';
+import { JsonClient, MissingRouteError } from './json-client.ts';
+import { ReceivedValues } from './received-values.ts';
+import { relaysOf, type ValueSource, valueSources } from './value-sources.ts';
+import {
+  type Names,
+  type Poller,
+  readValues,
+  VALUES_ROUTE,
+  type ValuesRow,
+  writeValues,
+} from './values-format.ts';
+
+export interface ValuesExchangeOptions {
+  readonly self: string;
+  readonly userAgent: string;
+  readonly sitePem?: (() => SitePem) | undefined;
+  readonly isDeveloperMonitor: boolean;
+  readonly states: { readonly sorted: readonly CacheState[]; get(cache: CacheName): CacheState | undefined };
+  readonly log: Pick<Log, 'warning'>;
+  /** The monotonic clock. */
+  readonly now: () => number;
+}
+
+export interface ValuesPlan {
+  readonly document: AssignmentDocument;
+  /** This monitor's site, or null without sites. */
+  readonly site: string | null;
+  readonly peerIntervalMs: number;
+}
+
+/** Selects the values of this monitor's own polls, of a group of this site, of a site, or of the whole CDN. */
+export type ValuesScope =
+  { readonly kind: 'own' | 'all' } | { readonly kind: 'group' | 'site'; readonly name: string };
+
+/** The interval grows with the CDN, so the bytes per second do not: 25 s for 5,000 caches. */
+const INTERVAL_MS_PER_CACHE = 5;
+const MIN_INTERVAL_MS = 1000;
+
+/** Members of one group are close to each other, and their delay adds to that between groups. */
+const MEMBER_SPEEDUP = 4;
+
+const TIMEOUT_MS = 5000;
+const MAX_BYTES = 32 * 2 ** 20;
+
+/** A round tries at most this many monitors of a source, and then as many others. */
+const MAX_ATTEMPTS = 3;
+
+/** The pause before a monitor without the route is asked again. It may log each request. */
+const OLDER_PAUSE_MS = 30_000;
+
+interface Polled {
+  source: ValueSource;
+  names: Names | null;
+  /** The monitor that sent the last values. It is asked first. */
+  via: string | null;
+  dueMs: number;
+  rounds: number;
+  isRunning: boolean;
+}
+
+interface Failure {
+  readonly error: unknown;
+  readonly timeMs: number;
+}
+
+/** Gets load, traffic and capacity of the caches that other monitors poll. No verdict depends on them. */
+export class ValuesExchange {
+  /** Changes whenever values may have arrived or expired. */
+  revision = 0;
+  readonly #options: ValuesExchangeOptions;
+  readonly #client: JsonClient;
+  readonly #received = new ReceivedValues();
+  readonly #polled = new Map<string, Polled>();
+  /** The monitors whose last request has failed, by URL. */
+  readonly #failures = new Map<string, Failure>();
+  #urls: ReadonlySet<string> = new Set();
+  #plan: ValuesPlan | null = null;
+  #startedMs: number | null = null;
+
+  constructor(options: ValuesExchangeOptions) {
+    this.#options = options;
+    this.#client = new JsonClient(options.userAgent, MAX_BYTES, options.sitePem);
+  }
+
+  apply(plan: ValuesPlan): void {
+    const { self, isDeveloperMonitor, states, now } = this.#options;
+    const sources = valueSources(plan.document, self, isDeveloperMonitor);
+    this.#plan = plan;
+    this.#startedMs ??= now();
+    this.#urls = new Set(sources.flatMap(({ urls }) => urls));
+    keepOnly(this.#polled, new Set(sources.map(({ name }) => name)));
+    keepOnly(this.#failures, this.#urls);
+    for (const source of sources) {
+      const known = this.#polled.get(source.name);
+      if (known !== undefined) known.source = source;
+      else
+        this.#polled.set(source.name, {
+          source,
+          names: null,
+          via: null,
+          dueMs: 0,
+          rounds: 0,
+          isRunning: false,
+        });
+    }
+    this.#received.keepOnly({ has: (cache) => states.get(cache) !== undefined });
+  }
+
+  /** Polls the sources that are due. Resolves when these polls have ended. */
+  async tick(): Promise<void> {
+    const nowMs = this.#options.now();
+    const due = [...this.#polled.values()].filter(({ dueMs, isRunning }) => dueMs <= nowMs && !isRunning);
+    await Promise.all(due.map((polled) => this.#poll(polled, nowMs)));
+  }
+
+  /** Makes all sources due, because caches have changed owners. */
+  pollSoon(): void {
+    for (const polled of this.#polled.values()) polled.dueMs = 0;
+  }
+
+  stop(): Promise<void> {
+    this.#polled.clear();
+    return this.#client.close();
+  }
+
+  /** This monitor, or null until there is a plan. */
+  get self(): Poller | null {
+    const plan = this.#plan;
+    return plan && { monitor: this.#options.self, group: plan.document.group, site: plan.site };
+  }
+
+  /** Returns the values that other monitors report for a cache. */
+  of(cache: CacheName): CacheValues {
+    return this.#received.valuesOf(cache, this.#oldestMs);
+  }
+
+  /** Returns the monitor that has measured the current values of a cache, if another one has. */
+  pollerOf(cache: CacheName): Poller | null {
+    return this.#received.current(cache, this.#oldestMs)?.origin ?? null;
+  }
+
+  /** Returns the name that a monitor's group has here. Another site counts as one group. */
+  groupOf({ group, site }: Poller): string {
+    if (site === null || site === this.#plan?.site) return group;
+    const local = this.#plan?.document.groups.filter(({ isSite }) => !isSite) ?? [];
+    return groupOfSite(
+      site,
+      local.map(({ name }) => name),
+    );
+  }
+
+  /**
+   * Returns the monitors that lead to the poller of a cache, the best first: the one that sent its values, and
+   * those of its owners. `error` is set if the last request to one has failed.
+   */
+  pathsTo(cache: CacheName, owners: readonly GroupName[]): { url: string; error?: unknown }[] {
+    const via = this.#received.current(cache, this.#oldestMs)?.via ?? '';
+    const ofOwners = this.#sources.flatMap(({ group, urls }) => (owners.includes(group) ? urls : []));
+    return [...new Set([via, ...ofOwners])]
+      .filter((url) => this.#urls.has(url))
+      .map((url) => ({ url, error: this.#failures.get(url)?.error }));
+  }
+
+  /** Writes the body of `/api/cache-values`, or returns null until there is a plan. */
+  write(scope: ValuesScope, knownHash: string): string | null {
+    const { self } = this;
+    if (self === null || this.#plan === null) return null;
+    const isWanted = ({ group, site }: Poller): boolean =>
+      scope.kind === 'group'
+        ? group === scope.name && site === self.site
+        : scope.kind === 'site'
+          ? site === scope.name
+          : scope.kind === 'all';
+    const [nowMs, oldestMs] = [this.#options.now(), this.#oldestMs];
+    const origin = { ...self, takenMs: nowMs };
+    const hasOwn = scope.kind === 'own' || isWanted(self);
+    const rows: ValuesRow[] = [];
+    for (const state of this.#options.states.sorted) {
+      const cache = state.monitored.name;
+      const found = this.#received.current(cache, oldestMs);
+      const other = found !== null && isWanted(found.origin) ? found : null;
+      const otherValues = other?.values ?? NO_VALUES;
+      if (hasOwn && hasOwnVerdict(state) && prefersOwnValues(state, otherValues))
+        rows.push({
+          cache,
+          values: withCapacityOf(ownValues(state), this.#received.valuesOf(cache, oldestMs)),
+          origin,
+        });
+      else if (other !== null) rows.push(other);
+    }
+    return writeValues(this.#plan.document.cdn, rows, knownHash, nowMs);
+  }
+
+  get #sources(): readonly ValueSource[] {
+    return [...this.#polled.values()].map(({ source }) => source);
+  }
+
+  get #shortestIntervalMs(): number {
+    return Math.max(MIN_INTERVAL_MS, this.#plan?.peerIntervalMs ?? 0);
+  }
+
+  get #intervalMs(): number {
+    return Math.max(this.#shortestIntervalMs, INTERVAL_MS_PER_CACHE * this.#options.states.sorted.length);
+  }
+
+  /** Values may pass a member, another group and a third one, and a request may time out on the way. */
+  get #oldestMs(): number {
+    return this.#options.now() - 3 * this.#intervalMs - TIMEOUT_MS;
+  }
+
+  async #poll(polled: Polled, nowMs: number): Promise<void> {
+    const { source } = polled;
+    const intervalMs = this.#intervalMs / (source.kind === 'member' ? MEMBER_SPEEDUP : 1);
+    // Monitors that start together have no values yet, so the first rounds are closer.
+    const pauseMs = Math.min(intervalMs, (nowMs - (this.#startedMs ?? nowMs)) / 2);
+    polled.dueMs = nowMs + Math.max(this.#shortestIntervalMs, pauseMs);
+    polled.isRunning = true;
+    try {
+      // A source that is known to be out of reach must not delay its relayed values by several timeouts.
+      const isRelayed = polled.via !== null && !source.urls.includes(polled.via);
+      for (const url of this.#choose(polled, source.urls).slice(0, isRelayed ? 1 : undefined))
+        if ((await this.#ask(polled, url)) !== null) return;
+      if (source.urls.every((url) => this.#failures.get(url)?.error instanceof MissingRouteError)) return;
+      const relays = relaysOf(source, this.#sources).flatMap(({ urls }) =>
+        urls.filter((url) => !this.#failures.has(url)).slice(0, 1),
+      );
+      for (const url of this.#choose(polled, relays)) if (await this.#ask(polled, url)) return;
+    } finally {
+      polled.isRunning = false;
+      polled.rounds++;
+      this.revision++;
+    }
+  }
+
+  /** Starts with the monitor that sent the last values. The others take turns, so that each is tried in time. */
+  #choose({ via, rounds }: Polled, urls: readonly string[]): readonly string[] {
+    const first = rounds % Math.max(1, urls.length);
+    const all = [...urls.filter((url) => url === via), ...urls.slice(first), ...urls.slice(0, first)];
+    const isPaused = ({ error, timeMs }: Failure): boolean =>
+      error instanceof MissingRouteError && this.#options.now() - timeMs < OLDER_PAUSE_MS;
+    return [...new Set(all)]
+      .filter((url) => !isPaused(this.#failures.get(url) ?? { error: null, timeMs: 0 }))
+      .slice(0, MAX_ATTEMPTS);
+  }
+
+  /** Returns the number of rows that a monitor has sent, or null if the request has failed. */
+  async #ask(polled: Polled, url: string): Promise<number | null> {
+    const { states, log, now } = this.#options;
+    const { source, names: known } = polled;
+    const sentMs = now();
+    try {
+      const query = `${source.query}&known=${encodeURIComponent(known?.hash ?? '')}`;
+      const body = await this.#client.get(
+        `${url}${VALUES_ROUTE}?${query}`,
+        TIMEOUT_MS + states.sorted.length,
+      );
+      const { names, rows } = readValues(body, this.#plan?.document.cdn ?? '', known, sentMs);
+      this.#failures.delete(url);
+      if (rows.length > 0) polled.names = names;
+      polled.via = rows.length > 0 ? url : null;
+      const oldestMs = this.#oldestMs;
+      for (const row of rows)
+        if (states.get(row.cache) !== undefined) this.#received.record(row, source.name, url, oldestMs);
+      return rows.length;
+    } catch (error) {
+      // The polls for verdicts already report monitors that cannot be reached.
+      if (error instanceof Unreadable && !(this.#failures.get(url)?.error instanceof Unreadable))
+        log.warning(
+          `cannot use the cache values from ${url}: ${error.message}; the web UI may lack load and traffic of its caches, verdicts are not affected; check that this is a monitor of this CDN`,
+        );
+      this.#failures.set(url, { error, timeMs: now() });
+      return null;
+    }
+  }
+}
