@@ -1,8 +1,11 @@
 /** The web UI's types for a cache. This file is not sent to the browser. */
 
 import type { Protection } from '../health/protection.ts';
+import type { Availability } from '../history/availability.ts';
 import type { CachePoint } from '../history/trends.ts';
 import type { Limit } from '../serve/web-ui/limits.ts';
+
+export type { Availability };
 
 /**
  * `available` and `down` are as routers see them, `waiting` is not polled yet, and `out` is out of service by
@@ -11,12 +14,12 @@ import type { Limit } from '../serve/web-ui/limits.ts';
 export type Condition = 'available' | 'down' | 'waiting' | 'out';
 
 /**
- * Filters for caches. `disputed`: this monitor and its peers do not all have the same verdict. `path-lost`: only
+ * Filters for caches. `disputed`: monitors or groups disagree about it. `path-lost`: only
  * another group reaches the cache. `errors`: it serves far more 5xx than its cachegroup, or is ejected for that.
  */
 export type Pickable = Condition | 'disputed' | 'path-lost' | 'kept' | 'held' | 'errors';
 
-/** The start of a state. `isLonger` means that it began before the monitor first saw it. */
+/** The start of a state. `isLonger` means that it is older than the history. */
 export interface Since {
   timeMs: number;
   isLonger: boolean;
@@ -31,7 +34,7 @@ export interface Cache {
   condition: Condition;
   /** This monitor's own verdict, or null if it has none. */
   own: boolean | null;
-  /** This monitor and its peers do not all have the same verdict. */
+  /** Monitors or groups disagree about it. */
   isDisputed: boolean;
   /** The group that reaches this available cache when its own group cannot, otherwise null. */
   upFrom: string | null;
@@ -44,7 +47,7 @@ export interface Cache {
   typicalErrorShare: number | null;
   /** The time since which routers get this verdict, in ms since 1970, or null if there is none yet. */
   sinceMs: number | null;
-  /** True if it was already in this state when this monitor first saw it. */
+  /** True if the state is older than the history. */
   isLonger: boolean;
   /** Null if the cache has no address in that family. */
   ipv4: boolean | null;
@@ -55,7 +58,13 @@ export interface Cache {
   connections: number | null;
   healthMs: number;
   lastPollMs: number | null;
+  /** The status text as monitors exchange it. `reasonOf` rewords it. */
   reason: string;
+  /** The status text of the peer that takes the cache down, or null. */
+  peerReason: string | null;
+  /** The IP family over which an available cache is down, and the error of its last poll. */
+  downFamily: 'ipv4' | 'ipv6' | null;
+  familyError: string | null;
   /** All text that the filter searches, in lower case. */
   searched: string;
   /** The time at which the page last saw its condition change, or 0 if it has not. */
@@ -64,10 +73,11 @@ export interface Cache {
 
 /** The cells of a row of `/api/caches`, by field. */
 export interface CacheRow
-  extends Omit<Cache, 'cachegroup' | 'condition' | 'isDisputed' | 'searched' | 'changedMs'> {
+  extends Omit<Cache, 'cachegroup' | 'condition' | 'isDisputed' | 'familyError' | 'searched' | 'changedMs'> {
   /** An index into `cachegroups`. */
   cachegroup: number;
   state: string;
+  familyFailure: { error: string } | null;
 }
 
 /** `/api/caches`. */
@@ -114,10 +124,20 @@ export interface Trend<Point> {
   points: readonly Point[];
 }
 
+/** The origin of the polls of a cache that another monitor polls. */
+export interface PollerSource {
+  /** Null if this monitor polls the cache, or none does. */
+  polledBy?: { monitor: string; group: string } | null;
+  /** The reason why that monitor's details are missing. */
+  pollerError?: string | null;
+}
+
 /** `/api/cache-history`. */
-export interface CacheHistory {
+export interface CacheHistory extends PollerSource {
   polls: HistoryPoll[];
   trend: Trend<CachePoint>;
+  week: Trend<CachePoint>;
+  availability: { day: Availability; week: Availability };
 }
 
 export interface PollerDetail {
@@ -129,7 +149,9 @@ export interface PollerDetail {
 }
 
 /** `/api/cache`. */
-export interface CacheDetail extends Pick<Cache, 'keptBy' | 'errorShare' | 'typicalErrorShare'> {
+export interface CacheDetail
+  extends PollerSource,
+    Pick<Cache, 'keptBy' | 'errorShare' | 'typicalErrorShare'> {
   name: string;
   fqdn: string;
   port: number;

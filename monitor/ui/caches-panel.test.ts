@@ -20,7 +20,14 @@ describe('the notice about lost paths', () => {
     ];
     assert.equal(
       lostPathText(caches, pollerOf),
-      'Down from apac, up from amer: 1 cache of tokyo. Down from emea, up from amer: 3 caches of london, paris.',
+      'apac cannot reach 1 cache of tokyo, but amer can. emea cannot reach 3 caches of london, paris, but amer can.',
+    );
+  });
+
+  it('does not say that a group both can and cannot reach a cache', () => {
+    assert.equal(
+      lostPathText([cache('paris', 'emea')], pollerOf),
+      'Some monitors of emea cannot reach 1 cache of paris, but others can.',
     );
   });
 
@@ -28,7 +35,7 @@ describe('the notice about lost paths', () => {
     const caches = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => cache(name, 'amer'));
     assert.equal(
       lostPathText(caches, pollerOf),
-      'Down from emea, up from amer: 7 caches of a, b, c, d, e and 2 more.',
+      'emea cannot reach 7 caches of a, b, c, d, e and 2 more, but amer can.',
     );
   });
 });

@@ -79,46 +79,6 @@ table('how long ago', format.ago, [
   [[1000, 6000], '5 s ago'],
 ]);
 
-table('a reason without its status', format.shortReason, [
-  [['REPORTED - loadavg too high (30.50 > 25.00)'], 'loadavg too high (30.50 > 25.00)'],
-  [['ADMIN_DOWN - available'], 'available'],
-  [
-    [
-      'REPORTED - id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://192.0.2.1/_astats": dial tcp 192.0.2.1:80: connect: connection refused; bond0: not found in polled data',
-    ],
-    'connection refused',
-  ],
-  [
-    [
-      'REPORTED - down from emea, up from amer: id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://192.0.2.1/_astats": dial tcp 192.0.2.1:80: connect: connection refused',
-    ],
-    'down from emea, up from amer: connection refused',
-  ],
-  [['bond0: not found - really'], 'bond0: not found - really'],
-  [[''], ''],
-]);
-
-table('the reason of an event', format.eventReason, [
-  [
-    ['Protocol (IPv4) REPORTED - loadavg too high (30.50 > 25.00) (health) '],
-    'loadavg too high (30.50 > 25.00)',
-  ],
-  [['Protocol (IPv6) REPORTED - available (stat) '], 'available'],
-  [['Available caches'], 'Available caches'],
-]);
-
-table('the sign of an event', format.eventSign, [
-  [[{ isAvailable: true, description: 'Protocol (IPv4) REPORTED - available (health) ' }], '▲'],
-  [
-    [{ isAvailable: false, description: 'Protocol (IPv4) REPORTED - down from emea, amer: gone (health) ' }],
-    '▼',
-  ],
-  [
-    [{ isAvailable: true, description: 'Protocol (IPv4) REPORTED - down from emea, up from amer: gone ' }],
-    '!',
-  ],
-]);
-
 it('the share of a zero capacity is unknown', () => {
   assert.deepEqual(
     [format.shareOf(5, 0), format.shareOf(null, 9), format.shareOf(5, 10), format.shareOf(20, 10)],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthOf, homesOf, othersOf, pollersOf, stateOf, webUiUrl } from './page/groups.ts';
+import { canOpenMembers, healthOf, homesOf, othersOf, pollersOf, stateOf, webUiUrl } from './page/groups.ts';
 import type { GroupMember, MonitorGroup, MonitorGroups } from './types.ts';
 
 const member = (name: string, changes: Partial<GroupMember> = {}): GroupMember => ({
@@ -102,10 +102,24 @@ it('the suggested other monitors are live ones, the nearest first', () => {
   const own = group('emea', { own: true, members: [member('emea-0', { self: true }), member('emea-1')] });
   const half = group('apac', { members: [member('apac-0', { live: false }), member('apac-1')] });
   assert.deepEqual(
-    othersOf(documentOf(half, own)).map(({ name }) => name),
+    othersOf(documentOf(half, own), '192.0.2.1').map(({ name }) => name),
     ['emea-1', 'apac-1'],
   );
-  assert.deepEqual(othersOf(null), []);
+  assert.deepEqual(othersOf(null, ''), []);
+});
+
+it('pod addresses are offered only to a page that was opened at one', () => {
+  const pods = documentOf(
+    group('emea', { own: true, members: [member('emea-0', { self: true }), member('emea-1')] }),
+  );
+  const hosts = ['192.0.2.1', 'monitor.example.net', 'localhost:8080'];
+  assert.deepEqual(
+    hosts.map((host) => canOpenMembers(pods, host)),
+    [true, false, false],
+  );
+  assert.deepEqual(othersOf(pods, 'monitor.example.net'), []);
+  assert.ok(canOpenMembers({ ...pods, mode: 'legacy' }, 'monitor.example.net'));
+  assert.ok(canOpenMembers({ ...pods, source: 'snapshot' }, 'monitor.example.net'));
 });
 
 describe('the state of a member', () => {

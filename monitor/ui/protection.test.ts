@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { NO_PROTECTION } from '../health/protection.ts';
 import { CacheTable, countCaches, pick } from './page/cache-table.ts';
-import { asIncident, incidentTexts, loggedChanges } from './page/incidents.ts';
+import { asIncident, incidentTexts } from './page/incident-texts.ts';
+import { loggedChanges } from './page/incidents.ts';
 import { initialState } from './page/page-state.ts';
 import {
   keptNotice,
@@ -86,11 +87,15 @@ it('the details list only the protections that are on', () =>
   ]));
 
 it('the event of a kept cache says so once', () => {
-  const text = 'kept available: only 4 of 8 caches pass their thresholds';
+  const share = 'only 4 of 8 caches pass their thresholds';
   const event = { time: 1, index: 1, name: 'full', type: 'EDGE', isAvailable: true };
-  const changes = loggedChanges([{ ...event, description: `REPORTED - ${text}` }], initialState, () => null);
+  const changes = loggedChanges(
+    [{ ...event, description: `REPORTED - kept available: ${share}; loadavg too high` }],
+    initialState,
+    () => null,
+  );
   assert.deepEqual(
     changes.map((change) => [change.kind, incidentTexts(asIncident(change)).what]),
-    [['kept', text]],
+    [['kept', `kept available: loadavg too high; ${share}`]],
   );
 });

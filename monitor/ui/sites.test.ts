@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { membersOf, othersOf, pollersOf } from './page/groups.ts';
+import { othersOf, pollersOf } from './page/groups.ts';
 import { describeOtherSite, describeSite, isPolledBySite, otherSiteOf, siteProblems } from './page/sites.ts';
 import type { MonitorGroup, MonitorGroups, OtherSite, Site } from './types.ts';
 
@@ -47,8 +47,7 @@ describe('another site', () => {
     assert.deepEqual([otherSiteOf(document, localGroup), otherSiteOf(document, siteGroup)], [null, tokyo]));
 
   it('is never offered as a monitor to open', () => {
-    assert.deepEqual(othersOf(document), localGroup.members);
-    assert.deepEqual(membersOf(document, 'cairo'), localGroup.members);
+    assert.deepEqual(othersOf({ ...document, source: 'snapshot' }, ''), localGroup.members);
     assert.deepEqual(
       ['seoul', 'cairo', 'paris', 'nowhere'].filter((name) => isPolledBySite(document, name)),
       ['seoul'],

@@ -19,6 +19,9 @@ const healthy = {
   pollTimeoutMs: 2000,
 } as Overview;
 
+const usageAt = (use: number) =>
+  ({ full: { count: 1, first: [{ name: 'london', use }] } }) as unknown as NonNullable<Overview['usage']>;
+
 const cases: [
   changes: Partial<Overview>,
   others: Partial<Parameters<typeof summarizeStatus>[0]>,
@@ -31,6 +34,11 @@ const cases: [
   [{ quorumProblem: 'too few' }, {}, 'bad no quorum · cdn'],
   [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],
   [{ usingDummyTO: true }, {}, 'warn old snapshot · cdn'],
+  [{ caches: { ...caches, available: 0, outOfService: 9 } }, {}, 'bad none available · cdn'],
+  [{ usage: usageAt(0.85) }, {}, 'warn london at 85 % · cdn'],
+  [{ usage: usageAt(0.95) }, {}, 'bad london at 95 % · cdn'],
+  [{ heldSnapshot: { dateMs: 0, sinceMs: 0, untilMs: null, reason: '' } }, {}, 'warn snapshot held · cdn'],
+  [{ refusedSnapshot: { sinceMs: 0, reason: '' } }, {}, 'warn snapshot refused · cdn'],
   [{ snapshot: null }, {}, 'unknown no configuration · cdn'],
   [{ closedBecause: 'cut off' }, {}, 'unknown not ready · cdn'],
   [{ lastResultAgeMs: 30_000 }, {}, 'unknown no new polls · cdn'],

@@ -1,36 +1,16 @@
-/** The side panel with the details of one cache. */
-import type {
-  Cache,
-  CacheDetail,
-  CacheHistory,
-  Change,
-  GroupMember,
-  HistoryPoll,
-  PeerStates,
-} from '../types.ts';
-import { hasWarning } from './cache-table.ts';
-import { conditionWords, withOutlierText, wordsOf } from './caches-view.ts';
+/** The side panel with the details of one cache: reads them, and puts their parts together. */
+import type { Cache, CacheDetail, CacheHistory, Change, MonitorGroups, PeerStates } from '../types.ts';
+import { drawAvailability } from './cache-availability.ts';
+import { drawConfiguration, drawInterfaces, drawLastPolls } from './cache-facts.ts';
+import { currentRow, drawSummary } from './cache-summary.ts';
+import { drawVerdicts, listVerdicts, type Reports } from './cache-verdicts.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
-import {
-  ago,
-  bitRate,
-  count,
-  dayAndTime,
-  decimal,
-  duration,
-  interval,
-  moment,
-  percent,
-  shareOf,
-  shortReason,
-} from './format.ts';
-import { webUiUrl } from './groups.ts';
+import { dayAndTime } from './format.ts';
 import { drawPolls, drawTrend } from './history-charts.ts';
-import { asIncident, changeWords, incidentTexts } from './incidents.ts';
+import { asIncident, changeWords, incidentTexts } from './incident-texts.ts';
 import { monitorNow, Reader, read } from './monitor-api.ts';
 import { writeState } from './page-state.ts';
-import { errorPercent, protectionList, protectionNotes } from './protection.ts';
-import { silenceLinks } from './silence.ts';
+import { isPolledBySite } from './sites.ts';
 
 /** A link leads to the remaining events. */
 const MAX_EVENTS = 12;
@@ -38,20 +18,24 @@ const MAX_EVENTS = 12;
 interface CacheDrawerOptions {
   readonly cacheOf: (name: string) => Cache | undefined;
   readonly pollerOf: (cachegroup: string) => string;
-  /** Its live pollers. */
-  readonly membersOf: (cachegroup: string) => readonly GroupMember[];
-  /** True if it belongs only to other sites. */
-  readonly isPolledBySite: (cachegroup: string) => boolean;
-  /** The routes with the verdicts of other monitors. */
-  readonly peerRoutes: () => readonly string[];
+  readonly groups: () => MonitorGroups | null;
   readonly onClose: () => void;
   /** Called if the panel closes while it has the focus. */
   readonly onLeave: () => void;
 }
 
+/** The responses of the other routes. Null stands for one that failed. */
+interface Background {
+  readonly history: CacheHistory | null;
+  readonly changes: readonly Change[] | null;
+  readonly reports: Reports;
+}
+
 export class CacheDrawer {
   #drawer = byId('drawer');
   #name = '';
+  #detail: CacheDetail | null = null;
+  #background: Background | null = null;
   readonly #reader;
   readonly #options;
 
@@ -74,7 +58,7 @@ export class CacheDrawer {
   /** @param name empty to close the panel */
   show(name: string) {
     if (name === this.#name) return;
-    this.#name = name;
+    [this.#name, this.#detail, this.#background] = [name, null, null];
     // Return the focus to the table of caches, not to the top of the page.
     if (name === '' && this.#drawer.contains(document.activeElement)) this.#options.onLeave();
     this.#drawer.hidden = name === '';
@@ -84,7 +68,7 @@ export class CacheDrawer {
       return;
     }
     setText(byId('drawer-title'), name);
-    byId('drawer-body').replaceChildren(element('p', { class: 'quiet' }, 'Loading…'));
+    byId('drawer-body').replaceChildren(quiet('Loading…'));
     this.#drawer.scrollTop = 0;
     this.#reader.follow(true, true);
   }
@@ -94,194 +78,99 @@ export class CacheDrawer {
   }
 
   #fail() {
-    if (this.#name === '' || byId('drawer-body').childElementCount > 1) return;
-    byId('drawer-body').replaceChildren(
-      element('p', { class: 'quiet' }, `No data for "${this.#name}". The cache may not exist.`),
-    );
-  }
-
-  async #fill(detail: CacheDetail) {
-    const { name } = detail;
-    const [history, changes, ...opinions] = await Promise.all([
-      read<CacheHistory>(`api/cache-history?cache=${encodeURIComponent(name)}`).then(
-        ({ document }) => document,
-        () => null,
-      ),
-      read<{ changes: Change[] }>(
-        `api/changes?only=all&limit=${MAX_EVENTS}&cache=${encodeURIComponent(name)}`,
-      ).then(
-        ({ document }) => document.changes,
-        () => null,
-      ),
-      ...this.#options.peerRoutes().map((route) =>
-        read<PeerStates>(`${route}?stats=${encodeURIComponent(name)}`).then(
-          ({ document }) => document,
-          () => ({ peers: {} }),
-        ),
-      ),
-    ]);
-    // Another cache may have been opened in the meantime.
-    if (name !== this.#name) return;
-    const poller = this.#options.pollerOf(detail.cachegroup);
-    const kinds = ['peer', 'group'];
-    const reports = opinions.map((states, index) => ({ kind: kinds[index] ?? '', states }));
-    replaceChanged(byId('drawer-body'), [
-      ...summaryOf(detail, this.#options.cacheOf(name)),
-      section('Recent polls', ...(history === null ? noResponse() : this.#drawPolls(detail, history.polls))),
-      section('Verdicts', opinionTable(listVerdicts(detail, reports), detail.keptBy !== null)),
-      section('Events', ...(changes === null ? noResponse() : eventsOf(name, changes))),
-      section('History', ...(history === null ? noResponse() : drawTrend(history.trend))),
-      section('Interfaces', ...interfacesOf(detail)),
-      section('Configuration', factsOf(detail, poller)),
-      section('Polls', pollsOf(detail)),
-    ]);
-  }
-
-  /** A cache's history exists only on the monitors that poll it. If those are others, this links to them. */
-  #drawPolls({ name, status, cachegroup, isPolledHere }: CacheDetail, polls: readonly HistoryPoll[]) {
-    if (isPolledHere) return drawPolls(polls);
-    if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') {
-      return [element('p', { class: 'quiet' }, `${status}: it is not polled.`)];
-    }
-    if (this.#options.isPolledBySite(cachegroup)) {
-      const text = `Site ${this.#options.pollerOf(cachegroup)} polls it. Only the monitors that poll it have its history.`;
-      return [element('p', { class: 'quiet' }, text)];
-    }
-    const links = this.#options
-      .membersOf(cachegroup)
-      .map((member) =>
-        element(
-          'a',
-          { href: `${webUiUrl(member, location.protocol)}${writeState({ cache: name })}` },
-          member.name,
-        ),
+    if (this.#name === '') return;
+    if (this.#detail !== null) this.#draw('The monitor did not respond, so these details are out of date.');
+    else
+      byId('drawer-body').replaceChildren(
+        quiet(`No data for "${this.#name}". The cache may not exist, or the monitor did not respond.`),
       );
-    return [
-      element(
-        'p',
-        { class: 'quiet' },
-        `Group ${this.#options.pollerOf(cachegroup)} polls it. See its history at:`,
-      ),
-      element('p', { class: 'members' }, ...links.flatMap((link) => [link, ' '])),
-    ];
+  }
+
+  /** Shows the state immediately, because the history may have to come from another continent. */
+  async #fill(detail: CacheDetail) {
+    this.#detail = detail;
+    this.#draw();
+    const background = await readBackground(detail.name);
+    // Another cache may have been opened in the meantime.
+    if (detail.name !== this.#name) return;
+    this.#background = background;
+    this.#draw();
+  }
+
+  #draw(warning = '') {
+    const detail = this.#detail;
+    if (detail === null) return;
+    const nowMs = monitorNow();
+    const row = currentRow(detail, this.#options.cacheOf(detail.name));
+    const groups = this.#options.groups();
+    const owner = this.#options.pollerOf(detail.cachegroup);
+    const poller = owner && `${isPolledBySite(groups, detail.cachegroup) ? 'site' : 'group'} ${owner}`;
+    const { history, changes, reports } = this.#background ?? {};
+    const isKept = detail.keptBy !== null;
+    replaceChanged(byId('drawer-body'), [
+      element('p', { class: 'note', hidden: warning === '' }, warning),
+      drawSummary(detail, row, nowMs),
+      section('Availability', history, ({ availability }) => [
+        drawAvailability(availability, row.condition === 'down'),
+      ]),
+      section('Recent polls', history, (known) => recentPollsOf(detail, known, poller)),
+      section('Verdicts', reports, (known) => [drawVerdicts(listVerdicts(detail, known, groups), isKept)]),
+      section('Events', changes, (known) => eventsOf(detail.name, known)),
+      section('Last 6 hours', history, ({ trend }) => drawTrend(trend, detail.isAvailable)),
+      section('Last 7 days, hourly peaks', history, ({ week }) => drawTrend(week, detail.isAvailable)),
+      section('Interfaces', detail, drawInterfaces),
+      section('Configuration', detail, () => [drawConfiguration(detail, poller)]),
+      section('Last polls', detail, () => [drawLastPolls(detail, nowMs)]),
+    ]);
   }
 }
 
-const section = (title: string, ...content: Node[]) =>
-  element('section', {}, element('h3', {}, title), ...content);
-
-const noResponse = () => [element('p', { class: 'quiet' }, 'The monitor did not respond.')];
-
-function summaryOf(detail: CacheDetail, row: Cache | undefined) {
-  const condition = row?.condition ?? 'waiting';
-  const upFrom = row?.upFrom ?? null;
-  const { sign, word } = row === undefined ? conditionWords.waiting : wordsOf(row);
-  const notes = [
-    ...(upFrom === null ? [] : [pathLostText(upFrom)]),
-    ...protectionNotes(detail, monitorNow()),
-  ];
-  const reason = detail.own === null ? 'not polled by this monitor' : shortReason(detail.own.reason);
-  const share = shareOf(detail.kbps, detail.capacityKbps);
-  const silences =
-    condition === 'down' || detail.keptBy !== null || detail.typicalErrorShare !== null
-      ? [...silenceLinks('cache', detail.name), ...silenceLinks('cachegroup', detail.cachegroup)]
-      : [];
-  return [
-    element(
-      'p',
-      {
-        class: 'verdict',
-        'data-condition': condition,
-        'data-warning': String(row !== undefined && hasWarning(row)),
-      },
-      element('span', { class: 'badge' }, `${sign} ${word}`),
-      ` ${sinceText(detail)}${detail.status}`,
-    ),
-    element('p', { class: 'reason' }, row?.reason ? withOutlierText(row, shortReason(row.reason)) : reason),
-    ...notes.map((note) => element('p', { class: 'note' }, note)),
-    ...(silences.length === 0 ? [] : [element('p', { class: 'links' }, ...silences)]),
-    element(
-      'dl',
-      { class: 'now' },
-      ...pair('Load', decimal(detail.loadAverage, 2)),
-      ...pair('Sending', bitRate(detail.kbps)),
-      ...pair('Use', percent(share)),
-      ...pair('5xx', errorPercent(detail.errorShare)),
-      ...pair('Clients', count(detail.connections)),
-    ),
-  ];
-}
-
-const pathLostText = (upFrom: string) =>
-  `The cache stays in service while group ${upFrom} reaches it. Fix the network path from its own group.`;
-
-function sinceText({ since }: CacheDetail) {
-  if (since === null) return '';
-  const now = monitorNow();
-  const at = `${moment(since.timeMs, now)} UTC`;
-  const lasted = duration(now - since.timeMs);
-  return since.isLonger ? `since before ${at}, for more than ${lasted} · ` : `since ${at}, for ${lasted} · `;
-}
-
-const pair = (name: string, value: string | Node) => [
-  element('div', {}, element('dt', {}, name), element('dd', {}, value)),
-];
-
-/** Only monitors that poll the cache know the state of its interfaces. */
-function interfacesOf({ isPolledHere, interfaces }: CacheDetail) {
-  return interfaces.map((each) => {
-    const { name, isMonitored, status, isAvailable, kbps, speedKbps, maxBandwidthKbps, addresses } = each;
-    // The part after a semicolon is the poll error, which is already shown at the top.
-    const statusText = isPolledHere ? status : '';
-    const limit = maxBandwidthKbps === null ? '' : ` · limit ${bitRate(maxBandwidthKbps)}`;
-    const speed = speedKbps === null ? '' : ` of ${bitRate(speedKbps)}`;
-    const condition = !isMonitored || !isPolledHere ? 'out' : isAvailable ? 'available' : 'down';
-    return element(
-      'div',
-      { class: 'interface', 'data-condition': condition },
-      element('b', {}, name),
-      element('span', { class: 'says', title: statusText }, ...statusText.split('; ', 1)),
-      element('span', {}, isMonitored && isPolledHere ? `${bitRate(kbps)}${speed}${limit}` : ''),
-      element('span', { class: 'quiet' }, addresses.map(({ address }) => address).join(' · ')),
+async function readBackground(name: string): Promise<Background> {
+  const orNull = <Body>(route: string) =>
+    read<Body>(route + encodeURIComponent(name)).then(
+      ({ document }) => document,
+      () => null,
     );
-  });
+  const [history, events, peers, groups] = await Promise.all([
+    orNull<CacheHistory>('api/cache-history?cache='),
+    orNull<{ changes: Change[] }>(`api/changes?only=all&limit=${MAX_EVENTS}&cache=`),
+    orNull<PeerStates>('publish/PeerStates?stats='),
+    orNull<PeerStates>('publish/DistributedPeerStates?stats='),
+  ]);
+  const reports = { peers: peers ?? { peers: {} }, groups: groups ?? { peers: {} } };
+  return { history, changes: events?.changes ?? null, reports };
 }
 
-function factsOf(detail: CacheDetail, poller: string) {
-  const thresholds = detail.thresholds.map(({ stat, comparator, value }) => `${stat} ${comparator} ${value}`);
-  return element(
-    'dl',
-    { class: 'facts' },
-    ...pair('Address', `${detail.fqdn}${detail.port === 0 ? '' : `:${detail.port}`}`),
-    ...pair('Cachegroup', detail.cachegroup),
-    ...(poller === '' ? [] : pair('Polled by', `group ${poller}`)),
-    ...pair('Type, profile', `${detail.type}, ${detail.profile}`),
-    ...pair('Thresholds', thresholds.join(', ') || 'none'),
-    ...pair('Protection', protectionList(detail.protection).join(', ') || 'none'),
-    ...pair('Serves', detail.deliveryServices.join(', ') || 'no delivery service'),
-  );
+const quiet = (text: string) => element('p', { class: 'quiet' }, text);
+
+/** @param data undefined while it is loading, and null if that failed */
+function section<Data>(title: string, data: Data | null | undefined, draw: (data: Data) => readonly Node[]) {
+  const content =
+    data == null ? [quiet(data === null ? 'The monitor did not respond.' : 'Loading…')] : draw(data);
+  return element('section', {}, element('h3', {}, title), ...content);
 }
 
-function pollsOf({ health, stat }: CacheDetail) {
-  const now = monitorNow();
-  return element(
-    'dl',
-    { class: 'facts' },
-    ...pair('Health', pollText(health, now)),
-    ...pair('Statistics', pollText(stat, now)),
-  );
-}
-
-function pollText({ lastMs, error, spanMs, goodDurationMs }: CacheDetail['health'], nowMs: number) {
-  if (lastMs === null) return 'not polled by this monitor';
-  const every = spanMs === 0 ? '' : `, every ${interval(spanMs)}`;
-  return `${ago(lastMs, nowMs)}${every}: ${error ?? `answered in ${interval(goodDurationMs)}`}`;
+/** @param poller such as `group emea`, or empty */
+function recentPollsOf(
+  { status }: CacheDetail,
+  { polls, polledBy, pollerError }: CacheHistory,
+  poller: string,
+) {
+  if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') return [quiet(`${status}: it is not polled.`)];
+  if (pollerError != null) {
+    const text = `No polls from ${poller || 'the monitor that polls it'}: ${pollerError}`;
+    return [element('p', { class: 'note' }, text)];
+  }
+  const source = polledBy && `Polled by ${polledBy.monitor} of group ${polledBy.group}`;
+  return [
+    ...(source ? [element('p', { class: 'quiet polled-by' }, source)] : []),
+    ...(polls.length === 0 ? [quiet('No polls yet.')] : drawPolls(polls)),
+  ];
 }
 
 /** @param changes newest first */
 function eventsOf(name: string, changes: readonly Change[]) {
-  if (changes.length === 0)
-    return [element('p', { class: 'quiet' }, 'No changes since this monitor started.')];
+  if (changes.length === 0) return [quiet('No changes in the history.')];
   const lines = changes.map((change) => {
     const { sign, condition } = changeWords[change.kind];
     return element(
@@ -297,69 +186,3 @@ function eventsOf(name: string, changes: readonly Change[]) {
     element('a', { href: writeState({ view: 'events', eventCache: name }) }, 'All events of this cache'),
   ];
 }
-
-interface OpinionRow {
-  readonly who: string;
-  /** Null without a verdict. */
-  readonly isAvailable: boolean | null;
-  readonly ipv4: boolean;
-  readonly ipv6: boolean;
-}
-
-/** Lists all verdicts on one cache: what routers get, then this monitor's, then peers and groups by name. */
-export function listVerdicts(
-  { name, isAvailable, own }: CacheDetail,
-  reports: readonly { kind: string; states: PeerStates }[],
-): OpinionRow[] {
-  const opinions: OpinionRow[] = [
-    {
-      who: own?.from == null ? 'This monitor' : `This monitor, as reported by ${own.from}`,
-      isAvailable: own?.isAvailable ?? null,
-      ipv4: own?.ipv4Available ?? false,
-      ipv6: own?.ipv6Available ?? false,
-    },
-  ];
-  for (const { kind, states } of reports) {
-    for (const [peer, caches] of Object.entries(states.peers).sort(([a], [b]) => (a < b ? -1 : 1))) {
-      // Every object inherits members such as `constructor`, and a cache may have that name.
-      const verdict = Object.hasOwn(caches, name) ? caches[name]?.[0] : undefined;
-      opinions.push({
-        who: `${kind} ${peer}`,
-        isAvailable: verdict?.value ?? null,
-        ipv4: verdict?.ipv4Available ?? false,
-        ipv6: verdict?.ipv6Available ?? false,
-      });
-    }
-  }
-  return [{ who: 'Reported to routers', isAvailable, ipv4: false, ipv6: false }, ...opinions];
-}
-
-function opinionTable(opinions: readonly OpinionRow[], isKept: boolean) {
-  // A kept cache is reported available although the monitors see it down.
-  const reported = isKept ? null : (opinions[0]?.isAvailable ?? null);
-  const rows = opinions.map(({ who, isAvailable, ipv4, ipv6 }, index) => {
-    const differs = index > 0 && isAvailable !== null && reported !== null && isAvailable !== reported;
-    const state = isAvailable === null ? 'none' : isAvailable ? 'up' : 'down';
-    return element(
-      'tr',
-      differs ? { class: 'differs' } : {},
-      element('th', { scope: 'row' }, who),
-      element(
-        'td',
-        { class: `says ${state}` },
-        isAvailable === null ? 'no data' : isAvailable ? '✓ available' : '✕ down',
-      ),
-      element('td', {}, index === 0 || isAvailable === null ? '' : families(ipv4, ipv6)),
-      element('td', {}, differs ? 'differs' : isKept && index === 0 ? 'kept' : ''),
-    );
-  });
-  return element(
-    'table',
-    { class: 'opinions' },
-    element('caption', { class: 'unseen' }, 'Verdicts on this cache'),
-    element('tbody', {}, ...rows),
-  );
-}
-
-const families = (ipv4: boolean, ipv6: boolean) =>
-  [ipv4 ? 'IPv4' : '', ipv6 ? 'IPv6' : ''].filter(Boolean).join(', ');

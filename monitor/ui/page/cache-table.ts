@@ -12,8 +12,11 @@ import type {
   Pickable,
   SortKey,
 } from '../types.ts';
+import { reasonOf } from './cache-texts.ts';
 import { shareOf, wordsIn } from './format.ts';
+import { NameSet } from './names.ts';
 import { isOutlier } from './protection.ts';
+import { causeFirst } from './reasons.ts';
 import { ageRank, sortedBy } from './sorting.ts';
 
 /** Worst first. */
@@ -27,6 +30,9 @@ export function conditionOf(state: string, status: string): Condition {
 
 export class CacheTable {
   #caches = new Map<string, Cache>();
+  /** Each set is replaced only when its names change. */
+  names = { caches: new NameSet(), cachegroups: new NameSet() };
+  #cachegroups = '';
 
   get all(): readonly Cache[] {
     return [...this.#caches.values()];
@@ -44,9 +50,11 @@ export class CacheTable {
       row[at[field] ?? -1] as CacheRow[Field];
     const before = this.#caches;
     const caches = new Map<string, Cache>();
+    let hasNewNames = rows.length !== before.size;
     for (const row of rows) {
       const name = String(cell(row, 'name'));
       const known = before.get(name);
+      hasNewNames ||= known === undefined;
       const status = String(cell(row, 'status'));
       const condition = conditionOf(cell(row, 'state'), status);
       const own = cell(row, 'own');
@@ -76,10 +84,15 @@ export class CacheTable {
         ]
           .filter(Boolean)
           .join(' ');
-        cache.searched = `${name} ${cachegroup} ${type} ${status} ${reason} ${marks}`.toLowerCase();
+        // A search finds the words on the screen as well as those in the logs.
+        const reasons = `${reason} ${causeFirst(reason)}`;
+        cache.searched = `${name} ${cachegroup} ${type} ${status} ${reasons} ${marks}`.toLowerCase();
       }
       Object.assign(cache, { cachegroup, type, status, condition, own, isDisputed, upFrom, reason });
       cache.keptBy = keptBy;
+      cache.peerReason = cell(row, 'peerReason') ?? null;
+      cache.downFamily = cell(row, 'downFamily') ?? null;
+      cache.familyError = cell(row, 'familyFailure')?.error ?? null;
       cache.heldFor = cell(row, 'heldFor') ?? null;
       cache.errorShare = cell(row, 'errorShare') ?? null;
       cache.typicalErrorShare = typicalErrorShare;
@@ -96,10 +109,13 @@ export class CacheTable {
       caches.set(name, cache);
     }
     this.#caches = caches;
+    if (hasNewNames) this.names.caches = new NameSet(caches.keys());
+    if (cachegroups.join() !== this.#cachegroups) this.names.cachegroups = new NameSet(cachegroups);
+    this.#cachegroups = cachegroups.join();
   }
 }
 
-function newCache(name: string): Cache {
+export function newCache(name: string): Cache {
   return {
     name,
     cachegroup: '',
@@ -124,6 +140,9 @@ function newCache(name: string): Cache {
     healthMs: 0,
     lastPollMs: null,
     reason: '',
+    peerReason: null,
+    downFamily: null,
+    familyError: null,
     searched: name.toLowerCase(),
     changedMs: 0,
   };
@@ -148,7 +167,8 @@ function matchesState(cache: Cache, picked: Pickable) {
 
 /** Returns true if a cache is available but needs attention. */
 export const hasWarning = (cache: Cache) =>
-  cache.condition === 'available' && (cache.upFrom !== null || cache.keptBy !== null || isOutlier(cache));
+  cache.condition === 'available' &&
+  (cache.upFrom !== null || cache.downFamily !== null || cache.keptBy !== null || isOutlier(cache));
 
 /**
  * Returns the caches that pass the filter, sorted as it specifies.
@@ -197,6 +217,8 @@ function sortValue(
       return (cache) => RANK[cache.condition] - (cache.isDisputed ? 0.5 : hasWarning(cache) ? 0.25 : 0);
     case 'since':
       return (cache) => ageRank(sinceOf(cache));
+    case 'reason':
+      return reasonOf;
     case 'use':
       return ({ kbps, capacityKbps }) => shareOf(kbps, capacityKbps);
     case 'polledBy':

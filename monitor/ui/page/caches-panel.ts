@@ -9,9 +9,12 @@ import type {
 } from '../types.ts';
 import { CacheIndex, CacheTable, countCaches, pick } from './cache-table.ts';
 import { CachesView, conditionWords } from './caches-view.ts';
+import { levelOf, loadOf } from './capacity.ts';
+import { survivalText, useText } from './capacity-texts.ts';
 import { byId, element, placeInOrder, replaceChanged, setAttribute, setText } from './dom.ts';
-import { count, lastingText, listOf } from './format.ts';
+import { count, lastingText, listOf, plural } from './format.ts';
 import { monitorNow, Reader } from './monitor-api.ts';
+import { NameSet } from './names.ts';
 import { initialState, writeState } from './page-state.ts';
 import { keptNotice, outlierNotice } from './protection.ts';
 import { conditionOfService } from './services-view.ts';
@@ -50,6 +53,7 @@ export class CachesPanel {
     this.#options = options;
     this.view = new CachesView({
       pollerOf,
+      names: this.table.names,
       onSort,
       onOpen: (cache, index) => {
         this.view.list.select(index, { scroll: false });
@@ -77,7 +81,12 @@ export class CachesPanel {
     const { pollerOf } = this.#options;
     const selected = view.list.items[view.list.selected]?.name;
     const picked = pick(this.table.all, state, pollerOf, this.#index ?? undefined);
-    view.show(picked, state.sort, state.descending);
+    view.show(
+      picked,
+      state.sort,
+      state.descending,
+      new NameSet([...counts.cachegroups.keys()].map(pollerOf)),
+    );
     // The selection stays with its cache when rows move.
     const name = state.cache || selected;
     view.list.select(name === undefined ? -1 : picked.findIndex((cache) => cache.name === name), {
@@ -128,7 +137,7 @@ export class CachesPanel {
     const { ds, cachegroup } = this.#state;
     const lines = [
       ...(ds === '' ? [] : [serviceLine(ds, this.#options.serviceOf(ds))]),
-      ...(cachegroup === '' ? [] : [cachegroupLine(cachegroup, this.counts.cachegroups.get(cachegroup))]),
+      ...(cachegroup === '' ? [] : [cachegroupLine(cachegroup, this.table.all)]),
     ];
     byId('scope').hidden = lines.length === 0;
     replaceChanged(byId('scope'), lines);
@@ -156,19 +165,20 @@ function serviceLine(xmlId: string, service: DeliveryService | undefined) {
   );
 }
 
-function cachegroupLine(
-  cachegroup: string,
-  { all, available, down }: { all: number; available: number; down: number } = {
-    all: 0,
-    available: 0,
-    down: 0,
-  },
-) {
+function cachegroupLine(cachegroup: string, caches: readonly Cache[]) {
+  const load = loadOf(caches.filter((cache) => cache.cachegroup === cachegroup));
+  const { caches: all, available, down } = load;
   return element(
     'p',
     {},
     element('b', {}, `Cachegroup ${cachegroup}`),
     element('span', {}, `${count(available)} of ${count(all)} caches available`),
+    ...(available === 0
+      ? []
+      : [
+          element('span', { class: 'use-text', 'data-level': levelOf(load) }, useText(load)),
+          element('span', {}, `Survives losing its largest cache? ${survivalText(load)}`),
+        ]),
     element('a', { href: writeState({ view: 'events', cachegroup }) }, 'Events'),
     ...(down > 0 ? silenceLinks('cachegroup', cachegroup) : []),
   );
@@ -215,7 +225,7 @@ class TroubledGroups {
     this.#place(isInUse ? [...new Set([...this.#chips.keys(), ...worst])] : worst);
     for (const [name, { node, downCount }] of this.#chips) {
       const { all, down } = cachegroups.get(name) ?? { all: 0, down: 0 };
-      setText(downCount, `${down} of ${all}`);
+      setText(downCount, `${down} of ${all} down`);
       setAttribute(node, 'data-level', down === 0 ? 'none' : down === all ? 'all' : 'some');
       setAttribute(node, 'aria-pressed', String(name === chosen));
     }
@@ -242,20 +252,16 @@ class TroubledGroups {
 
 /** Returns the notice about caches that only another group reaches: one sentence per pair of groups. */
 export function lostPathText(caches: readonly Cache[], pollerOf: (cachegroup: string) => string): string {
-  const paths = new Map<string, { caches: number; cachegroups: Set<string> }>();
-  for (const { upFrom, cachegroup } of caches) {
-    if (upFrom === null) continue;
-    const between = `Down from ${pollerOf(cachegroup) || 'their own group'}, up from ${upFrom}`;
-    const path = paths.get(between) ?? { caches: 0, cachegroups: new Set() };
-    paths.set(between, path);
-    path.caches++;
-    path.cachegroups.add(cachegroup);
-  }
-  return [...paths]
+  const lost = caches.filter(({ upFrom }) => upFrom !== null);
+  return [...Map.groupBy(lost, ({ cachegroup, upFrom }) => `${pollerOf(cachegroup)}\n${upFrom}`)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([between, path]) => {
-      const number = path.caches === 1 ? '1 cache' : `${count(path.caches)} caches`;
-      return `${between}: ${number} of ${listOf([...path.cachegroups].sort())}.`;
+    .map(([pair, members]) => {
+      const [poller, upFrom] = pair.split('\n');
+      const cachegroups = [...new Set(members.map(({ cachegroup }) => cachegroup))].sort();
+      const which = `${plural(members.length, 'cache')} of ${listOf(cachegroups)}`;
+      return poller === upFrom
+        ? `Some monitors of ${poller} cannot reach ${which}, but others can.`
+        : `${poller || 'Their own group'} cannot reach ${which}, but ${upFrom} can.`;
     })
     .join(' ');
 }

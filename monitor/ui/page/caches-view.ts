@@ -1,19 +1,13 @@
 /** Renders the header and rows of the table of caches. */
 import type { Cache, Condition, Since, SortKey } from '../types.ts';
-import { hasWarning, sinceOf } from './cache-table.ts';
+import { type CacheTable, hasWarning, sinceOf } from './cache-table.ts';
+import { reasonOf } from './cache-texts.ts';
 import { byId, element, meter, setAttribute, setMeter, setText } from './dom.ts';
-import {
-  bitRate,
-  count,
-  dateAndTime,
-  decimal,
-  interval,
-  lastingText,
-  shareOf,
-  shortReason,
-} from './format.ts';
+import { FittedName } from './fitted-name.ts';
+import { bitRate, count, dateAndTime, decimal, interval, lastingText, percent, shareOf } from './format.ts';
 import { monitorNow } from './monitor-api.ts';
-import { errorPercent, isOutlier, outlierText } from './protection.ts';
+import { NameSet } from './names.ts';
+import { errorPercent, isOutlier } from './protection.ts';
 import { VirtualList } from './virtual-list.ts';
 
 /** Each condition has a symbol and a label, so that it does not depend on colour. */
@@ -39,7 +33,7 @@ const columns: readonly { key: SortKey | ''; name: string; title: string; classN
   { key: 'cachegroup', name: 'Cachegroup', title: 'location of the cache', className: 'c-group' },
   { key: 'polledBy', name: 'Polled by', title: 'group of monitors that polls it', className: 'c-poller' },
   { key: 'type', name: 'Type', title: 'edge or mid', className: 'c-type' },
-  { key: 'reason', name: 'Status and reason', title: 'result of the last poll', className: 'c-reason' },
+  { key: 'reason', name: 'Status and reason', title: 'the cause, and who saw it', className: 'c-reason' },
   { key: 'loadAverage', name: 'Load', title: 'one-minute load average', className: 'c-load num' },
   {
     key: 'kbps',
@@ -47,7 +41,12 @@ const columns: readonly { key: SortKey | ''; name: string; title: string; classN
     title: 'outgoing bandwidth of all monitored interfaces',
     className: 'c-kbps num',
   },
-  { key: 'use', name: 'Use', title: 'utilization of the fastest interface', className: 'c-use num' },
+  {
+    key: 'use',
+    name: 'Use',
+    title: 'traffic as a share of the speed of its monitored interfaces',
+    className: 'c-use num',
+  },
   {
     key: 'errorShare',
     name: '5xx',
@@ -71,6 +70,7 @@ interface CachesViewOptions {
   readonly onSort: (key: SortKey) => void;
   readonly onOpen: (cache: Cache, index: number) => void;
   readonly pollerOf: (cachegroup: string) => string;
+  readonly names: CacheTable['names'];
 }
 
 export class CachesView {
@@ -79,6 +79,7 @@ export class CachesView {
   readonly #options;
   #heads = new Map<SortKey, HTMLElement>();
   #rows = 0;
+  #pollers = new NameSet();
 
   constructor(options: CachesViewOptions) {
     this.#options = options;
@@ -90,7 +91,9 @@ export class CachesView {
     return this.#list;
   }
 
-  show(caches: readonly Cache[], sort: SortKey, descending: boolean) {
+  /** @param pollers the names in the column "Polled by" */
+  show(caches: readonly Cache[], sort: SortKey, descending: boolean, pollers: NameSet) {
+    this.#pollers = pollers;
     for (const [key, head] of this.#heads) {
       setAttribute(head, 'aria-sort', key !== sort ? 'none' : descending ? 'descending' : 'ascending');
     }
@@ -131,15 +134,17 @@ export class CachesView {
     const word = element('span', { class: 'word' });
     cell('c-state', sign, word);
     const since = cell('c-since');
-    const name = cell('c-name');
-    const group = cell('c-group');
-    const poller = cell('c-poller');
+    const nameCell = (className: string) => new FittedName(cell(className), () => this.#list.refresh());
+    const name = nameCell('c-name');
+    const group = nameCell('c-group');
+    const poller = nameCell('c-poller');
     const type = cell('c-type');
     const reason = cell('c-reason');
     const load = cell('c-load num');
     const kbps = cell('c-kbps num');
     const use = meter(null, 'use');
-    cell('c-use num', use);
+    const useText = element('span');
+    cell('c-use num', useText, use);
     const errors = cell('c-errors num');
     const connections = cell('c-conns num');
     const [v4, v6] = [element('span'), element('span')];
@@ -160,15 +165,21 @@ export class CachesView {
       setText(sign, words.sign);
       setText(word, words.word);
       showSince(since, sinceOf(cache));
-      setText(name, cache.name);
-      setText(group, cache.cachegroup);
-      setText(poller, this.#options.pollerOf(cache.cachegroup));
+      const { names, pollerOf } = this.#options;
+      name.show(cache.name, names.caches);
+      group.show(cache.cachegroup, names.cachegroups);
+      poller.show(pollerOf(cache.cachegroup), this.#pollers);
       setText(type, cache.type);
-      setText(reason, withOutlierText(cache, reasonOf(cache)));
-      setAttribute(reason, 'title', withOutlierText(cache, cache.reason));
+      const text = reasonOf(cache);
+      setText(reason, text);
+      setAttribute(reason, 'title', text);
       setText(load, decimal(cache.loadAverage, 2));
       setText(kbps, bitRate(cache.kbps));
-      setMeter(use, shareOf(cache.kbps, cache.capacityKbps));
+      const share = shareOf(cache.kbps, cache.capacityKbps);
+      setMeter(use, share);
+      setText(useText, percent(share));
+      // A phone has no column for the use, and shows it after the traffic.
+      setAttribute(kbps, 'data-use', share === null ? '' : ` · ${percent(share)} used`);
       setText(errors, errorPercent(cache.errorShare));
       setText(connections, count(cache.connections));
       showFamily(v4, 'IPv4', cache.ipv4);
@@ -184,25 +195,6 @@ export function showSince(target: HTMLElement, since: Since | null) {
   setText(target, since === null ? '' : lastingText(since, monitorNow()));
   const before = since?.isLonger ? 'before ' : '';
   setAttribute(target, 'title', since === null ? '' : `since ${before}${dateAndTime(since.timeMs)}`);
-}
-
-/** Puts the finding on an outlier first. */
-export function withOutlierText(cache: Cache, reason: string) {
-  const finding = outlierText(cache);
-  if (finding === '') return reason;
-  return shortReason(reason) === 'available' ? finding : `${finding}; ${reason}`;
-}
-
-function reasonOf({ condition, status, reason, isDisputed, own, keptBy }: Cache) {
-  if (isDisputed && keptBy === null) {
-    const isUp = own ?? condition === 'available';
-    const overruled = own !== null && own !== (condition === 'available');
-    const others = `${overruled ? 'peers see' : 'a peer sees'} it ${isUp ? 'down' : 'available'}`;
-    return `disputed: ${others}; here ${shortReason(reason) || 'unknown'}`;
-  }
-  if (reason === '') return condition === 'out' ? status : 'not polled yet';
-  const short = shortReason(reason);
-  return status === 'REPORTED' ? short : `${status} · ${short}`;
 }
 
 /** @param isUp null without an address */

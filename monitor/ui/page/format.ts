@@ -1,4 +1,4 @@
-/** Formats numbers, times and reasons for display. */
+/** Formats numbers and times for display. */
 
 import type { Since } from '../types.ts';
 
@@ -74,8 +74,8 @@ export function ago(thenMs: number | null, nowMs: number) {
 export const roughly = (ms: number) => duration(Math.max(1000, ms)).split(' ', 2).join(' ');
 
 /**
- * Formats the age of a state: `40 s`, `12 min`, `3 h 12 min`. `>` means that it began before the monitor saw
- * it.
+ * Formats the age of a state: `40 s`, `12 min`, `3 h 12 min`. `>` means that it is older than the
+ * history.
  */
 export function lastingText({ timeMs, isLonger }: Since, nowMs: number) {
   const ms = nowMs - timeMs;
@@ -100,38 +100,3 @@ export const moment = (ms: number, nowMs: number) =>
 
 /** Date and time in UTC. */
 export const dateAndTime = (ms: number) => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
-
-/** Strips what the UI shows elsewhere: `REPORTED - loadavg too high` → `loadavg too high`. */
-export function shortReason(text: string) {
-  const dash = text.indexOf(' - ');
-  const reason = /^[A-Z_]+$/.test(text.slice(0, Math.max(0, dash))) ? text.slice(dash + 3) : text;
-  return (
-    reason
-      // The cache's name and URL are shown next to the reason or in its details.
-      .replace(
-        /^(down from .+?: )?id \S+ url \S+ fetch error: (?:Get "[^"]*": )?(?:dial tcp \S+: )?(?:connect: )?/,
-        '$1',
-      )
-      .replace(/^id \S+ url \S+ (?=its answer cannot be read)/, '')
-      // After a failed poll all interfaces are missing, which adds no information.
-      .replace(/(?<=.)(?:; \S+: not found in polled data)+$/, '')
-  );
-}
-
-/** Extracts the reason from an event description: `Protocol (IPv4) REPORTED - x (health) ` → `x`. */
-export function eventReason(description: string) {
-  const [, inner] = /^Protocol \(IPv[46]\) (.*?) ?(?:\((?:health|stat)\) ?)?$/.exec(description) ?? [];
-  return shortReason(inner ?? description);
-}
-
-/** Returns an event's symbol. `!` means that the cache stays up, but only another group reaches it. */
-export function eventSign({
-  isAvailable,
-  description,
-}: {
-  isAvailable: boolean;
-  description: string;
-}): '▲' | '▼' | '!' {
-  if (!isAvailable) return '▼';
-  return /^down from .+?, up from /.test(eventReason(description)) ? '!' : '▲';
-}

@@ -1,9 +1,19 @@
 /** The Groups view: which monitors are live, which group polls what, and which handovers are in progress. */
 import type { GroupMember, GroupSortKey, MonitorGroup, MonitorGroups } from '../types.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
-import { duration, lastingText, shortReason } from './format.ts';
-import { healthOf, homesOf, signOf, sortedGroups, stateOf, webUiUrl } from './groups.ts';
+import { duration, lastingText } from './format.ts';
+import {
+  addressOf,
+  canOpenMembers,
+  healthOf,
+  homesOf,
+  signOf,
+  sortedGroups,
+  stateOf,
+  webUiUrl,
+} from './groups.ts';
 import { monitorNow } from './monitor-api.ts';
+import { causeFirst } from './reasons.ts';
 import { describeOtherSite, describeSite, otherSiteOf } from './sites.ts';
 
 /** A group's data counts as stale after this long. */
@@ -16,6 +26,7 @@ export function showGroups(
   sort: GroupSortKey = 'name',
 ) {
   const legacy = document === null || document.mode === 'legacy';
+  const hasLinks = canOpenMembers(document, location.host);
   byId('groups-legacy').hidden = !legacy;
   byId('groups-head').hidden = legacy;
   byId('site-head').hidden = !document?.site;
@@ -29,7 +40,7 @@ export function showGroups(
     }));
     replaceChanged(
       byId('groups-list'),
-      peers.map((group) => cardOf(group, '', cachegroups, new Map())),
+      peers.map((group) => cardOf(group, '', hasLinks, cachegroups, new Map())),
     );
     byId('handovers').replaceChildren();
     return;
@@ -48,7 +59,7 @@ export function showGroups(
           ? 'site'
           : '';
       const site = other && describeOtherSite(document, each, other);
-      return cardOf(each, note, cachegroups, homesOf(document, each.name), site);
+      return cardOf(each, note, hasLinks, cachegroups, homesOf(document, each.name), site);
     }),
   );
   byId('handovers').replaceChildren(
@@ -87,12 +98,14 @@ function sourceLabel(source: string) {
 
 /**
  * @param note shown next to its name
+ * @param hasLinks true if the browser can open its members
  * @param homes the home group of each cachegroup that it has taken over
  * @param site set if the group is another site
  */
 function cardOf(
   group: MonitorGroup,
   note: string,
+  hasLinks: boolean,
   counts: Map<string, { all: number; available: number; down: number }>,
   homes: ReadonlyMap<string, string>,
   site: ReturnType<typeof describeOtherSite> | null = null,
@@ -130,12 +143,18 @@ function cardOf(
     element(
       'p',
       { class: 'quiet' },
-      [lasting, all === 0 ? 'polls nothing now' : `${available} of ${all} caches available`, age]
+      [
+        lasting,
+        group.cachegroups.length === 0
+          ? 'polls nothing now'
+          : all > 0 && `${available} of ${all} caches available`,
+        age,
+      ]
         .filter(Boolean)
         .join(' · '),
     ),
     ...(site?.notes ?? []).map((text) => element('p', { class: 'site-note' }, text)),
-    element('ul', { class: 'members' }, ...group.members.map((member) => memberOf(member, group))),
+    element('ul', { class: 'members' }, ...group.members.map((member) => memberOf(member, group, hasLinks))),
     element(
       'p',
       { class: 'chips' },
@@ -159,8 +178,8 @@ function cardOf(
   );
 }
 
-function memberOf(member: GroupMember, { own, site }: MonitorGroup) {
-  const { name, host, port, self, since, error } = member;
+function memberOf(member: GroupMember, { own, site }: MonitorGroup, hasLinks: boolean) {
+  const { name, host, self, since, error } = member;
   const sign = signOf(member, own);
   const lasting = since == null ? '' : ` for ${lastingText(since, monitorNow())}`;
   return element(
@@ -168,12 +187,14 @@ function memberOf(member: GroupMember, { own, site }: MonitorGroup) {
     { 'data-sign': sign },
     element('span', { class: 'dot', 'aria-hidden': 'true' }, sign === 'live' ? '●' : '○'),
     // A monitor that Traffic Ops does not list has no address, and a site's port needs a client certificate.
-    host === '' || site ? name : element('a', { href: webUiUrl({ host, port }, location.protocol) }, name),
+    hasLinks && host !== '' && !site
+      ? element('a', { href: webUiUrl(member, location.protocol) }, name)
+      : element('span', { title: host !== '' && addressOf(member) }, name),
     element(
       'span',
       { class: 'member-state' },
       `${self ? 'this monitor, ' : ''}${stateOf(member, own)}${lasting}`,
     ),
-    ...(error ? [element('span', { class: 'member-error' }, shortReason(error))] : []),
+    ...(error ? [element('span', { class: 'member-error' }, causeFirst(error))] : []),
   );
 }

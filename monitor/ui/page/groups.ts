@@ -85,21 +85,28 @@ export function healthOf({ members, reachable, own }: MonitorGroup): 'live' | 'p
  * Returns the URL of a member's web UI. Monitors of one CDN usually use the same scheme.
  * @param protocol of this page, `http:` or `https:`
  */
-export function webUiUrl({ host, port }: Pick<GroupMember, 'host' | 'port'>, protocol: string) {
-  const name = host.includes(':') ? `[${host}]` : host;
-  return `${protocol}//${name}:${port}/`;
+export const webUiUrl = (member: Pick<GroupMember, 'host' | 'port'>, protocol: string) =>
+  `${protocol}//${addressOf(member)}/`;
+
+export const addressOf = ({ host, port }: Pick<GroupMember, 'host' | 'port'>) =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+/**
+ * Returns true if the browser can probably open the members' addresses. Those from Traffic Ops are hosts. An
+ * assignment lists pods, which a page opened through an Ingress or a forwarded port cannot reach.
+ * @param pageHost `location.host`
+ */
+export function canOpenMembers(document: MonitorGroups | null, pageHost: string) {
+  if (document === null) return false;
+  if (document.mode === 'legacy' || document.source === 'snapshot') return true;
+  const self = document.groups.flatMap(({ members }) => members).find((member) => member.self);
+  return self !== undefined && [pageHost, `${pageHost}:80`, `${pageHost}:443`].includes(addressOf(self));
 }
 
-/** Live members of the groups that poll a cachegroup. Other sites have none that a browser can open. */
-export const membersOf = (document: MonitorGroups | null, cachegroup: string) =>
-  (document?.groups ?? [])
-    .filter(({ cachegroups, site }) => !site && cachegroups.includes(cachegroup))
-    .flatMap(({ members }) => members.filter(({ live }) => live));
-
 /** Returns a few other monitors that were live at the last report, this monitor's group first. */
-export const othersOf = (document: MonitorGroups | null) =>
+export const othersOf = (document: MonitorGroups | null, pageHost: string) =>
   (document?.groups ?? [])
-    .filter(({ site }) => !site)
+    .filter(({ site }) => !site && canOpenMembers(document, pageHost))
     .sort((a, b) => Number(b.own) - Number(a.own))
     .flatMap(({ members }) => members.filter(({ self, live, error }) => live && !self && !error))
     .slice(0, 6);

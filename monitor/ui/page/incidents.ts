@@ -1,16 +1,20 @@
 /**
- * A list of incidents, one line each, with its texts and queries. A line with several changes can be
+ * A list of incidents, one line each, and its queries. A line with several changes or with details can be
  * expanded.
  */
 import type { Change, ChangeKind, Incident, MonitorEvent, PageState, SubjectKind } from '../types.ts';
 import { element, placeInOrder, replaceChanged, setAttribute } from './dom.ts';
-import { count, dateAndTime, eventReason, eventSign, listOf, shortReason, wordsIn } from './format.ts';
+import { count, dateAndTime, wordsIn } from './format.ts';
+import { asIncident, changeWords, incidentTexts, isCause } from './incident-texts.ts';
+import { eventStatus, readReason } from './reasons.ts';
+
+export { asIncident };
 
 interface IncidentListOptions {
   readonly timeText: (ms: number) => string;
   /** A click on a single change. */
   readonly onChange: (change: Change) => void;
-  /** A click on a line with several. */
+  /** A click on a line that can be expanded. */
   readonly onIncident: (incident: Incident) => void;
 }
 
@@ -42,12 +46,13 @@ export class IncidentList {
     for (const incident of incidents) {
       const item = Object.assign(before.get(incident.id) ?? this.#makeItem(incident), { incident });
       this.#items.set(incident.id, item);
-      const isOpen = incident.count > 1 && open?.id === incident.id;
+      const isOpen = isExpandable(incident) && open?.id === incident.id;
       setAttribute(item.line, 'data-condition', changeWords[incident.kind].condition);
-      if (incident.count > 1) setAttribute(item.line, 'aria-expanded', String(isOpen));
+      setAttribute(item.line, 'data-cause', String(isCause(incident.subject)));
+      if (isExpandable(incident)) setAttribute(item.line, 'aria-expanded', String(isOpen));
       replaceChanged(item.line, this.#cellsOf(incident));
       item.members.hidden = !isOpen;
-      replaceChanged(item.members, isOpen ? this.#membersOf(open) : []);
+      replaceChanged(item.members, isOpen ? this.#membersOf(incident, open) : []);
     }
     placeInOrder(
       this.#list,
@@ -61,7 +66,7 @@ export class IncidentList {
     const item = { node: element('li', {}, line, members), line, members, incident };
     line.addEventListener('click', () => {
       const [only] = item.incident.first;
-      if (item.incident.count > 1 || only === undefined) this.#options.onIncident(item.incident);
+      if (isExpandable(item.incident) || only === undefined) this.#options.onIncident(item.incident);
       else this.#options.onChange(only);
     });
     members.addEventListener('click', ({ target }) => {
@@ -72,14 +77,30 @@ export class IncidentList {
     return item;
   }
 
-  #membersOf({ count: all, changes }: OpenIncident) {
-    const lines = changes.map((change, index) => {
+  #membersOf({ count: all, omitted = 0 }: Incident, { count: kept, changes }: OpenIncident) {
+    const lines = changes.flatMap((change, index) => {
       const { condition } = changeWords[change.kind];
       const attributes = { type: 'button', class: 'event', 'data-condition': condition, 'data-index': index };
-      return element('li', {}, element('button', attributes, ...this.#cellsOf(asIncident(change))));
+      const details = (change.details ?? []).map((line) => element('li', { class: 'detail' }, line));
+      if (all > 1)
+        return [
+          element('li', {}, element('button', attributes, ...this.#cellsOf(asIncident(change)))),
+          ...details,
+        ];
+      const link = element(
+        'button',
+        { type: 'button', 'data-index': index },
+        LINKS[change.subject] ?? 'Show',
+      );
+      const origin = `Recorded by ${change.seenBy ?? 'this monitor'} at ${dateAndTime(change.timeMs)} `;
+      return [...details, element('li', { class: 'quiet rest' }, origin, link)];
     });
-    const rest = `${count(all - changes.length)} more are not shown. Narrow the filters, or save the CSV file.`;
-    return all > changes.length ? [...lines, element('li', { class: 'quiet rest' }, rest)] : lines;
+    const hidden = Math.min(kept, all - omitted) - changes.length;
+    const remarks = [
+      hidden > 0 && `${count(hidden)} more are not shown. Narrow the filters, or save the CSV file.`,
+      omitted > 0 && `The history has only the number of ${count(omitted)} more, not their names.`,
+    ].filter((text) => text !== false);
+    return [...lines, ...remarks.map((text) => element('li', { class: 'quiet rest' }, text))];
   }
 
   #cellsOf(incident: Incident) {
@@ -94,55 +115,13 @@ export class IncidentList {
   }
 }
 
-export const changeWords: Record<ChangeKind, { sign: string; word: string; condition: string }> = {
-  down: { sign: '▼', word: 'down', condition: 'down' },
-  'already-down': { sign: '▼', word: 'already down', condition: 'down' },
-  up: { sign: '▲', word: 'up', condition: 'available' },
-  out: { sign: '–', word: 'out of service', condition: 'out' },
-  'path-lost': { sign: '!', word: 'path lost', condition: 'waiting' },
-  kept: { sign: '!', word: 'kept available', condition: 'waiting' },
-  disputed: { sign: '≠', word: 'disputed', condition: 'waiting' },
-  agreed: { sign: '=', word: 'agreed', condition: 'out' },
+const isExpandable = ({ count: all, first }: Incident) => all > 1 || (first[0]?.details?.length ?? 0) > 0;
+
+/** The labels of the button below the details of a change. */
+const LINKS: Partial<Record<SubjectKind, string>> = {
+  snapshot: 'Show events around it',
+  'traffic-ops': 'Show events around it',
 };
-
-const nouns: Record<SubjectKind, string> = {
-  cache: 'cache',
-  service: 'delivery service',
-  peer: 'peer',
-  group: 'group',
-};
-
-const KEPT = /^kept available: /;
-
-/** Returns the texts for an incident's line. */
-export function incidentTexts({ subject, kind, count: all, cachegroups, first }: Incident) {
-  const names = first.map(({ name }) => name);
-  const { word } = changeWords[kind];
-  const reasons = new Set(first.map(({ reason }) => shortReason(reason).replace(KEPT, '')));
-  const [reason = ''] = reasons;
-  const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : nouns[subject];
-  if (all === 1) {
-    const what =
-      reason === 'available' ? word : reason.startsWith(`${word} from `) ? reason : `${word}: ${reason}`;
-    return { who: names.join(), where, what };
-  }
-  // Only the first changes are known here, and the others may have different reasons.
-  const why =
-    reason === 'available' ? '' : ` · ${reasons.size > 1 || all > first.length ? 'first: ' : ''}${reason}`;
-  return {
-    who: `${count(all)} ${nouns[subject]}s`,
-    where,
-    what: `${word}: ${listOf(names.slice(0, 3), all)}${why}`,
-  };
-}
-
-/** Wraps a single change as an incident. */
-export function asIncident(change: Change): Incident {
-  const { incident: id, subject, kind, timeMs, cachegroup } = change;
-  const names = cachegroup === null ? [] : [cachegroup];
-  const cachegroups = { count: names.length, first: names };
-  return { id, subject, kind, timeMs, lastMs: timeMs, count: 1, cachegroups, first: [change] };
-}
 
 /** Returns the query for `/api/incidents` and `/api/changes` that matches the view's filters. */
 export function buildQuery({ only, eventCache, cachegroup, event }: PageState) {
@@ -156,10 +135,11 @@ const subjects: ReadonlyMap<string, SubjectKind> = new Map([
   ['DISTRIBUTED_PEER', 'group'],
 ]);
 
-function kindOf(event: MonitorEvent): ChangeKind {
-  if (!event.isAvailable) return 'down';
-  if (KEPT.test(eventReason(event.description))) return 'kept';
-  return eventSign(event) === '!' ? 'path-lost' : 'up';
+function kindOf({ isAvailable, description }: MonitorEvent): ChangeKind {
+  if (!isAvailable) return 'down';
+  const status = eventStatus(description);
+  if (status.includes(' - kept available: ')) return 'kept';
+  return readReason(status).sightings.some(({ problem }) => problem === null) ? 'path-lost' : 'up';
 }
 
 /** Converts this monitor's own event log to changes and applies the filters. */
@@ -178,12 +158,12 @@ export function loggedChanges(
         name: event.name,
         cachegroup: subject === 'cache' ? cachegroupOf(event.name) : null,
         kind: kindOf(event),
-        reason: eventReason(event.description),
+        reason: eventStatus(event.description),
         incident: `${event.time}-${event.index}`,
       };
     })
     .filter((change) => {
-      const searched = `${change.name} ${change.cachegroup ?? change.subject} ${change.kind} ${change.reason}`;
+      const searched = `${change.name} ${change.cachegroup ?? change.subject} ${change.kind} ${change.reason} ${readReason(change.reason).text}`;
       return (
         [change.name, ''].includes(eventCache.trim()) &&
         [change.cachegroup, ''].includes(cachegroup) &&

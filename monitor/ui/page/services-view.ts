@@ -113,7 +113,7 @@ function problemOf({
   return [
     why === '' ? [] : [why],
     cachegroupsDown.length === 0 ? [] : ['no cache left in ', ...linksTo('cachegroup', cachegroupsDown)],
-    down === 0 ? [] : ['down: ', ...linksTo('cache', first), more],
+    down === 0 ? [] : [`${down === 1 ? 'cache' : 'caches'} down: `, ...linksTo('cache', first), more],
   ]
     .filter((part) => part.length > 0)
     .flatMap((part, index) => (index === 0 ? part : ['; ', ...part]));

@@ -2,8 +2,9 @@
  * Interprets the member `site` of `/api/monitor-groups`: this monitor's site, and what it knows of the others.
  */
 import type { MonitorGroup, MonitorGroups, OtherSite, Site } from '../types.ts';
-import { dateAndTime, duration, shortReason } from './format.ts';
+import { dateAndTime, duration } from './format.ts';
 import { healthOf } from './groups.ts';
+import { causeFirst } from './reasons.ts';
 
 /** The same as in the alert TrafficMonitorSiteCertificateExpiring. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
@@ -62,7 +63,7 @@ export function describeOtherSite({ site, failovers }: MonitorGroups, group: Mon
   // Each URL shows its own error.
   const isNewError = error !== null && !group.members.some((member) => member.error?.includes(error));
   const notes = [
-    isNewError && shortReason(error),
+    isNewError && causeFirst(error),
     isLost && !silent && 'Its cachegroups have not been taken over.',
     ...takeovers,
     isDifferent && 'It splits the CDN differently.',

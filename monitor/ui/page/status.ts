@@ -2,6 +2,8 @@
  * The browser tab's title and icon, and the "live" indicator. They must never look healthier than the CDN is.
  */
 import type { MonitorGroups, Overview } from '../types.ts';
+import { FULL } from './capacity.ts';
+import { usePercent } from './capacity-texts.ts';
 import { byId, setAttribute, setText } from './dom.ts';
 import { count, plural } from './format.ts';
 import { healthOf, lostPeersOf } from './groups.ts';
@@ -89,21 +91,29 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
   const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead').length ?? 0;
   const lostSites = lostSitesOf(groups).length;
   const lostPeers = lostPeersOf(groups).length;
+  const [fullest] = overview.usage?.full.first ?? [];
+  const full = fullest !== undefined && `${fullest.name} at ${usePercent(fullest.use)}`;
+  const isFull = (fullest?.use ?? 0) >= FULL;
   const bad = [
     quorumProblem !== null && 'no quorum',
     caches.down > 0 && `${count(caches.down)} down`,
+    caches.all > 0 && caches.available === 0 && 'none available',
+    isFull && full,
     servicesDown > 0 && `${plural(servicesDown, 'service')} down`,
     deadGroups > 0 && `${plural(deadGroups, 'group')} lost`,
     lostSites > 0 && `${plural(lostSites, 'site')} lost`,
   ].filter((words) => words !== false);
   const warnings = [
     caches.all === 0 && 'no caches',
+    !isFull && full,
     caches.unpolled > 0 && `${count(caches.unpolled)} waiting`,
     protection.kept > 0 && `${count(protection.kept)} kept`,
     protection.outliers > 0 && `${count(protection.outliers)} with 5xx`,
     disputed > 0 && `${count(disputed)} disputed`,
     lostPeers > 0 && `${plural(lostPeers, 'peer')} lost`,
     (usingDummyTO || trafficOpsError !== null) && 'old snapshot',
+    overview.heldSnapshot != null && 'snapshot held',
+    overview.refusedSnapshot != null && 'snapshot refused',
     ...siteProblems(groups?.site, overview.nowMs).map(({ title }) => title),
   ].filter((words) => words !== false);
   return status(bad.length > 0 ? 'bad' : warnings.length > 0 ? 'warn' : 'good', [...bad, ...warnings]);

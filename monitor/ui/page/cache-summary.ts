@@ -1,0 +1,69 @@
+/** The top of a cache's details: its state, the cause, and how close it is to its limits. */
+import type { Cache, CacheDetail } from '../types.ts';
+import { pair } from './cache-facts.ts';
+import { drawLimits } from './cache-limits.ts';
+import { conditionOf, hasWarning, newCache } from './cache-table.ts';
+import { disputeNote, reasonOf } from './cache-texts.ts';
+import { wordsOf } from './caches-view.ts';
+import { element } from './dom.ts';
+import { bitRate, count, decimal, duration, moment, percent, shareOf } from './format.ts';
+import { errorPercent, protectionNotes } from './protection.ts';
+import { silenceLinks } from './silence.ts';
+
+/** Returns the table's row if it agrees with the details. The table may be older, or not loaded yet. */
+export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
+  const { name, status, isAvailable, own, keptBy, hold, errorShare, typicalErrorShare } = detail;
+  const condition = conditionOf(
+    isAvailable === null ? 'unknown' : isAvailable ? 'available' : 'down',
+    status,
+  );
+  if (row?.condition === condition) return row;
+  return {
+    ...newCache(name),
+    ...{ status, condition, keptBy, errorShare, typicalErrorShare },
+    heldFor: hold?.reason ?? null,
+    own: own?.isAvailable ?? null,
+    isDisputed: own !== null && own.isAvailable !== isAvailable,
+    reason: own?.reason ?? '',
+  };
+}
+
+export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
+  const { condition } = row;
+  const { sign, word } = wordsOf(row);
+  const notes = [disputeNote(row), ...protectionNotes(detail, nowMs)].filter(Boolean);
+  const silences =
+    condition === 'down' || detail.keptBy !== null || detail.typicalErrorShare !== null
+      ? [...silenceLinks('cache', detail.name), ...silenceLinks('cachegroup', detail.cachegroup)]
+      : [];
+  return element(
+    'div',
+    { class: 'summary' },
+    element(
+      'p',
+      { class: 'verdict', 'data-condition': condition, 'data-warning': String(hasWarning(row)) },
+      element('span', { class: 'badge' }, `${sign} ${word}`),
+      ` ${sinceText(detail, nowMs)}${detail.status}`,
+    ),
+    element('p', { class: 'reason' }, reasonOf(row)),
+    ...notes.map((note) => element('p', { class: 'note' }, note)),
+    drawLimits(detail.limits ?? [], detail.kbps),
+    element(
+      'dl',
+      { class: 'now' },
+      pair('Load', decimal(detail.loadAverage, 2)),
+      pair('Sending', bitRate(detail.kbps)),
+      pair('Use', percent(shareOf(detail.kbps, detail.capacityKbps))),
+      pair('5xx', errorPercent(detail.errorShare)),
+      pair('Clients', count(detail.connections)),
+    ),
+    ...(silences.length === 0 ? [] : [element('p', { class: 'links' }, ...silences)]),
+  );
+}
+
+function sinceText({ since }: CacheDetail, nowMs: number) {
+  if (since === null) return '';
+  const at = `${moment(since.timeMs, nowMs)} UTC`;
+  const lasted = duration(nowMs - since.timeMs);
+  return since.isLonger ? `since before ${at}, for more than ${lasted} · ` : `since ${at}, for ${lasted} · `;
+}

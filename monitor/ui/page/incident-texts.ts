@@ -1,0 +1,95 @@
+/** The words for an incident: what changed and why, then whom it affects. */
+import type { Change, ChangeKind, Incident, SubjectKind } from '../types.ts';
+import { count, listOf } from './format.ts';
+import { causeFirst } from './reasons.ts';
+
+export const changeWords: Record<ChangeKind, { sign: string; word: string; condition: string }> = {
+  down: { sign: '▼', word: 'down', condition: 'down' },
+  'already-down': { sign: '▼', word: 'already down', condition: 'down' },
+  up: { sign: '▲', word: 'up', condition: 'available' },
+  out: { sign: '–', word: 'out of service', condition: 'out' },
+  'path-lost': { sign: '!', word: 'path lost', condition: 'waiting' },
+  kept: { sign: '!', word: 'kept available', condition: 'waiting' },
+  disputed: { sign: '≠', word: 'disputed', condition: 'waiting' },
+  agreed: { sign: '=', word: 'agreed', condition: 'out' },
+  applied: { sign: '◆', word: 'applied', condition: 'out' },
+  held: { sign: '◆', word: 'held back', condition: 'waiting' },
+  refused: { sign: '◆', word: 'refused', condition: 'down' },
+  withdrawn: { sign: '◇', word: 'withdrawn', condition: 'out' },
+  handover: { sign: '→', word: 'handover', condition: 'out' },
+  failover: { sign: '→', word: 'failover', condition: 'waiting' },
+  failback: { sign: '←', word: 'failback', condition: 'available' },
+  started: { sign: '●', word: 'started', condition: 'out' },
+  stopped: { sign: '○', word: 'stopped', condition: 'out' },
+};
+
+const nouns: Record<SubjectKind, string> = {
+  cache: 'cache',
+  service: 'delivery service',
+  peer: 'peer',
+  group: 'group',
+  snapshot: 'snapshot',
+  'traffic-ops': 'connection',
+  cachegroup: 'cachegroup',
+  monitor: 'monitor',
+};
+
+/** Returns true if the changes of this subject explain those of the others. */
+export const isCause = (subject: SubjectKind) =>
+  ['snapshot', 'traffic-ops', 'cachegroup', 'monitor'].includes(subject);
+
+/** Another monitor may have seen these changes differently. */
+const dependsOnViewpoint = ({ subject, kind }: Change) =>
+  ['peer', 'group', 'traffic-ops'].includes(subject) || kind === 'disputed' || kind === 'agreed';
+
+/** Returns the reason without what the kind of change already says. */
+function causeOf(change: Change) {
+  const { subject, reason, seenBy } = change;
+  const cause = isCause(subject) ? reason : causeFirst(reason).replace(/(^|; )kept available: /, '$1');
+  const text = /^(?:available|(?:Peer|Distributed peer group) is reachable)$/.test(cause) ? '' : cause;
+  if (seenBy === undefined || !dependsOnViewpoint(change)) return text;
+  return [text.replace(/\bthis monitor\b/, () => seenBy), `seen by ${seenBy}`].filter(Boolean).join(', ');
+}
+
+/** Matches the reasons for a recovery. Any other status text is a failure that did not keep the cache down. */
+const GOOD_NEWS = /^(?!REPORTED - )|^REPORTED - (?:available(?!; \S+:)|no longer kept available; it passes)/;
+
+function sentence(change: Change, cause: string) {
+  const { subject, kind, reason } = change;
+  const isLink = ['peer', 'group', 'traffic-ops'].includes(subject);
+  // A monitor knows only whether it reaches them, not whether they run.
+  const word = isLink ? (kind === 'up' ? 'reachable' : 'lost') : changeWords[kind].word;
+  if (cause === '') return word;
+  if (subject === 'cache' && kind === 'up' && !GOOD_NEWS.test(reason)) return `up despite ${cause}`;
+  if (kind === 'up' && cause.startsWith('down for ')) return `${word} again, after being ${cause}`;
+  return cause.startsWith(`${word} `) ? cause : `${word}: ${cause}`;
+}
+
+/** Returns the texts for an incident's line. */
+export function incidentTexts({ subject, kind, count: all, cachegroups, first }: Incident) {
+  const [change] = first;
+  const several = `${count(all)} ${nouns[subject]}${all === 1 ? '' : 's'}`;
+  const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : nouns[subject];
+  if (change === undefined) return { who: several, where, what: changeWords[kind].word };
+  const cause = causeOf(change);
+  const what = sentence(change, cause);
+  if (subject === 'snapshot') return { who: 'Snapshot', where: `of ${change.name}`, what };
+  if (all === 1) return { who: change.name, where, what };
+  const names = first.slice(0, 3).map(({ name }) => name);
+  // Only the first changes are known here, and the others may have different reasons.
+  const isShared = cause === '' || (all === first.length && first.every((each) => causeOf(each) === cause));
+  const others = names.length > 1 ? listOf(names.slice(1), all - 1) : `${count(all - 1)} more`;
+  return {
+    who: several,
+    where,
+    what: isShared ? `${what} · ${listOf(names, all)}` : `${what} (${change.name}) · also ${others}`,
+  };
+}
+
+/** Wraps a single change as an incident. */
+export function asIncident(change: Change): Incident {
+  const { incident: id, subject, kind, timeMs, cachegroup } = change;
+  const names = cachegroup === null ? [] : [cachegroup];
+  const cachegroups = { count: names.length, first: names };
+  return { id, subject, kind, timeMs, lastMs: timeMs, count: 1, omitted: 0, cachegroups, first: [change] };
+}

@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { newCache } from './page/cache-table.ts';
+import { reasonOf } from './page/cache-texts.ts';
+import { asIncident, incidentTexts } from './page/incident-texts.ts';
+import { causeFirst, eventStatus } from './page/reasons.ts';
+import type { Cache, Change } from './types.ts';
+
+const FETCH = 'id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://192.0.2.1/_astats": ';
+const REFUSED = `${FETCH}dial tcp 192.0.2.1:80: connect: connection refused; bond0: not found in polled data`;
+const LOAD = 'loadavg too high (30.50 > 25.00)';
+
+describe('a status text is reworded with the cause first', () => {
+  const rows: readonly [wire: string, shown: string][] = [
+    ['available', 'available'],
+    [LOAD, LOAD],
+    [REFUSED, 'connection refused'],
+    [
+      `${FETCH}context deadline exceeded (Client.Timeout exceeded while awaiting headers)`,
+      'timeout waiting for a response',
+    ],
+    [`down from apac, amer, emea: ${REFUSED}`, 'connection refused, seen by apac, amer, emea'],
+    [`down from emea, up from amer: ${REFUSED}`, 'connection refused, seen by emea; amer reaches it'],
+    [
+      `down from emea, unhealthy from amer (${LOAD}): ${REFUSED}`,
+      `${LOAD}, seen by amer; connection refused, seen by emea`,
+    ],
+    [
+      `down from emea, unhealthy from amer (${LOAD}; overloaded on IPv4): ${REFUSED}`,
+      `${LOAD}; overloaded on IPv4, seen by amer; connection refused, seen by emea`,
+    ],
+    [
+      `overloaded when it last answered; down from emea: ${REFUSED}`,
+      'connection refused, seen by emea; overloaded when it last answered',
+    ],
+    [
+      'available; last known state, no answer from amer',
+      'no answer to polls from amer; last known state: available',
+    ],
+    ['available; bond0: maximum bandwidth exceeded', 'maximum bandwidth exceeded: interface bond0'],
+    ['available; bond0: not found in polled data', 'not found in polled data: interface bond0'],
+    [`${REFUSED}; reported by tm-02`, 'connection refused; reported by tm-02'],
+    [`kept available: only 4 of 8 pass; ${LOAD}`, `${LOAD}; kept available: only 4 of 8 pass`],
+    [`no longer kept available; ${LOAD}`, `${LOAD}; no longer kept available`],
+  ];
+  for (const [wire, shown] of rows) it(shown, () => assert.equal(causeFirst(`REPORTED - ${wire}`), shown));
+
+  it('a cache that is out of service is never called available', () => {
+    assert.equal(causeFirst('ADMIN_DOWN - available'), 'ADMIN_DOWN in Traffic Ops; it answers polls');
+    assert.equal(
+      causeFirst('ADMIN_DOWN - unavailable'),
+      'ADMIN_DOWN in Traffic Ops; it does not answer polls',
+    );
+  });
+
+  it('other texts stay as they are', () => {
+    for (const text of ['', 'bond0: not found - really', 'down for tm-02; available for this monitor'])
+      assert.equal(causeFirst(text), text);
+  });
+
+  it('an event has it between the protocol and the poller', () =>
+    assert.equal(eventStatus(`Protocol (IPv4) REPORTED - ${LOAD} (health) `), `REPORTED - ${LOAD}`));
+});
+
+describe('the reason in a row', () => {
+  const rows: readonly [changes: Partial<Cache>, shown: string][] = [
+    [{ condition: 'waiting', reason: '' }, 'not polled yet'],
+    [{ reason: '' }, 'reported available by another monitor'],
+    [
+      { isDisputed: true, own: false, reason: `REPORTED - ${LOAD}` },
+      `${LOAD}; disputed: peers see it available`,
+    ],
+    [{ isDisputed: true }, 'disputed: a peer sees it down; available here'],
+    [
+      { isDisputed: true, condition: 'down', peerReason: `REPORTED - ${LOAD}; reported by tm-02` },
+      `${LOAD}; reported by tm-02; disputed: available here`,
+    ],
+    [
+      { isDisputed: true, upFrom: 'amer', reason: `REPORTED - down from emea, up from amer: ${REFUSED}` },
+      'connection refused, seen by emea; disputed: amer reaches it',
+    ],
+    [{ downFamily: 'ipv6', familyError: REFUSED }, 'connection refused over IPv6; available over IPv4'],
+  ];
+  const healthy = {
+    condition: 'available',
+    status: 'REPORTED',
+    own: true,
+    reason: 'REPORTED - available',
+  } as const;
+  for (const [changes, shown] of rows)
+    it(shown, () => assert.equal(reasonOf({ ...newCache('edge-1'), ...healthy, ...changes }), shown));
+});
+
+describe('an incident', () => {
+  const change = (changes: Partial<Change>): Change => ({
+    ...{ timeMs: 0, subject: 'cache', name: 'a', cachegroup: 'paris', kind: 'down', incident: '1' },
+    reason: `REPORTED - ${LOAD}`,
+    ...changes,
+  });
+  const rows: readonly [changes: Partial<Change>, shown: string][] = [
+    [{ seenBy: 'amer-0' }, `down: ${LOAD}`],
+    [{ kind: 'up', reason: 'REPORTED - available' }, 'up'],
+    [{ kind: 'up', reason: 'a peer sees it available' }, 'up: a peer sees it available'],
+    [{ kind: 'up', reason: 'REPORTED - down from amer, emea: gone' }, 'up despite gone, seen by amer, emea'],
+    [
+      { kind: 'disputed', reason: 'down for this monitor', seenBy: 'tm-2' },
+      'disputed: down for tm-2, seen by tm-2',
+    ],
+    [{ subject: 'group', kind: 'up', reason: 'Distributed peer group is reachable' }, 'reachable'],
+    [{ subject: 'peer', reason: REFUSED, seenBy: 'tm-2' }, 'lost: connection refused, seen by tm-2'],
+    [
+      { subject: 'traffic-ops', kind: 'up', reason: 'down for 2 min' },
+      'reachable again, after being down for 2 min',
+    ],
+    [{ subject: 'snapshot', kind: 'held', reason: 'it lacks 35 caches' }, 'held back: it lacks 35 caches'],
+  ];
+  for (const [changes, shown] of rows)
+    it(shown, () => assert.equal(incidentTexts(asIncident(change(changes))).what, shown));
+
+  it('of several caches has the cause before the names, and claims it only for those it knows', () => {
+    const first = ['a', 'b', 'c'].map((name) => change({ name }));
+    const what = (count: number) => incidentTexts({ ...asIncident(change({})), count, first }).what;
+    assert.equal(what(3), `down: ${LOAD} · a, b, c`);
+    assert.equal(what(60), `down: ${LOAD} (a) · also b, c and 57 more`);
+  });
+});
