@@ -59,7 +59,7 @@ test('the demo shows three groups, one of which dies and comes back', {
     await page.keyboard.press('Escape');
   });
 
-  await t.test('the table shows the group, and the details of a cache link to its monitors', async () => {
+  await t.test('the table shows the group, and the details of a cache come from its monitor', async () => {
     await page.keyboard.press('1');
     const tokyo = page.locator('.row:not([hidden])', { hasText: 'edge-tokyo-01' });
     await page.locator('#search').fill('edge-tokyo-01');
@@ -68,10 +68,7 @@ test('the demo shows three groups, one of which dies and comes back', {
       async () => (await tokyo.locator('.c-poller').textContent()) === 'apac',
     );
     await tokyo.click();
-    const links = page.locator('#drawer-body .members a');
-    await links.first().waitFor();
-    const pages = (demo.pages.get('apac') ?? []).map((url) => `${url}#caches?cache=edge-tokyo-01`);
-    assert.ok(pages.includes((await links.first().getAttribute('href')) ?? ''));
+    await page.locator('#drawer-body .polled-by', { hasText: 'of group apac' }).waitFor();
     const opinions = page.locator('#drawer-body .opinions tr', { hasText: 'group apac' });
     // A poll may just have failed on a busy machine, so wait.
     await until('its group sees it available', async () =>

@@ -222,10 +222,13 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
       reason: 'REPORTED - down from emea, up from amer: connection refused',
     });
     await notice.waitFor();
-    assert.match((await notice.textContent()) ?? '', /up from amer: 2 caches of /);
+    assert.match((await notice.textContent()) ?? '', /cannot reach 2 caches of .*, but amer can/);
     await notice.locator('a').click();
     await until('only they are listed', async () => (await rows(page).count()) === 2);
-    assert.match((await rows(page).first().textContent()) ?? '', /^!Up.*down from emea, up from amer/);
+    assert.match(
+      (await rows(page).first().textContent()) ?? '',
+      /^!Up.*connection refused, seen by emea.*amer reaches it/,
+    );
     assert.deepEqual(await faintTexts(page, 4.5), []);
     await rows(page).first().click();
     await page.locator('#drawer-body .note', { hasText: 'while group amer reaches it' }).waitFor();
@@ -345,7 +348,7 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     await notice.waitFor();
     assert.match(
       (await notice.textContent()) ?? '',
-      /stays in force: the snapshot lacks 1\d of the 27 caches/,
+      /held back until [\d:]+ UTC .* then applied: the snapshot lacks 1\d of the 27 caches/,
     );
     assert.equal(await rows(page).count(), ALL);
     cdn.trafficOps.replace(cdn.world);

@@ -34,50 +34,44 @@ it('the thresholds are those of the capacity alerts', () => {
 });
 
 it('a percentage never looks as if it had reached a threshold that it has not', () => {
-  assert.deepEqual([0.05, 0.29, 0.799, 0.8, 1.5].map(usePercent), ['5.0 %', '29 %', '79 %', '80 %', '150 %']);
+  assert.deepEqual([0.05, 0.199, 0.799, 0.8, 1.5].map(usePercent), [
+    '5.0 %',
+    '20 %',
+    '79 %',
+    '80 %',
+    '150 %',
+  ]);
 });
 
 describe('the capacity tile', () => {
   const cases: [title: string, caches: MeasuredCache[], expected: string][] = [
-    ['counts only available capacity', [cache(2), cache(null, down)], 'good|20 % of 10.0 Gbps available|'],
-    ['counts the traffic of down caches', [cache(2), cache(3, down)], 'good|50 % of 10.0 Gbps available|'],
-    [
-      'ignores caches that are out of service',
-      [cache(2), cache(9, out)],
-      'good|20 % of 10.0 Gbps available|',
-    ],
+    ['counts only available capacity', [cache(2), cache(null, down)], 'good|20 % of 10.0 Gbps|'],
+    ['counts the traffic of down caches', [cache(2), cache(3, down)], 'good|50 % of 10.0 Gbps|'],
+    ['ignores caches that are out of service', [cache(2), cache(9, out)], 'good|20 % of 10.0 Gbps|'],
     ['has no percentage with none up', [cache(2, down), cache(0, out)], 'bad||no cache available'],
     ['does not let mids replace edges', [cache(2, out), cache(1, mid)], 'bad||no edge available'],
-    [
-      'shows a full cachegroup',
-      [cache(9.5), cache(0.5, paris)],
-      'bad|10 % of 100 Gbps available|95 % in london',
-    ],
+    ['shows a full cachegroup', [cache(9.5), cache(0.5, paris)], 'bad|10 % of 100 Gbps|95 % in london'],
     [
       'shows nearly full cachegroups, the fullest first',
       [cache(8), cache(8.5, mid), cache(0, { ...paris, capacityKbps: 80 * GBPS })],
-      'warn|16 % of 100 Gbps available|85 % in mids and 1 more',
+      'warn|17 % of 100 Gbps|85 % in mids and 1 more',
     ],
     [
       'shows a failed cachegroup',
       [cache(9, down), cache(0, paris)],
-      'bad|10 % of 90.0 Gbps available|none up in london',
+      'bad|10 % of 90.0 Gbps|none up in london',
     ],
     [
       'is partial without the traffic of a cache',
       [cache(2), cache(null, paris)],
-      'unknown|20 % of 10.0 Gbps measured|partial: 1 cache not measured',
+      'unknown|20 % of 10.0 Gbps|partial: 1 cache not measured',
     ],
     [
       'does not compare traffic with an unknown speed',
       [cache(2), cache(50, { capacityKbps: 0 })],
-      'unknown|20 % of 10.0 Gbps measured|partial: 1 cache not measured',
+      'unknown|20 % of 10.0 Gbps|partial: 1 cache not measured',
     ],
-    [
-      'raises an alarm even if partial',
-      [cache(9), cache(null)],
-      'bad|90 % of 10.0 Gbps measured|90 % in london',
-    ],
+    ['raises an alarm even if partial', [cache(9), cache(null)], 'bad|90 % of 10.0 Gbps|90 % in london'],
     ['knows nothing without values', [cache(null)], 'unknown|use unknown|partial: 1 cache not measured'],
   ];
   for (const [title, caches, expected] of cases) {
@@ -97,8 +91,8 @@ describe('a cachegroup that loses its largest available cache', () => {
     ['Barely: 100 %', [cache(5), cache(5)]],
     ['No: 120 %', [cache(2), cache(10, { capacityKbps: 100 * GBPS })]],
     ['No: 110 %', [cache(1), cache(1), cache(9, down)]],
-    ['No: only one cache up', [cache(null), cache(0, out)]],
-    ['No: none available', [cache(0, down)]],
+    ['No: only 1 up', [cache(null), cache(0, out)]],
+    ['No: none up', [cache(0, down)]],
     ['Unknown', [cache(1), cache(1), cache(null)]],
     ['Unknown', [cache(1), cache(null, { condition: 'waiting' })]],
   ];
@@ -107,8 +101,11 @@ describe('a cachegroup that loses its largest available cache', () => {
 });
 
 it('the use of a cachegroup says when it is partial', () => {
-  assert.equal(useText(loadOf([cache(9), cache(6, down)])), '150 % of 10.0 Gbps available');
-  assert.equal(useText(loadOf([cache(1), cache(null)])), '10 % of 10.0 Gbps (partial: 1 cache not measured)');
+  assert.equal(useText(loadOf([cache(9), cache(6, down)])), '150 % of 10.0 Gbps used');
+  assert.equal(
+    useText(loadOf([cache(1), cache(null)])),
+    '10 % of 10.0 Gbps used (partial: 1 cache not measured)',
+  );
 });
 
 describe('the table of cachegroups', () => {

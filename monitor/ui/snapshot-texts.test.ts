@@ -40,7 +40,7 @@ it('the notice for a hold says what is held and until when', () => {
   assert.equal(snapshotNotice(overview({})), '');
   assert.match(
     snapshotNotice(overview({ heldSnapshot: held })),
-    /^The snapshot of 10:19:00 UTC is held back and will be applied at 10:24:00 UTC \(in 4 min 0 s\).*lacks 12 caches\.$/,
+    /^The snapshot of 10:19:00 UTC is held back until 10:24:00 UTC \(4 min 0 s left\), and then applied: it lacks 12 caches\.$/,
   );
   assert.match(
     snapshotNotice(overview({ heldSnapshot: { ...held, untilMs: null } })),

@@ -33,9 +33,26 @@ test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, 
   };
 
   await onBothScreens(t, 'the tile covers the caches of both groups', url, async (page) => {
-    await shows(page, '#tile-bandwidth[data-level="good"]', /[45]\.\d % of 1\.20 Tbps available/);
+    await shows(page, '#tile-bandwidth[data-level="good"]', /[45]\.\d % of 1\.20 Tbps/);
     await shows(page, '#tile-snapshot[data-level="good"]', /Snapshot age\s*\d.*\s*confirmed/);
     await assertOnFirstScreen(page, '#tile-snapshot');
+  });
+
+  await onBothScreens(t, 'any of 2,000 cachegroups can be found', url, async (page) => {
+    const json = await (await fetch(`${url}api/caches`)).json();
+    const [row] = json.rows;
+    json.cachegroups = Array.from({ length: 2000 }, (_, at) => `a-cachegroup-with-a-very-long-name-${at}`);
+    json.rows = Array.from({ length: 10_000 }, (_, at) => [`edge-${at}`, at % 2000, ...row.slice(2)]);
+    await page.route('**/api/caches', (route) => route.fulfill({ json }));
+    await page.keyboard.press('c');
+    await shows(page, '#cachegroups-count', '2,000 cachegroups');
+    await page.locator('#cachegroups-more').click();
+    assert.equal(await page.locator(ROW).count(), 400);
+    assert.equal((await savedCsv(page, 'cachegroups')).length, 2001);
+    await page.locator('#cachegroups-filter').fill('name-1999');
+    await shows(page, ROW, /name-19995 of 5/);
+    const table = page.locator('#view-cachegroups .scrolls');
+    assert.ok(await table.evaluate(({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth));
   });
 
   await update(full, { kbps: 95 * GBPS });
@@ -45,7 +62,7 @@ test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, 
     await page.locator('#notice-full').getByRole('link', { name: full }).click();
     // This is also the link of the capacity alerts.
     assert.equal(new URL(page.url()).hash, `#caches?cachegroup=${full}&sort=use&order=down`);
-    await shows(page, '#scope', /9\d % of 300 Gbps available.*No: 1\d\d %/);
+    await shows(page, '#scope', /9\d % of 300 Gbps used.*No: 1\d\d %/);
   });
 
   await onBothScreens(t, 'the view of cachegroups has the worst first', url, async (page) => {
@@ -88,14 +105,14 @@ test('the web UI shows how full the CDN is', { skip: missingBrowser ?? false }, 
     await shows(page, '#tile-bandwidth[data-level="bad"]', 'no cache available');
     assert.doesNotMatch(await page.locator('#tile-bandwidth').innerText(), /%/);
     await page.keyboard.press('c');
-    await shows(page, ROW, new RegExp(`Down${full}0 of 3.*No: none available`));
+    await shows(page, ROW, new RegExp(`Down${full}0 of 3.*No: none up`));
     await page.locator('#tab-trends').click();
     await shows(page, '#trends-charts .chart', /^Available capacity0 kbps/);
   });
 
   await update(null, { loadAverage: 0.2 });
   await onBothScreens(t, 'the tile is green again', url, (page) =>
-    shows(page, '#tile-bandwidth[data-level="good"]', '1.20 Tbps available'),
+    shows(page, '#tile-bandwidth[data-level="good"]', '1.20 Tbps'),
   );
   await groups.fleet.kill(groups.monitorOf('emea'));
   await onBothScreens(t, 'without the other group, the tile says that it is partial', url, async (page) => {

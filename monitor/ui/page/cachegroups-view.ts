@@ -1,6 +1,7 @@
 /** The table of cachegroups. Clicking one lists its caches. */
 import type { Cache, CachegroupSortKey, PageState } from '../types.ts';
 import { type Cachegroup, cachegroupsOf, knownCapacity, pickCachegroups } from './cachegroups.ts';
+import { conditionWords } from './caches-view.ts';
 import { hasFailed, levelOf, loadOf, survivalOf, tierOf, useOf } from './capacity.ts';
 import { partialText, survivalText, usePercent, useText } from './capacity-texts.ts';
 import { byId, element, followRowLinks, meter, replaceChanged, setAttribute, setText } from './dom.ts';
@@ -84,13 +85,13 @@ function tierLines(caches: readonly Cache[]) {
     );
 }
 
-const signs = { good: '▲', unknown: '?', warn: '!', bad: '!' };
+const signs = { good: conditionWords.available.sign, unknown: '?', warn: '!', bad: '!' };
 const survivalLevels = { yes: 'good', barely: 'warn', no: 'warn', unknown: 'unknown' };
 
 function stateOf(cachegroup: Cachegroup) {
   const level = levelOf(cachegroup);
-  if (hasFailed(cachegroup)) return { level, sign: '▼', word: 'Down' };
-  if (cachegroup.available + cachegroup.waiting === 0) return { level, sign: '–', word: 'Out' };
+  if (hasFailed(cachegroup)) return { level, ...conditionWords.down };
+  if (cachegroup.available + cachegroup.waiting === 0) return { level, ...conditionWords.out };
   const unknown = useOf(cachegroup) === null ? 'Unknown' : 'Partial';
   const word = { good: 'Has room', unknown, warn: 'Nearly full', bad: 'Full' }[level];
   return { level, sign: signs[level], word };

@@ -18,8 +18,8 @@ export const cachegroupsOf = (
 
 const SURVIVAL_RANK = { no: 0, barely: 1, unknown: 2, yes: 3 };
 
-/** Orders by `rank`, and within a rank by the highest use first. */
-const ranked = (rank: number, use: number | null) => rank - (use ?? 0) / (1 + (use ?? 0));
+/** Orders by `rank`, then by the highest use. Whole percents keep rows from swapping at every poll. */
+const ranked = (rank: number, use: number | null) => rank + 1 / (2 + Math.round((use ?? 0) * 100));
 
 /** Failed ones come first, then full ones, then those at risk. Those that are out of service come last. */
 function worstFirst(load: Load) {

@@ -1,19 +1,22 @@
 /** Describes how full the CDN and its cachegroups are. */
 import type { Overview } from '../types.ts';
-import { type Load, levelOfUse, survivalOf, type UseLevel, useOf } from './capacity.ts';
+import { FULL, type Load, levelOfUse, NEARLY_FULL, survivalOf, type UseLevel, useOf } from './capacity.ts';
 import { bitRate, count, percent, plural } from './format.ts';
 
-/** Rounds down, so that 79.6 % does not look as if it had reached the threshold of 80 %. */
-export const usePercent = (use: number | null) =>
-  percent(use === null || use < 0.1 ? use : Math.floor(use * 100 + 1e-9) / 100);
+/** Never rounds up to a threshold: 79.6 % is not nearly full yet. */
+export function usePercent(use: number | null) {
+  if (use === null) return percent(null);
+  const next = [NEARLY_FULL, FULL].find((threshold) => use < threshold);
+  return percent(next === undefined ? use : Math.min(use, next - 0.01));
+}
 
-/** `95 % of 30.0 Gbps available`, or the reason why the use is unknown. */
+/** `95 % of 30.0 Gbps used`, or the reason why the use is unknown. */
 export function useText(load: Pick<Load, 'available' | 'demandKbps' | 'usableKbps' | 'unmeasured'>) {
   if (load.available === 0) return 'no cache available';
   const use = useOf(load);
   if (use === null) return 'use unknown';
-  const text = `${usePercent(use)} of ${bitRate(load.usableKbps)}`;
-  return load.unmeasured > 0 ? `${text} (${partialText(load.unmeasured)})` : `${text} available`;
+  const text = `${usePercent(use)} of ${bitRate(load.usableKbps)} used`;
+  return load.unmeasured > 0 ? `${text} (${partialText(load.unmeasured)})` : text;
 }
 
 export const partialText = (unmeasured: number) => `partial: ${plural(unmeasured, 'cache')} not measured`;
@@ -22,7 +25,7 @@ export const partialText = (unmeasured: number) => `partial: ${plural(unmeasured
 export function survivalText(load: Load) {
   const { answer, use } = survivalOf(load);
   if (answer === 'unknown') return 'Unknown';
-  if (use === null) return load.available === 0 ? 'No: none available' : 'No: only one cache up';
+  if (use === null) return load.available === 0 ? 'No: none up' : 'No: only 1 up';
   return `${{ yes: 'Yes', barely: 'Barely', no: 'No' }[answer]}: ${usePercent(use)}`;
 }
 
@@ -42,8 +45,7 @@ export function capacityTile({ usage, caches }: Pick<Overview, 'usage' | 'caches
   if (usage.hasNoEdge) return without('bad', 'no edge available');
   const { full, failed, unmeasured } = usage;
   const use = useOf(usage);
-  const scope = unmeasured > 0 ? 'measured' : 'available';
-  const total = use === null ? 'use unknown' : `${usePercent(use)} of ${bitRate(usage.usableKbps)} ${scope}`;
+  const total = use === null ? 'use unknown' : `${usePercent(use)} of ${bitRate(usage.usableKbps)}`;
   const [fullest] = full.first;
   const level =
     failed.count > 0 ? 'bad' : levelOfUse(use && Math.max(use, fullest?.use ?? 0), unmeasured > 0);

@@ -1,6 +1,6 @@
 /** Helpers to create and update DOM elements. Strings are always inserted as text, never as markup. */
 
-import { FULL } from './capacity.ts';
+import { levelOfUse } from './capacity.ts';
 
 /** Returns an element that must exist. */
 export function byId(id: string) {
@@ -103,5 +103,5 @@ export function setMeter(bar: HTMLElement, share: number | null) {
   const fill = bar.firstElementChild;
   if (!(fill instanceof HTMLElement)) return;
   fill.style.transform = `scaleX(${Math.min(1, share ?? 0)})`;
-  setAttribute(bar, 'data-level', share !== null && share >= FULL ? 'high' : 'usual');
+  setAttribute(bar, 'data-level', levelOfUse(share, false));
 }

@@ -33,11 +33,12 @@ export function snapshotNotice(overview: Overview) {
   if (heldSnapshot != null) {
     const { dateMs, untilMs, reason } = heldSnapshot;
     const which = dateMs === null ? 'A new snapshot' : `The snapshot of ${time(dateMs)}`;
+    const awaited = overview.isTrafficOpsReachable ? 'it is corrected' : 'Traffic Ops answers again';
     const until =
       untilMs === null
-        ? `until ${overview.isTrafficOpsReachable ? 'it is corrected' : 'Traffic Ops answers again'}`
-        : `and will be applied at ${time(untilMs)} (in ${duration(Math.max(1000, untilMs - nowMs))})`;
-    return `${which} is held back ${until}. Until then the last good snapshot stays in force: ${reason}.`;
+        ? awaited
+        : `${time(untilMs)} (${duration(Math.max(1000, untilMs - nowMs))} left), and then applied`;
+    return `${which} is held back until ${until}: ${reason}.`;
   }
   // Otherwise another notice has the error.
   const isAnswered = overview.isTrafficOpsReachable && !overview.usingDummyTO;
