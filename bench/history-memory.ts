@@ -1,56 +1,84 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { finish } from '../common/work.ts';
 import { parseStatusText } from '../monitor/health/status-text.ts';
+import { HOUR_MS } from '../monitor/history/availability.ts';
 import { CdnHistory } from '../monitor/history/cdn-history.ts';
-import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from '../monitor/history/trends.ts';
+import { historyLines } from '../monitor/history/history-format.ts';
+import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS, WEEK_STEP_MS } from '../monitor/history/trends.ts';
+import { WEEK_MS } from '../monitor/history/watched-time.ts';
+import { writeHistoryFile } from '../monitor/serve/history/history-file.ts';
+import { withPauses } from '../monitor/serve/http/pieces.ts';
 import { cacheServer, statesOf } from '../monitor/testing/configs.ts';
 
 /** Enough failures to fill every history list. */
 const FAILURES = 18;
 
 /**
- * Measures the memory of a full history: over six hours of trends, and many disputed failures of every cache,
- * each with a different reason of maximum length.
+ * Measures a full history: a week of random values, a snapshot every five minutes, and many disputed failures of
+ * every cache, each with a different reason of maximum length. Writes it to `file`.
  */
-export function measureHistoryMemory(count: number): void {
+export async function measureHistory(cdn: string, names: readonly string[], file: string): Promise<void> {
   setFlagsFromString('--expose-gc');
   const collectGarbage: () => void = runInNewContext('gc');
   const usedMb = (): number => {
     collectGarbage();
     collectGarbage();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
-    return (heapUsed + arrayBuffers) / 2 ** 20;
+    return (heapUsed + arrayBuffers) / 1e6;
   };
-  const servers = Array.from({ length: count }, (_, index) => cacheServer(`edge-frankfurt-${index}`));
-  const caches = statesOf({ caches: servers }).combined.sorted;
+  const { combined } = statesOf({ caches: names.map((name) => cacheServer(name)) });
+  const setAll = (statusOf: (name: string) => string | null, timeMs: number, history?: CdnHistory): void => {
+    for (const cache of combined.sorted) {
+      const failure = statusOf(cache.monitored.name);
+      const isAvailable = failure === null;
+      const cause = parseStatusText(`REPORTED - ${failure ?? 'available'}`);
+      cache.isAvailable = isAvailable;
+      cache.agreed = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause };
+      cache.isDisputed = !isAvailable;
+      cache.markChange(timeMs, false);
+      history?.cacheChanged(cache, [], timeMs);
+    }
+  };
+  const nowMs = Date.now();
+  for (let step = 0; step < 2 * FAILURES; step++) setAll(() => null, nowMs - WEEK_MS);
   const before = usedMb();
   const history = new CdnHistory();
-  const startMs = Date.now();
-  for (let ms = 0; ms < 1.2 * TREND_SPAN_MS; ms += CDN_STEP_MS) {
-    history.trends.addCdnPoint(caches, { kbps: 1e10, capacityKbps: 1e11 }, startMs + ms);
-    if (ms % cacheStepMs(count) === 0)
-      history.trends.addCachePoints(caches, () => ({ kbps: 1, loadAverage: 1 }), startMs + ms);
+  const values = () => ({ kbps: Math.round(Math.random() * 1e7), loadAverage: Math.random() * 30 });
+  for (let timeMs = nowMs - WEEK_MS, step = 0; timeMs < nowMs; timeMs += CDN_STEP_MS, step += CDN_STEP_MS) {
+    const isRecent = timeMs > nowMs - TREND_SPAN_MS;
+    history.watched.watch(timeMs);
+    const totals = { kbps: Math.random() * 1e10, capacityKbps: 1e11, availableCapacityKbps: 1e11 };
+    if (isRecent || step % WEEK_STEP_MS === 0) history.trends.addCdnPoint(combined.sorted, totals, timeMs);
+    if (isRecent && step % cacheStepMs(names.length) === 0)
+      history.trends.addCachePoints(combined.sorted, values, timeMs);
+    if (step % (HOUR_MS / 2) === 0) history.recordUptime(combined, values, timeMs);
+    if (step % WEEK_STEP_MS !== 0) continue;
+    const details = names.slice(0, 5).map((name) => `${name}: REPORTED to ADMIN_DOWN at ${timeMs}`);
+    const name = new Date(timeMs).toISOString();
+    history.log.add({
+      timeMs,
+      subject: 'snapshot',
+      name,
+      cachegroup: null,
+      kind: 'applied',
+      reason: name,
+      details,
+    });
   }
   const trends = usedMb() - before;
   for (let step = 0; step < 2 * FAILURES; step++) {
-    const isAvailable = step % 2 === 1;
-    for (const cache of caches) {
-      const failure = `REPORTED - ${cache.monitored.name} ${step} ${'invalid JSON '.repeat(30)}`;
-      const status = isAvailable ? 'REPORTED - available' : failure;
-      cache.isAvailable = isAvailable;
-      cache.agreed = {
-        isAvailable,
-        ipv4Available: isAvailable,
-        ipv6Available: false,
-        cause: parseStatusText(status),
-      };
-      cache.isDisputed = !isAvailable;
-      cache.markChange(startMs + step * 6000, false);
-      history.cacheChanged(cache, [], startMs + step * 6000);
-    }
+    const failure = (name: string) =>
+      step % 2 === 1 ? null : `${name} ${step} ${'invalid JSON '.repeat(30)}`;
+    setAll(failure, nowMs - (2 * FAILURES - step) * 6000, history);
   }
   const all = usedMb() - before;
+  const head = { cdn, monitor: 'earlier', isComplete: true };
+  const bytes = await writeHistoryFile(
+    file,
+    withPauses(historyLines(head, finish(history.data(combined, nowMs)))),
+  );
   console.log(
-    `A full history of ${count} caches takes ${all.toFixed(1)} MB, of which the trends take ${trends.toFixed(1)} MB (${history.log.changes.length} changes in the list of the CDN)`,
+    `A full history of ${names.length} caches takes ${all.toFixed(1)} MB of memory (${(all - trends).toFixed(1)} MB for changes), and ${(bytes / 1e6).toFixed(1)} MB on disk`,
   );
 }

@@ -2,7 +2,6 @@
 
 import { measureAssignment } from './assignment-time.ts';
 import { measureFormats } from './format-cost.ts';
-import { measureHistoryMemory } from './history-memory.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
@@ -244,7 +243,6 @@ function sizing(): Promise<void> {
 }
 
 async function webUi(): Promise<void> {
-  measureHistoryMemory(10_000);
   const nginx = await NginxCaches.start(CACHE_PORT);
   try {
     await measureWebUi(10_000, nginx, MONITOR_PORT);

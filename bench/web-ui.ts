@@ -1,9 +1,13 @@
 import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, get, type IncomingMessage } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { launchBrowser, missingBrowser, openPage } from '../e2e/ui/browser.ts';
 import { portOf } from '../monitor/testing/servers.ts';
+import { measureHistory } from './history-memory.ts';
 import { largeCdn } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
@@ -31,7 +35,14 @@ const fragments = (cache: string): readonly string[] => [
 const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
-/** Measures the time to a page's first rows, and the monitor's CPU cost for ten open pages. */
+/** The first row of each view that is timed. */
+const FIRST_ROWS = {
+  caches: '#caches-grid .rows .row:not([hidden])',
+  cachegroups: '#cachegroups-rows tr',
+  events: '#events-all .event',
+};
+
+/** Measures the time to a page's first rows with a full history, and the monitor's CPU cost for ten open pages. */
 export async function measureWebUi(caches: number, nginx: NginxCaches, port: number): Promise<void> {
   if (missingBrowser !== null) throw new Error(missingBrowser);
   // The worst case: a peer takes one cache down and up in turn, so the verdicts change every second.
@@ -50,16 +61,28 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
   const intervals = { health: 6000, peers: 1000 };
   const world = largeCdn({ caches, cachePort: nginx.port, peerPort: portOf(peer), intervals });
   const flapping = String(world.caches[2]?.name);
+  const folder = await mkdtemp(join(tmpdir(), 'bench-history-'));
+  const backup = join(folder, 'backup');
+  await measureHistory(
+    world.cdn,
+    world.caches.map(({ name }) => name),
+    `${backup}.history`,
+  );
   const monitor = await MonitorUnderTest.startOn(world, port, {
-    settings: { stat_polling: false, health_protocol: 'pessimistic' },
+    settings: { stat_polling: false, health_protocol: 'pessimistic', tmconfig_backup_file: backup },
+    isProbed: true,
     nodeFlags: ['--v8-pool-size=1'],
   });
   const browser = await launchBrowser();
   try {
+    await measureLoading(monitor);
     await sleep(SETTLE_MS);
-    const times = [];
-    for (let load = 0; load < LOADS; load++) times.push(await firstRowsMs(browser, monitor.url));
-    console.log(`First rows of ${caches} caches: median ${median(times)} ms, of ${times.join(', ')}`);
+    for (const [view, row] of Object.entries(FIRST_ROWS)) {
+      const times = [];
+      for (let load = 0; load < LOADS; load++)
+        times.push(await firstRowsMs(browser, `${monitor.url}/#${view}`, row));
+      console.log(`First rows of #${view}: median ${median(times)} ms, of ${times.join(', ')}`);
+    }
     const requests = await requestsOfPages(browser, monitor.url, fragments(flapping));
     const added = [];
     for (let round = 0; round < ROUNDS; round++) {
@@ -79,15 +102,32 @@ export async function measureWebUi(caches: number, nginx: NginxCaches, port: num
     await browser.close();
     await monitor.stop();
     peer.close();
+    await rm(folder, { recursive: true });
   }
 }
 
+/** Waits until a monitor that has just become ready has read its history. */
+async function measureLoading(monitor: MonitorUnderTest): Promise<void> {
+  const startMs = performance.now();
+  await monitor.loopStats();
+  const hasWeek = async (): Promise<boolean> => {
+    const { historyFromMs } = JSON.parse(await (await fetch(`${monitor.url}/api/changes?to=0`)).text());
+    return historyFromMs !== null && Date.now() - historyFromMs > 60_000;
+  };
+  while (!(await hasWeek())) await sleep(250);
+  const tookMs = Math.round(performance.now() - startMs);
+  const { blockCpuMs } = await monitor.loopStats();
+  console.log(
+    `The history is read ${tookMs} ms after the monitor is ready; longest turn: ${Math.round(blockCpuMs)} ms of CPU`,
+  );
+}
+
 /** Measures from the start of navigation, with an empty browser cache. */
-async function firstRowsMs(browser: Browser, url: string): Promise<number> {
+async function firstRowsMs(browser: Browser, url: string, row: string): Promise<number> {
   const page = await browser.newPage();
   await page.goto(url, { waitUntil: 'commit' });
   const ms = await page.evaluate<number>(`(async () => {
-    while (!document.querySelector('#caches-grid .rows .row:not([hidden])')) await new Promise(requestAnimationFrame);
+    while (!document.querySelector('${row}')) await new Promise(requestAnimationFrame);
     await new Promise(requestAnimationFrame);
     return Math.round(performance.now());
   })()`);

@@ -6,6 +6,7 @@ import type { MonitorLogs } from './log/logs.ts';
 import type { ChangeNotifications } from './serve/change-notifications.ts';
 import { SiteListener } from './serve/distributed/site-listener.ts';
 import type { EventStream } from './serve/events.ts';
+import { HistoryService } from './serve/history/history-service.ts';
 import { createApp, createDataApp, type DataOptions } from './serve/http/app.ts';
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
 import { RequestCounters } from './serve/http/request-counters.ts';
@@ -15,7 +16,6 @@ import { MetricsRegistry, monitorState } from './serve/metrics/registry.ts';
 import { type StatsdOptions, StatsdSender } from './serve/metrics/statsd.ts';
 import { createRoutes, createSiteRoutes } from './serve/routes.ts';
 import type { Served } from './serve/served.ts';
-import { HistoryRecorder } from './serve/web-ui/history.ts';
 
 /** The time that responses in flight get to finish at shutdown. */
 const CLOSE_GRACE_MS = 1000;
@@ -29,6 +29,8 @@ export interface ServingOptions {
   readonly siteNotifications: ChangeNotifications;
   readonly counters: Parameters<typeof monitorState>[1];
   readonly logs: MonitorLogs;
+  /** Undefined without the key `site`. */
+  readonly sitePem: (() => SitePem) | undefined;
   readonly gateClosedReason: (scope: GateScope) => string | null;
   /** Returns the reason why this monitor is not ready, or null if it is. */
   readonly notReadyReason: () => string | null;
@@ -42,7 +44,7 @@ export class Serving {
   readonly #mdm: MdmSender;
   readonly #listeners: Listeners;
   readonly #certificates: CertificateWatch;
-  readonly #recorder: HistoryRecorder;
+  readonly #history: HistoryService;
   readonly #requestCounters = new RequestCounters();
   #pages: StaticPages = new Map();
   #site: SiteListener | null = null;
@@ -61,13 +63,17 @@ export class Serving {
     };
     this.#statsd = new StatsdSender(statsd);
     this.#mdm = new MdmSender(statsd);
+    this.#history = new HistoryService({
+      served,
+      sitePem: options.sitePem,
+      log: logs.for('history'),
+      onFault: (error) =>
+        options.onError(
+          `recording the history for the web UI failed, polls and verdicts are not affected: ${stackOf(error)}`,
+        ),
+    });
     this.#listeners = new Listeners(this.#createApp(metrics));
     this.#certificates = new CertificateWatch(this.#listeners, logs.for('serve'));
-    this.#recorder = new HistoryRecorder(served, (error) =>
-      options.onError(
-        `recording the history for the web UI failed, polls and verdicts are not affected: ${stackOf(error)}`,
-      ),
-    );
   }
 
   /** Opens the configured listeners. If that fails, it throws and keeps the old ones. */
@@ -81,7 +87,7 @@ export class Serving {
     const { served, siteNotifications, logs } = this.#options;
     const app = createDataApp({
       ...this.#dataOptions(),
-      routes: createSiteRoutes(served),
+      routes: [...createSiteRoutes(served), this.#history.route],
       streams: new Map([[NEWS_ROUTE, (request, response) => siteNotifications.answer(request, response)]]),
     });
     this.#site = await SiteListener.open(address, app, pem, logs.for('groups'));
@@ -102,8 +108,11 @@ export class Serving {
     this.#options.notifications.close();
     this.#options.siteNotifications.close();
     this.#certificates.stop();
-    this.#recorder.stop();
-    await Promise.all([this.#listeners.close(CLOSE_GRACE_MS), this.#site?.close(CLOSE_GRACE_MS)]);
+    await Promise.all([
+      this.#history.stop(),
+      this.#listeners.close(CLOSE_GRACE_MS),
+      this.#site?.close(CLOSE_GRACE_MS),
+    ]);
     this.#statsd.stop();
     this.#mdm.stop();
   }
@@ -112,7 +121,7 @@ export class Serving {
     const { served, events, notifications, notReadyReason } = this.#options;
     return createApp({
       ...this.#dataOptions(),
-      routes: createRoutes(served),
+      routes: [...createRoutes(served), this.#history.route],
       metrics: () => metrics.reply(),
       streams: new Map([
         ['/api/events', (request, response) => events.answer(request, response)],

@@ -85,6 +85,7 @@ export class TrafficMonitor {
       userAgent: formatUserAgent(identity),
       log: logs.for('traffic-ops'),
       onSnapshot: (received) => this.#monitoring.receive(received),
+      onFeedEvent: (event) => this.#monitoring.causes.feedEvent(event),
     });
     this.#credentials = new CredentialFiles({
       inUse: () => this.#settings.ops,
@@ -94,7 +95,9 @@ export class TrafficMonitor {
       },
       log: logs.for('traffic-ops'),
     });
+    const siteFiles = this.#siteFiles;
     this.#serving = new Serving({
+      sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
       served: this.#served(identity, statistics),
       events: this.#eventStream,
       notifications,
@@ -149,6 +152,7 @@ export class TrafficMonitor {
   /** Reports not ready but keeps serving for `drainMs`, so that clients can move to another monitor. */
   async stop(drainMs: number): Promise<void> {
     this.#isDraining = true;
+    this.#monitoring.recordStop();
     this.#monitoring.distributed?.sources.reportNow();
     await new Promise((resolve) => setTimeout(resolve, drainMs));
     await this.#serving.stop();

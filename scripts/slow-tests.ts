@@ -13,7 +13,7 @@ export const slowFiles: readonly string[] = [
   'e2e/api/operator-{cdns,certificate,killed,outage,recreation,single-monitors}.itest.ts',
   'e2e/api/sites.itest.ts',
   'e2e/chart/{administrator,rollout,scraping,sites,uninstall}.itest.ts',
-  'e2e/distributed/protection.itest.ts',
+  'e2e/distributed/{protection,values}.itest.ts',
   'e2e/monitor/neighbours.itest.ts',
   'e2e/rules/prometheus.itest.ts',
   'e2e/ui/{demo,outage,small-screens}.itest.ts',

@@ -90,7 +90,7 @@ export class LineSource {
   }
 }
 
-async function* linesOf(
+export async function* linesOf(
   pendingBody: Promise<Readable>,
   onChunk: (length: number) => void,
 ): AsyncGenerator<string> {

@@ -1,44 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cacheName, deliveryServiceId } from '../../common/ids.ts';
-import { CacheStates } from '../health/cache-states.ts';
-import { DeliveryServiceStates } from '../health/delivery-service-states.ts';
+import { deliveryServiceId } from '../../common/ids.ts';
 import { parseStatusText } from '../health/status-text.ts';
-import { CombinedStates } from '../peers/combined-states.ts';
-import { PEERS, PeerStates } from '../peers/peer-states.ts';
-import { answered, answerOf, failed } from '../peers/testing/answers.ts';
-import { planHealth } from '../pipeline/cache-plan.ts';
-import { cacheServer, recordError, recordGood, recordPathLost, snapshotOf } from '../testing/configs.ts';
+import { failed } from '../peers/testing/answers.ts';
+import { cacheServer, recordError, recordGood, recordPathLost } from '../testing/configs.ts';
 import { CdnHistory } from './cdn-history.ts';
-import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS } from './trends.ts';
-
-const EDGE = cacheName('edge-1');
-
-/** A monitor with the caches `edge-1` and `edge-2`, and the peer `tm-2`. */
-function monitor() {
-  const history = new CdnHistory();
-  const onEvent = history.recordEvent.bind(history);
-  const peers = new PeerStates<string>(PEERS, onEvent);
-  peers.apply(['tm-2'], 60_000);
-  const combined = new CombinedStates({
-    peers,
-    deliveryServices: new DeliveryServiceStates(onEvent),
-    isDistributed: false,
-    onEvent,
-    onChange: (cache, timeMs) => history.cacheChanged(cache, peers.available, timeMs),
-  });
-  const states = new CacheStates(onEvent, (state, timeMs) => combined.localChanged(state, timeMs));
-  const apply = (caches = [cacheServer('edge-1'), cacheServer('edge-2')], timeMs = 0) => {
-    const settings = { cachePollingProtocol: 'ipv4only', statPolling: false } as const;
-    states.apply(planHealth(snapshotOf({ caches }), settings).health, timeMs);
-    combined.apply(states.sorted, [], 'optimistic', timeMs);
-  };
-  apply();
-  const peerSees = (verdict: string, timeMs: number) =>
-    combined.peersChanged(peers.record(answered('tm-2', answerOf({ 'edge-1': verdict }), timeMs)), timeMs);
-  const ofCache = () => history.log.ofCache(EDGE).map(({ timeMs, kind }) => `${timeMs} ${kind}`);
-  return { history, peers, combined, states, apply, peerSees, ofCache };
-}
+import { EDGE, monitor } from './testing/monitor.ts';
+import { CDN_STEP_MS, cacheStepMs, TREND_SPAN_MS, WEEK_STEP_MS } from './trends.ts';
+import { WEEK_MS } from './watched-time.ts';
 
 describe('the changes of a cache', () => {
   it('follow the published availability, not the reason', () => {
@@ -142,7 +111,11 @@ describe('trends', () => {
     const made = monitor();
     const { trends } = made.history;
     const sample = (timeMs: number, kbps: number | null = 8000) => {
-      trends.addCdnPoint(made.combined.sorted, { kbps: kbps ?? 0, capacityKbps: 9000 }, timeMs);
+      trends.addCdnPoint(
+        made.combined.sorted,
+        { kbps: kbps ?? 0, capacityKbps: 9000, availableCapacityKbps: 9000 },
+        timeMs,
+      );
       trends.addCachePoints(made.combined.sorted, () => ({ kbps, loadAverage: kbps && 0.25 }), timeMs);
     };
     recordGood(made.states, EDGE, 1);
@@ -192,5 +165,19 @@ describe('trends', () => {
     assert.equal(trends.ofCache(EDGE).length, 180);
     sample(TREND_SPAN_MS + CDN_STEP_MS + 1);
     assert.equal(trends.points.length, 2);
+  });
+
+  it('keep the worst moment of every five minutes for a week', () => {
+    const { states, trends, sample } = sampled();
+    sample(10, 100);
+    sample(20, 8500);
+    recordError(states, EDGE, 21, 'refused');
+    sample(30, 0);
+    recordGood(states, EDGE, 31);
+    for (const timeMs of [40, 50, WEEK_STEP_MS]) sample(timeMs, 200);
+    const shown = () => trends.weekPoints.map(({ kbps, down }) => `${kbps} kbps, ${down} down`);
+    assert.deepEqual(shown(), ['8500 kbps, 1 down', '200 kbps, 0 down']);
+    sample(WEEK_MS + 50, 300);
+    assert.deepEqual(shown(), ['200 kbps, 0 down', '300 kbps, 0 down']);
   });
 });

@@ -1,13 +1,19 @@
-import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { keepOnly } from '../../common/maps.ts';
+import type { Work } from '../../common/work.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { statusText } from '../health/status-text.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
-import type { Availability } from './availability.ts';
-import { type ChangeKind, ChangeLog } from './change-log.ts';
-import { type CachePoint, Trends } from './trends.ts';
+import { type Availability, CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
+import type { CachePoint, CacheValues } from './cache-columns.ts';
+import { type ChangeKind, isCause, isDispute, type SubjectKind } from './change.ts';
+import { ChangeLog, type LogData } from './change-log.ts';
+import { InheritedStates, type KnownState } from './inherited-states.ts';
+import { stateOf } from './merge-changes.ts';
+import { type TrendData, Trends } from './trends.ts';
+import { type Period, WatchedTime, WEEK_MS } from './watched-time.ts';
 
 /** The delivery services as published to routers. */
 export interface PublishedServices {
@@ -22,10 +28,29 @@ export interface CachePast {
   readonly availability: { readonly day: Availability; readonly week: Availability };
 }
 
-/** The history of the CDN since this monitor started. `ChangeLog` and `Trends` bound its memory. */
+/** Everything that one monitor passes on to another, or to its own next run. */
+export interface HistoryData extends LogData, TrendData {
+  readonly watched: readonly Period[];
+  readonly states: readonly KnownState[];
+  readonly hours: readonly Hour[];
+}
+
+/** Finds the caches of the CDN. */
+export interface Caches {
+  /** Sorted by name. */
+  readonly sorted: readonly CombinedCache[];
+  get(name: CacheName): CombinedCache | undefined;
+}
+
+const UNWATCHED = 'it changed while no monitor was watching';
+
+/** The history of the CDN in the last week. Each part bounds its own memory. */
 export class CdnHistory {
   readonly log = new ChangeLog();
   readonly trends = new Trends();
+  readonly hours = new CacheHours();
+  readonly watched = new WatchedTime();
+  readonly #inherited = new InheritedStates();
   /** The last state of each cache that is not simply up. */
   readonly #notUp = new Map<CacheName, ChangeKind>();
   readonly #disputed = new Set<CacheName>();
@@ -38,6 +63,7 @@ export class CdnHistory {
       this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
     const kind = kindOf(cache);
     const before = this.#notUp.get(name) ?? 'up';
+    if (kind !== null && this.watched.isWatching) this.hours.observe(name, uptimeOf(kind), timeMs);
     if (kind !== null && kind !== before) {
       const isFirst = cache.changes === 0 && !this.#notUp.has(name);
       if (kind === 'up') this.#notUp.delete(name);
@@ -86,20 +112,50 @@ export class CdnHistory {
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 
+  /** Counts the uptime of all caches until now, and records their peaks. */
+  recordUptime(caches: Caches, valuesOf: (cache: CombinedCache) => CacheValues, nowMs: number): void {
+    for (const cache of caches.sorted) {
+      const kind = kindOf(cache);
+      if (kind !== null) this.hours.observe(cache.monitored.name, uptimeOf(kind), nowMs, valuesOf(cache));
+    }
+    this.hours.advance(nowMs, namesOf(caches));
+  }
+
+  /** Call it while the monitor does not know the state of the CDN. */
+  pause(): void {
+    if (this.watched.isWatching) this.hours.pause(this.watched.lastMs);
+    this.watched.pause();
+  }
+
+  /** Returns the time from which the history is complete, or null if there is none. */
+  get fromMs(): number | null {
+    const fromMs = this.watched.periods[0]?.[0];
+    return fromMs === undefined ? null : Math.max(fromMs, this.watched.lastMs - WEEK_MS, this.log.fullFromMs);
+  }
+
   /** Returns since when a delivery service has been in the given state, or null if it is not tracked yet. */
   serviceSince(id: DeliveryServiceId, isAvailable: boolean, nowMs: number): Since | null {
     const known = this.#services.get(id);
-    return known === undefined ? null : sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
+    if (known === undefined) return null;
+    const since = sinceAfter(known.since, known.isAvailable !== isAvailable, nowMs);
+    return this.#inherited.since({ subject: 'service', name: id, isAvailable, since });
   }
 
+  /** Returns since when routers get a cache's verdict or it is kept, or null if there is no verdict yet. */
   sinceOf(cache: CombinedCache | undefined): Since | null {
-    return cache === undefined ? null : (this.keptSince(cache.monitored.name) ?? cache.since);
+    return cache === undefined ? null : (this.keptSince(cache.monitored.name) ?? this.#verdictSince(cache));
   }
 
-  ofCache(name: string, _nowMs: number): CachePast {
-    const trend = { stepMs: this.trends.cacheStepMs, points: this.trends.ofCache(name) };
-    const none = { share: null, outages: 0, downMs: 0, watchedMs: 0 };
-    return { trend, week: { stepMs: 3_600_000, points: [] }, availability: { day: none, week: none } };
+  ofCache(name: string, nowMs: number): CachePast {
+    const { trends, hours } = this;
+    return {
+      trend: { stepMs: trends.cacheStepMs, points: trends.ofCache(name) },
+      week: { stepMs: HOUR_MS, points: hours.points(name, nowMs) },
+      availability: {
+        day: hours.availability(name, DAY_MS, nowMs),
+        week: hours.availability(name, WEEK_MS, nowMs),
+      },
+    };
   }
 
   /** Returns since when a minimum has kept a cache available, or null if none does. */
@@ -109,13 +165,93 @@ export class CdnHistory {
     return start === undefined ? null : { timeMs: start.timeMs, isLonger: false };
   }
 
-  /** Drops all other caches. Their changes stay in the CDN-wide log. */
-  keepOnly(caches: { has(name: string): boolean }): void {
-    keepOnly(this.#notUp, caches);
-    for (const name of this.#disputed) if (!caches.has(name)) this.#disputed.delete(name);
-    this.log.keepOnly(caches);
+  /** Drops what is older than a week, and the caches that have left the CDN. Their changes stay in the CDN-wide log. */
+  expire(caches: Caches, nowMs: number): void {
+    const names = namesOf(caches);
+    keepOnly(this.#notUp, names);
+    for (const name of this.#disputed) if (!names.has(name)) this.#disputed.delete(name);
+    this.log.keepOnly(names);
+    this.log.expire(nowMs - WEEK_MS);
+  }
+
+  /** Collects the history. Later changes do not affect the result. */
+  *data(caches: Caches, nowMs: number): Work<HistoryData> {
+    const states: KnownState[] = [];
+    for (const cache of caches.sorted) {
+      const [name, since] = [cache.monitored.name, this.#verdictSince(cache)];
+      if (since !== null) states.push({ subject: 'cache', name, isAvailable: cache.isAvailable, since });
+    }
+    for (const [name, { isAvailable }] of this.#services) {
+      const since = this.serviceSince(name, isAvailable, nowMs);
+      if (since !== null) states.push({ subject: 'service', name, isAvailable, since });
+    }
+    if (this.watched.isWatching) this.watched.watch(nowMs);
+    const { points, weekPoints, samples } = this.trends;
+    const own = {
+      watched: this.watched.periods,
+      states,
+      hours: this.hours.hours,
+      points,
+      weekPoints,
+      samples,
+    };
+    return { ...own, ...(yield* this.log.data()) };
+  }
+
+  /** Fills the time that this monitor has not watched with the history of another one, or of an earlier run. */
+  *inherit(data: HistoryData, caches: Caches, nowMs: number): Work {
+    const other = new WatchedTime(data.watched);
+    this.trends.inherit(data, nowMs);
+    yield* this.hours.inherit(data.hours, nowMs);
+    yield* this.log.inherit(data, { own: this.watched, other });
+    this.watched.add(data.watched, nowMs);
+    const untilMs = Math.min(other.lastMs, nowMs);
+    this.#inherited.add(data.states, untilMs);
+    for (const cache of caches.sorted) yield this.#logCurrentState(cache);
+    for (const { subject, name, isAvailable } of data.states) {
+      const own = subject === 'service' ? this.#services.get(deliveryServiceId(name)) : undefined;
+      if (own === undefined || own.isAvailable === isAvailable || !own.since.isLonger) continue;
+      const [{ timeMs }, kind] = [own.since, isAvailable ? 'already-down' : 'up'] as const;
+      if (timeMs > untilMs)
+        this.log.add({ timeMs, subject, name, cachegroup: null, kind, reason: UNWATCHED });
+    }
+    this.expire(caches, nowMs);
+  }
+
+  /** Ends an inherited outage of something that is up, whose recovery nobody has recorded. */
+  logRecovery(subject: SubjectKind, name: string, reason: string, timeMs: number): void {
+    const last = (isCause(subject) ? this.log.causes : this.log.changes).findLast(
+      (change) => change.subject === subject && change.name === name,
+    );
+    if (last?.kind !== 'down') return;
+    const time = Math.max(timeMs, last.timeMs + 1);
+    this.log.add({ timeMs: time, subject, name, cachegroup: null, kind: 'up', reason });
+  }
+
+  #verdictSince({ monitored: { name }, isAvailable, since }: CombinedCache): Since | null {
+    return since && this.#inherited.since({ subject: 'cache', name, isAvailable, since });
+  }
+
+  /** Adds a change if the inherited ones end in another state. */
+  #logCurrentState(cache: CombinedCache): void {
+    const { name, server } = cache.monitored;
+    const kind = kindOf(cache);
+    const last = this.log.ofCache(name).findLast((change) => !isDispute(change.kind));
+    if (kind === null || cache.since === null) return;
+    if (last === undefined ? kind === 'up' || kind === 'out' : kind === stateOf(last)) return;
+    const timeMs = Math.max(cache.since.timeMs, (last?.timeMs ?? 0) + 1);
+    const isUnseen = cache.since.isLonger && !this.watched.includes(cache.since.timeMs - 1);
+    this.log.add({
+      ...{ timeMs, subject: 'cache', name, cachegroup: server.cachegroup },
+      kind: isUnseen && kind === 'down' ? 'already-down' : kind,
+      reason: isUnseen && kind === 'up' ? 'it recovered while no monitor was watching' : reasonOf(cache),
+    });
   }
 }
+
+const namesOf = (caches: Caches) => ({ has: (name: string) => caches.get(cacheName(name)) !== undefined });
+
+const uptimeOf = (kind: ChangeKind): Uptime => (kind === 'down' || kind === 'out' ? kind : 'up');
 
 /** Returns null if the cache has no verdict. */
 function kindOf({ verdict, monitored, state, kept }: CombinedCache): ChangeKind | null {

@@ -8,7 +8,7 @@ import {
   MAX_DISPUTES,
   type NewChange,
 } from './change-log.ts';
-import { type ChangeFilter, findChanges, groupIntoIncidents, hasWords } from './incidents.ts';
+import { type ChangeFilter, findChanges, groupIntoIncidents, hasWords, NO_FILTER } from './incidents.ts';
 
 const change = (name: string, kind: ChangeKind, timeMs: number, reason = 'refused'): NewChange => ({
   timeMs,
@@ -26,8 +26,9 @@ function logOf(...changes: readonly NewChange[]): ChangeLog {
 }
 
 const find = (log: ChangeLog, filter: Partial<ChangeFilter> = {}) =>
-  findChanges(log, { only: '', cache: '', cachegroup: '', incident: '', ...filter });
-const incidents = (log: ChangeLog, limit = 100) => groupIntoIncidents(find(log), limit);
+  findChanges(log, { ...NO_FILTER, ...filter });
+const incidents = (log: ChangeLog, limit = 100) =>
+  groupIntoIncidents(find(log), limit, (id) => log.omittedOf(id));
 const refused = (name: string) => `id ${name} url http://${name}/ fetch error: dial tcp ${name}:80: refused`;
 
 describe('incidents', () => {
@@ -99,6 +100,8 @@ describe('filters', () => {
     [{ cache: 'paris-1' }, [4, 3]],
     [{ cache: 'london-2' }, []],
     [{ cachegroup: 'london' }, [1]],
+    [{ fromMs: 3, toMs: 4 }, [4, 3]],
+    [{ only: 'causes' }, []],
     [{ incident: log.changes[0]?.incident ?? '' }, [1]],
   ];
   it('words may occur in different fields', () => {
@@ -117,7 +120,51 @@ describe('filters', () => {
     );
 });
 
+describe('causes', () => {
+  const snapshot = (name: string, timeMs: number): NewChange => ({
+    ...change(name, 'applied', timeMs, '2 changes'),
+    ...{ subject: 'snapshot', cachegroup: null, details: ['loadavg: 25 to 0.1'] },
+  });
+  const log = logOf(snapshot('first', 1), snapshot('second', 2), change('a', 'down', 2));
+
+  it('are incidents of their own, and come before what they cause', () =>
+    assert.deepEqual(
+      incidents(log).incidents.map(({ first }) => first.map(({ name }) => name)),
+      [['a'], ['second'], ['first']],
+    ));
+
+  it('can be selected, and searched by their details', () => {
+    assert.equal(find(log, { only: 'causes' }).length, 2);
+    assert.equal(find(log).filter((each) => hasWords(each, ['loadavg'])).length, 2);
+  });
+});
+
 describe('limits', () => {
+  it('outages of the whole CDN and a cache that flaps do not push out other incidents', () => {
+    const log = logOf(change('quiet', 'down', 0));
+    let timeMs = 0;
+    for (const kind of ['down', 'up', 'down', 'up'] as const) {
+      timeMs += 100_000;
+      for (let at = 0; at < MAX_CHANGES / 4; at++) log.add(change(`edge-${at}`, kind, timeMs));
+    }
+    for (let at = 0; at < MAX_CHANGES; at++)
+      log.add(change('busy', at % 2 ? 'up' : 'down', timeMs + 1e5 + at));
+    const oldest = groupIntoIncidents(find(log, { toMs: timeMs }), 9, (id) => log.omittedOf(id)).incidents;
+    const all = MAX_CHANGES / 4;
+    assert.deepEqual(
+      oldest.map(({ count, omitted }) => [count, count - omitted]),
+      [...Array(4).fill([all, 20]), [1, 1]],
+    );
+    assert.ok(log.changes.length <= MAX_CHANGES);
+  });
+
+  it('the oldest changes give way if nothing else can, and the log says from when it is complete', () => {
+    const log = new ChangeLog();
+    for (let at = 0; at <= MAX_CHANGES; at++) log.add(change(`edge-${at}`, 'down', at * 11_000));
+    assert.equal(log.changes.length, 0.9 * MAX_CHANGES);
+    assert.equal(log.fullFromMs, (MAX_CHANGES / 10 + 1) * 11_000);
+  });
+
   it('disputes do not push out other changes', () => {
     const log = logOf(change('a', 'down', 0));
     for (let at = 1; at < 2 * MAX_DISPUTES; at++) log.add(change('a', at % 2 ? 'disputed' : 'agreed', at));
@@ -128,7 +175,9 @@ describe('limits', () => {
   it('a cache keeps its last changes, whatever the others do, until it leaves the CDN', () => {
     const log = logOf(change('quiet', 'down', 0));
     for (let at = 1; at <= MAX_CHANGES; at++) log.add(change('busy', at % 2 ? 'down' : 'up', at));
-    assert.ok(log.changes.length <= MAX_CHANGES && log.changes[0]?.name === 'busy');
+    assert.ok(log.changes.length <= MAX_CHANGES);
+    log.expire(1);
+    assert.equal(log.changes[0]?.name, 'busy');
     assert.equal(log.ofCache('busy').length, MAX_CHANGES_PER_CACHE);
     assert.equal(find(log, { cache: 'quiet' }).length, 1);
     log.keepOnly(new Set(['busy']));

@@ -1,62 +1,32 @@
-import { keepOnly } from '../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import type { Work } from '../../common/work.ts';
+import { type Change, isCause, isDispute, MAX_DETAILS, MAX_REASON_LENGTH, type NewChange } from './change.ts';
+import { mergeChanges, type Watchers } from './merge-changes.ts';
 
-/**
- * The kinds of change, apart from `up` and `down`:
- *
- * - `already-down`: it was down when this monitor first saw it.
- * - `out`: Traffic Ops took the cache out of service.
- * - `path-lost`: only another group reaches the cache.
- * - `kept`: it is overloaded, but a minimum keeps it available. The next change ends that.
- * - `disputed`, `agreed`: monitors started or stopped disagreeing.
- * - `applied`, `held`, `refused`, `withdrawn`: the fate of a snapshot. Only a held one can be withdrawn.
- * - `handover`, `failover`, `failback`: another group polls a cachegroup.
- * - `started`, `stopped`: a monitor's process.
- */
-export const CHANGE_KINDS = [
-  ...['down', 'already-down', 'up', 'out', 'path-lost', 'kept', 'disputed', 'agreed'],
-  ...['applied', 'held', 'refused', 'withdrawn', 'handover', 'failover', 'failback', 'started', 'stopped'],
-] as const;
+export type { Change, ChangeKind, NewChange, SubjectKind } from './change.ts';
 
-export type ChangeKind = (typeof CHANGE_KINDS)[number];
-
-/** The subjects whose changes explain those of the others. */
-export const CAUSES = ['snapshot', 'traffic-ops', 'cachegroup', 'monitor'] as const;
-export const SUBJECTS = ['cache', 'service', 'peer', 'group', ...CAUSES] as const;
-
-export type SubjectKind = (typeof SUBJECTS)[number];
-
-/** A change in the state published to routers, or in the reachability of another monitor. */
-export interface NewChange {
-  /** The time in ms since the epoch. */
-  readonly timeMs: number;
-  readonly subject: SubjectKind;
-  readonly name: string;
-  /** The cachegroup, or null unless the subject is a cache or a cachegroup. */
-  readonly cachegroup: string | null;
-  readonly kind: ChangeKind;
-  readonly reason: string;
-  /** Lines of text, such as what a snapshot changed. */
-  readonly details?: readonly string[];
-}
-
-export interface Change extends NewChange {
-  /** The incident id, shared by changes of the same kind that happened together. */
-  readonly incident: string;
-  /** The monitor that recorded it, unless that is this one. */
-  readonly seenBy?: string;
-}
-
-export const isDispute = (kind: ChangeKind): boolean => kind === 'disputed' || kind === 'agreed';
-
-/** CDN-wide limits. Disputes have a separate one, so that they cannot push out other changes. */
-export const MAX_CHANGES = 30_000;
+/** CDN-wide limits. Each list has its own, so that it cannot push out the others. */
+export const MAX_CHANGES = 40_000;
 export const MAX_DISPUTES = 5000;
+export const MAX_CAUSES = 3000;
 
-/** Each cache keeps this many of its own, however often other caches change. */
+const LIMITS = { changes: MAX_CHANGES, disputes: MAX_DISPUTES, causes: MAX_CAUSES };
+const LISTS = ['changes', 'disputes', 'causes'] as const;
+type ListName = (typeof LISTS)[number];
+
+const shortLength = (list: ListName): number => 0.9 * LIMITS[list];
+
+/** A failover can move thousands of cachegroups, so these count as ordinary changes. */
+const listOf = ({ subject, kind }: Change): ListName =>
+  isDispute(kind) ? 'disputes' : isCause(subject) && subject !== 'cachegroup' ? 'causes' : 'changes';
+
+/** When the list is full, an old incident keeps this many changes, and one subject keeps that many. */
+const KEPT_PER_INCIDENT = 20;
+const KEPT_PER_NAME = 200;
+
+/** Each cache keeps this many of its own, however old they are and however often other caches change. */
 export const MAX_CHANGES_PER_CACHE = 10;
 export const MAX_DISPUTES_PER_CACHE = 2;
-
-const MAX_REASON_LENGTH = 250;
 
 /**
  * Caches that fail together are detected one by one over a poll interval, so changes with the same cause may
@@ -75,45 +45,50 @@ interface OpenIncident {
 
 const NONE: readonly Change[] = [];
 
-/** The latest changes in the CDN, grouped into incidents. All lists are ordered oldest first. */
+/** The content of a log. All lists are ordered oldest first. */
+export interface LogData {
+  /** The CDN-wide lists. */
+  readonly changes: readonly Change[];
+  /** Changes that only the lists of their caches still have. */
+  readonly cacheChanges: readonly Change[];
+  /** The number of changes that each incident has lost. */
+  readonly omitted: ReadonlyMap<string, number>;
+}
+
+/** The changes of a week in the CDN, grouped into incidents. */
 export class ChangeLog {
-  readonly #all = { changes: [] as Change[], disputes: [] as Change[] };
+  readonly #lists: Record<ListName, Change[]> = { changes: [], disputes: [], causes: [] };
   readonly #byCache = new Map<string, readonly Change[]>();
+  readonly #omitted = new Map<string, number>();
   /** The newest incident for each combination of subject and kind. */
   readonly #open = new Map<string, OpenIncident>();
   #revision = 0;
 
   add(change: NewChange): void {
-    const { timeMs, subject, name, cachegroup, kind } = change;
+    const { timeMs, subject, name, cachegroup, kind, details } = change;
     const own = subject === 'cache' ? this.ofCache(name) : NONE;
     const reason = storedReason(change.reason, own);
     const incident = this.#incidentOf(change, groupingKey({ kind, reason }, own));
-    const stored = {
-      timeMs,
-      subject,
-      name,
-      cachegroup,
-      kind,
-      reason,
-      incident,
-      ...(change.details && { details: change.details }),
-    };
-    const [list, limit] = isDispute(kind)
-      ? [this.#all.disputes, MAX_DISPUTES]
-      : [this.#all.changes, MAX_CHANGES];
-    // Removing a tenth at a time keeps `add` cheap.
-    if (list.push(stored) > limit) list.splice(0, limit / 10);
-    if (subject === 'cache') this.#byCache.set(name, withChange(own, stored));
+    const plain = { timeMs, subject, name, cachegroup, kind, reason, incident };
+    const stored = details === undefined ? plain : { ...plain, details: details.slice(0, MAX_DETAILS) };
+    const list = listOf(stored);
+    if (this.#lists[list].push(stored) > LIMITS[list]) this.#shorten(list);
+    if (subject === 'cache') this.#byCache.set(name, latest([...own, stored]));
     this.#revision++;
   }
 
-  /** All changes except disputes. */
+  /** All changes except disputes, and except those of snapshots, Traffic Ops and monitors. */
   get changes(): readonly Change[] {
-    return this.#all.changes;
+    return this.#lists.changes;
   }
 
   get disputes(): readonly Change[] {
-    return this.#all.disputes;
+    return this.#lists.disputes;
+  }
+
+  /** The changes of snapshots, Traffic Ops and monitors. */
+  get causes(): readonly Change[] {
+    return this.#lists.causes;
   }
 
   /** Returns the latest changes and disputes of one cache. */
@@ -121,9 +96,29 @@ export class ChangeLog {
     return this.#byCache.get(name) ?? NONE;
   }
 
+  /** Returns the number of changes of an incident that made room for newer ones. */
+  omittedOf(incident: string): number {
+    return this.#omitted.get(incident) ?? 0;
+  }
+
+  /** The time before which changes may have made room for newer ones, or 0. */
+  get fullFromMs(): number {
+    return this.changes.length >= shortLength('changes') ? (this.changes[0]?.timeMs ?? 0) : 0;
+  }
+
   /** Drops the per-cache lists of all other caches. */
   keepOnly(caches: { has(name: string): boolean }): void {
     keepOnly(this.#byCache, caches);
+  }
+
+  /** Drops older changes from the CDN-wide lists. */
+  expire(beforeMs: number): void {
+    for (const list of LISTS) {
+      if ((this.#lists[list][0]?.timeMs ?? beforeMs) >= beforeMs) continue;
+      this.#lists[list] = this.#lists[list].filter(({ timeMs }) => timeMs >= beforeMs);
+      this.#forgetOmitted();
+      this.#revision++;
+    }
   }
 
   /** Increases with each change. */
@@ -131,11 +126,66 @@ export class ChangeLog {
     return this.#revision;
   }
 
+  *data(): Work<LogData> {
+    const changes = [...this.changes, ...this.disputes, ...this.causes];
+    const [lists, omitted] = [[...this.#byCache.values()], new Map(this.#omitted)];
+    const listed = new Set(changes);
+    const cacheChanges: Change[] = [];
+    for (const list of lists) yield void cacheChanges.push(...list.filter((change) => !listed.has(change)));
+    return { changes, cacheChanges, omitted };
+  }
+
+  /** Fills the time that this monitor has not watched with the changes of another log. */
+  *inherit({ changes, cacheChanges, omitted }: LogData, watched: Watchers): Work {
+    for (const [incident, count] of omitted)
+      this.#omitted.set(incident, Math.max(count, this.omittedOf(incident)));
+    const lists = Object.groupBy(changes, listOf);
+    for (const list of LISTS) {
+      yield;
+      this.#lists[list] = mergeChanges(this.#lists[list], lists[list] ?? NONE, watched);
+      if (this.#lists[list].length > LIMITS[list]) this.#shorten(list);
+    }
+    this.#forgetOmitted();
+    const byCache = new Map([...this.#byCache.keys()].map((name): [string, Change[]] => [name, []]));
+    for (const change of [...cacheChanges, ...changes])
+      if (change.subject === 'cache') yield void getOrCreate(byCache, change.name, () => []).push(change);
+    for (const [name, other] of byCache)
+      yield void this.#byCache.set(name, latest(mergeChanges(this.ofCache(name), other, watched)));
+    this.#revision++;
+  }
+
+  /**
+   * Makes room for a tenth, which keeps `add` cheap. In the older half, large incidents and subjects that flap
+   * give way first, so that they cannot push out the rest of the week.
+   */
+  #shorten(list: ListName): void {
+    const all = this.#lists[list];
+    let excess = all.length - shortLength(list);
+    const [ofIncident, ofName] = [new Map<string, number>(), new Map<string, number>()];
+    const kept = all.filter(({ incident, name }, at) => {
+      if (excess === 0 || at > all.length / 2 || list !== 'changes') return true;
+      const listed = ofIncident.get(incident) ?? 0;
+      if (listed < KEPT_PER_INCIDENT && increase(ofName, name) <= KEPT_PER_NAME)
+        return increase(ofIncident, incident);
+      increase(this.#omitted, incident);
+      excess--;
+      return false;
+    });
+    this.#lists[list] = kept.slice(excess);
+    this.#forgetOmitted();
+  }
+
+  #forgetOmitted(): void {
+    if (this.#omitted.size > 0)
+      keepOnly(this.#omitted, new Set(this.changes.map(({ incident }) => incident)));
+  }
+
   #incidentOf({ subject, kind, name, timeMs }: NewChange, cause: string): string {
     const key = `${subject} ${kind}`;
     let open = this.#open.get(key);
     if (
       open === undefined ||
+      subject === 'snapshot' ||
       open.names.has(name) ||
       Math.abs(timeMs - open.lastMs) > INCIDENT_GAP_MS[open.cause === cause ? 'sameCause' : 'anyCause'] ||
       timeMs - open.firstMs > MAX_INCIDENT_MS
@@ -170,8 +220,18 @@ function storedReason(reason: string, earlier: readonly Change[]): string {
   return known ?? (short === reason ? reason : Buffer.from(short).toString());
 }
 
-function withChange(own: readonly Change[], change: Change): readonly Change[] {
-  const alike = own.filter(({ kind }) => isDispute(kind) === isDispute(change.kind));
-  const isFull = alike.length === (isDispute(change.kind) ? MAX_DISPUTES_PER_CACHE : MAX_CHANGES_PER_CACHE);
-  return own.filter((each) => !isFull || each !== alike[0]).concat(change);
+/** Returns the latest changes and disputes of a cache's list. */
+function latest(changes: readonly Change[]): readonly Change[] {
+  const room = { changes: MAX_CHANGES_PER_CACHE, disputes: MAX_DISPUTES_PER_CACHE };
+  // Unlike `filter`, `toReversed` returns an array without spare capacity.
+  return changes
+    .toReversed()
+    .filter(({ kind }) => room[isDispute(kind) ? 'disputes' : 'changes']-- > 0)
+    .toReversed();
+}
+
+function increase(counts: Map<string, number>, key: string): number {
+  const count = (counts.get(key) ?? 0) + 1;
+  counts.set(key, count);
+  return count;
 }

@@ -1,13 +1,22 @@
-import { type Change, type ChangeKind, type ChangeLog, isDispute, type SubjectKind } from './change-log.ts';
+import { type Change, type ChangeKind, isCause, isDispute, type SubjectKind } from './change.ts';
+import type { ChangeLog } from './change-log.ts';
 
 /** Selects the changes to show. An empty string matches everything. */
 export interface ChangeFilter {
   /** Disputes are left out unless this is `disputes` or `all`. */
-  readonly only: '' | 'down' | 'disputes' | 'all';
+  readonly only: '' | 'down' | 'disputes' | 'causes' | 'all';
   readonly cache: string;
   readonly cachegroup: string;
   readonly incident: string;
+  /** The first and the last time, in ms since the epoch. */
+  readonly fromMs: number;
+  readonly toMs: number;
 }
+
+export const NO_FILTER: ChangeFilter = {
+  ...{ only: '', cache: '', cachegroup: '', incident: '' },
+  ...{ fromMs: 0, toMs: Number.POSITIVE_INFINITY },
+};
 
 /** Changes of the same kind that happened together. */
 export interface Incident {
@@ -18,6 +27,8 @@ export interface Incident {
   readonly timeMs: number;
   readonly lastMs: number;
   readonly count: number;
+  /** How many of these are no longer kept one by one. */
+  readonly omitted: number;
   readonly cachegroups: { readonly count: number; readonly first: readonly string[] };
   /** The first changes. */
   readonly first: readonly Change[];
@@ -30,17 +41,20 @@ const MAX_LISTED = 5;
 export function findChanges(log: ChangeLog, filter: ChangeFilter): Change[] {
   const { only, cache } = filter;
   const candidates = [
-    ...(only === 'disputes' ? [] : log.changes),
+    ...(only === 'disputes' ? [] : [...log.causes, ...log.changes]),
     ...(only === 'disputes' || only === 'all' ? log.disputes : []),
   ];
   const own = cache === '' ? [] : log.ofCache(cache).filter((change) => passes(change, filter));
   const found = candidates.filter((change) => passes(change, filter) && !own.includes(change));
-  // The list is nearly in order already, so sorting it is quick.
+  // The lists are nearly in order already, so sorting is quick. A cause stays before changes of the same time.
   return [...found, ...own].sort((a, b) => a.timeMs - b.timeMs).reverse();
 }
 
-function passes(change: Change, { only, cache, cachegroup, incident }: ChangeFilter): boolean {
-  const { subject, name, kind } = change;
+function passes(change: Change, filter: ChangeFilter): boolean {
+  const { only, cache, cachegroup, incident } = filter;
+  const { subject, name, kind, timeMs } = change;
+  if (timeMs < filter.fromMs || timeMs > filter.toMs) return false;
+  if (only === 'causes' && !isCause(subject)) return false;
   if (only === 'down' && kind !== 'down' && kind !== 'already-down') return false;
   if (only !== 'all' && isDispute(kind) !== (only === 'disputes')) return false;
   if (cache !== '' && (subject !== 'cache' || name !== cache)) return false;
@@ -48,13 +62,13 @@ function passes(change: Change, { only, cache, cachegroup, incident }: ChangeFil
   return incident === '' || change.incident === incident;
 }
 
-/** Returns true if each of the lowercase words occurs in the name, cachegroup, kind or reason. */
+/** Returns true if each of the lowercase words occurs in the name, cachegroup, kind, reason or details. */
 export function hasWords(
-  { subject, name, cachegroup, kind, reason }: Change,
+  { subject, name, cachegroup, kind, reason, details }: Change,
   words: readonly string[],
 ): boolean {
   if (words.length === 0) return true;
-  const text = `${name} ${cachegroup ?? subject} ${kind} ${reason}`.toLowerCase();
+  const text = `${name} ${cachegroup ?? subject} ${kind} ${reason} ${details?.join(' ') ?? ''}`.toLowerCase();
   return words.every((word) => text.includes(word));
 }
 
@@ -62,6 +76,7 @@ export function hasWords(
 export function groupIntoIncidents(
   changes: readonly Change[],
   limit: number,
+  omittedOf: (incident: string) => number = () => 0,
 ): { readonly count: number; readonly incidents: readonly Incident[] } {
   const ids = new Set<string>();
   const members = new Map<string, Change[]>();
@@ -71,17 +86,17 @@ export function groupIntoIncidents(
     if (known !== undefined) known.push(change);
     else if (members.size < limit) members.set(change.incident, [change]);
   }
-  const incidents = [...members.values()].flatMap((list) => summaryOf(list.reverse()));
+  const incidents = [...members.values()].flatMap((list) => summaryOf(list.reverse(), omittedOf));
   return { count: ids.size, incidents: incidents.sort((a, b) => b.timeMs - a.timeMs) };
 }
 
-function summaryOf(changes: readonly Change[]): Incident[] {
+function summaryOf(changes: readonly Change[], omittedOf: (incident: string) => number): Incident[] {
   const [first, last] = [changes[0], changes.at(-1)];
   if (first === undefined || last === undefined) return [];
   const { incident: id, subject, kind, timeMs } = first;
   const names = [...new Set(changes.map(({ cachegroup }) => cachegroup))].filter((name) => name !== null);
   const cachegroups = { count: names.length, first: names.slice(0, MAX_LISTED) };
-  const count = changes.length;
+  const omitted = omittedOf(id);
   return [
     {
       id,
@@ -89,7 +104,8 @@ function summaryOf(changes: readonly Change[]): Incident[] {
       kind,
       timeMs,
       lastMs: last.timeMs,
-      count,
+      count: changes.length + omitted,
+      omitted,
       cachegroups,
       first: changes.slice(0, MAX_LISTED),
     },

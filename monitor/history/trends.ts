@@ -1,9 +1,26 @@
 import type { CombinedCache } from '../peers/combined-states.ts';
+import {
+  type CacheColumns,
+  type CachePoint,
+  type CacheValues,
+  indexOf,
+  setValues,
+  sharedNames,
+  valuesAt,
+} from './cache-columns.ts';
+import { filled, perStep, type Scale, withNewest } from './series.ts';
+import { WEEK_MS } from './watched-time.ts';
+
+export type { CachePoint } from './cache-columns.ts';
 
 export const TREND_SPAN_MS = 6 * 3_600_000;
 
-/** The interval between CDN-wide points. */
+/** The intervals between CDN-wide points, in the last six hours and in the week. */
 export const CDN_STEP_MS = 15_000;
+export const WEEK_STEP_MS = 300_000;
+
+const HOURS: Scale = { spanMs: TREND_SPAN_MS, stepMs: CDN_STEP_MS };
+const WEEK: Scale = { spanMs: WEEK_MS, stepMs: WEEK_STEP_MS };
 
 /**
  * Returns the interval between per-cache points (7 bytes each). It grows with the CDN to stay within 13 MB.
@@ -22,59 +39,45 @@ export interface CdnPoint {
   readonly down: number;
 }
 
-/** The measurements of a cache. A value is null if this monitor does not know it. */
-export interface CacheValues {
-  readonly kbps: number | null;
-  readonly loadAverage: number | null;
-}
-
-export interface CachePoint extends CacheValues {
-  readonly timeMs: number;
-  /** False if the cache was unavailable at any time since the previous point. */
-  readonly isAvailable: boolean;
-}
-
-/** All caches at one time. The arrays are in the order of `names`. */
-interface CacheSample {
-  readonly timeMs: number;
-  /** Sorted. Samples share this list as long as the set of caches stays the same. */
-  readonly names: readonly string[];
+/** All caches at one time. */
+export interface CacheSample extends CacheColumns {
   readonly states: Uint8Array;
-  readonly kbps: Float32Array;
-  /** Load averages, in hundredths. */
-  readonly loads: Uint16Array;
+}
+
+/** All lists are ordered oldest first. */
+export interface TrendData {
+  readonly points: readonly CdnPoint[];
+  readonly weekPoints: readonly CdnPoint[];
+  readonly samples: readonly CacheSample[];
 }
 
 const [NO_VERDICT, UNAVAILABLE, AVAILABLE] = [0, 1, 2];
-const NO_LOAD = 0xffff;
 
-/** Bandwidth and availability of the last six hours, for the CDN and for each cache. Oldest first. */
-export class Trends {
-  #points: readonly CdnPoint[] = [];
-  #samples: readonly CacheSample[] = [];
+/** Bandwidth and availability: of the CDN for a week, and of each cache for six hours. */
+export class Trends implements TrendData {
+  points: readonly CdnPoint[] = [];
+  /** Each point has the worst values of its step. */
+  weekPoints: readonly CdnPoint[] = [];
+  samples: readonly CacheSample[] = [];
+  /** Increases with each change of the CDN-wide points. */
+  revision = 0;
 
-  /** Adds a CDN-wide point. `caches` is sorted by name. */
   addCdnPoint(
     caches: readonly CombinedCache[],
-    { kbps, capacityKbps }: Pick<CdnPoint, 'kbps' | 'capacityKbps'>,
+    { kbps, capacityKbps, availableCapacityKbps }: Omit<CdnPoint, 'timeMs' | 'available' | 'down'>,
     timeMs: number,
   ): void {
-    const previousMs = this.#points.at(-1)?.timeMs ?? timeMs;
+    const previousMs = this.points.at(-1)?.timeMs ?? timeMs;
     let [available, down] = [0, 0];
     for (const cache of caches) {
       const state = stateSince(cache, previousMs);
       if (state === AVAILABLE) available++;
       else if (state === UNAVAILABLE && cache.monitored.status === 'REPORTED') down++;
     }
-    const point = {
-      timeMs,
-      kbps: Math.round(kbps),
-      capacityKbps,
-      availableCapacityKbps: capacityKbps,
-      available,
-      down,
-    };
-    this.#points = withNewest(this.#points, point, CDN_STEP_MS);
+    const point = { timeMs, kbps: Math.round(kbps), capacityKbps, availableCapacityKbps, available, down };
+    this.points = withNewest(this.points, point, HOURS);
+    this.weekPoints = perStep([...this.weekPoints, point], WEEK, timeMs, worst);
+    this.revision++;
   }
 
   /** Adds a point for each cache. `caches` is sorted by name. */
@@ -83,76 +86,59 @@ export class Trends {
     valuesOf: (cache: CombinedCache) => CacheValues,
     timeMs: number,
   ): void {
-    const previous = this.#samples.at(-1);
+    const previous = this.samples.at(-1);
     const { length } = caches;
-    const names: string[] = [];
+    const names = caches.map(({ monitored }) => monitored.name);
     const [states, kbps, loads] = [new Uint8Array(length), new Float32Array(length), new Uint16Array(length)];
-    for (const cache of caches) {
-      const at = names.push(cache.monitored.name) - 1;
-      const values = valuesOf(cache);
+    const sample = { timeMs, names: sharedNames(names, previous?.names), states, kbps, loads };
+    caches.forEach((cache, at) => {
       states[at] = stateSince(cache, previous?.timeMs ?? timeMs);
-      kbps[at] = values.kbps ?? Number.NaN;
-      loads[at] = values.loadAverage === null ? NO_LOAD : hundredths(values.loadAverage);
-    }
-    const isSame =
-      previous?.names.length === length && previous.names.every((name, at) => name === names[at]);
-    const sample = { timeMs, names: isSame ? previous.names : names, states, kbps, loads };
-    this.#samples = withNewest(this.#samples, sample, cacheStepMs(length));
+      setValues(sample, at, valuesOf(cache));
+    });
+    this.samples = withNewest(this.samples, sample, scaleOf(sample));
   }
 
-  get points(): readonly CdnPoint[] {
-    return this.#points;
+  /** Fills the gaps with the trends of another monitor, or of an earlier run. */
+  inherit({ points, weekPoints, samples }: TrendData, nowMs: number): void {
+    this.points = filled(this.points, points, HOURS, nowMs);
+    this.weekPoints = perStep([...weekPoints, ...this.weekPoints], WEEK, nowMs, worst);
+    this.samples = filled(this.samples, samples, scaleOf(this.samples.at(-1) ?? samples.at(-1)), nowMs);
+    this.revision++;
   }
 
   /** The interval between per-cache points at the current size of the CDN. */
   get cacheStepMs(): number {
-    return cacheStepMs(this.#samples.at(-1)?.names.length ?? 0);
+    return scaleOf(this.samples.at(-1)).stepMs;
   }
 
   /** Returns the points of a cache, skipping times at which it had no verdict. */
   ofCache(name: string): readonly CachePoint[] {
-    return this.#samples.flatMap(({ timeMs, names, states, kbps, loads }) => {
-      const at = indexOf(names, name);
-      const [state = NO_VERDICT, sent = Number.NaN, load = NO_LOAD] = [states[at], kbps[at], loads[at]];
+    return this.samples.flatMap((sample) => {
+      const at = indexOf(sample.names, name);
+      const state = sample.states[at] ?? NO_VERDICT;
       if (state === NO_VERDICT) return [];
-      return {
-        timeMs,
-        isAvailable: state === AVAILABLE,
-        kbps: Number.isNaN(sent) ? null : Math.round(sent),
-        loadAverage: load === NO_LOAD ? null : load / 100,
-      };
+      return { timeMs: sample.timeMs, isAvailable: state === AVAILABLE, ...valuesAt(sample, at) };
     });
   }
 }
 
-const hundredths = (value: number): number => Math.max(0, Math.min(NO_LOAD - 1, Math.round(value * 100)));
+const scaleOf = (sample: CacheSample | undefined): Scale => ({
+  spanMs: TREND_SPAN_MS,
+  stepMs: cacheStepMs(sample?.names.length ?? 0),
+});
+
+/** Traffic and capacity come from the fuller of the two moments, so that their ratio is one that occurred. */
+function worst(earlier: CdnPoint, later: CdnPoint): CdnPoint {
+  const useOf = ({ kbps, availableCapacityKbps }: CdnPoint): number =>
+    kbps / Math.max(1, availableCapacityKbps);
+  const { kbps, capacityKbps, availableCapacityKbps } = useOf(earlier) > useOf(later) ? earlier : later;
+  const { available, down } = earlier.down > later.down ? earlier : later;
+  return { timeMs: later.timeMs, kbps, capacityKbps, availableCapacityKbps, available, down };
+}
 
 /** Returns the worst state since `sinceMs`, so that a short outage between two points is visible. */
 function stateSince({ verdict, since }: CombinedCache, sinceMs: number): number {
   if (verdict === null) return NO_VERDICT;
   const hasRecovered = since !== null && !since.isLonger && since.timeMs > sinceMs;
   return verdict.isAvailable && !hasRecovered ? AVAILABLE : UNAVAILABLE;
-}
-
-/** Appends a point. Drops expired points, and any that lie in the future because the clock was set back. */
-function withNewest<Point extends { readonly timeMs: number }>(
-  points: readonly Point[],
-  newest: Point,
-  stepMs: number,
-): readonly Point[] {
-  return points
-    .filter(({ timeMs }) => timeMs < newest.timeMs && timeMs > newest.timeMs - TREND_SPAN_MS)
-    .concat(newest)
-    .slice(-Math.ceil(TREND_SPAN_MS / stepMs));
-}
-
-/** Binary search. Returns -1 if the name is not found. */
-function indexOf(names: readonly string[], name: string): number {
-  let [low, high] = [0, names.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((names[middle] ?? name) < name) low = middle + 1;
-    else high = middle;
-  }
-  return names[low] === name ? low : -1;
 }

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheServer } from '../testing/configs.ts';
+import { CacheHours, DAY_MS, HOUR_MS } from './availability.ts';
+import { START_MS, watcher } from './testing/monitor.ts';
+import { WEEK_MS } from './watched-time.ts';
+
+function watched() {
+  const tm = watcher('tm-1');
+  tm.sees(0, 'up');
+  tm.open(0);
+  return tm;
+}
+
+describe('the availability of a cache', () => {
+  it('counts each outage once, also across an hour', () => {
+    const tm = watched();
+    tm.sees(100, 'down');
+    tm.sees(110, 'up');
+    tm.sees(3590, 'down');
+    tm.sees(3680, 'up');
+    tm.until(10_000);
+    assert.deepEqual(tm.past().availability.day, { share: 0.99, outages: 2, downMs: 1e5, watchedMs: 1e7 });
+    assert.deepEqual(
+      tm.past().week.points.map(({ isAvailable, kbps, loadAverage }) => [isAvailable, kbps, loadAverage]),
+      [false, false, true].map((isAvailable) => [isAvailable, 1000, 0.5]),
+    );
+  });
+
+  it('is 0 for a cache that has been down since the start', () => {
+    const tm = watcher('tm-1');
+    tm.sees(0, 'down');
+    tm.open(0);
+    tm.until(7200);
+    assert.partialDeepStrictEqual(tm.past().availability.week, { share: 0, outages: 1 });
+  });
+
+  it('is unknown for a cache that nobody has watched', () =>
+    assert.partialDeepStrictEqual(watcher('tm-1').past().availability.day, { share: null, outages: 0 }));
+
+  it('leaves out maintenance, and the time in which the monitor was cut off', () => {
+    const tm = watched();
+    tm.until(100);
+    tm.history.pause();
+    tm.sees(150, 'down');
+    tm.sees(160, 'up');
+    tm.open(200);
+    tm.until(300);
+    tm.apply([cacheServer('edge-1', { status: 'ADMIN_DOWN' })], tm.nowMs());
+    tm.until(400);
+    assert.deepEqual(tm.past().availability.day, { share: 1, outages: 0, downMs: 0, watchedMs: 200_000 });
+  });
+});
+
+describe('the hours', () => {
+  const all = new Set(['edge']);
+
+  it('keep an outage for a day and a week, however short it was', () => {
+    const hours = new CacheHours();
+    hours.advance(START_MS, all);
+    for (const [at, state] of (['up', 'down', 'up'] as const).entries())
+      hours.observe('edge', state, START_MS + at);
+    let nowMs = START_MS;
+    const after = (ms: number): string[] => {
+      for (; nowMs < START_MS + ms; nowMs += HOUR_MS) {
+        hours.observe('edge', 'up', nowMs + HOUR_MS);
+        hours.advance(nowMs + HOUR_MS, all);
+      }
+      return [DAY_MS, WEEK_MS].map((spanMs) => {
+        const { outages, share } = hours.availability('edge', spanMs, nowMs);
+        return `${outages} ${share === 1 ? 'perfect' : 'less'}`;
+      });
+    };
+    assert.deepEqual(after(DAY_MS), ['1 less', '1 less']);
+    assert.deepEqual(after(DAY_MS + HOUR_MS), ['0 perfect', '1 less']);
+    assert.deepEqual(after(WEEK_MS), ['0 perfect', '1 less']);
+    assert.deepEqual(after(2 * WEEK_MS), ['0 perfect', '0 perfect']);
+    assert.equal(hours.hours.length, 170);
+  });
+
+  it('count a cache that flaps at every poll', () => {
+    const hours = new CacheHours();
+    hours.advance(START_MS, all);
+    for (let poll = 0; poll <= 1200; poll++)
+      hours.observe('edge', poll % 2 ? 'down' : 'up', START_MS + poll * 3000);
+    hours.advance(START_MS + HOUR_MS, all);
+    assert.partialDeepStrictEqual(hours.availability('edge', DAY_MS, START_MS + HOUR_MS), {
+      share: 0.5,
+      outages: 600,
+    });
+  });
+
+  it('do not count a jump of the clock as downtime, and forget a cache that has left', () => {
+    const hours = new CacheHours();
+    hours.advance(START_MS, all);
+    for (const ms of [0, DAY_MS / 2]) hours.observe('edge', 'down', START_MS + ms);
+    hours.advance(START_MS + DAY_MS / 2, new Set());
+    assert.equal(hours.availability('edge', DAY_MS, START_MS + DAY_MS / 2).downMs, 120_000);
+    assert.deepEqual(hours.hours.at(-1)?.names, []);
+  });
+});

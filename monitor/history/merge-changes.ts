@@ -1,0 +1,49 @@
+import { type Change, isDispute } from './change.ts';
+import type { WatchedTime } from './watched-time.ts';
+
+/** The time that this monitor has watched, and that of the history it inherits. */
+export interface Watchers {
+  readonly own: Pick<WatchedTime, 'includes'>;
+  readonly other: Pick<WatchedTime, 'includes'>;
+}
+
+/** Two monitors record the same start of a process within this time. */
+const SAME_START_MS = 10_000;
+
+/** They learn of a snapshot or an assignment at different times, depending on their polling interval. */
+const SAME_NEWS_MS = 120_000;
+
+/**
+ * Joins two lists of changes, oldest first. The other list fills the time that this monitor has not watched.
+ * Routers never got its verdicts of that time, so these give way.
+ */
+export function mergeChanges(own: readonly Change[], other: readonly Change[], watched: Watchers): Change[] {
+  const isVerdict = ({ subject }: Change): boolean => subject === 'cache' || subject === 'service';
+  const kept = own.filter(
+    (change) =>
+      !isVerdict(change) || watched.own.includes(change.timeMs) || !watched.other.includes(change.timeMs),
+  );
+  const taken = new Set(other.filter(({ timeMs }) => !watched.own.includes(timeMs)));
+  const previous = new Map<string, Change>();
+  return [...taken, ...kept]
+    .sort((a, b) => a.timeMs - b.timeMs)
+    .filter((change) => {
+      const key = `${change.subject} ${isDispute(change.kind)} ${change.name}`;
+      const before = previous.get(key);
+      if (before !== undefined && taken.has(before) !== taken.has(change) && repeats(before, change))
+        return false;
+      previous.set(key, change);
+      return true;
+    });
+}
+
+export const stateOf = ({ kind }: Change): Change['kind'] => (kind === 'already-down' ? 'down' : kind);
+
+/** Snapshots, cachegroups and monitors can have the same event twice in a row. The others change between states. */
+function repeats(before: Change, change: Change): boolean {
+  const { subject, reason, timeMs } = change;
+  if (stateOf(before) !== stateOf(change)) return false;
+  if (subject === 'monitor') return timeMs - before.timeMs <= SAME_START_MS;
+  if (subject !== 'snapshot' && subject !== 'cachegroup') return true;
+  return reason === before.reason && timeMs - before.timeMs <= SAME_NEWS_MS;
+}

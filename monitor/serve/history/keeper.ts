@@ -1,0 +1,236 @@
+import { requestProblem } from '../../../common/http/connections.ts';
+import { type Log, messageOf } from '../../../common/log.ts';
+import { Slicer } from '../../../common/slicer.ts';
+import { oneStep } from '../../../common/work.ts';
+import { type LineSource, StatusError } from '../../distributed/monitor-client.ts';
+import { isSiteUrl } from '../../distributed/sites/site-plan.ts';
+import type { Caches, CdnHistory } from '../../history/cdn-history.ts';
+import { HISTORY_ROUTE, HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
+import { WatchedTime } from '../../history/watched-time.ts';
+import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
+import { monitorUrl } from '../../poll/peer-targets.ts';
+import { withPauses } from '../http/pieces.ts';
+import { readHistoryFile, writeHistoryFile } from './history-file.ts';
+
+/** The file is read when the monitor is ready, so that it takes no time from the start, or after this long. */
+const LOAD_WAIT_MS = 30_000;
+
+/** The file is written soon after a change, otherwise every five minutes, and at this average rate at most. */
+const SAVE_MS = { afterChange: 5000, always: 300_000 };
+const SAVE_BYTES_PER_MS = 100;
+
+/** The pauses between the rounds in which other monitors are asked, and the transfers in one round. */
+const RETRY_MS = [3000, 10_000, 30_000, 120_000];
+const MAX_TRANSFERS = 3;
+const MAX_TRANSFER_MS = 600_000;
+
+/** How far another monitor's clock may be ahead. */
+const CLOCK_SLACK_MS = 60_000;
+
+export interface KeeperOptions {
+  readonly history: CdnHistory;
+  readonly caches: Caches;
+  /** Returns the CDN, or null before the first snapshot. */
+  readonly cdn: () => string | null;
+  readonly self: () => string;
+  /** Returns the path of the monitoring config's backup. The history is saved beside it. */
+  readonly backupFile: () => string;
+  readonly groups: () => Pick<GroupsView, 'group' | 'groups'>;
+  readonly isTrafficOpsReachable: () => boolean;
+  readonly source: Pick<LineSource, 'lines'>;
+  readonly log: Log;
+  /** The time in ms since the epoch. */
+  readonly now: () => number;
+}
+
+/** The time that this monitor has missed, and the state of the search for a monitor that has watched it. */
+interface Gap {
+  fromMs: number;
+  round: number;
+  /** On the monotonic clock. */
+  nextMs: number;
+}
+
+/** Saves the history, and fills its gaps from the file and from other monitors. Nothing else waits for it. */
+export class HistoryKeeper {
+  readonly #options: KeeperOptions;
+  readonly #slicer = new Slicer({ isSerial: true });
+  readonly #stopped = new AbortController();
+  /** The URLs of older monitors and of Go monitors. */
+  readonly #withoutHistory = new Set<string>();
+  #gap: Gap | null = { fromMs: 0, round: 0, nextMs: 0 };
+  #firstTickMs: number | null = null;
+  #loading: Promise<void> | null = null;
+  #isLoaded = false;
+  #asking: Promise<void> | null = null;
+  #saving: Promise<void> | null = null;
+  #saved = { atMs: Number.NEGATIVE_INFINITY, revision: -1, bytes: 0, hasFailed: false };
+
+  constructor(options: KeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Starts what is due at this monotonic time. Resolves when that is done. */
+  async tick(nowMs: number): Promise<void> {
+    const { history, cdn } = this.#options;
+    const { watched } = history;
+    if (cdn() === null) return;
+    this.#firstTickMs ??= nowMs;
+    if (!watched.isWatching) this.#gap = { fromMs: this.#gap?.fromMs ?? watched.lastMs, round: 0, nextMs: 0 };
+    const isOverdue = nowMs - this.#firstTickMs >= LOAD_WAIT_MS;
+    if (this.#loading === null && (watched.isWatching || isOverdue)) {
+      this.#loading = this.#load();
+      await this.#loading;
+    }
+    const gap = this.#gap;
+    // A disk that hangs must not keep the monitor from asking the others.
+    if (watched.isWatching && (this.#isLoaded || isOverdue) && this.#asking === null)
+      if (gap !== null && nowMs >= gap.nextMs) {
+        this.#asking = this.#ask(gap, nowMs).finally(() => {
+          this.#asking = null;
+        });
+        await this.#asking;
+      }
+    const { atMs, revision, bytes } = this.#saved;
+    const waitMs = SAVE_MS[revision === history.log.revision ? 'always' : 'afterChange'];
+    if (this.#saving === null && nowMs - atMs >= Math.max(waitMs, bytes / SAVE_BYTES_PER_MS))
+      await this.#save(nowMs);
+  }
+
+  /** Writes the history, or only what is newer than `afterMs`. */
+  async *lines(afterMs = 0): AsyncGenerator<string | Buffer> {
+    const { history, caches, cdn, self, now } = this.#options;
+    const head = { cdn: cdn() ?? '', monitor: self(), isComplete: !this.#gap };
+    const data = await this.#slicer.run(history.data(caches, now()));
+    yield* withPauses(historyLines(head, data, afterMs));
+  }
+
+  /** Ends all transfers, and saves the history. */
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    await this.#saving;
+    await this.#save(Number.POSITIVE_INFINITY);
+  }
+
+  get #file(): string | null {
+    const backup = this.#options.backupFile();
+    return backup === '' || backup === '/dev/null' ? null : `${backup}.history`;
+  }
+
+  async #load(): Promise<void> {
+    const { log } = this.#options;
+    const file = this.#file;
+    try {
+      const lines = file === null ? null : await readHistoryFile(file);
+      if (lines !== null) {
+        const { isComplete, watched } = await this.#inherit(lines);
+        if (this.#gap !== null && isComplete) this.#gap.fromMs = watched.lastMs;
+        log.info(`read the history in ${file}`);
+      }
+    } catch (error) {
+      log.warning(
+        `cannot read the history in ${file}: ${messageOf(error)}; verdicts are not affected, the history comes from another monitor or starts now, and the file is replaced`,
+      );
+    }
+    this.#isLoaded = true;
+  }
+
+  /** Does nothing until the old file is read, because the new one replaces it. */
+  #save(nowMs: number): Promise<void> {
+    const { history, log } = this.#options;
+    const file = this.#file;
+    if (file === null || !this.#isLoaded) return Promise.resolve();
+    const attempt = { atMs: nowMs, revision: history.log.revision };
+    this.#saving = writeHistoryFile(file, this.lines())
+      .then(
+        (bytes) => ({ bytes, hasFailed: false }),
+        (error: unknown) => {
+          if (!this.#saved.hasFailed)
+            log.warning(
+              `cannot write the history to ${file}: ${messageOf(error)}; it stays in memory, but after a restart only other monitors can pass it on; make the folder writable, or free space there`,
+            );
+          // A full disk is not tried again with every change.
+          return { bytes: SAVE_MS.always * SAVE_BYTES_PER_MS, hasFailed: true };
+        },
+      )
+      .then((result) => {
+        this.#saved = { ...attempt, ...result };
+        this.#saving = null;
+      });
+    return this.#saving;
+  }
+
+  /** Asks one monitor after the other, until one has watched the gap and has no gap to fill itself. */
+  async #ask(gap: Gap, nowMs: number): Promise<void> {
+    const { history, groups, source, log, now } = this.#options;
+    const gapEndMs = history.watched.periods.at(-1)?.[0] ?? now();
+    const others = otherMonitors(groups().groups).filter(({ url }) => !this.#withoutHistory.has(url));
+    let [transfers, isFilled] = [0, others.length === 0];
+    for (const { name, url } of others.filter(({ isLive }) => isLive)) {
+      if (isFilled || transfers === MAX_TRANSFERS) break;
+      const ended = new AbortController();
+      const signal = AbortSignal.any([
+        ended.signal,
+        this.#stopped.signal,
+        AbortSignal.timeout(MAX_TRANSFER_MS),
+      ]);
+      try {
+        const address = `${url}${HISTORY_ROUTE}?after=${Math.trunc(gap.fromMs)}`;
+        const { isComplete, watched } = await this.#inherit(
+          source.lines(address, signal, { keepAlive: false }),
+        );
+        transfers++;
+        isFilled = isComplete && watched.includes(gapEndMs);
+        log.info(`got the history of monitor ${name}`);
+      } catch (error) {
+        if (this.#stopped.signal.aborted) return;
+        if (error instanceof NoHistoryError || (error instanceof StatusError && error.status < 500))
+          this.#withoutHistory.add(url);
+        else log.info(`cannot get the history of monitor ${name}: ${requestProblem(error)}; trying others`);
+      } finally {
+        ended.abort();
+      }
+    }
+    const pauseMs = RETRY_MS[gap.round++];
+    gap.nextMs = nowMs + (pauseMs ?? 0);
+    // If the monitor was cut off meanwhile, it has a new gap.
+    if (this.#gap === gap && (isFilled || pauseMs === undefined)) this.#gap = null;
+  }
+
+  /** Takes nothing unless the whole text is valid. */
+  async #inherit(lines: AsyncIterable<string>): Promise<{ isComplete: boolean; watched: WatchedTime }> {
+    const { history, caches, cdn, groups, isTrafficOpsReachable, now } = this.#options;
+    const self = this.#options.self();
+    const reader = new HistoryReader({
+      cdn: cdn() ?? '',
+      self,
+      latestMs: now() + CLOCK_SLACK_MS,
+      caches: caches.sorted.length,
+    });
+    for await (const line of lines) await this.#slicer.run(oneStep(() => reader.read(line)));
+    const { head, data } = reader.end();
+    await this.#slicer.run(history.inherit(data, caches, now()));
+    // The other monitor has not seen yet that this one is back, or the earlier run ended during an outage.
+    history.logRecovery('peer', self, 'it is running again', now());
+    history.logRecovery('group', groups().group ?? '', `${self} is running`, now());
+    if (isTrafficOpsReachable())
+      history.logRecovery('traffic-ops', 'Traffic Ops', `it answers ${self}`, now());
+    return { isComplete: head.isComplete, watched: new WatchedTime(data.watched) };
+  }
+}
+
+/** Returns the other monitors, nearest first: the own group, other groups, other sites. */
+function otherMonitors(
+  groups: readonly GroupView[],
+): readonly { name: string; url: string; isLive: boolean }[] {
+  const distance = ({ own, site }: GroupView): number => (own ? 0 : site ? 2 : 1);
+  return groups
+    .toSorted((a, b) => distance(a) - distance(b))
+    .flatMap(({ members, reachable, own }) =>
+      members.flatMap(({ name, host, port, self, live }) => {
+        const url = isSiteUrl(name) ? name.replace(/\/$/, '') : monitorUrl(host, port);
+        // The members of another group are polled in turn, so some have not been asked yet.
+        return self || url === null ? [] : { name, url, isLive: live || (reachable && !own) };
+      }),
+    );
+}
