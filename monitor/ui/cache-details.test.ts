@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { availabilityTexts } from './page/cache-availability.ts';
 import { limitLines } from './page/cache-limits.ts';
+import { pollsText } from './page/cache-polls.ts';
 import { currentRow } from './page/cache-summary.ts';
 import { newCache } from './page/cache-table.ts';
 import type { Availability, CacheDetail, Limit } from './types.ts';
@@ -37,13 +38,13 @@ it('limits are listed with violated ones first, then the closest, then those wit
   assert.deepEqual(
     lines.map((line) => Object.values(line).join(' | ')),
     [
-      'loadavg | 40.5 · max 25 | 1 | violated | ',
-      'availableBandwidthInKbps | 2.80 Gbps · min 2.00 Gbps | 0.9 | close | ',
-      'traffic of bond0 | 7.20 Gbps · max 14.4 Gbps | 0.5 | passes | ',
-      'queryTime | 100 ms · max 1,000 ms | 0.1 | passes | ',
-      'loadavg15 | 1 · max inf |  | passes | ',
-      'loadavg5 | max 25 |  | unknown | Unknown: the last poll failed',
-      'ats.x | max 25 |  | not-checked | Not checked: stat_polling is false',
+      'loadavg | 40.5 · limit 25 | 1 | violated | ',
+      'availableBandwidthInKbps | 2.80 Gbps · lower limit 2.00 Gbps | 0.9 | close | ',
+      'traffic of bond0 | 7.20 Gbps · limit 14.4 Gbps | 0.5 | passes | ',
+      'queryTime | 100 ms · limit 1,000 ms | 0.1 | passes | ',
+      'loadavg15 | 1 · limit inf |  | passes | ',
+      'loadavg5 | limit 25 |  | unknown | Unknown: the last poll failed',
+      'ats.x | limit 25 |  | not-checked | Not checked: stat_polling is false',
     ],
   );
 });
@@ -63,6 +64,19 @@ describe('the availability of a day', () => {
       assert.equal(Object.values(availabilityTexts(availability, DAY_MS, isDown)).join(' | '), shown),
     );
   }
+});
+
+it('a failed poll does not count as up, even if the cache stays in service', () => {
+  const poll = (timeMs: number, isAnswered: boolean, isAvailable: boolean) => ({
+    timeMs,
+    isAnswered,
+    isAvailable,
+    loadAverage: 0,
+    kbpsOut: 0,
+    durationMs: 0,
+  });
+  const polls = [poll(0, true, true), poll(1000, true, false), poll(2000, false, true)];
+  assert.equal(pollsText(polls, 3000), '3 polls, 00:00:00 to 00:00:02: 1 up, 1 answered but down, 1 failed');
 });
 
 it('the details show their own state while the table is older or not loaded', () => {

@@ -185,6 +185,8 @@ export interface CacheDetail
   /** Older monitors lack these two. */
   limits?: Limit[];
   peers?: MonitorVerdict[];
+  /** The verdicts of the monitor in `polledBy` and of its peers. */
+  pollerVerdicts?: MonitorVerdict[];
   protection: Protection | null;
   hold: { reason: 'overload' | 'errors'; untilMs: number; count: number } | null;
   interfaces: {

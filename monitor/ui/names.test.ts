@@ -19,7 +19,7 @@ it('names keep every word in which they differ', () => {
       names.map((name) => `company-production-edge-${name}`),
       20,
     ),
-    ['company-pr…london…01', 'company-pr…london…02', 'company-produ…paris…'],
+    ['…london-rack-twel…01', '…london-rack-twel…02', '…paris-rack-twelve-…'],
   );
 });
 

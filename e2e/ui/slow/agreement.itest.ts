@@ -58,8 +58,8 @@ test('the web UI shows whether the monitors agree', { skip: missingBrowser ?? fa
         'both are listed',
         async () => (await namesInOrder(page)).join() === [downHere, downThere].sort().join(),
       );
-      await shows(page, '.row .c-reason', 'disputed: peers see it available; here loadavg too high');
-      await shows(page, '.row .c-reason', 'disputed: a peer sees it down; here available');
+      await shows(page, '.row .c-reason', /^loadavg too high .*; disputed: peers see it available$/);
+      await shows(page, '.row .c-reason', 'disputed: a peer sees it down; available here');
       assert.match(await page.title(), /^2 disputed/);
     });
 

@@ -33,7 +33,7 @@ test('the web UI works with any name', { skip: missingBrowser ?? false }, async 
       for (const name of names) {
         await rows(page).filter({ hasText: name }).click();
         await shows(page, '#drawer-title', name);
-        await shows(page, '#drawer-body .opinions tr', /peer tm-02no data/);
+        await shows(page, '#drawer-body .opinions tr', /peer tm-02no verdict/);
         await page.goBack();
       }
       const saved = (await savedCsv(page, 'caches')).map((line) => line.split(',')[0]);

@@ -68,7 +68,7 @@ test('the web UI explains protected caches', { skip: missingBrowser ?? false }, 
     for (const { name } of [first, second]) await cdn.farm.update(name, { loadAverage: 1 });
     await page.goto(`${url}#events?event=kept`);
     await shows(page, '#events-all .event-what', /^kept available: .*only 4 of 6/);
-    await shows(page, '#events-all .event-what', /no longer kept available; it passes its thresholds/);
+    await shows(page, '#events-all .event-what', /it passes its thresholds; no longer kept available/);
     assert.deepEqual(errors, []);
   });
 });

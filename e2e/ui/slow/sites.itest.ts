@@ -42,7 +42,7 @@ test('the demo shows three sites, one of which is cut off and returns', {
     await hasMetric('tm_site_reachable{site="london",other_site="tokyo"} 1');
     await hasMetric('tm_cachegroups_unassigned 0');
     await page.goto(`${url}#groups?cache=edge-tokyo-01`);
-    await shows(page, '#drawer', /Site tokyo polls it/);
+    await shows(page, '#drawer', /Polled bysite tokyo/);
     await page.keyboard.press('Escape');
   });
 

@@ -2,11 +2,12 @@
 import type { Cache, CacheDetail, CacheHistory, Change, MonitorGroups, PeerStates } from '../types.ts';
 import { drawAvailability } from './cache-availability.ts';
 import { drawConfiguration, drawInterfaces, drawLastPolls } from './cache-facts.ts';
+import { drawPolls } from './cache-polls.ts';
 import { currentRow, drawSummary } from './cache-summary.ts';
 import { drawVerdicts, listVerdicts, type Reports } from './cache-verdicts.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
 import { dayAndTime } from './format.ts';
-import { drawPolls, drawTrend } from './history-charts.ts';
+import { drawTrend } from './history-charts.ts';
 import { asIncident, changeWords, incidentTexts } from './incident-texts.ts';
 import { monitorNow, Reader, read } from './monitor-api.ts';
 import { writeState } from './page-state.ts';
@@ -106,6 +107,7 @@ export class CacheDrawer {
     const owner = this.#options.pollerOf(detail.cachegroup);
     const poller = owner && `${isPolledBySite(groups, detail.cachegroup) ? 'site' : 'group'} ${owner}`;
     const { history, changes, reports } = this.#background ?? {};
+    const isPolled = detail.status === 'REPORTED' || detail.status === 'ADMIN_DOWN';
     const isKept = detail.keptBy !== null;
     replaceChanged(byId('drawer-body'), [
       element('p', { class: 'note', hidden: warning === '' }, warning),
@@ -113,11 +115,17 @@ export class CacheDrawer {
       section('Availability', history, ({ availability }) => [
         drawAvailability(availability, row.condition === 'down'),
       ]),
-      section('Recent polls', history, (known) => recentPollsOf(detail, known, poller)),
+      section('Recent polls', history, (known) =>
+        isPolled ? drawPolls(known, poller, nowMs) : [quiet(`${detail.status}: it is not polled.`)],
+      ),
       section('Verdicts', reports, (known) => [drawVerdicts(listVerdicts(detail, known, groups), isKept)]),
       section('Events', changes, (known) => eventsOf(detail.name, known)),
-      section('Last 6 hours', history, ({ trend }) => drawTrend(trend, detail.isAvailable)),
-      section('Last 7 days, hourly peaks', history, ({ week }) => drawTrend(week, detail.isAvailable)),
+      section('Last 6 hours', history, ({ trend }) =>
+        drawTrend(untilNow(trend, detail, nowMs), detail.isAvailable),
+      ),
+      section('Last 7 days, hourly peaks', history, ({ week }) =>
+        week.points.length < 2 ? [quiet('Not enough history yet.')] : drawTrend(week, detail.isAvailable),
+      ),
       section('Interfaces', detail, drawInterfaces),
       section('Configuration', detail, () => [drawConfiguration(detail, poller)]),
       section('Last polls', detail, () => [drawLastPolls(detail, nowMs)]),
@@ -150,22 +158,18 @@ function section<Data>(title: string, data: Data | null | undefined, draw: (data
   return element('section', {}, element('h3', {}, title), ...content);
 }
 
-/** @param poller such as `group emea`, or empty */
-function recentPollsOf(
-  { status }: CacheDetail,
-  { polls, polledBy, pollerError }: CacheHistory,
-  poller: string,
+/** Adds the current values, because the last point can be minutes old. */
+function untilNow(
+  trend: CacheHistory['trend'],
+  { isAvailable, since, keptBy, kbps, loadAverage }: CacheDetail,
+  timeMs: number,
 ) {
-  if (status !== 'REPORTED' && status !== 'ADMIN_DOWN') return [quiet(`${status}: it is not polled.`)];
-  if (pollerError != null) {
-    const text = `No polls from ${poller || 'the monitor that polls it'}: ${pollerError}`;
-    return [element('p', { class: 'note' }, text)];
-  }
-  const source = polledBy && `Polled by ${polledBy.monitor} of group ${polledBy.group}`;
-  return [
-    ...(source ? [element('p', { class: 'quiet polled-by' }, source)] : []),
-    ...(polls.length === 0 ? [quiet('No polls yet.')] : drawPolls(polls)),
-  ];
+  const last = trend.points.at(-1);
+  if (isAvailable === null || last === undefined || last.timeMs >= timeMs) return trend;
+  const hasChanged = since !== null && !since.isLonger && since.timeMs > last.timeMs;
+  // The start of being kept available also counts as a change, but is no outage.
+  const wasUp = isAvailable && (!hasChanged || keptBy !== null);
+  return { ...trend, points: [...trend.points, { timeMs, isAvailable: wasUp, kbps, loadAverage }] };
 }
 
 /** @param changes newest first */

@@ -5,7 +5,7 @@ import { bitRate, count } from './format.ts';
 
 export interface LimitLine {
   readonly name: string;
-  /** The value and the limit, such as `40 · max 25`. */
+  /** The value and the limit, such as `40 · limit 25`. */
   readonly values: string;
   /** The way from idle (0) to the limit (1), or null if that has no meaning. */
   readonly closeness: number | null;
@@ -15,7 +15,7 @@ export interface LimitLine {
 
 const CLOSE = 0.8;
 const LEVELS = ['violated', 'close', 'passes', 'unknown', 'not-checked'];
-const BOUNDS = { '<': 'max', '<=': 'max', '>': 'min', '>=': 'min', '=': 'must be' };
+const BOUNDS = { '<': 'limit', '<=': 'limit', '>': 'lower limit', '>=': 'lower limit', '=': 'must be' };
 
 /** The statistics that are bit rates, with their unit in kbps. */
 const RATES: ReadonlyMap<string, number> = new Map([

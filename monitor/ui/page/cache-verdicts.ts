@@ -50,6 +50,17 @@ export function listVerdicts(
     if (!reachable) add(rowOf(label(group), undefined, 'its monitors are unreachable'));
     else add(rowOf(label(group), opinion, isPoller || opinion ? '' : 'does not poll it'));
   }
+  for (const { name: monitor, isAvailable: value, reason, ...families } of detail.pollerVerdicts ?? []) {
+    if (rows.has(`peer ${monitor}`) || sightings.length > 0) continue;
+    const [ipv4Available, ipv6Available] = [families.ipv4Available ?? false, families.ipv6Available ?? false];
+    add(
+      rowOf(
+        `monitor ${monitor}`,
+        value === null ? undefined : { value, ipv4Available, ipv6Available },
+        reason,
+      ),
+    );
+  }
   for (const { by, problem } of sightings) {
     const isMonitor = document?.groups.some(({ members }) => members.some((member) => member.name === by));
     const who = isMonitor && !groups.has(by) ? `monitor ${by}` : label(by);

@@ -35,15 +35,21 @@ export class NameSet {
     return positions;
   }
 
-  /** Keeps the words in which `name` differs from the others, then as much of its start as `fits` allows. */
+  /** Keeps the words in which `name` differs from the others, then as much around the first as `fits` allows. */
   shorten(name: string, fits: (shown: string) => boolean): NamePart[] {
     if (fits(name)) return [{ text: name, isHidden: false }];
     const positions = this.differencesOf(name);
-    const partsOf = (context: number, start: number) =>
-      split(name, [[0, start], ...positions.map((at) => wordAround(name, at, context))]);
-    const isTooWide = (context: number, start: number) => !fits(shownText(partsOf(context, start)));
-    const context = firstWhere(1, MAX_CONTEXT + 1, (each) => isTooWide(each, 0)) - 1;
-    return partsOf(context, firstWhere(1, name.length, (each) => isTooWide(context, each)) - 1);
+    /** Returns the ranges of the largest size that fits, or those of size 0. */
+    const widest = (limit: number, rangesOf: (size: number) => Range[]) =>
+      rangesOf(firstWhere(1, limit + 1, (size) => !fits(shownText(split(name, rangesOf(size))))) - 1);
+    const words = widest(MAX_CONTEXT, (context) => positions.map((at) => wordAround(name, at, context)));
+    const [from = 0] = words[0] ?? [];
+    // The range grows to the end of the name first, then towards its start.
+    const grown = (size: number): Range => [Math.min(from, name.length - size), from + size];
+    return split(
+      name,
+      widest(name.length, (size) => [...words, grown(size)]),
+    );
   }
 }
 

@@ -28,11 +28,13 @@ const REWORDINGS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Get "[^"]*": )?(?:dial tcp ?\S*: )?(?:connect: |read: )?/, ''],
   [/^context deadline exceeded \(Client\.Timeout exceeded[^)]*\)/, 'timeout waiting for a response'],
   [/^reading body: context deadline exceeded \([^)]*\)/, 'timeout reading the response'],
+  // "Peer" means another monitor everywhere else.
+  [/^connection reset by peer/, 'connection reset'],
   [/^EOF\b/, 'connection closed (EOF)'],
   // The server passed, but an interface takes the cache down.
   [/^available; ([^;:]+): (not found in polled data|maximum bandwidth exceeded)/, '$2: interface $1'],
   // After a failed poll all interfaces are missing, which adds no information.
-  [/(?<!^not found in polled data.*)(?:; \S+: not found in polled data)+$/, ''],
+  [/(?=; )(?<!^not found in polled data.*)(?:; \S+: not found in polled data)+$/, ''],
 ];
 
 /** Words that stay true whether or not the cache answers, for statuses that decide by themselves. */
