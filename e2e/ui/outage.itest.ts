@@ -118,7 +118,7 @@ test('the web UI answers the questions about an outage', { skip: missingBrowser 
     });
 
     await t.test(`${device}: how were the last hours?`, async () => {
-      await shows(page, '#drawer-body .chart', 'available all the time');
+      await shows(page, '#drawer-body .chart', 'no outage recorded since');
       await go('#trends');
       await shows(page, '#trends-charts .chart', /^Caches available12 · min 12 · max 72/);
       await shows(page, '#trends-charts .chart', /^Sending[\d.]+ [GM]bps/);

@@ -113,7 +113,7 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     assert.equal(await body.locator('.figure .spark').count(), 3);
     await until('history is drawn', async () => (await body.locator('.figure .spark-line').count()) === 3);
     const text = (await body.textContent()) ?? '';
-    for (const part of [first.fqdn, first.cachegroup, first.interfaceName, first.address, 'loadavg < 25'])
+    for (const part of [first.fqdn, first.cachegroup, first.interfaceName, first.address, 'limit 25'])
       assert.ok(text.includes(part), part);
     const opinions = await body.locator('.opinions tr').allTextContents();
     assert.match(opinions[0] ?? '', /Reported to routers.*available/);

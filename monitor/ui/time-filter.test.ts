@@ -4,6 +4,7 @@ import {
   allTimes,
   choosePeriod,
   coverageOf,
+  gapsText,
   overlaps,
   parseMinute,
   rangeOf,
@@ -50,4 +51,19 @@ it('a range that starts before the history says so', () => {
     isShort: true,
   });
   assert.match(coverage('02:00', '03:00').text, /^Nothing is known about the chosen time/);
+});
+
+it('a range says when nothing was recorded', () => {
+  const gaps = [
+    [at('01:00'), at('01:05')],
+    [at('02:00'), at('06:00')],
+    [at('07:00:00'), at('07:00:20')],
+  ] as const;
+  const text = (from: string) => gapsText(gaps, { fromMs: at(from), toMs: null });
+  const night = 'Nothing was recorded from 29 Dec 02:00:00 to 29 Dec 06:00:00 UTC';
+  assert.deepEqual(['00:00', '03:00', '06:30'].map(text), [
+    `${night}, and in 1 shorter period.`,
+    `${night}.`,
+    '',
+  ]);
 });

@@ -6,7 +6,16 @@ import type { OpenIncident } from './incidents.ts';
 import { asIncident, buildQuery, IncidentList, loggedChanges } from './incidents.ts';
 import { monitorNow, Reader, read } from './monitor-api.ts';
 import { initialState } from './page-state.ts';
-import { allTimes, coverageOf, isReversed, overlaps, rangeOf, rangeQuery } from './time-filter.ts';
+import {
+  allTimes,
+  coverageOf,
+  type Gap,
+  gapsText,
+  isReversed,
+  overlaps,
+  rangeOf,
+  rangeQuery,
+} from './time-filter.ts';
 
 export const noEventFilters = { only: '', event: '', eventCache: '', cachegroup: '', ...allTimes } as const;
 
@@ -44,11 +53,12 @@ function withEarlier(known: readonly TimedIncident[], fetched: readonly Incident
   ).slice(0, limit);
 }
 
-/** `/api/incidents`. Older monitors lack `historyFromMs`. */
+/** `/api/incidents`. Older monitors lack the last two. */
 interface IncidentsDocument {
   readonly count: number;
   readonly incidents: Incident[];
   readonly historyFromMs?: number | null;
+  readonly historyGaps?: Gap[];
 }
 
 /** Unlike the query, this stays the same while a quick range moves with the clock. */
@@ -71,6 +81,7 @@ export class EventsView {
   #foundCount = 0;
   /** Undefined until a monitor has reported it. */
   #historyFromMs: number | null | undefined;
+  #gaps: readonly Gap[] = [];
   #open: OpenIncident | null = null;
   readonly #lists;
   readonly #readers;
@@ -163,13 +174,14 @@ export class EventsView {
       view: new Reader<IncidentsDocument>({
         route: () => `api/incidents?limit=${this.#limit}&${this.#query}`,
         everyMs: 3000,
-        show: ({ count: all, incidents, historyFromMs }) => {
+        show: ({ count: all, incidents, historyFromMs, historyGaps = [] }) => {
           const range = this.#range;
           this.#found = withEarlier(this.#found ?? [], incidents, this.#limit).filter(({ timeMs, lastMs }) =>
             overlaps(range, timeMs, lastMs),
           );
           this.#foundCount = Math.max(all, this.#found.length);
           this.#historyFromMs = historyFromMs;
+          this.#gaps = historyGaps;
           this.#draw();
         },
       }),
@@ -217,10 +229,11 @@ export class EventsView {
     const { text, isShort } = coverageOf(source, startMs ?? null, this.#range, monitorNow());
     const line = byId('events-history');
     line.hidden = startMs === undefined;
-    setText(line, text);
-    setAttribute(line, 'data-short', String(isShort));
+    const gaps = this.#state.only === 'log' ? '' : gapsText(this.#gaps, this.#range);
+    setText(line, `${gaps} ${text}`.trim());
+    setAttribute(line, 'data-short', String(isShort || gaps !== ''));
   }
 }
 
 const calmText = (historyFromMs: number | null | undefined) =>
-  historyFromMs == null ? 'No events yet.' : `No events since ${dayAndTime(historyFromMs)} UTC.`;
+  historyFromMs == null ? 'No events yet.' : `No events recorded since ${dayAndTime(historyFromMs)} UTC.`;

@@ -1,45 +1,10 @@
 /** History charts for one cache in its details, and for the whole CDN in the Trends view. */
-import type { CachePoint, CdnPoint, HistoryPoll, Trend, TrendRange } from '../types.ts';
-import { availabilityChart, chart, fitSpan, sparkline, verdictBand, withGaps } from './chart.ts';
+import type { CachePoint, CdnPoint, Trend, TrendRange } from '../types.ts';
+import { availabilityChart, chart, fitSpan, sparkline, withGaps } from './chart.ts';
 import { byId, element, replaceChanged, setText } from './dom.ts';
-import { bitRate, count, decimal, interval, moment, timeOfDay } from './format.ts';
+import { bitRate, count, decimal } from './format.ts';
 import { monitorNow } from './monitor-api.ts';
 import { coverageOf } from './time-filter.ts';
-
-/** @param polls oldest first */
-export function drawPolls(polls: readonly HistoryPoll[]) {
-  const [first, last] = [polls[0], polls.at(-1)];
-  if (first === undefined || last === undefined) {
-    return [element('p', { class: 'quiet' }, 'No polls to show.')];
-  }
-  const up = polls.filter(({ isAvailable }) => isAvailable).length;
-  const label = `${polls.length} polls since ${moment(first.timeMs, monitorNow())}: up after ${up}, down after ${polls.length - up}`;
-  const points = (value: (poll: HistoryPoll) => number): { timeMs: number; value: number | null }[] =>
-    polls.map((poll) => ({ timeMs: poll.timeMs, value: poll.isAnswered ? value(poll) : null }));
-  const metric = (name: string, value: (poll: HistoryPoll) => number, format: (value: number) => string) => {
-    const values = polls.filter(({ isAnswered }) => isAnswered).map(value);
-    const [now, max] = [values.at(-1), values.length === 0 ? undefined : Math.max(...values)];
-    const text = now === undefined || max === undefined ? '–' : `${format(now)} · max ${format(max)}`;
-    return element(
-      'div',
-      { class: 'figure' },
-      element('span', { class: 'figure-name' }, name),
-      element('span', { class: 'figure-now' }, text),
-      sparkline(points(value), { label: `${name}: ${text}` }),
-    );
-  };
-  return [
-    verdictBand(polls, label),
-    element('p', { class: 'quiet' }, `${label} · last ${timeOfDay(last.timeMs)}`),
-    metric(
-      'Load average',
-      ({ loadAverage }) => loadAverage,
-      (value) => decimal(value, 2),
-    ),
-    metric('Sending', ({ kbpsOut }) => kbpsOut, bitRate),
-    metric('Poll time', ({ durationMs }) => durationMs, interval),
-  ];
-}
 
 export function drawTrend({ points, stepMs }: Trend<CachePoint>, isAvailableNow: boolean | null = null) {
   if (points.length === 0) return [element('p', { class: 'quiet' }, 'No history yet.')];

@@ -1,6 +1,6 @@
 /** The time filter of the Events view. */
 import type { PageState, Period } from '../types.ts';
-import { dayAndTime, duration } from './format.ts';
+import { dayAndTime, duration, plural } from './format.ts';
 
 export type TimeFilter = Pick<PageState, 'period' | 'from' | 'to'>;
 
@@ -79,4 +79,16 @@ export function coverageOf(
     return { text: `Nothing is known about the chosen time. ${start}`, isShort: true };
   const isShort = fromMs !== null && fromMs < startMs;
   return { text: isShort || fromMs === null ? `${start} Anything earlier is unknown.` : start, isShort };
+}
+
+export type Gap = readonly [fromMs: number, toMs: number];
+
+/** Describes the longest gap of the history within the range, or returns an empty string. */
+export function gapsText(gaps: readonly Gap[], range: TimeRange) {
+  const [longest, ...others] = gaps
+    .filter(([fromMs, toMs]) => toMs - fromMs >= MINUTE_MS && overlaps(range, fromMs, toMs))
+    .sort((a, b) => b[1] - b[0] - (a[1] - a[0]));
+  if (longest === undefined) return '';
+  const more = others.length === 0 ? '' : `, and in ${plural(others.length, 'shorter period')}`;
+  return `Nothing was recorded from ${dayAndTime(longest[0])} to ${dayAndTime(longest[1])} UTC${more}.`;
 }
