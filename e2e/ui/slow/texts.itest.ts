@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Locator, Page } from 'playwright-core';
+import type { Locator } from 'playwright-core';
 import { cachegroupName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { missingBrowser } from '../browser.ts';
@@ -55,7 +55,7 @@ test('texts put the cause first and do not contradict each other', { skip }, asy
   network.set(cutOff, 'reset');
   const url = urlOf('emea');
 
-  await onBothScreens(t, 'the table, the details and the events', url, async (page, device) => {
+  await onBothScreens(t, 'the table, the details and the events', url, async (page) => {
     const reasonOf = (name: string) => rows(page).filter({ hasText: name }).locator('.c-reason');
     const open = async (name: string) => {
       await page.goto(`${url}#caches?cache=${name}`);
@@ -140,7 +140,7 @@ test('long names stay distinct, and a snapshot shows what it changed', { skip },
     t,
     'names and causes',
     url,
-    async (page, device) => {
+    async (page) => {
       for (const [column, all] of [
         ['.c-name', 8],
         ['.c-group', 4],

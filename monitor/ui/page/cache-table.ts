@@ -190,7 +190,7 @@ export function pick(
       (ofService?.has(cache.name) ?? true) &&
       searches.every((isFound) => isFound(cache)),
   );
-  return sortedBy(passing, sortValue(filter.sort, pollerOf), filter.descending, ({ name }) => name);
+  return sortedBy(passing, sortValue(filter.sort, passing, pollerOf), filter.descending, ({ name }) => name);
 }
 
 /**
@@ -209,6 +209,7 @@ export const sinceOf = ({ sinceMs, isLonger }: Cache) =>
 
 function sortValue(
   key: SortKey,
+  caches: readonly Cache[],
   pollerOf: (cachegroup: string) => string,
 ): (cache: Cache) => string | number | null {
   switch (key) {
@@ -217,8 +218,11 @@ function sortValue(
       return (cache) => RANK[cache.condition] - (cache.isDisputed ? 0.5 : hasWarning(cache) ? 0.25 : 0);
     case 'since':
       return (cache) => ageRank(sinceOf(cache));
-    case 'reason':
-      return reasonOf;
+    case 'reason': {
+      // Rewording is too slow to repeat for each comparison.
+      const texts = new Map(caches.map((cache) => [cache, reasonOf(cache)]));
+      return (cache) => texts.get(cache) ?? null;
+    }
     case 'use':
       return ({ kbps, capacityKbps }) => shareOf(kbps, capacityKbps);
     case 'polledBy':
