@@ -168,10 +168,20 @@ test('a monitor that has lost all its peers gives routers no verdicts, instead o
   const logged =
     /number of peers available \(0\/2\) is less than the minimum number of 1 required for optimistic peer quorum/;
   await until('the log says why', () => logged.test(first.child.stderr));
+  const restartMs = Date.now();
   third.child = third.folder.start(t);
   await third.folder.untilOpen(third.child);
   await until('the quorum is back', async () => (await status()) === 200);
   assert.equal(await first.folder.statusOf('/readyz'), 200);
+  const { changes } = JSON.parse(
+    (await first.folder.get(`/api/changes?q=started&from=${restartMs - 1000}`)).text,
+  );
+  const { startedMs } = JSON.parse((await third.folder.get('/api/overview')).text);
+  assert.deepEqual(
+    [changes[0]?.name, changes[0]?.timeMs],
+    [third.name, startedMs],
+    'the timeline has the restart',
+  );
   const { samples, down } = await routers.stop();
   assert.ok(samples > 0);
   t.diagnostic(`${samples} answers read`);

@@ -34,7 +34,8 @@ const held: RejectedSnapshot = {
 it('logs every new date and every change, but neither the first snapshot nor a repeat', () => {
   const { entries, apply, lines } = timeline();
   const first = snapshotAt(1);
-  for (const one of [first, first, snapshotAt(1), snapshotAt(2), snapshotAt(2, 'ADMIN_DOWN')]) apply(one);
+  for (const one of [first, first, snapshotAt(1), snapshotAt(2)]) apply(one);
+  apply(snapshotAt(2, 'ADMIN_DOWN'), {}, 60_000);
   assert.deepEqual(lines(), [
     'applied 02 UTC: no change that affects monitoring',
     `applied 02 UTC: ${ADMIN_DOWN}`,
@@ -43,6 +44,14 @@ it('logs every new date and every change, but neither the first snapshot nor a r
     entries.map(({ details }) => details),
     [['taken by ann'], [ADMIN_DOWN, 'changed without a new date']],
   );
+});
+
+it('times changes that follow their date by one poll at that date: other groups have them already', () => {
+  const { entries, apply } = timeline();
+  apply(snapshotAt(1));
+  apply(snapshotAt(2), {}, 1000);
+  apply(snapshotAt(2, 'ADMIN_DOWN'), {}, 6000);
+  assert.deepEqual([entries[1]?.timeMs, entries[1]?.details], [1000, [ADMIN_DOWN, 'taken by ann']]);
 });
 
 it('logs what changed while a monitor was stopped only if it is alone', () => {
@@ -65,7 +74,7 @@ it('follows a held snapshot through its statuses to its release', () => {
   causes.feedEvent({ kind: 'released', timeMs: 300_000, snapshot: held });
   apply({ ...snapshotAt(2), monitoring: snapshotOf({}).monitoring }, {}, 300_000);
   assert.deepEqual(lines(), [
-    'held 02 UTC: it lacks caches; held back until 1970-01-01 00:05:00 UTC',
+    'held 02 UTC: it lacks caches; it waits until 1970-01-01 00:05:00 UTC',
     `applied 02 UTC: ${ADMIN_DOWN}; only its statuses; the rest is held back`,
     'applied 02 UTC: 1 cache removed or set OFFLINE: edge',
   ]);

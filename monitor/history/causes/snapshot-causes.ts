@@ -28,7 +28,7 @@ export interface SnapshotEntry {
 type Documents = Pick<Snapshot, 'crConfig' | 'monitoring'>;
 type Text = Pick<NewChange, 'reason' | 'details'>;
 
-/** Monitors that apply a snapshot within this time need only one entry for it. */
+/** News of one snapshot within this time counts as one moment. */
 const SAME_MOMENT_MS = 15_000;
 
 /** More than `describeChanges` returns. */
@@ -130,15 +130,23 @@ export class SnapshotCauses {
     const changes = describeChanges(before.monitoring, after.monitoring);
     const [dateMs, held, released] = [dateOf(after) ?? 0, this.#held, this.#released];
     this.#released = null;
-    const allNotes = [...(released === null ? [] : [waitText(released, timeMs)]), ...notes];
-    if (dateOf(before) !== dateMs) {
-      const isRecent = this.#newest?.dateMs === dateMs && timeMs - this.#newest.timeMs < SAME_MOMENT_MS;
-      if (isRecent && released === null && this.#unlogged(changes, dateMs).length === 0) return;
-      this.#logApplied({ changes, user: after.crConfig.stats.tm_user ?? '' }, dateMs, timeMs, allNotes);
-    } else if (held !== null)
+    const isSameDate = dateOf(before) === dateMs;
+    if (isSameDate && held !== null) {
       this.#logStatuses(changes, held.dateMs, 'only its statuses; the rest is held back', timeMs);
-    else if (changes.length > 0)
-      this.#logApplied({ changes, user: '' }, dateMs, timeMs, ['changed without a new date', ...allNotes]);
+      return;
+    }
+    // A poll can pair a new date with the old monitoring config, so the changes may come one poll later.
+    const known = this.#newest?.dateMs === dateMs && released === null ? this.#newest : null;
+    const recent = known !== null && timeMs - known.timeMs < SAME_MOMENT_MS ? known : null;
+    if (recent === null ? isSameDate && changes.length === 0 : this.#unlogged(changes, dateMs).length === 0)
+      return;
+    const isUndated = isSameDate && recent === null;
+    const entry = { changes, user: isUndated ? '' : (after.crConfig.stats.tm_user ?? '') };
+    this.#logApplied(entry, dateMs, recent?.timeMs ?? timeMs, [
+      ...(isUndated ? ['changed without a new date'] : []),
+      ...(released === null ? [] : [waitText(released, timeMs)]),
+      ...notes,
+    ]);
   }
 
   #unlogged(changes: readonly string[], dateMs: number): readonly string[] {
@@ -186,7 +194,7 @@ const causeFirst = (error: string): string =>
 
 function rejectionText({ kind, reason, untilMs }: RejectedSnapshot): string {
   if (kind === 'refused') return causeFirst(reason);
-  return `${reason}; held back until ${untilMs === null ? 'Traffic Ops is corrected' : dateText(untilMs)}`;
+  return `${reason}; it waits until ${untilMs === null ? 'Traffic Ops is corrected' : dateText(untilMs)}`;
 }
 
 const waitText = ({ kind, sinceMs }: RejectedSnapshot, nowMs: number): string =>

@@ -43,19 +43,22 @@ export function describeChanges(before: MonitoringConfig, after: MonitoringConfi
     return ` in ${names.length === 1 ? 'profile' : 'profiles'} ${someNames(names)} (${plural(caches, 'cache')})`;
   };
   const lost = [...before.profiles.keys()].filter((name) => users.has(name) && !profiles.has(name));
+  const edited = new Map(
+    [...after.caches].filter(([name, cache]) => !isSameCache(before.caches.get(name), cache)),
+  );
   const parameters = (config: MonitoringConfig) => new Map([['', config]]);
   const [caches, services] = [named('cache'), named('delivery service')];
   return [
     ...linesOf(editsOf(before.profiles, profiles, thresholdsOf), inProfiles),
     ...linesOf(
-      editsOf(before.caches, after.caches, ({ status }) => ({ status })),
+      editsOf(before.caches, edited, ({ status }) => ({ status })),
       caches,
     ),
     // Traffic Ops omits OFFLINE caches, so the two cannot be told apart.
     ...membership('cache', before.caches, after.caches, 'removed or set OFFLINE'),
     ...(lost.length === 0 ? [] : [`all parameters removed${inProfiles(lost)}`]),
     ...linesOf(editsOf(before.profiles, profiles, profileValues), inProfiles),
-    ...linesOf(editsOf(before.caches, after.caches, cacheValues), caches),
+    ...linesOf(editsOf(before.caches, edited, cacheValues), caches),
     ...linesOf(editsOf(parameters(before), parameters(after), monitorParameters), () => ''),
     ...linesOf(editsOf(before.deliveryServices, after.deliveryServices, serviceValues), services),
     ...membership('delivery service', before.deliveryServices, after.deliveryServices),
@@ -158,6 +161,15 @@ const profileValues = (profile: Profile): Values => ({
     ]),
   ),
 });
+
+/** Most caches are unchanged, and this is much quicker than comparing their `cacheValues`. */
+function isSameCache(was: CacheServer | undefined, is: CacheServer): boolean {
+  const keys = Object.keys(is) as (keyof CacheServer)[];
+  return (
+    keys.every((key) => typeof is[key] === 'object' || is[key] === was?.[key]) &&
+    JSON.stringify(is.interfaces) === JSON.stringify(was?.interfaces)
+  );
+}
 
 function cacheValues({ profile, cachegroup, type, fqdn, port, httpsPort, interfaces }: CacheServer): Values {
   const each = (texts: (one: NetworkInterface) => string[]) => listText(interfaces.flatMap(texts));
