@@ -6,7 +6,8 @@
  * - `path-lost`: only another group reaches the cache.
  * - `kept`: it is overloaded, but a minimum keeps it available. The next change ends that.
  * - `disputed`, `agreed`: monitors started or stopped disagreeing.
- * - `applied`, `held`, `refused`, `withdrawn`: the fate of a snapshot. Only a held one can be withdrawn.
+ * - `applied`, `held`, `refused`, `withdrawn`: the fate of a snapshot. Traffic Ops withdraws a held or
+ *   refused one by replacing it.
  * - `handover`, `failover`, `failback`: another group polls a cachegroup.
  * - `started`, `stopped`: a monitor's process.
  */

@@ -11,7 +11,9 @@ import { onBothScreens, startTwoGroups } from '../testing/two-groups.ts';
 if (missingBrowser !== null) console.log(`SKIPPED: the history in a browser: ${missingBrowser}`);
 
 test('the history survives restarts', { skip: missingBrowser ?? false }, async (t) => {
-  const { cdn, fleet, monitorOf, urlOf, cachesOf } = await startTwoGroups(t);
+  const { cdn, fleet, monitorOf, urlOf, cachesOf } = await startTwoGroups(t, {
+    monitorCfg: { log_location_warning: 'stderr' },
+  });
   const [emea, amer] = [monitorOf('emea'), monitorOf('amer')];
   const [recovered, stillDown] = cachesOf('amer');
   assert.ok(recovered && stillDown);
@@ -59,15 +61,12 @@ test('the history survives restarts', { skip: missingBrowser ?? false }, async (
     await fleet.untilOpen();
     await untilBoth(expected.join());
     await until('since', async () => (await sinceOf(emea)).timeMs === since.timeMs);
-    assert.match(
-      emea.child.stdout + emea.child.stderr,
-      /cannot read the history in .*verdicts are not affected/,
-    );
+    assert.match(emea.child.stderr, /cannot read the history in .*verdicts are not affected/);
   });
 
   await onBothScreens(t, 'shows outages from before the restarts', urlOf('emea'), async (page) => {
-    await page.goto(`${urlOf('emea')}#events?only=down&q=edge`);
-    await shows(page, '#events-all', new RegExp(`${stillDown}.*${recovered}`));
+    await page.goto(`${urlOf('emea')}#events?only=down&of=${recovered}`);
+    await shows(page, '#events-all', new RegExp(`${recovered}.*load`));
     await page.goto(`${urlOf('emea')}#caches?cache=${recovered}`);
     await shows(page, '.availability', /24 hours\s*\d+\.\d\d %\s*1 outage.*7 days.*1 outage/);
     await page.goto(`${urlOf('emea')}#trends?range=7d`);
