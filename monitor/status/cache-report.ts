@@ -35,11 +35,8 @@ export interface CacheReport {
   readonly notes: readonly string[];
 }
 
-/** Earlier releases lack these members of `/api/cache`. */
-interface Detail extends Omit<CacheDetail, 'polledBy' | 'pollerError'> {
-  readonly polledBy?: { readonly monitor: string } | null;
-  readonly pollerError?: string | null;
-  readonly pollerVerdicts?: readonly MonitorVerdict[];
+interface Detail extends CacheDetail {
+  /** Earlier releases lack it. */
   readonly familyFailures?: FamilyFailures;
 }
 
