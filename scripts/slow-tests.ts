@@ -10,11 +10,12 @@ export const slowFiles: readonly string[] = [
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
   // Slow tests of rarer cases.
   'e2e/api/kube-watch.itest.ts',
-  'e2e/api/operator-{cdns,certificate,killed,outage,recreation,single-monitors}.itest.ts',
+  'e2e/api/operator-{cdns,certificate,deletion,killed,outage,recreation,single-monitors}.itest.ts',
   'e2e/api/sites.itest.ts',
   'e2e/chart/{administrator,rollout,scraping,sites,uninstall}.itest.ts',
   'e2e/distributed/{protection,values}.itest.ts',
   'e2e/monitor/neighbours.itest.ts',
+  'e2e/packages/rpm.itest.ts',
   'e2e/rules/prometheus.itest.ts',
   'e2e/ui/{demo,outage,small-screens}.itest.ts',
   'scripts/release/release.itest.ts',

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '../../../common/testing/waiting.ts';
-import type { FleetMonitor } from '../../distributed/testing/fleet.ts';
-import { missingBrowser } from '../browser.ts';
-import { shows } from '../testing/page-checks.ts';
-import { onBothScreens, startTwoGroups } from '../testing/two-groups.ts';
+import { until } from '../../common/testing/waiting.ts';
+import type { FleetMonitor } from '../distributed/testing/fleet.ts';
+import { missingBrowser } from './browser.ts';
+import { shows } from './testing/page-checks.ts';
+import { onBothScreens, startTwoGroups } from './testing/two-groups.ts';
 
 if (missingBrowser !== null) console.log(`SKIPPED: the history in a browser: ${missingBrowser}`);
 
