@@ -155,7 +155,9 @@ test('long names stay distinct, and a snapshot shows what it changed', { skip },
       assert.equal(await page.evaluate(() => String(getSelection()).trim()), name);
 
       await page.goto(`${url}#events`);
-      const snapshot = page.locator('#events-all > li', { hasText: /Snapshot.*applied: .*8 caches/ }).first();
+      const snapshot = page
+        .locator('#events-all > li', { hasText: /Snapshot.*applied: 8 caches removed/ })
+        .first();
       await snapshot.locator('> .event[data-cause="true"]').click();
       await snapshot.locator('.detail', { hasText: '8 caches added' }).waitFor();
       assert.deepEqual(await axeFindings(page), []);

@@ -60,6 +60,7 @@ function sentence(change: Change, cause: string) {
   // A monitor knows only whether it reaches them, not whether they run.
   const word = isLink ? (kind === 'up' ? 'reachable' : 'lost') : changeWords[kind].word;
   if (cause === '') return word;
+  if (cause.startsWith('seen by ')) return `${word}, ${cause}`;
   if (subject === 'cache' && kind === 'up' && !GOOD_NEWS.test(reason)) return `up despite ${cause}`;
   if (kind === 'up' && cause.startsWith('down for ')) return `${word} again, after being ${cause}`;
   return cause.startsWith(`${word} `) ? cause : `${word}: ${cause}`;
