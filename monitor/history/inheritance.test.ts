@@ -86,6 +86,25 @@ describe('a starting monitor', () => {
     );
   });
 
+  it('takes nothing twice from a monitor that it asks again', () => {
+    const [old, tm] = [watcher('old'), started(300, 'up')];
+    for (const reason of ['statuses', 'caches'])
+      old.history.log.add({
+        timeMs: START_MS,
+        subject: 'snapshot',
+        name: 's',
+        cachegroup: null,
+        kind: 'applied',
+        reason,
+      });
+    tm.inherit(old.lines());
+    tm.inherit(old.lines());
+    assert.deepEqual(
+      tm.history.log.causes.map(({ reason }) => reason),
+      ['statuses', 'caches'],
+    );
+  });
+
   it('ignores what a wrong clock puts into the future', () => {
     const [old, tm] = [veteran(), started(20, 'up')];
     old.until(9000);
@@ -107,6 +126,12 @@ describe('the history of an earlier run', () => {
       return tm.since();
     };
     assert.deepEqual([sinceAt(1000), sinceAt(1100)], ['130', 'before 1100']);
+  });
+
+  it('leaves a gap for the time in which nobody watched', () => {
+    const tm = started(300, 'up');
+    tm.inherit(veteran().lines());
+    assert.deepEqual(tm.history.watched.gaps, [[START_MS + 130_000, START_MS + 301_000]]);
   });
 
   it('does not end with an outage that is over', () => {

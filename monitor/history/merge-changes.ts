@@ -23,7 +23,10 @@ export function mergeChanges(own: readonly Change[], other: readonly Change[], w
     (change) =>
       !isVerdict(change) || watched.own.includes(change.timeMs) || !watched.other.includes(change.timeMs),
   );
-  const taken = new Set(other.filter(({ timeMs }) => !watched.own.includes(timeMs)));
+  const isUnwatched = ({ timeMs }: Change): boolean => !watched.own.includes(timeMs);
+  // What no monitor has watched may have been inherited before.
+  const known = new Set(kept.filter(isUnwatched).map(idOf));
+  const taken = new Set(other.filter((change) => isUnwatched(change) && !known.has(idOf(change))));
   const previous = new Map<string, Change>();
   return [...taken, ...kept]
     .sort((a, b) => a.timeMs - b.timeMs)
@@ -36,6 +39,8 @@ export function mergeChanges(own: readonly Change[], other: readonly Change[], w
       return true;
     });
 }
+
+const idOf = ({ incident, name }: Change): string => `${incident} ${name}`;
 
 export const stateOf = ({ kind }: Change): Change['kind'] => (kind === 'already-down' ? 'down' : kind);
 

@@ -37,6 +37,11 @@ export class WatchedTime {
     return this.#periods;
   }
 
+  /** The times between the periods. */
+  get gaps(): readonly Period[] {
+    return this.#periods.slice(1).map(([toMs], at) => [this.#periods[at]?.[1] ?? toMs, toMs]);
+  }
+
   /** The end of the last period, or 0 if there is none. */
   get lastMs(): number {
     return this.#periods.at(-1)?.[1] ?? 0;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ChangeLog } from '../../history/change-log.ts';
+import { WatchedTime } from '../../history/watched-time.ts';
 import { parseQuery } from '../http/url.ts';
 import { textOf } from '../testing/reply-text.ts';
 import { changesReply, incidentsReply } from './history.ts';
@@ -8,7 +9,14 @@ import { changesReply, incidentsReply } from './history.ts';
 const log = new ChangeLog();
 for (const [timeMs, name] of ['edge-1', 'edge-2', 'mid-1'].entries())
   log.add({ timeMs, subject: 'cache', name, cachegroup: 'london', kind: 'down', reason: 'Refused' });
-const history = { log, fromMs: 7 };
+const history = {
+  log,
+  fromMs: 7,
+  watched: new WatchedTime([
+    [7, 8],
+    [20, 30],
+  ]),
+};
 
 it('/api/changes has the newest changes that match, and counts all of them', () => {
   const { count, changes } = JSON.parse(textOf(changesReply(parseQuery('q=EDGE+refused&limit=1'), history)));
@@ -21,8 +29,11 @@ it('/api/incidents has only the changes that match in an incident', () => {
 });
 
 it('/api/changes takes a period, and says where the history begins', () => {
-  const { changes, historyFromMs } = JSON.parse(textOf(changesReply(parseQuery('from=1&to=1'), history)));
+  const { changes, historyFromMs, historyGaps } = JSON.parse(
+    textOf(changesReply(parseQuery('from=1&to=1'), history)),
+  );
   assert.deepEqual([changes.length, changes[0].name, historyFromMs], [1, 'edge-2', 7]);
+  assert.deepEqual(historyGaps, [[8, 20]]);
 });
 
 for (const [query, text] of [

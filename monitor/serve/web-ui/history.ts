@@ -12,7 +12,10 @@ import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 
-type History = Pick<CdnHistory, 'log' | 'fromMs'>;
+type History = Pick<CdnHistory, 'log' | 'fromMs' | 'watched'>;
+
+/** Tells a calm time from one that nobody has watched. */
+const coverageOf = ({ fromMs, watched }: History) => ({ historyFromMs: fromMs, historyGaps: watched.gaps });
 
 const DEFAULT_INCIDENTS = 100;
 const MAX_INCIDENTS = 2000;
@@ -36,10 +39,12 @@ export const incidentsReply = (query: Query, history: History): Reply =>
   });
 
 /** Writes `/api/incidents` without parameters, which every open web UI requests. */
-export const latestIncidents = ({ log, fromMs }: History): string =>
+export const latestIncidents = (history: History): string =>
   JSON.stringify({
-    ...groupIntoIncidents(findChanges(log, NO_FILTER), DEFAULT_INCIDENTS, (id) => log.omittedOf(id)),
-    historyFromMs: fromMs,
+    ...groupIntoIncidents(findChanges(history.log, NO_FILTER), DEFAULT_INCIDENTS, (id) =>
+      history.log.omittedOf(id),
+    ),
+    ...coverageOf(history),
   });
 
 /** `/api/changes`: the individual changes that pass the filter of the query, newest first. */
@@ -64,7 +69,7 @@ interface ListQuery {
 /** Searches and writes the list while streaming it, so the limits for large responses apply. */
 function listReply(
   query: Query,
-  { log, fromMs }: History,
+  history: History,
   name: string,
   list: (changes: readonly Change[], query: ListQuery) => { count: number; items: readonly unknown[] },
 ): Reply {
@@ -73,14 +78,14 @@ function listReply(
   function* pieces(asked: ListQuery): Generator<string> {
     const { filter, words } = asked;
     const changes: Change[] = [];
-    for (const [index, change] of findChanges(log, filter).entries()) {
+    for (const [index, change] of findChanges(history.log, filter).entries()) {
       if (hasWords(change, words)) changes.push(change);
       if (index % SEARCHED_PER_PIECE === 0) yield '';
     }
     const { count, items } = list(changes, asked);
     yield `{"count":${count},"${name}":`;
     yield* coalesced(arrayParts(items, (item) => item));
-    yield `,"historyFromMs":${fromMs}}`;
+    yield `,${JSON.stringify(coverageOf(history)).slice(1)}`;
   }
   return json({ pieces: pieces(parsed) });
 }
