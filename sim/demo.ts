@@ -73,6 +73,7 @@ async function demo(ending: AbortController): Promise<number> {
       world: {
         edges,
         mids: 6,
+        date: Math.floor(Date.now() / 1000),
         monitors,
         // Two samples are enough for a rate. With more, the monitor would see a change later.
         profile: { historyCount: 2, connectionTimeoutMs: 1000 },
