@@ -68,6 +68,12 @@ async function main(): Promise<void> {
     await sleep(2000);
     await save(events, 'events');
     await events.close();
+    await capture(browser, url, {
+      name: 'cachegroups',
+      hash: '#cachegroups',
+      screen: wide,
+      ready: '#cachegroups-rows tr',
+    });
     await sleep(TRENDS_MS);
     await capture(browser, url, { name: 'trends', hash: '#trends', screen: wide, ready: '.chart' });
     await demo.ask('kill');

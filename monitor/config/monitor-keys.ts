@@ -265,7 +265,8 @@ export const MONITOR_KEYS = {
   }),
   tmconfig_backup_file: string('/opt/traffic_monitor/tmconfig.backup', {
     type: 'path',
-    meaning: 'Copy of the monitoring config, for starting without Traffic Ops. Holds and the history are saved beside it.',
+    meaning:
+      'Copy of the monitoring config, for starting without Traffic Ops. Holds and the history are saved beside it.',
   }),
   traffic_ops_disk_retry_max: integer(2, {
     meaning: 'Failed login retries before the backup files are used, if both exist.',

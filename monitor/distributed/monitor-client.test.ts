@@ -104,7 +104,7 @@ describe('lines of another monitor', () => {
   ];
   for (const [what, listener, reason] of failing) {
     it(`fail on ${what}`, async (t) => {
-      const lines = await sourceOf(t, listener, 200);
+      const lines = await sourceOf(t, listener, what.includes('answer') ? 200 : 60_000);
       await assert.rejects(all(lines()), (error) => error instanceof Error && reason.test(error.message));
     });
   }

@@ -13,8 +13,6 @@ import type { KnownState } from './inherited-states.ts';
 import type { CacheSample, CdnPoint } from './trends.ts';
 import type { Period } from './watched-time.ts';
 
-export const HISTORY_ROUTE = '/api/history';
-
 const VERSION = 1;
 const ROWS_PER_LINE = 500;
 

@@ -1,12 +1,11 @@
 import type { Log } from '../../../common/log.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import { LineSource, type LineSourceOptions } from '../../distributed/monitor-client.ts';
-import { HISTORY_ROUTE } from '../../history/history-format.ts';
 import type { Route } from '../http/app.ts';
 import { textError } from '../http/reply.ts';
 import { formatUserAgent } from '../identity.ts';
 import type { Served } from '../served.ts';
-import { HistoryKeeper } from './keeper.ts';
+import { HISTORY_ROUTE, HistoryKeeper } from './keeper.ts';
 import { HistoryRecorder, TICK_MS } from './recorder.ts';
 
 /** A transfer fails after this long without data. */

@@ -5,12 +5,14 @@ import { oneStep } from '../../../common/work.ts';
 import { type LineSource, StatusError } from '../../distributed/monitor-client.ts';
 import { isSiteUrl } from '../../distributed/sites/site-plan.ts';
 import type { Caches, CdnHistory } from '../../history/cdn-history.ts';
-import { HISTORY_ROUTE, HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
+import { HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
 import { WatchedTime } from '../../history/watched-time.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
 import { monitorUrl } from '../../poll/peer-targets.ts';
 import { withPauses } from '../http/pieces.ts';
 import { readHistoryFile, writeHistoryFile } from './history-file.ts';
+
+export const HISTORY_ROUTE = '/api/history';
 
 /** The file is read when the monitor is ready, so that it takes no time from the start, or after this long. */
 const LOAD_WAIT_MS = 30_000;

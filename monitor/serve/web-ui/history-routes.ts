@@ -9,11 +9,10 @@ type Cached = (revision: () => number, build: BodySource['build']) => CachedResp
 /** Returns the routes for the history of the whole CDN. `version` is that of the web UI's tables. */
 export function historyRoutes({ cdnHistory }: Served, cached: Cached, version: () => number): Route[] {
   const incidents = cached(version, () => latestIncidents(cdnHistory));
-  const { trends } = cdnHistory;
   const trendsBody = (text: typeof trendsText): CachedResponse =>
     cached(
-      () => trends.revision,
-      () => text(trends),
+      () => cdnHistory.trends.revision,
+      () => text(cdnHistory.trends),
     );
   const ranges = new Map([
     ['6h', trendsBody(trendsText)],
