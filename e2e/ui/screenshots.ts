@@ -50,18 +50,13 @@ async function main(): Promise<void> {
     const [url = ''] = demo.pages.get('amer') ?? [];
     const rows = '#caches-grid .rows .row[data-condition="down"]';
     await capture(browser, url, { name: 'caches', hash: '', screen: wide, ready: rows });
-    const page = await openPage(browser, url, { ...wide, colorScheme: 'dark' }, rows);
-    // A cache in a cachegroup that fails in the scenario, and that this monitor polls itself.
-    await page.page.locator('#search').fill('edge-denver-02');
-    await page.page
-      .locator('.row[data-condition="available"]:not([hidden])', { hasText: 'edge-denver-02' })
-      .click();
-    await page.page.locator('#drawer-body .band .silent').first().waitFor();
-    await page.page.locator('#search').fill('');
-    await page.page.keyboard.press('Escape');
-    await sleep(4000);
-    await save(page.page, 'details');
-    await page.page.close();
+    await capture(browser, url, {
+      name: 'details',
+      // This cache is in a cachegroup that fails in the scenario.
+      hash: '#caches?cache=edge-denver-02',
+      screen: { ...wide, colorScheme: 'dark' },
+      ready: '#drawer-body .band .silent',
+    });
     await capture(browser, url, { name: 'phone', hash: '', screen: phone, ready: rows });
     const { page: events } = await openPage(browser, `${url}#events?only=down`, wide, '#events-all .event');
     await events.locator('#events-all [aria-expanded]', { hasText: '5 caches' }).first().click();
