@@ -36,6 +36,8 @@ export interface Cache {
   own: boolean | null;
   /** Monitors or groups disagree about it. */
   isDisputed: boolean;
+  /** No monitor can confirm its state now, so this is the last known one. */
+  isUnconfirmed: boolean;
   /** The group that reaches this available cache when its own group cannot, otherwise null. */
   upFrom: string | null;
   /** The scope of the minimum that keeps it available. */

@@ -28,6 +28,8 @@ export interface CountedCaches {
   readonly isAvailable: (state: CacheState) => boolean;
   /** Returns true if this monitor and its peers disagree about a cache. */
   readonly isDisputed: (state: CacheState) => boolean;
+  /** Returns true if no monitor can confirm a cache's state now. */
+  readonly isUnconfirmed?: (state: CacheState) => boolean;
   readonly marksOf: MarksOf;
   readonly bandwidthKbps: number;
   readonly capacityKbps: number;
@@ -38,6 +40,8 @@ export interface CountedCaches {
 export interface CacheCounts extends Pick<CountedCaches, 'bandwidthKbps' | 'capacityKbps' | 'usage'> {
   readonly caches: Readonly<Record<'all' | 'available' | 'down' | 'outOfService' | 'unpolled', number>>;
   readonly disputed: number;
+  /** The available and down caches whose state is only the last known one. */
+  readonly unconfirmed: number;
   /** An ejected cache counts both as held and as an outlier. */
   readonly protection: Readonly<Record<'kept' | 'held' | 'outliers', number>>;
   /** The age of the last poll or received verdict when the caches were counted, or null if there was none. */
@@ -94,9 +98,11 @@ export function countCaches(source: CountedCaches): CacheCounts {
   const { isAvailable, isDisputed, marksOf, bandwidthKbps, capacityKbps, usage, nowMs } = source;
   const caches = { all: source.caches.length, available: 0, down: 0, outOfService: 0, unpolled: 0 };
   const protection = { kept: 0, held: 0, outliers: 0 };
-  let [disputed, lastResultMs] = [0, 0];
+  let [disputed, unconfirmed, lastResultMs] = [0, 0, 0];
   for (const state of source.caches) {
     if (isDisputed(state)) disputed++;
+    if (state.verdict !== null && state.monitored.status === 'REPORTED' && source.isUnconfirmed?.(state))
+      unconfirmed++;
     const { kept, hold, outlier } = marksOf(state);
     if (kept !== null) protection.kept++;
     if (hold !== null) protection.held++;
@@ -108,7 +114,7 @@ export function countCaches(source: CountedCaches): CacheCounts {
     else caches.outOfService++;
   }
   const lastResultAgeMs = lastResultMs === 0 ? null : Math.max(0, Math.round(nowMs - lastResultMs));
-  return { caches, disputed, protection, lastResultAgeMs, bandwidthKbps, capacityKbps, usage };
+  return { caches, disputed, unconfirmed, protection, lastResultAgeMs, bandwidthKbps, capacityKbps, usage };
 }
 
 /** Returns the local time of the last poll or received verdict, or 0 if there was none. */

@@ -95,10 +95,8 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
   );
   const count = (): CacheCounts =>
     countCaches({
+      ...tableSource(),
       caches: states.sorted,
-      isAvailable,
-      isDisputed,
-      marksOf: marks,
       bandwidthKbps: Number(values.bandwidthKbps()),
       capacityKbps: values.capacityKbps(),
       usage: usageOf(served),

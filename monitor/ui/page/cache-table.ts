@@ -90,6 +90,8 @@ export class CacheTable {
       }
       Object.assign(cache, { cachegroup, type, status, condition, own, isDisputed, upFrom, reason });
       cache.keptBy = keptBy;
+      cache.isUnconfirmed =
+        cell(row, 'isUnconfirmed') === true && status === 'REPORTED' && condition !== 'waiting';
       cache.peerReason = cell(row, 'peerReason') ?? null;
       cache.downFamily = cell(row, 'downFamily') ?? null;
       cache.familyError = cell(row, 'familyFailure')?.error ?? null;
@@ -124,6 +126,7 @@ export function newCache(name: string): Cache {
     condition: 'waiting',
     own: null,
     isDisputed: false,
+    isUnconfirmed: false,
     upFrom: null,
     keptBy: null,
     heldFor: null,
@@ -168,7 +171,11 @@ function matchesState(cache: Cache, picked: Pickable) {
 /** Returns true if a cache is available but needs attention. */
 export const hasWarning = (cache: Cache) =>
   cache.condition === 'available' &&
-  (cache.upFrom !== null || cache.downFamily !== null || cache.keptBy !== null || isOutlier(cache));
+  (cache.isUnconfirmed ||
+    cache.upFrom !== null ||
+    cache.downFamily !== null ||
+    cache.keptBy !== null ||
+    isOutlier(cache));
 
 /**
  * Returns the caches that pass the filter, sorted as it specifies.
