@@ -48,7 +48,12 @@ export async function measureHistory(cdn: string, names: readonly string[], file
   for (let timeMs = nowMs - WEEK_MS, step = 0; timeMs < nowMs; timeMs += CDN_STEP_MS, step += CDN_STEP_MS) {
     const isRecent = timeMs > nowMs - TREND_SPAN_MS;
     history.watched.watch(timeMs);
-    const totals = { kbps: Math.random() * 1e10, capacityKbps: 1e11, availableCapacityKbps: 1e11 };
+    const totals = {
+      kbps: Math.random() * 1e10,
+      capacityKbps: 1e11,
+      availableCapacityKbps: 1e11,
+      unmeasured: 0,
+    };
     if (isRecent || step % WEEK_STEP_MS === 0) history.trends.addCdnPoint(combined.sorted, totals, timeMs);
     if (isRecent && step % cacheStepMs(names.length) === 0)
       history.trends.addCachePoints(combined.sorted, values, timeMs);

@@ -38,12 +38,23 @@ describe('the availability of a cache', () => {
   it('is unknown for a cache that nobody has watched', () =>
     assert.partialDeepStrictEqual(watcher('tm-1').past().availability.day, { share: null, outages: 0 }));
 
+  it('leaves out the time in which nobody polls it, without counting its outage again', () => {
+    const { history, combined, sees, past } = watched();
+    sees(10, 'down');
+    for (const [second, values] of [
+      [20, null],
+      [50, null],
+      [60, { kbps: 0, loadAverage: 0 }],
+    ] as const)
+      history.recordUptime(combined, () => values, START_MS + second * 1000);
+    const counted = history.hours.availability('edge-1', DAY_MS, START_MS + 70_000);
+    assert.deepEqual([counted.watchedMs, counted.outages, past().availability.day.outages], [30_000, 1, 1]);
+  });
+
   it('leaves out maintenance, and the time in which the monitor was cut off', () => {
     const tm = watched();
     tm.until(100);
     tm.history.pause();
-    tm.sees(150, 'down');
-    tm.sees(160, 'up');
     tm.open(200);
     tm.until(300);
     tm.apply([cacheServer('edge-1', { status: 'ADMIN_DOWN' })], tm.nowMs());
@@ -75,7 +86,7 @@ describe('the hours', () => {
     assert.deepEqual(after(DAY_MS + HOUR_MS), ['0 perfect', '1 less']);
     assert.deepEqual(after(WEEK_MS), ['0 perfect', '1 less']);
     assert.deepEqual(after(2 * WEEK_MS), ['0 perfect', '0 perfect']);
-    assert.equal(hours.hours.length, 170);
+    assert.equal(hours.hours(nowMs).length, 170);
   });
 
   it('count a cache that flaps at every poll', () => {
@@ -96,6 +107,6 @@ describe('the hours', () => {
     for (const ms of [0, DAY_MS / 2]) hours.observe('edge', 'down', START_MS + ms);
     hours.advance(START_MS + DAY_MS / 2, new Set());
     assert.equal(hours.availability('edge', DAY_MS, START_MS + DAY_MS / 2).downMs, 120_000);
-    assert.deepEqual(hours.hours.at(-1)?.names, []);
+    assert.deepEqual(hours.hours(START_MS + DAY_MS / 2).at(-1)?.names, []);
   });
 });

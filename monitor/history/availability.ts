@@ -89,9 +89,9 @@ export class CacheHours {
     if (values !== undefined) tally.raise(values);
   }
 
-  /** Stops counting each cache until it is observed again. */
-  pause(timeMs: number): void {
-    for (const tally of this.#tallies.values()) {
+  /** Stops counting a cache, or all of them, until the next `observe`. */
+  pause(timeMs: number, name?: string): void {
+    for (const tally of name === undefined ? this.#tallies.values() : [this.#tallyOf(name)]) {
       tally.count(timeMs);
       tally.countedMs = null;
     }
@@ -108,8 +108,9 @@ export class CacheHours {
     this.#hourMs = hourMs;
   }
 
-  /** All hours including the current one, oldest first. */
-  get hours(): readonly Hour[] {
+  /** Returns all hours including the current one, oldest first. */
+  hours(nowMs: number): readonly Hour[] {
+    this.#countUntil(nowMs);
     return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs)];
   }
 
@@ -124,6 +125,7 @@ export class CacheHours {
     this.#past = perStep([...this.#past, ...hours], SCALE, currentMs - 1, (own, other) =>
       secondsOf(other) > secondsOf(own) ? other : own,
     );
+    this.#countUntil(nowMs);
     const current = hours.find(({ timeMs }) => timeMs === currentMs);
     current?.names.forEach((name, at) => {
       const [tally, counts] = [this.#tallyOf(name), countsAt(current, at)];
@@ -166,6 +168,10 @@ export class CacheHours {
       ...this.#past.map((hour) => ({ timeMs: hour.timeMs, ...countsAt(hour, indexOf(hour.names, name)) })),
       { timeMs: this.#hourMs ?? nowMs, ...current },
     ].filter(({ timeMs }) => timeMs + HOUR_MS > nowMs - spanMs && timeMs <= nowMs);
+  }
+
+  #countUntil(nowMs: number): void {
+    for (const tally of this.#tallies.values()) if ((tally.countedMs ?? nowMs) < nowMs) tally.count(nowMs);
   }
 
   #tallyOf(name: string): Tally {

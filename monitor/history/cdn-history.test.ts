@@ -56,6 +56,22 @@ describe('the changes of a cache', () => {
     ]);
   });
 
+  it('show no recovery when the last group loses a cache too', () => {
+    const { states, ofCache } = monitor();
+    states.setPolledElsewhere(new Set([EDGE]));
+    const texts = [
+      'down from emea, up from amer: gone',
+      'available; last known state, no answer from amer',
+      'available',
+    ];
+    for (const [receivedMs, text] of texts.entries()) {
+      const cause = parseStatusText(`REPORTED - ${text}`);
+      const verdict = { isAvailable: true, ipv4Available: true, ipv6Available: false, cause };
+      states.receive(EDGE, { verdict, lastPollMs: 1, from: 'apac', receivedMs });
+    }
+    assert.deepEqual(ofCache(), ['0 path-lost', '2 up']);
+  });
+
   it('include disputes, whichever monitor sees it down', () => {
     const { states, history, peerSees, ofCache } = monitor();
     recordGood(states, EDGE, 1);
@@ -113,7 +129,7 @@ describe('trends', () => {
     const sample = (timeMs: number, kbps: number | null = 8000) => {
       trends.addCdnPoint(
         made.combined.sorted,
-        { kbps: kbps ?? 0, capacityKbps: 9000, availableCapacityKbps: 9000 },
+        { kbps: kbps ?? 0, capacityKbps: 9000, availableCapacityKbps: 9000, unmeasured: 0 },
         timeMs,
       );
       trends.addCachePoints(made.combined.sorted, () => ({ kbps, loadAverage: kbps && 0.25 }), timeMs);
@@ -168,9 +184,14 @@ describe('trends', () => {
   });
 
   it('keep the worst moment of every five minutes for a week', () => {
-    const { states, trends, sample } = sampled();
+    const { states, combined, trends, sample } = sampled();
     sample(10, 100);
     sample(20, 8500);
+    trends.addCdnPoint(
+      combined.sorted,
+      { kbps: 9, capacityKbps: 9, availableCapacityKbps: 9, unmeasured: 1 },
+      20.5,
+    );
     recordError(states, EDGE, 21, 'refused');
     sample(30, 0);
     recordGood(states, EDGE, 31);

@@ -8,8 +8,9 @@ import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
 import { type Availability, CacheHours, DAY_MS, HOUR_MS, type Hour, type Uptime } from './availability.ts';
 import type { CachePoint, CacheValues } from './cache-columns.ts';
-import { type ChangeKind, isCause, isDispute, type SubjectKind } from './change.ts';
+import { type Change, type ChangeKind, isDispute } from './change.ts';
 import { ChangeLog, type LogData } from './change-log.ts';
+import { findChanges, NO_FILTER } from './incidents.ts';
 import { InheritedStates, type KnownState } from './inherited-states.ts';
 import { stateOf } from './merge-changes.ts';
 import { type TrendData, Trends } from './trends.ts';
@@ -61,8 +62,10 @@ export class CdnHistory {
     const { name, server } = cache.monitored;
     const log = (kind: ChangeKind, reason: string): void =>
       this.log.add({ timeMs, subject: 'cache', name, cachegroup: server.cachegroup, kind, reason });
-    const kind = kindOf(cache);
     const before = this.#notUp.get(name) ?? 'up';
+    // A lost path does not end because the other groups lose the cache too.
+    const isStillLost = before === 'path-lost' && cache.isAvailable && isLastKnown(cache);
+    const kind = isStillLost ? before : kindOf(cache);
     if (kind !== null && this.watched.isWatching) this.hours.observe(name, uptimeOf(kind), timeMs);
     if (kind !== null && kind !== before) {
       const isFirst = cache.changes === 0 && !this.#notUp.has(name);
@@ -112,11 +115,12 @@ export class CdnHistory {
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 
-  /** Counts the uptime of all caches until now, and records their peaks. */
-  recordUptime(caches: Caches, valuesOf: (cache: CombinedCache) => CacheValues, nowMs: number): void {
+  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null if nobody polls one. */
+  recordUptime(caches: Caches, valuesOf: (cache: CombinedCache) => CacheValues | null, nowMs: number): void {
     for (const cache of caches.sorted) {
-      const kind = kindOf(cache);
-      if (kind !== null) this.hours.observe(cache.monitored.name, uptimeOf(kind), nowMs, valuesOf(cache));
+      const [{ name }, kind, values] = [cache.monitored, kindOf(cache), valuesOf(cache)];
+      if (kind === null || values === null) this.hours.pause(nowMs, name);
+      else this.hours.observe(name, uptimeOf(kind), nowMs, values);
     }
     this.hours.advance(nowMs, namesOf(caches));
   }
@@ -148,13 +152,17 @@ export class CdnHistory {
 
   ofCache(name: string, nowMs: number): CachePast {
     const { trends, hours } = this;
+    const listed = findChanges(this.log, { ...NO_FILTER, only: 'down', cache: name });
+    const availability = (spanMs: number): Availability => {
+      const counted = hours.availability(name, spanMs, nowMs);
+      // The hours miss an outage that began between two runs. The log may have lost old ones.
+      const { length } = listed.filter(({ timeMs }) => timeMs > nowMs - spanMs);
+      return { ...counted, outages: Math.max(counted.outages, length) };
+    };
     return {
       trend: { stepMs: trends.cacheStepMs, points: trends.ofCache(name) },
       week: { stepMs: HOUR_MS, points: hours.points(name, nowMs) },
-      availability: {
-        day: hours.availability(name, DAY_MS, nowMs),
-        week: hours.availability(name, WEEK_MS, nowMs),
-      },
+      availability: { day: availability(DAY_MS), week: availability(WEEK_MS) },
     };
   }
 
@@ -190,7 +198,7 @@ export class CdnHistory {
     const own = {
       watched: this.watched.periods,
       states,
-      hours: this.hours.hours,
+      hours: this.hours.hours(nowMs),
       points,
       weekPoints,
       samples,
@@ -218,14 +226,19 @@ export class CdnHistory {
     this.expire(caches, nowMs);
   }
 
-  /** Ends an inherited outage of something that is up, whose recovery nobody has recorded. */
-  logRecovery(subject: SubjectKind, name: string, reason: string, timeMs: number): void {
-    const last = (isCause(subject) ? this.log.causes : this.log.changes).findLast(
-      (change) => change.subject === subject && change.name === name,
-    );
-    if (last?.kind !== 'down') return;
-    const time = Math.max(timeMs, last.timeMs + 1);
-    this.log.add({ timeMs: time, subject, name, cachegroup: null, kind: 'up', reason });
+  /** Ends the inherited outages and failovers of things that work, if nobody has recorded their end. */
+  logRecoveries(working: readonly Pick<Change, 'subject' | 'name' | 'reason'>[], nowMs: number): void {
+    const others = [...this.log.causes, ...this.log.changes].filter(({ subject }) => subject !== 'cache');
+    const latest = new Map(others.map((change) => [`${change.subject} ${change.name}`, change]));
+    for (const { subject, name, reason } of working) {
+      const last = latest.get(`${subject} ${name}`);
+      if (last?.kind !== 'down' && last?.kind !== 'failover') continue;
+      const [timeMs, kind] = [
+        Math.max(nowMs, last.timeMs + 1),
+        last.kind === 'down' ? 'up' : 'failback',
+      ] as const;
+      this.log.add({ timeMs, subject, name, cachegroup: last.cachegroup, kind, reason });
+    }
   }
 
   #verdictSince({ monitored: { name }, isAvailable, since }: CombinedCache): Since | null {
@@ -235,9 +248,9 @@ export class CdnHistory {
   /** Adds a change if the inherited ones end in another state. */
   #logCurrentState(cache: CombinedCache): void {
     const { name, server } = cache.monitored;
-    const kind = kindOf(cache);
+    const kind = this.#notUp.get(name) ?? 'up';
     const last = this.log.ofCache(name).findLast((change) => !isDispute(change.kind));
-    if (kind === null || cache.since === null) return;
+    if (cache.since === null) return;
     if (last === undefined ? kind === 'up' || kind === 'out' : kind === stateOf(last)) return;
     const timeMs = Math.max(cache.since.timeMs, (last?.timeMs ?? 0) + 1);
     const isUnseen = cache.since.isLonger && !this.watched.includes(cache.since.timeMs - 1);
@@ -252,6 +265,9 @@ export class CdnHistory {
 const namesOf = (caches: Caches) => ({ has: (name: string) => caches.get(cacheName(name)) !== undefined });
 
 const uptimeOf = (kind: ChangeKind): Uptime => (kind === 'down' || kind === 'out' ? kind : 'up');
+
+const isLastKnown = ({ verdict }: CombinedCache): boolean =>
+  statusText(verdict).includes('; last known state');
 
 /** Returns null if the cache has no verdict. */
 function kindOf({ verdict, monitored, state, kept }: CombinedCache): ChangeKind | null {

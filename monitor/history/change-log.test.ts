@@ -60,6 +60,11 @@ describe('incidents', () => {
     ['the same cause much later', [change('a', 'down', 0), change('b', 'down', 11_000)], [1, 1]],
     ['a cache that flaps', [change('a', 'down', 0), change('a', 'up', 1), change('a', 'down', 2)], [1, 1, 1]],
     [
+      'a recovery that would be listed before its outage',
+      [change('a', 'up', 0), change('b', 'down', 1), change('b', 'up', 2)],
+      [1, 1, 1],
+    ],
+    [
       'a recovery from one incident',
       [change('a', 'down', 0), change('b', 'down', 1), change('a', 'up', 50_000), change('b', 'up', 55_000)],
       [2, 2],
@@ -104,6 +109,10 @@ describe('filters', () => {
     [{ only: 'causes' }, []],
     [{ incident: log.changes[0]?.incident ?? '' }, [1]],
   ];
+  it('a lost path is a change and a dispute', () => {
+    const lost = logOf(change('a', 'path-lost', 1));
+    assert.deepEqual([find(lost).length, find(lost, { only: 'disputes' }).length], [1, 1]);
+  });
   it('words may occur in different fields', () => {
     const found = find(log).filter((each) => hasWords(each, ['load', 'paris']));
     assert.deepEqual(

@@ -1,7 +1,15 @@
 import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
-import { type Change, isCause, isDispute, MAX_DETAILS, MAX_REASON_LENGTH, type NewChange } from './change.ts';
-import { mergeChanges, type Watchers } from './merge-changes.ts';
+import {
+  type Change,
+  type ChangeKind,
+  isCause,
+  isDispute,
+  MAX_DETAILS,
+  MAX_REASON_LENGTH,
+  type NewChange,
+} from './change.ts';
+import { mergeChanges, repeats, type Watchers } from './merge-changes.ts';
 
 export type { Change, ChangeKind, NewChange, SubjectKind } from './change.ts';
 
@@ -17,7 +25,7 @@ type ListName = (typeof LISTS)[number];
 const shortLength = (list: ListName): number => 0.9 * LIMITS[list];
 
 /** A failover can move thousands of cachegroups, so these count as ordinary changes. */
-const listOf = ({ subject, kind }: Change): ListName =>
+const listOf = ({ subject, kind }: NewChange): ListName =>
   isDispute(kind) ? 'disputes' : isCause(subject) && subject !== 'cachegroup' ? 'causes' : 'changes';
 
 /** When the list is full, an old incident keeps this many changes, and one subject keeps that many. */
@@ -39,6 +47,7 @@ interface OpenIncident {
   readonly id: string;
   readonly firstMs: number;
   lastMs: number;
+  /** The names that cannot join it any more. */
   readonly names: Set<string>;
   readonly cause: string;
 }
@@ -60,18 +69,19 @@ export class ChangeLog {
   readonly #lists: Record<ListName, Change[]> = { changes: [], disputes: [], causes: [] };
   readonly #byCache = new Map<string, readonly Change[]>();
   readonly #omitted = new Map<string, number>();
-  /** The newest incident for each combination of subject and kind. */
-  readonly #open = new Map<string, OpenIncident>();
+  /** The newest incident of each kind, for each subject. Disputes are apart from its other changes. */
+  readonly #open = new Map<string, Map<ChangeKind, OpenIncident>>();
   #revision = 0;
 
   add(change: NewChange): void {
     const { timeMs, subject, name, cachegroup, kind, details } = change;
+    const list = listOf(change);
+    if (list === 'causes' && this.#isInherited(change)) return;
     const own = subject === 'cache' ? this.ofCache(name) : NONE;
     const reason = storedReason(change.reason, own);
     const incident = this.#incidentOf(change, groupingKey({ kind, reason }, own));
     const plain = { timeMs, subject, name, cachegroup, kind, reason, incident };
     const stored = details === undefined ? plain : { ...plain, details: details.slice(0, MAX_DETAILS) };
-    const list = listOf(stored);
     if (this.#lists[list].push(stored) > LIMITS[list]) this.#shorten(list);
     if (subject === 'cache') this.#byCache.set(name, latest([...own, stored]));
     this.#revision++;
@@ -175,14 +185,22 @@ export class ChangeLog {
     this.#forgetOmitted();
   }
 
+  /** The history of another monitor may bring a cause before this one learns of it. */
+  #isInherited(change: NewChange): boolean {
+    const last = this.causes.findLast(
+      ({ subject, name }) => subject === change.subject && name === change.name,
+    );
+    return last?.seenBy !== undefined && repeats(last, change);
+  }
+
   #forgetOmitted(): void {
     if (this.#omitted.size > 0)
       keepOnly(this.#omitted, new Set(this.changes.map(({ incident }) => incident)));
   }
 
   #incidentOf({ subject, kind, name, timeMs }: NewChange, cause: string): string {
-    const key = `${subject} ${kind}`;
-    let open = this.#open.get(key);
+    const opens = getOrCreate(this.#open, `${subject} ${isDispute(kind)}`, () => new Map());
+    let open = opens.get(kind);
     if (
       open === undefined ||
       subject === 'snapshot' ||
@@ -192,10 +210,11 @@ export class ChangeLog {
     ) {
       const id = `${Math.trunc(timeMs).toString(36)}-${this.#revision.toString(36)}`;
       open = { id, firstMs: timeMs, lastMs: timeMs, names: new Set(), cause };
-      this.#open.set(key, open);
+      opens.set(kind, open);
     }
     open.lastMs = timeMs;
-    open.names.add(name);
+    // Incidents are listed by their start, so the subject's next change must not join one that is open now.
+    for (const each of opens.values()) if (timeMs - each.firstMs <= MAX_INCIDENT_MS) each.names.add(name);
     return open.id;
   }
 }

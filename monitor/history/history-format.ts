@@ -84,8 +84,9 @@ const changeRow = ({
   ...(details === undefined ? [] : [details]),
 ];
 
-const pointRow = ({ timeMs, kbps, capacityKbps, availableCapacityKbps, available, down }: CdnPoint) => [
-  ...[timeMs, kbps, capacityKbps, availableCapacityKbps, available, down],
+const pointRow = (point: CdnPoint) => [
+  ...[point.timeMs, point.kbps, point.capacityKbps, point.availableCapacityKbps],
+  ...[point.unmeasured, point.available, point.down],
 ];
 
 export interface Reading {
@@ -240,8 +241,9 @@ const pointOf = (row: readonly unknown[]): CdnPoint => ({
   kbps: number(row[1]),
   capacityKbps: number(row[2]),
   availableCapacityKbps: number(row[3]),
-  available: number(row[4]),
-  down: number(row[5]),
+  unmeasured: number(row[4]),
+  available: number(row[5]),
+  down: number(row[6]),
 });
 
 function number(value: unknown): number {

@@ -41,7 +41,8 @@ const MAX_LISTED = 5;
 export function findChanges(log: ChangeLog, filter: ChangeFilter): Change[] {
   const { only, cache } = filter;
   const candidates = [
-    ...(only === 'disputes' ? [] : [...log.causes, ...log.changes]),
+    ...log.causes,
+    ...log.changes,
     ...(only === 'disputes' || only === 'all' ? log.disputes : []),
   ];
   const own = cache === '' ? [] : log.ofCache(cache).filter((change) => passes(change, filter));
@@ -56,7 +57,9 @@ function passes(change: Change, filter: ChangeFilter): boolean {
   if (timeMs < filter.fromMs || timeMs > filter.toMs) return false;
   if (only === 'causes' && !isCause(subject)) return false;
   if (only === 'down' && kind !== 'down' && kind !== 'already-down') return false;
-  if (only !== 'all' && isDispute(kind) !== (only === 'disputes')) return false;
+  // A lost path is a dispute between groups.
+  if (only === 'disputes' ? !isDispute(kind) && kind !== 'path-lost' : only !== 'all' && isDispute(kind))
+    return false;
   if (cache !== '' && (subject !== 'cache' || name !== cache)) return false;
   if (cachegroup !== '' && change.cachegroup !== cachegroup) return false;
   return incident === '' || change.incident === incident;

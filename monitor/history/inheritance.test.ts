@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { deliveryServiceId } from '../../common/ids.ts';
+import { finish } from '../../common/work.ts';
+import { DAY_MS } from './availability.ts';
 import type { NewChange } from './change.ts';
 import { HistoryReader, NoHistoryError } from './history-format.ts';
 import { EDGE, START_MS, started, veteran, watcher } from './testing/monitor.ts';
@@ -86,6 +88,35 @@ describe('a starting monitor', () => {
     );
   });
 
+  it('counts no time twice, wherever the two are between their regular counts', () => {
+    const [old, tm] = [veteran(), started(300, 'up')];
+    old.until(301);
+    for (const second of [305, 310]) {
+      const [atMs, other] = [START_MS + second * 1000, old.history.hours];
+      finish(tm.history.hours.inherit(other.hours(atMs), atMs));
+    }
+    assert.equal(tm.history.hours.availability(EDGE, DAY_MS, START_MS + 320_000).watchedMs, 319_000);
+  });
+
+  it('does not add a start that it has inherited already', () => {
+    const [old, tm] = [veteran(), started(300, 'up')];
+    const start = (second: number): NewChange => ({
+      timeMs: START_MS + second * 1000,
+      subject: 'monitor',
+      name: 'x',
+      cachegroup: null,
+      kind: 'started',
+      reason: '',
+    });
+    old.history.log.add(start(200));
+    tm.inherit(old.lines());
+    for (const second of [199, 290]) tm.history.log.add(start(second));
+    assert.deepEqual(
+      tm.history.log.causes.map(({ seenBy }) => seenBy),
+      ['old', undefined],
+    );
+  });
+
   it('takes nothing twice from a monitor that it asks again', () => {
     const [old, tm] = [watcher('old'), started(300, 'up')];
     for (const reason of ['statuses', 'caches'])
@@ -126,6 +157,12 @@ describe('the history of an earlier run', () => {
       return tm.since();
     };
     assert.deepEqual([sinceAt(1000), sinceAt(1100)], ['130', 'before 1100']);
+  });
+
+  it('counts an outage that began during the restart', () => {
+    const tm = started(300, 'down');
+    tm.inherit(veteran().lines());
+    assert.deepEqual([tm.changes().at(-1), tm.past().availability.day.outages], ['300 already-down', 2]);
   });
 
   it('leaves a gap for the time in which nobody watched', () => {
@@ -224,7 +261,7 @@ describe('the format', () => {
       `{"states":[["cache","edge-1",true,${START_MS + 9000},false,"later"],["later","x",true,1,false]]}`,
       `{"changes":[[${START_MS + 5000},"snapshot","s",null,"applied","why","a-1",null,["line"]],[1,"later"]]}`,
       `{"cacheChanges":[[${START_MS + 9000},"cache","edge-1","cg-1","up","fine","a-2","first"]]}`,
-      `{"points":[[${START_MS},1,3,2,5,4]]}`,
+      `{"points":[[${START_MS},1,3,2,6,5,4]]}`,
       '{"names":["edge-1"]}',
       `{"hour":{"timeMs":${START_MS},"upSeconds":"WgA=","downSeconds":"CgA=","outages":"AwA=","kbps":"AAD6RA==","loads":"lgA="}}`,
       `{"sample":{"timeMs":${START_MS},"states":"Ag==","kbps":"AAD6RA==","loads":"lgA="}}`,
@@ -233,7 +270,7 @@ describe('the format', () => {
     const { log, trends } = tm.history;
     assert.partialDeepStrictEqual(log.causes, [{ kind: 'applied', details: ['line'], seenBy: 'old' }]);
     assert.deepEqual([tm.changes(), log.ofCache(EDGE)[0]?.seenBy, tm.since()], [[], 'first', '9']);
-    assert.deepEqual(Object.values(trends.points[0] ?? {}), [START_MS, 1, 3, 2, 5, 4]);
+    assert.deepEqual(Object.values(trends.points[0] ?? {}), [START_MS, 1, 3, 2, 6, 5, 4]);
     const { availability, trend } = tm.past();
     assert.partialDeepStrictEqual(availability.day, { share: 0.9, outages: 3 });
     assert.deepEqual(trend.points, [{ timeMs: START_MS, isAvailable: true, kbps: 2000, loadAverage: 1.5 }]);

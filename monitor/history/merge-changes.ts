@@ -1,4 +1,4 @@
-import { type Change, isDispute } from './change.ts';
+import { type Change, isDispute, type NewChange } from './change.ts';
 import type { WatchedTime } from './watched-time.ts';
 
 /** The time that this monitor has watched, and that of the history it inherits. */
@@ -42,13 +42,14 @@ export function mergeChanges(own: readonly Change[], other: readonly Change[], w
 
 const idOf = ({ incident, name }: Change): string => `${incident} ${name}`;
 
-export const stateOf = ({ kind }: Change): Change['kind'] => (kind === 'already-down' ? 'down' : kind);
+export const stateOf = ({ kind }: NewChange): Change['kind'] => (kind === 'already-down' ? 'down' : kind);
 
 /** Snapshots, cachegroups and monitors can have the same event twice in a row. The others change between states. */
-function repeats(before: Change, change: Change): boolean {
-  const { subject, reason, timeMs } = change;
+export function repeats(before: NewChange, change: NewChange): boolean {
+  const { subject, reason } = change;
+  const apartMs = Math.abs(change.timeMs - before.timeMs);
   if (stateOf(before) !== stateOf(change)) return false;
-  if (subject === 'monitor') return timeMs - before.timeMs <= SAME_START_MS;
+  if (subject === 'monitor') return apartMs <= SAME_START_MS;
   if (subject !== 'snapshot' && subject !== 'cachegroup') return true;
-  return reason === before.reason && timeMs - before.timeMs <= SAME_NEWS_MS;
+  return reason === before.reason && apartMs <= SAME_NEWS_MS;
 }

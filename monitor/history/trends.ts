@@ -35,6 +35,8 @@ export interface CdnPoint {
   readonly capacityKbps: number;
   /** The capacity of the caches that routers may use. */
   readonly availableCapacityKbps: number;
+  /** The available caches whose traffic or speed was unknown. The sums lack them. */
+  readonly unmeasured: number;
   readonly available: number;
   readonly down: number;
 }
@@ -64,7 +66,12 @@ export class Trends implements TrendData {
 
   addCdnPoint(
     caches: readonly CombinedCache[],
-    { kbps, capacityKbps, availableCapacityKbps }: Omit<CdnPoint, 'timeMs' | 'available' | 'down'>,
+    {
+      kbps,
+      capacityKbps,
+      availableCapacityKbps,
+      unmeasured,
+    }: Omit<CdnPoint, 'timeMs' | 'available' | 'down'>,
     timeMs: number,
   ): void {
     const previousMs = this.points.at(-1)?.timeMs ?? timeMs;
@@ -74,7 +81,15 @@ export class Trends implements TrendData {
       if (state === AVAILABLE) available++;
       else if (state === UNAVAILABLE && cache.monitored.status === 'REPORTED') down++;
     }
-    const point = { timeMs, kbps: Math.round(kbps), capacityKbps, availableCapacityKbps, available, down };
+    const point = {
+      timeMs,
+      kbps: Math.round(kbps),
+      capacityKbps,
+      availableCapacityKbps,
+      unmeasured,
+      available,
+      down,
+    };
     this.points = withNewest(this.points, point, HOURS);
     this.weekPoints = perStep([...this.weekPoints, point], WEEK, timeMs, worst);
     this.revision++;
@@ -127,13 +142,14 @@ const scaleOf = (sample: CacheSample | undefined): Scale => ({
   stepMs: cacheStepMs(sample?.names.length ?? 0),
 });
 
-/** Traffic and capacity come from the fuller of the two moments, so that their ratio is one that occurred. */
+/** Traffic and capacity come from the more complete moment, or else the fuller one, so their ratio has occurred. */
 function worst(earlier: CdnPoint, later: CdnPoint): CdnPoint {
   const useOf = ({ kbps, availableCapacityKbps }: CdnPoint): number =>
     kbps / Math.max(1, availableCapacityKbps);
-  const { kbps, capacityKbps, availableCapacityKbps } = useOf(earlier) > useOf(later) ? earlier : later;
+  const fuller =
+    (later.unmeasured - earlier.unmeasured || useOf(earlier) - useOf(later)) > 0 ? earlier : later;
   const { available, down } = earlier.down > later.down ? earlier : later;
-  return { timeMs: later.timeMs, kbps, capacityKbps, availableCapacityKbps, available, down };
+  return { ...fuller, timeMs: later.timeMs, available, down };
 }
 
 /** Returns the worst state since `sinceMs`, so that a short outage between two points is visible. */

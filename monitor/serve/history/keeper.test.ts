@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { groupName, monitorName } from '../../../common/ids.ts';
+import { cachegroupName, groupName, monitorName } from '../../../common/ids.ts';
 import { recordingLog } from '../../../common/kube/testing/harness.ts';
 import { LineSource } from '../../distributed/monitor-client.ts';
 import { START_MS, started, veteran, watcher } from '../../history/testing/monitor.ts';
@@ -45,7 +45,11 @@ async function keeperOf(
       const member = { name: monitorName(`tm-${at}`), host: '127.0.0.1', port, self: false, live: true };
       return {
         ...{ name: groupName(`group-${at}`), own: at === 0, reachable: true, ageMs: 0 },
-        ...{ members: [{ ...member, lastSeenMs: 0 }], cachegroups: [], unreachableCachegroups: [] },
+        ...{
+          members: [{ ...member, lastSeenMs: 0 }],
+          cachegroups: [cachegroupName(`cg-${at}`)],
+          unreachableCachegroups: [],
+        },
       };
     }),
   );
@@ -55,7 +59,7 @@ async function keeperOf(
   const keeper = new HistoryKeeper({
     ...{ history: tm.history, caches: tm.combined, source, log, now: tm.nowMs },
     ...{ cdn: () => 'cdn', self: () => 'new', backupFile: () => backupFile },
-    groups: () => ({ group: groupName('group-0'), groups: [...groups.slice(1), ...groups.slice(0, 1)] }),
+    groups: () => ({ failovers: [], groups: [...groups.slice(1), ...groups.slice(0, 1)] }),
     isTrafficOpsReachable: () => true,
   });
   return { keeper, asked, warnings: () => log.lines.filter((line) => /^(warning|error)/i.test(line)) };
@@ -213,18 +217,14 @@ describe('other monitors', () => {
     tm.history.pause();
     await keeper.tick(1000);
     other.sees(200, 'down');
-    for (const [subject, name] of [
-      ['peer', 'new'],
-      ['group', 'group-0'],
+    for (const [subject, name, kind] of [
+      ['peer', 'new', 'down'],
+      ['group', 'group-0', 'down'],
+      ['cachegroup', 'cg-0', 'failover'],
+      ['cachegroup', 'of-another', 'failover'],
+      ['traffic-ops', 'Traffic Ops', 'down'],
     ] as const)
-      other.history.log.add({
-        timeMs: other.nowMs(),
-        subject,
-        name,
-        cachegroup: null,
-        kind: 'down',
-        reason: '',
-      });
+      other.history.log.add({ timeMs: other.nowMs(), subject, name, cachegroup: null, kind, reason: '' });
     other.sees(210, 'up');
     other.until(300);
     tm.open(300);
@@ -234,8 +234,10 @@ describe('other monitors', () => {
       [`0 /api/history?after=${START_MS + 130_000}`, other.changes()],
     );
     assert.deepEqual(
-      tm.history.log.changes.slice(-2).map(({ name, kind }) => `${name} ${kind}`),
-      ['new up', 'group-0 up'],
+      [...tm.history.log.changes.slice(-3), ...tm.history.log.causes.slice(-1)].map(
+        ({ name, kind }) => `${name} ${kind}`,
+      ),
+      ['new up', 'group-0 up', 'cg-0 failback', 'Traffic Ops up'],
     );
   });
 });

@@ -37,7 +37,7 @@ export interface KeeperOptions {
   readonly self: () => string;
   /** Returns the path of the monitoring config's backup. The history is saved beside it. */
   readonly backupFile: () => string;
-  readonly groups: () => Pick<GroupsView, 'group' | 'groups'>;
+  readonly groups: () => Pick<GroupsView, 'groups' | 'failovers'>;
   readonly isTrafficOpsReachable: () => boolean;
   readonly source: Pick<LineSource, 'lines'>;
   readonly log: Log;
@@ -212,13 +212,32 @@ export class HistoryKeeper {
     for await (const line of lines) await this.#slicer.run(oneStep(() => reader.read(line)));
     const { head, data } = reader.end();
     await this.#slicer.run(history.inherit(data, caches, now()));
-    // The other monitor has not seen yet that this one is back, or the earlier run ended during an outage.
-    history.logRecovery('peer', self, 'it is running again', now());
-    history.logRecovery('group', groups().group ?? '', `${self} is running`, now());
-    if (isTrafficOpsReachable())
-      history.logRecovery('traffic-ops', 'Traffic Ops', `it answers ${self}`, now());
+    history.logRecoveries(working(self, groups(), isTrafficOpsReachable()), now());
     return { isComplete: head.isComplete, watched: new WatchedTime(data.watched) };
   }
+}
+
+/**
+ * Lists what this monitor knows to work. Another one may not have seen yet that it is back, and an earlier run
+ * may have ended during an outage.
+ */
+function working(
+  self: string,
+  { groups, failovers }: ReturnType<KeeperOptions['groups']>,
+  hasTrafficOps: boolean,
+) {
+  const { name: group = '', cachegroups = [] } = groups.find(({ own }) => own) ?? {};
+  const moved = new Set(failovers.map(({ cachegroup }) => cachegroup));
+  return [
+    { subject: 'peer', name: self, reason: 'it is running again' } as const,
+    { subject: 'group', name: group, reason: `${self} is running` } as const,
+    ...cachegroups
+      .filter((name) => !moved.has(name))
+      .map((name) => ({ subject: 'cachegroup', name, reason: `back to ${group}` }) as const),
+    ...(hasTrafficOps
+      ? [{ subject: 'traffic-ops', name: 'Traffic Ops', reason: `it answers ${self}` } as const]
+      : []),
+  ];
 }
 
 /** Returns the other monitors, nearest first: the own group, other groups, other sites. */
