@@ -97,6 +97,7 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     countCaches({
       ...tableSource(),
       caches: states.sorted,
+      isDisputed,
       bandwidthKbps: Number(values.bandwidthKbps()),
       capacityKbps: values.capacityKbps(),
       usage: usageOf(served),
