@@ -145,3 +145,18 @@ it('limits what another monitor reports', () => {
   assert.equal(details.length, 20);
   assert.ok([reason, ...details].every(({ length }) => length <= 250));
 });
+
+it('logs a removed cache once and as removed, although the statuses of another group make it OFFLINE', () => {
+  const removed = '1 cache removed or set OFFLINE: edge';
+  for (const isReported of [true, false]) {
+    const { entries, causes, apply } = timeline();
+    apply(old);
+    if (isReported) causes.reported({ changes: [removed], user: '' }, 2000, 'amer', 0);
+    apply(old, { ...adopted, inForce: snapshotAt(1, 'OFFLINE').monitoring });
+    if (isReported) apply({ ...next, monitoring: snapshotOf({}).monitoring }, {}, 5000);
+    assert.deepEqual(
+      entries.map(({ details }) => details?.[0]),
+      [removed],
+    );
+  }
+});

@@ -96,8 +96,9 @@ export class SnapshotCauses {
       ]);
     } else if (newer !== null) {
       const note = `only its statuses, from group ${newer.group}, until Traffic Ops sends it to this monitor`;
-      const changes = this.#unlogged(describeChanges(last.inForce, inForce), newer.dateMs);
-      this.#logStatuses(changes, newer.dateMs, note, timeMs);
+      // The entry that came with these statuses already covers them.
+      if (!this.entryOf(newer.dateMs)?.changes.length)
+        this.#logStatuses(describeChanges(last.inForce, inForce), newer.dateMs, note, timeMs);
     }
   }
 

@@ -13,6 +13,11 @@ import { describeChanges } from './snapshot-diff.ts';
 import { summaryOf } from './texts.ts';
 
 const edges = (count: number) => Array.from({ length: count }, (_, index) => cacheServer(`edge-${index}`));
+const namesFrom = (from: number, to: number) =>
+  edges(to)
+    .slice(from)
+    .map(({ name }) => name)
+    .join(', ');
 const load = (value: number): Threshold => ({ stat: 'loadavg', comparator: '<', value });
 const changes = (before: ConfigParts, after: ConfigParts): string[] =>
   describeChanges(monitoringConfig(before), monitoringConfig({ ...before, ...after }));
@@ -26,6 +31,8 @@ it('lists thresholds first, then statuses, then caches that come and go', () => 
     'threshold queryTime: none → <=500 in profile EDGE1 (11 caches)',
     'status: REPORTED → ADMIN_DOWN for cache edge-0',
     '40 caches removed or set OFFLINE: edge-10, edge-11, edge-12 and 37 more',
+    `… ${namesFrom(13, 39)}`,
+    `… ${namesFrom(39, 50)}`,
     '1 cache added: new',
   ]);
 });
@@ -113,10 +120,19 @@ it('shows no URL and no credentials', () => {
 it('stays short if every cache changes in its own way', () => {
   const caches = edges(1000).map((cache, index) => ({ ...cache, fqdn: `${'x'.repeat(40)}${index}` }));
   const lines = changes({ caches: edges(1000) }, { caches, deliveryServices: ['a'] });
-  assert.deepEqual(lines.slice(4), [
-    'host name changed for 996 caches: edge-4, edge-5, edge-6 and 993 more',
-    '1 delivery service added: a',
-  ]);
+  assert.equal(lines.length, 16);
+  assert.match(lines.at(-2) ?? '', /^… edge-\d+, .* and \d+ more$/);
+  assert.deepEqual(
+    [lines[4], lines.at(-1)],
+    ['host name changed for 996 caches: edge-4, edge-5, edge-6 and 993 more', '1 delivery service added: a'],
+  );
   assert.match(summaryOf(lines), /^host name: .{1,215}; and 4 more changes$/);
   assert.match(summaryOf(['x'.repeat(250), 'y']), /^x{230}…; and 1 more change$/);
+});
+
+it('lists long names whole, over several lines', () => {
+  const names = Array.from({ length: 16 }, (_, index) => `${'x'.repeat(75)}-${index}`);
+  const lines = changes({ caches: names.map((name) => cacheServer(name)) }, { caches: [] });
+  assert.deepEqual(lines.join(' ').match(/x+-\d+/g), names);
+  assert.equal(summaryOf(lines), `16 caches removed or set OFFLINE: ${names[0]} and 15 more`);
 });

@@ -13,7 +13,7 @@ import {
   MONITOR_PARAMETERS,
   SITE_PREFIX,
 } from '../../../common/traffic-ops/parameters.ts';
-import { oneLine, plural, someNames } from './texts.ts';
+import { MAX_LINES, oneLine, otherNames, plural, someNames } from './texts.ts';
 
 /** The settings of one thing, keyed by their names for people. Undefined means that it is not set. */
 type Values = Readonly<Record<string, unknown>>;
@@ -26,6 +26,15 @@ interface Edit {
   readonly names: string[];
 }
 
+/** One change. Its text has only the first of the names. */
+interface Line {
+  readonly text: string;
+  readonly names: readonly string[];
+}
+
+/** The lines of an entry that are kept for notes, such as who took the snapshot. */
+const NOTE_LINES = 4;
+
 /** Limits the lines of one kind, so that they cannot push out the other kinds. */
 const MAX_LINES_PER_KIND = 5;
 const MAX_VALUE_LENGTH = 60;
@@ -33,9 +42,32 @@ const MAX_VALUE_LENGTH = 60;
 /** URLs may hold credentials, even in their query, so their values are never shown. */
 const isSecret = (setting: string): boolean => setting.endsWith('.url') || setting.startsWith(SITE_PREFIX);
 
-/** Returns one line per change, with those first that are most likely to take caches down. */
+/**
+ * Returns one line per change, with those first that are most likely to take caches down. While there is room,
+ * further lines list the rest of a change's names.
+ */
 export function describeChanges(before: MonitoringConfig, after: MonitoringConfig): string[] {
   if (before === after) return [];
+  const lines = changesOf(withoutOffline(before), withoutOffline(after));
+  let room = MAX_LINES - NOTE_LINES - lines.length;
+  let lists = lines.filter(({ names }) => otherNames(names, 1).length > 0).length;
+  return lines
+    .flatMap(({ text, names }) => {
+      const more = otherNames(names, Math.ceil(room / Math.max(1, lists)));
+      room -= more.length;
+      if (more.length > 0) lists--;
+      return [text, ...more];
+    })
+    .map((line) => oneLine(line));
+}
+
+/** Traffic Ops omits OFFLINE caches, and another monitor's statuses make omitted ones OFFLINE: they are the same. */
+const withoutOffline = (config: MonitoringConfig): MonitoringConfig => ({
+  ...config,
+  caches: new Map([...config.caches].filter(([, { status }]) => status !== 'OFFLINE')),
+});
+
+function changesOf(before: MonitoringConfig, after: MonitoringConfig): Line[] {
   const users = Map.groupBy(after.caches.values(), ({ profile }) => profile as string);
   const profiles = new Map([...after.profiles].filter(([name]) => users.has(name)));
   const inProfiles = (names: readonly string[]): string => {
@@ -54,9 +86,8 @@ export function describeChanges(before: MonitoringConfig, after: MonitoringConfi
       editsOf(before.caches, edited, ({ status }) => ({ status })),
       caches,
     ),
-    // Traffic Ops omits OFFLINE caches, so the two cannot be told apart.
     ...membership('cache', before.caches, after.caches, 'removed or set OFFLINE'),
-    ...(lost.length === 0 ? [] : [`all parameters removed${inProfiles(lost)}`]),
+    ...(lost.length === 0 ? [] : [{ text: `all parameters removed${inProfiles(lost)}`, names: lost }]),
     ...linesOf(editsOf(before.profiles, profiles, profileValues), inProfiles),
     ...linesOf(editsOf(before.caches, edited, cacheValues), caches),
     ...linesOf(editsOf(parameters(before), parameters(after), monitorParameters), () => ''),
@@ -75,7 +106,7 @@ export function describeChanges(before: MonitoringConfig, after: MonitoringConfi
       })),
       named('cachegroup'),
     ),
-  ].map((line) => oneLine(line));
+  ];
 }
 
 const named =
@@ -90,10 +121,12 @@ function membership(
   before: ReadonlyMap<string, unknown>,
   after: ReadonlyMap<string, unknown>,
   removed = 'removed',
-): string[] {
-  const line = (verb: string, from: typeof before, other: typeof before): string[] => {
+): Line[] {
+  const line = (verb: string, from: typeof before, other: typeof before): Line[] => {
     const names = [...from.keys()].filter((name) => !other.has(name));
-    return names.length === 0 ? [] : [`${plural(names.length, noun)} ${verb}: ${someNames(names)}`];
+    return names.length === 0
+      ? []
+      : [{ text: `${plural(names.length, noun)} ${verb}: ${someNames(names)}`, names }];
   };
   return [...line(removed, before, after), ...line('added', after, before)];
 }
@@ -125,17 +158,15 @@ function changeText(setting: string, was: unknown, is: unknown): string {
 }
 
 /** Lists the edits that affect the most things, and sums up the rest in one line. */
-function linesOf(edits: readonly Edit[], where: (names: readonly string[]) => string): string[] {
+function linesOf(edits: readonly Edit[], where: (names: readonly string[]) => string): Line[] {
   const sorted = edits.toSorted((a, b) => b.names.length - a.names.length);
   const shown = sorted.length > MAX_LINES_PER_KIND ? sorted.slice(0, MAX_LINES_PER_KIND - 1) : sorted;
-  const lines = shown.map(({ setting, change, names }) => setting + change + where(names));
+  const lines = shown.map(({ setting, change, names }) => ({ text: setting + change + where(names), names }));
   const rest = sorted.slice(shown.length);
   if (rest.length === 0) return lines;
   const settings = [...new Set(rest.map(({ setting }) => setting))];
-  return [
-    ...lines,
-    `${someNames(settings)} changed${where([...new Set(rest.flatMap(({ names }) => names))])}`,
-  ];
+  const names = [...new Set(rest.flatMap((edit) => edit.names))];
+  return [...lines, { text: `${someNames(settings)} changed${where(names)}`, names }];
 }
 
 const listText = (items: readonly string[]): string | undefined => items.toSorted().join(', ') || undefined;

@@ -3,12 +3,41 @@ export const MAX_LINE_LENGTH = 250;
 export const MAX_LINES = 20;
 
 const MAX_NAMES = 3;
+const MAX_NAMES_LENGTH = 100;
+const CONTINUED = '… ';
 
 export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
+/** Returns how many of the names fit into a list of this length, but at least one. */
+function countFitting(names: readonly string[], maxLength: number): number {
+  let length = 0;
+  for (const [index, name] of names.entries()) {
+    length += name.length + 2;
+    if (length > maxLength && index > 0) return index;
+  }
+  return names.length;
+}
+
+const countShown = (names: readonly string[]): number =>
+  Math.min(MAX_NAMES, countFitting(names, MAX_NAMES_LENGTH));
+
+const andMore = (count: number): string => (count > 0 ? ` and ${count} more` : '');
+
 export function someNames(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES;
-  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const count = countShown(names);
+  return names.slice(0, count).join(', ') + andMore(names.length - count);
+}
+
+/** Lists the names that `someNames` leaves out, in lines that continue the one before. */
+export function otherNames(names: readonly string[], maxLines: number): string[] {
+  const room = MAX_LINE_LENGTH - CONTINUED.length - andMore(names.length).length;
+  const rest = names.slice(countShown(names));
+  const lines: string[] = [];
+  while (rest.length > 0 && lines.length < maxLines) {
+    const listed = rest.splice(0, countFitting(rest, room)).join(', ');
+    lines.push(CONTINUED + listed + (lines.length === maxLines - 1 ? andMore(rest.length) : ''));
+  }
+  return lines;
 }
 
 export function oneLine(text: string, maxLength = MAX_LINE_LENGTH): string {
@@ -29,8 +58,9 @@ export function durationText(ms: number): string {
   return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
 
-/** Joins as many lines as fit into one, and counts the rest. */
-export function summaryOf(lines: readonly string[]): string {
+/** Joins as many changes as fit into one line, and counts the rest. */
+export function summaryOf(all: readonly string[]): string {
+  const lines = all.filter((line) => !line.startsWith(CONTINUED));
   for (let count = lines.length; ; count--) {
     const left = lines.length - count;
     const end = left === 0 ? '' : `; and ${plural(left, 'more change')}`;
