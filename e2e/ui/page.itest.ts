@@ -373,7 +373,7 @@ test('the web UI', { skip: missingBrowser ?? false }, async (t) => {
     const [self] = json.groups[0].members;
     json.groups[0].members.push({ ...self, self: false, name: 'tm-02', host: 'tm-02.example.net', port: 81 });
     await page.route('**/api/monitor-groups?brief', (route) => route.fulfill({ json }));
-    await page.locator('#peers-text', { hasText: '1 peer' }).waitFor();
+    await page.locator('#peers-text', { hasText: 'among 2 monitors' }).waitFor();
     monitor.signal('SIGKILL');
     await monitor.ended;
     await page.locator('#notice-silent').waitFor();

@@ -3,8 +3,9 @@ import { describe, it } from 'node:test';
 import { newCache } from './page/cache-table.ts';
 import { reasonOf } from './page/cache-texts.ts';
 import { asIncident, incidentTexts } from './page/incident-texts.ts';
-import { causeFirst, eventStatus } from './page/reasons.ts';
-import type { Cache, Change } from './types.ts';
+import { causeFirst, eventStatus, withPeriod } from './page/reasons.ts';
+import { isSite } from './page/sites.ts';
+import type { Cache, Change, MonitorGroups } from './types.ts';
 
 const FETCH = 'id edge-1 url http://192.0.2.1/_astats fetch error: Get "http://192.0.2.1/_astats": ';
 const REFUSED = `${FETCH}dial tcp 192.0.2.1:80: connect: connection refused; bond0: not found in polled data`;
@@ -111,12 +112,24 @@ describe('an incident', () => {
     [{ subject: 'peer', reason: REFUSED, seenBy: 'tm-2' }, 'lost: connection refused, seen by tm-2'],
     [
       { subject: 'traffic-ops', kind: 'up', reason: 'down for 2 min' },
-      'reachable again, after being down for 2 min',
+      'working again, after being down for 2 min',
     ],
+    [{ subject: 'traffic-ops', reason: 'Invalid password.' }, 'failing: Invalid password.'],
     [{ subject: 'snapshot', kind: 'held', reason: 'it lacks 35 caches' }, 'held back: it lacks 35 caches'],
   ];
   for (const [changes, shown] of rows)
     it(shown, () => assert.equal(incidentTexts(asIncident(change(changes))).what, shown));
+
+  it('calls a site a site', () => {
+    const groups = [
+      { name: 'london', own: true },
+      { name: 'tokyo', site: true },
+    ];
+    const document = { groups, site: { name: 'london' } } as MonitorGroups;
+    const where = (name: string) =>
+      incidentTexts(asIncident(change({ subject: 'group', name })), (group) => isSite(document, group)).where;
+    assert.deepEqual(['london', 'tokyo', 'emea'].map(where), ['site', 'site', 'group']);
+  });
 
   it('of several caches has the cause before the names, and claims it only for those it knows', () => {
     const first = ['a', 'b', 'c'].map((name) => change({ name }));
@@ -125,3 +138,15 @@ describe('an incident', () => {
     assert.equal(what(60), `down: ${LOAD} (a) · also b, c and 57 more`);
   });
 });
+
+it('a state that nobody can confirm is called the last known one, once', () => {
+  const cache = { ...newCache('edge'), condition: 'available', isUnconfirmed: true } as const;
+  assert.equal(reasonOf({ ...cache, reason: 'REPORTED - available' }), 'last known state: available');
+  assert.equal(
+    reasonOf({ ...cache, reason: 'REPORTED - available; last known state, no answer from amer' }),
+    'no answer to polls from amer; last known state: available',
+  );
+});
+
+it('a notice ends with one period', () =>
+  assert.deepEqual(['timeout', 'Invalid password.'].map(withPeriod), ['timeout.', 'Invalid password.']));

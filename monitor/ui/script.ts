@@ -35,6 +35,7 @@ import { Failures, LiveEvents, monitorNow, Reader } from './page/monitor-api.ts'
 import { Navigation, writeState } from './page/page-state.ts';
 import { countServices, ServicesView } from './page/services-view.ts';
 import { setAlertmanager } from './page/silence.ts';
+import { isSite } from './page/sites.ts';
 import { StatusSigns } from './page/status.ts';
 import { Summary } from './page/summary.ts';
 import { aroundCause, choosePeriod } from './page/time-filter.ts';
@@ -91,6 +92,7 @@ const caches = new CachesPanel({
 const events = new EventsView({
   navigate,
   cachegroupOf: (name) => caches.table.get(name)?.cachegroup ?? null,
+  isSite: (name) => isSite(groups, name),
   onOpen: openChange,
 });
 

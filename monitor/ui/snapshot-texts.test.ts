@@ -27,7 +27,7 @@ it("the snapshot's tile shows its age, and is green only while it is the newest"
     [{ snapshot: { ...snapshot, acceptedMs: nowMs - 660_000 } }, 'warn: confirmed 11 min 0 s ago'],
     [{ heldSnapshot: held, trafficOpsError: 'held' }, 'bad: new one held back'],
     [{ refusedSnapshot: { sinceMs: nowMs, reason: 'not JSON' } }, 'bad: new one refused'],
-    [{ isTrafficOpsReachable: false, trafficOpsError: 'timeout' }, 'bad: Traffic Ops unreachable'],
+    [{ isTrafficOpsReachable: false, trafficOpsError: 'timeout' }, 'bad: Traffic Ops failing'],
     [{ usingDummyTO: true, isTrafficOpsReachable: false }, 'bad: from backup files'],
   ];
   for (const [other, expected] of cases) {

@@ -30,6 +30,7 @@ const cases: [
   [{}, {}, 'good cdn'],
   [{ caches: { ...caches, down: 2 }, disputed: 1 }, {}, 'bad 2 down · 1 disputed · cdn'],
   [{ protection: { kept: 4, held: 0, outliers: 1 } }, {}, 'warn 4 kept · 1 with 5xx · cdn'],
+  [{ unconfirmed: 6 }, {}, 'warn 6 unconfirmed · cdn'],
   [{}, { servicesDown: 1 }, 'bad 1 service down · cdn'],
   [{ quorumProblem: 'too few' }, {}, 'bad no quorum · cdn'],
   [{ caches: { ...caches, all: 0 } }, {}, 'warn no caches · cdn'],

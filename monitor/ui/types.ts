@@ -94,7 +94,8 @@ export interface Overview {
   alertmanagerUrl: string | null;
   bandwidthKbps: number;
   capacityKbps: number;
-  /** Older monitors lack these three. */
+  /** Older monitors lack these four. */
+  unconfirmed?: number;
   usage?: Usage;
   heldSnapshot?: { dateMs: number | null; sinceMs: number; untilMs: number | null; reason: string } | null;
   refusedSnapshot?: { sinceMs: number; reason: string } | null;

@@ -49,7 +49,7 @@ test('the web UI shows whether the monitors agree', { skip: missingBrowser ?? fa
 
     await t.test(`${device}: disputed caches are counted on top, and a click lists them`, async () => {
       answer = statesOf({ [downHere]: true, [downThere]: true });
-      await shows(page, '#tile-disputed[data-level="good"]', /0\s*with 1 peer/);
+      await shows(page, '#tile-disputed[data-level="good"]', /0\s*among 2 monitors/);
       answer = statesOf({ [downHere]: true, [downThere]: false });
       await cdn.farm.update(downHere, { loadAverage: 40 });
       await shows(page, '#disputed', '2');

@@ -63,7 +63,7 @@ test('texts put the cause first and do not contradict each other', { skip }, asy
     };
     await shows(page, '.c-reason', /^connection [^,]+, seen by amer, emea$/);
     await isLegible(reasonOf(dead), /^connection (refused|reset|closed)/);
-    await isLegible(reasonOf(loaded), /^loadavg too high/);
+    await isLegible(reasonOf(loaded), /^loadavg too high \(40\.00 > 25\.00\)/);
     await shows(page, '.c-reason', /^connection [^,]+, seen by emea; disputed: amer reaches it$/);
     await shows(page, '#about-path-lost', `emea cannot reach 3 caches of ${cutOff}, but amer can.`);
     await shows(page, '#count-disputed', /^3$/);
@@ -164,4 +164,16 @@ test('long names stay distinct, and a snapshot shows what it changed', { skip },
     },
     { ready: `.row:has-text("${name}")` },
   );
+});
+
+test('a state that no monitor can confirm is called the last known one', { skip }, async (t) => {
+  const { urlOf, cachesOf, monitorOf } = await startTwoGroups(t, { monitorCfg: { group_failover_ms: 0 } });
+  monitorOf('amer').child.signal('SIGKILL');
+  await onBothScreens(t, 'the tile, the table and the details', urlOf('emea'), async (page) => {
+    await shows(page, '#tile-caches[data-level="warn"]', 'none down · 6 in last known state');
+    await isLegible(page.locator('#tile-caches .tile-text'), /last known state$/);
+    await isLegible(page.locator('.c-reason'), /^last known state: available$/);
+    await page.goto(`${urlOf('emea')}#caches?cache=${cachesOf('amer')[0]}`);
+    await isLegible(page.locator('#drawer .reason'), /^last known state/);
+  });
 });

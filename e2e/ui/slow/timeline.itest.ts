@@ -120,11 +120,11 @@ test('the timeline has the causes', { skip: missingBrowser ?? false }, async (t)
     await page.getByRole('button', { name: 'Causes' }).click();
     for (const text of [
       /Snapshot.*withdrawn/,
-      /Traffic Ops.*lost: .*refused/i,
+      /Traffic Ops.*failing: .*refused/i,
       /Traffic Ops.*down for \d/,
       new RegExp(`${moved}.*handover: from emea to amer: started`),
       new RegExp(`${moved}.*handover: from emea to amer: finished`),
-      new RegExp(`${staying[0]}.*failover: from emea to amer: no news of emea`),
+      new RegExp(`${staying[0]}.*failover: from emea to amer: no report from emea`),
       new RegExp(`${staying[0]}.*failback: from amer back to emea`),
       /emea-0.*started: version \S+/,
     ])

@@ -86,7 +86,7 @@ it("follows a silent group through the operator's failover and back", () => {
       atHome,
     ),
     [
-      'failover from emea to amer, apac: no news of emea',
+      'failover from emea to amer, apac: no report from emea',
       'failover from amer, apac to amer: emea is down',
       'failback from amer back to emea',
       'handover from amer to emea: finished',
@@ -113,7 +113,7 @@ it('logs takeovers between sites, also by a third site', () => {
   assert.deepEqual(
     logOf(takenBy(null), { ...takenBy(amer), silent: emea }, takenBy(null), takenBy(OWN_SITE)),
     [
-      'failover from site emea to site amer: no news of site emea',
+      'failover from site emea to site amer: no report from site emea',
       'failback from site amer back to site emea',
       'failover from site emea to site asia: site emea splits the CDN differently',
     ],

@@ -45,7 +45,7 @@ export function whoPolls(input: WhoPollsInput, before: ReadonlyMap<string, Polli
       const homes = homeSites.map(siteText);
       const isSilent = silentFor(config.sites?.failoverMs || Number.POSITIVE_INFINITY, homeSites);
       const cause = isSilent
-        ? `no news of ${someNames(homes)}`
+        ? `no report from ${someNames(homes)}`
         : `${someNames(homes)} splits the CDN differently`;
       const groups = [...new Set(pollingSites.map(siteText))];
       return { groups, failover: { homes, cause, isOld: silentFor(uptimeMs, homeSites) } };
@@ -55,7 +55,7 @@ export function whoPolls(input: WhoPollsInput, before: ReadonlyMap<string, Polli
     const planned = failover !== undefined && owners.includes(failover.standIn) ? failover : null;
     if (owners.length > 0 && owners.every((owner) => silentGroups.has(owner))) {
       const homes = planned === null ? names : [planned.home];
-      const cause = `no news of ${someNames(names)}`;
+      const cause = `no report from ${someNames(names)}`;
       return { groups: heard, failover: { homes, cause, isOld: silentFor(uptimeMs, owners) } };
     }
     if (planned !== null) {

@@ -3,7 +3,7 @@ import type { Cache, CacheDetail } from '../types.ts';
 import { pair } from './cache-facts.ts';
 import { drawLimits } from './cache-limits.ts';
 import { conditionOf, hasWarning, newCache } from './cache-table.ts';
-import { disputeNote, reasonOf } from './cache-texts.ts';
+import { disputeNote, reasonOf, unconfirmedNote } from './cache-texts.ts';
 import { wordsOf } from './caches-view.ts';
 import { element } from './dom.ts';
 import { bitRate, count, decimal, duration, moment, percent, shareOf } from './format.ts';
@@ -31,7 +31,7 @@ export function currentRow(detail: CacheDetail, row: Cache | undefined): Cache {
 export function drawSummary(detail: CacheDetail, row: Cache, nowMs: number) {
   const { condition } = row;
   const { sign, word } = wordsOf(row);
-  const notes = [disputeNote(row), ...protectionNotes(detail, nowMs)].filter(Boolean);
+  const notes = [unconfirmedNote(row), disputeNote(row), ...protectionNotes(detail, nowMs)].filter(Boolean);
   const silences =
     condition === 'down' || detail.keptBy !== null || detail.typicalErrorShare !== null
       ? [...silenceLinks('cache', detail.name), ...silenceLinks('cachegroup', detail.cachegroup)]

@@ -5,6 +5,18 @@ import { causeFirst } from './reasons.ts';
 
 /** Returns the cause of a cache's state, followed by who saw it and who disagrees. */
 export function reasonOf(cache: Cache) {
+  const text = findingsOf(cache);
+  return cache.isUnconfirmed && !text.includes(LAST_KNOWN) ? `${LAST_KNOWN}: ${text}` : text;
+}
+
+const LAST_KNOWN = 'last known state';
+
+export const unconfirmedNote = ({ isUnconfirmed }: Cache) =>
+  isUnconfirmed
+    ? 'No monitor can confirm this state now, so routers get the last known one. Check the monitors that should poll this cache.'
+    : '';
+
+function findingsOf(cache: Cache) {
   const [finding, text] = [outlierText(cache), withDispute(cache, pollText(cache))];
   if (finding === '') return text;
   return text === 'available' ? finding : `${finding}; ${text}`;

@@ -124,4 +124,5 @@ export const trendColumns: Columns<CdnPoint> = {
   'caches available': ({ available }) => available,
   'caches down': ({ down }) => down,
   'available capacity (kbps)': ({ availableCapacityKbps }) => availableCapacityKbps,
+  'caches not measured': ({ unmeasured }) => unmeasured,
 };

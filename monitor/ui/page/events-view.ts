@@ -68,6 +68,7 @@ interface EventsViewOptions {
   readonly onOpen: (change: Change) => void;
   readonly navigate: (change: Partial<PageState>) => void;
   readonly cachegroupOf: (cache: string) => string | null;
+  readonly isSite: (group: string) => boolean;
 }
 
 export class EventsView {
@@ -87,16 +88,18 @@ export class EventsView {
   readonly #readers;
   readonly #cachegroupOf;
 
-  constructor({ onOpen, navigate, cachegroupOf }: EventsViewOptions) {
+  constructor({ onOpen, navigate, cachegroupOf, isSite }: EventsViewOptions) {
     this.#cachegroupOf = cachegroupOf;
     this.#lists = {
       beside: new IncidentList(byId('events-beside'), {
         timeText: (ms) => moment(ms, monitorNow()),
+        isSite,
         onChange: onOpen,
         onIncident: ({ id }) => navigate({ ...noEventFilters, view: 'events', incident: id }),
       }),
       view: new IncidentList(byId('events-all'), {
         timeText: dayAndTime,
+        isSite,
         onChange: onOpen,
         onIncident: ({ id }) => navigate({ incident: id === this.#state.incident ? '' : id }),
       }),

@@ -46,7 +46,7 @@ export function showGroups(
     return;
   }
   const { group, revision, source, groups, handovers } = document;
-  const revisionText = revision === null ? '' : ` · revision ${revision}`;
+  const revisionText = revision ? ` · revision ${revision}` : '';
   byId('groups-head').textContent =
     `This monitor belongs to group ${group}${revisionText} · assigned by ${sourceLabel(source)}`;
   replaceChanged(

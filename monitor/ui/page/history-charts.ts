@@ -41,15 +41,23 @@ export function pointsIn(trend: Trend<CdnPoint> | null, range: TrendRange) {
   return trend?.points.filter(({ timeMs }) => timeMs >= fromMs) ?? [];
 }
 
-const lineOf = (points: readonly CdnPoint[], key: 'kbps' | 'available' | 'down') =>
+const lineOf = (points: readonly CdnPoint[], key: 'available' | 'down') =>
   points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
 
-/** A capacity of 0 is unknown if caches were available. */
-const capacityLine = (points: readonly CdnPoint[]) =>
-  points.map(({ timeMs, available, availableCapacityKbps }) => ({
-    timeMs,
-    value: availableCapacityKbps || (available === 0 ? 0 : null),
-  }));
+/** A large CDN has a few more or fewer unmeasured caches at every point, which no chart could show. */
+const NEGLIGIBLE_SHARE = 0.01;
+
+/** Leaves out sums that lack more caches than usual, because they would look like a drop. */
+export function measuredLine(points: readonly CdnPoint[], key: 'kbps' | 'availableCapacityKbps') {
+  const usual =
+    points.map(({ unmeasured }) => unmeasured).sort((a, b) => a - b)[(points.length - 1) >> 1] ?? 0;
+  const isEverKnown = points.some((point) => point[key] > 0);
+  return points.map(({ timeMs, unmeasured, available, [key]: value }) => {
+    const isPartial = unmeasured > usual + available * NEGLIGIBLE_SHARE;
+    const isUnknown = !isEverKnown && available > 0 && unmeasured >= available;
+    return { timeMs, value: isPartial || isUnknown ? null : value };
+  });
+}
 
 /** @param trend null until the monitor has responded */
 export function showTrends(trend: Trend<CdnPoint> | null, range: TrendRange) {
@@ -75,8 +83,11 @@ export function showTrends(trend: Trend<CdnPoint> | null, range: TrendRange) {
     points.length === 0
       ? []
       : [
-          chart('Sending', lineOf(points, 'kbps'), { ...options, format: bitRate }),
-          chart('Available capacity', capacityLine(points), { ...options, format: bitRate }),
+          chart('Sending', measuredLine(points, 'kbps'), { ...options, format: bitRate }),
+          chart('Available capacity', measuredLine(points, 'availableCapacityKbps'), {
+            ...options,
+            format: bitRate,
+          }),
           chart('Caches available', lineOf(points, 'available'), { ...options, format: count, kind: 'good' }),
           chart('Caches down', lineOf(points, 'down'), { ...options, format: count, kind: 'bad' }),
         ],
@@ -85,6 +96,6 @@ export function showTrends(trend: Trend<CdnPoint> | null, range: TrendRange) {
 
 /** Draws the sparkline in the bandwidth tile. */
 export function showRecentTraffic(trend: Trend<CdnPoint>) {
-  const line = withGaps(lineOf(pointsIn(trend, '1h'), 'kbps'), trend.stepMs);
+  const line = withGaps(measuredLine(pointsIn(trend, '1h'), 'kbps'), trend.stepMs);
   byId('bandwidth-spark').replaceChildren(sparkline(line, { label: 'Total bandwidth in the last hour' }));
 }

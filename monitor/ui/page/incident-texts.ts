@@ -29,7 +29,7 @@ const nouns: Record<SubjectKind, string> = {
   peer: 'peer',
   group: 'group',
   snapshot: 'snapshot',
-  'traffic-ops': 'connection',
+  'traffic-ops': 'API',
   cachegroup: 'cachegroup',
   monitor: 'monitor',
 };
@@ -54,11 +54,16 @@ function causeOf(change: Change) {
 /** Matches the reasons for a recovery. Any other status text is a failure that did not keep the cache down. */
 const GOOD_NEWS = /^(?!REPORTED - )|^REPORTED - (?:available(?!; \S+:)|no longer kept available; it passes)/;
 
+/** A monitor knows only whether its requests succeed, not whether the other side runs. */
+const linkWords: Partial<Record<SubjectKind, Partial<Record<ChangeKind, string>>>> = {
+  peer: { up: 'reachable', down: 'lost' },
+  group: { up: 'reachable', down: 'lost' },
+  'traffic-ops': { up: 'working', down: 'failing' },
+};
+
 function sentence(change: Change, cause: string) {
   const { subject, kind, reason } = change;
-  const isLink = ['peer', 'group', 'traffic-ops'].includes(subject);
-  // A monitor knows only whether it reaches them, not whether they run.
-  const word = isLink ? (kind === 'up' ? 'reachable' : 'lost') : changeWords[kind].word;
+  const word = linkWords[subject]?.[kind] ?? changeWords[kind].word;
   if (cause === '') return word;
   if (cause.startsWith('seen by ')) return `${word}, ${cause}`;
   if (subject === 'cache' && kind === 'up' && !GOOD_NEWS.test(reason)) return `up despite ${cause}`;
@@ -66,11 +71,19 @@ function sentence(change: Change, cause: string) {
   return cause.startsWith(`${word} `) ? cause : `${word}: ${cause}`;
 }
 
-/** Returns the texts for an incident's line. */
-export function incidentTexts({ subject, kind, count: all, cachegroups, first }: Incident) {
+/**
+ * Returns the texts for an incident's line.
+ * @param isSite returns true if a group's name stands for a site
+ */
+export function incidentTexts(
+  { subject, kind, count: all, cachegroups, first }: Incident,
+  isSite: (group: string) => boolean = () => false,
+) {
   const [change] = first;
-  const several = `${count(all)} ${nouns[subject]}${all === 1 ? '' : 's'}`;
-  const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : nouns[subject];
+  const areSites = subject === 'group' && change !== undefined && first.every(({ name }) => isSite(name));
+  const noun = areSites ? 'site' : nouns[subject];
+  const several = `${count(all)} ${noun}${all === 1 ? '' : 's'}`;
+  const where = subject === 'cache' ? listOf(cachegroups.first, cachegroups.count) : noun;
   if (change === undefined) return { who: several, where, what: changeWords[kind].word };
   const cause = causeOf(change);
   const what = sentence(change, cause);

@@ -12,6 +12,7 @@ export { asIncident };
 
 interface IncidentListOptions {
   readonly timeText: (ms: number) => string;
+  readonly isSite: (group: string) => boolean;
   /** A click on a single change. */
   readonly onChange: (change: Change) => void;
   /** A click on a line that can be expanded. */
@@ -104,7 +105,7 @@ export class IncidentList {
   }
 
   #cellsOf(incident: Incident) {
-    const { who, where, what } = incidentTexts(incident);
+    const { who, where, what } = incidentTexts(incident, this.#options.isSite);
     return [
       element('time', { title: dateAndTime(incident.timeMs) }, this.#options.timeText(incident.timeMs)),
       element('span', { class: 'event-sign', 'aria-hidden': 'true' }, changeWords[incident.kind].sign),

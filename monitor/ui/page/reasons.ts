@@ -107,3 +107,6 @@ const sightingsOf = (names: string, problem: string | null) =>
 /** Extracts the status text from an event: `Protocol (IPv4) REPORTED - x (health) ` → `REPORTED - x`. */
 export const eventStatus = (description: string) =>
   /^Protocol \(IPv[46]\) (.*?) ?(?:\((?:health|stat)\) ?)?$/s.exec(description)?.[1] ?? description;
+
+/** Ends a sentence whose last part is an error, which may have its own period. */
+export const withPeriod = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`);

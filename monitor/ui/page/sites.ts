@@ -27,6 +27,14 @@ const namesOf = (sites: readonly OtherSite[]) => sites.map(({ name }) => name).j
 export const otherSiteOf = ({ site }: MonitorGroups, group: MonitorGroup) =>
   (group.site && site?.others.find(({ name }) => [name, `${name} (site)`].includes(group.name))) || null;
 
+/** Returns true if a group in the timeline is a site. Entries from other sites name this one too. */
+export function isSite(document: MonitorGroups | null, name: string) {
+  const groups = document?.groups ?? [];
+  const found = groups.find((group) => group.name === name);
+  const isWholeSite = found === undefined || groups.every(({ own, site }) => own || site);
+  return found?.site ?? (name === document?.site?.name && isWholeSite);
+}
+
 export const lostSitesOf = (document: MonitorGroups | null) =>
   (document?.groups ?? []).filter((group) => group.site && healthOf(group) === 'dead');
 

@@ -1,6 +1,7 @@
 /** Describes the snapshot in force, and why a newer one is not. */
 import type { Overview } from '../types.ts';
 import { ago, dateAndTime, duration, moment } from './format.ts';
+import { withPeriod } from './reasons.ts';
 
 /** The threshold of TrafficMonitorSnapshotStale. */
 const STALE_MS = 600_000;
@@ -12,7 +13,7 @@ export function snapshotTile(overview: Overview) {
   const confirmed = `confirmed ${ago(acceptedMs, nowMs)}`;
   const problems = [
     (overview.usingDummyTO || source === 'backup') && 'from backup files',
-    !overview.isTrafficOpsReachable && 'Traffic Ops unreachable',
+    !overview.isTrafficOpsReachable && 'Traffic Ops failing',
     overview.heldSnapshot != null && 'new one held back',
     (overview.refusedSnapshot != null || overview.trafficOpsError !== null) && 'new one refused',
   ];
@@ -38,12 +39,12 @@ export function snapshotNotice(overview: Overview) {
       untilMs === null
         ? awaited
         : `${time(untilMs)} (${duration(Math.max(1000, untilMs - nowMs))} left), and then applied`;
-    return `${which} is held back until ${until}: ${reason}.`;
+    return withPeriod(`${which} is held back until ${until}: ${reason}`);
   }
   // Otherwise another notice has the error.
   const isAnswered = overview.isTrafficOpsReachable && !overview.usingDummyTO;
   const reason = isAnswered ? (refusedSnapshot?.reason ?? trafficOpsError) : null;
   return reason === null
     ? ''
-    : `This monitor refused the new data from Traffic Ops, and the last good snapshot stays in force: ${reason}.`;
+    : `This monitor refused the new data from Traffic Ops, and the last good snapshot stays in force: ${withPeriod(reason)}`;
 }

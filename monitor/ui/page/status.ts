@@ -88,6 +88,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
   if (hasNoResults(overview)) return status('unknown', ['no new polls']);
   if (overview.closedBecause !== null) return status('unknown', ['not ready']);
   const { caches, disputed, protection, quorumProblem, usingDummyTO, trafficOpsError } = overview;
+  const { unconfirmed = 0 } = overview;
   const deadGroups = groups?.groups.filter((group) => !group.site && healthOf(group) === 'dead').length ?? 0;
   const lostSites = lostSitesOf(groups).length;
   const lostPeers = lostPeersOf(groups).length;
@@ -107,6 +108,7 @@ export function summarizeStatus({ overview, silence, servicesDown, groups }: Kno
     caches.all === 0 && 'no caches',
     !isFull && full,
     caches.unpolled > 0 && `${count(caches.unpolled)} waiting`,
+    unconfirmed > 0 && `${count(unconfirmed)} unconfirmed`,
     protection.kept > 0 && `${count(protection.kept)} kept`,
     protection.outliers > 0 && `${count(protection.outliers)} with 5xx`,
     disputed > 0 && `${count(disputed)} disputed`,

@@ -7,6 +7,7 @@ import { bitRate, count, duration, moment, plural } from './format.ts';
 import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.ts';
 import { monitorNow, setMonitorClock } from './monitor-api.ts';
 import { linkToFullest } from './page-state.ts';
+import { withPeriod } from './reasons.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
 import { snapshotNotice, snapshotTile } from './snapshot-texts.ts';
 import { hasNoResults } from './status.ts';
@@ -19,7 +20,7 @@ export class Summary {
   #services: { count: number; available: number; down: number } | null = null;
 
   show(overview: Overview) {
-    const { caches, protection, snapshot, nowMs } = overview;
+    const { caches, protection, snapshot, nowMs, unconfirmed = 0 } = overview;
     this.#overview = overview;
     // Nothing is known without a snapshot, and zeros would look like a healthy CDN.
     const known = (value: number) => (snapshot === null ? null : value);
@@ -33,15 +34,17 @@ export class Summary {
     setText(byId('caches-available'), count(known(caches.available)));
     setText(byId('caches-all'), count(known(caches.all)));
     const rest = [
-      protection.held > 0 ? `(${count(protection.held)} held)` : '',
+      unconfirmed > 0 ? `${count(unconfirmed)} in last known state` : '',
       protection.kept > 0 ? `${count(protection.kept)} kept` : '',
       caches.unpolled > 0 ? `${count(caches.unpolled)} waiting` : '',
       caches.outOfService > 0 ? `${count(caches.outOfService)} out of service` : '',
     ];
     const none = snapshot === null ? NO_CONFIGURATION : caches.all === 0 ? 'no caches' : 'none down';
     setText(byId('caches-down'), caches.down === 0 ? none : `${count(caches.down)} down`);
-    setText(byId('caches-rest'), rest.filter(Boolean).join(' · '));
-    const hasWarning = caches.unpolled + protection.kept + protection.outliers > 0 || caches.available === 0;
+    const held = protection.held > 0 ? `(${count(protection.held)} held)` : '';
+    setText(byId('caches-rest'), [held, ...rest.filter(Boolean)].join(' · ').trim());
+    const hasWarning =
+      caches.unpolled + unconfirmed + protection.kept + protection.outliers > 0 || caches.available === 0;
     this.#setLevel('tile-caches', caches.down > 0 ? 'bad' : hasWarning ? 'warn' : 'good');
     for (const [id, part] of [
       ['share-available', caches.available],
@@ -94,7 +97,7 @@ export class Summary {
     byId('notice-full').hidden = all === 0;
     byId('notice-full').classList.toggle('bad', isFull);
     replaceChanged(byId('about-full'), [
-      new Text('Little capacity is left: '),
+      new Text('Near or over capacity: '),
       ...first.flatMap(({ name, use: share }, index) => [
         new Text(index === 0 ? '' : ', '),
         element('a', { href: linkToFullest(name) }, name),
@@ -122,17 +125,17 @@ export class Summary {
     if (this.#overview === null) return;
     const { disputed, snapshot } = this.#overview;
     const [peers, lost] = [peersOf(this.#groups), lostPeersOf(this.#groups)];
-    const others =
-      this.#groups?.groups.filter((group) => !group.own && healthOf(group) !== 'dead').length ?? 0;
-    const compared = [peers.length > 0 && plural(peers.length, 'peer'), others > 0 && plural(others, 'group')]
-      .filter(Boolean)
-      .join(', ');
+    const others = this.#groups?.groups.filter((group) => !group.own && healthOf(group) !== 'dead') ?? [];
+    const compared =
+      others.length > 0
+        ? plural(others.length + 1, others.every(({ site }) => site) ? 'site' : 'group')
+        : plural(peers.length + 1, 'monitor');
     const peersText =
       lost.length > 0
         ? `${lost.length} of ${plural(peers.length, 'peer')} lost`
-        : compared === ''
+        : peers.length + others.length === 0
           ? 'no peers'
-          : `with ${compared}`;
+          : `among ${compared}`;
     setText(byId('disputed'), count(snapshot === null ? null : disputed));
     setText(
       byId('peers-text'),
@@ -150,7 +153,7 @@ export class Summary {
     byId('notice-assignment').hidden = refused === null;
     setText(
       byId('notice-assignment'),
-      `An assignment document was rejected, and revision ${groups?.revision ?? '–'} stays in force: ${refused?.reason ?? ''}`,
+      `An assignment document was rejected, and ${groups?.revision ? `revision ${groups.revision}` : 'the current assignment'} stays in force: ${refused?.reason ?? ''}`,
     );
     const problems = siteProblems(groups?.site, this.#overview?.nowMs ?? Date.now());
     byId('notice-sites').hidden = problems.length === 0;
@@ -173,7 +176,9 @@ export class Summary {
       partly > 0 ? `${partly} partly live` : '',
       handovers.length > 0 ? `${handovers.length} moving` : '',
     ].filter(Boolean);
-    setText(byId('groups-text'), troubles.join(' · ') || `revision ${groups.revision ?? '–'}`);
+    // A computed assignment has revision 0.
+    const fine = groups.revision ? `revision ${groups.revision}` : 'none lost';
+    setText(byId('groups-text'), troubles.join(' · ') || fine);
     setAttribute(
       byId('tile-groups'),
       'data-level',
@@ -203,22 +208,25 @@ export class Summary {
     byId('notice-unconfigured').hidden = snapshot !== null;
     setText(
       byId('notice-unconfigured'),
-      `This monitor has no configuration, so it polls nothing and routers get no answer from it: ${trafficOpsError ?? closedBecause}.`,
+      `This monitor has no configuration, so it polls nothing and routers get no answer from it: ${withPeriod(trafficOpsError ?? closedBecause ?? '')}`,
     );
     byId('notice-starting').hidden = snapshot === null || notServingReason === null;
-    setText(byId('notice-starting'), `Routers get no answer from this monitor: ${notServingReason ?? ''}.`);
+    setText(
+      byId('notice-starting'),
+      `Routers get no answer from this monitor: ${withPeriod(notServingReason ?? '')}`,
+    );
     byId('notice-stalled').hidden = !hasNoResults(overview);
     // Traffic Ops may be reachable and still reject the monitor, for example for a wrong password.
     const reason = snapshot === null ? '' : (trafficOpsError ?? '');
     byId('notice-disk').hidden = snapshot === null || !usingDummyTO;
     setText(
       byId('notice-disk'),
-      `This monitor gets no data from Traffic Ops, and uses its backup files: ${reason}.`,
+      `This monitor gets no data from Traffic Ops, and uses its backup files: ${withPeriod(reason)}`,
     );
     byId('notice-traffic-ops').hidden = usingDummyTO || isTrafficOpsReachable || reason === '';
     setText(
       byId('notice-traffic-ops'),
-      `This monitor gets no new data from Traffic Ops, and the last good snapshot stays in force: ${reason}.`,
+      `This monitor gets no new data from Traffic Ops, and the last good snapshot stays in force: ${withPeriod(reason)}`,
     );
     const aboutSnapshot = snapshotNotice(overview);
     byId('notice-snapshot').hidden = aboutSnapshot === '';

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { measuredLine } from './page/history-charts.ts';
+
+type Row = readonly [sum: number, unmeasured: number, available: number, shown: number | null];
+
+const cases: Record<string, readonly Row[]> = {
+  'has a gap at a restart, but not for ONLINE caches': [
+    [64, 2, 12, 64],
+    [0, 11, 12, null],
+    [64, 2, 12, 64],
+  ],
+  'has a gap at the first start': [
+    [20, 11, 12, null],
+    [64, 0, 12, 64],
+  ],
+  'drops when only an ONLINE cache is left': [
+    [64, 1, 14, 64],
+    [0, 1, 1, 0],
+  ],
+  'has no gap for a few of thousands of caches': [
+    [64, 0, 5000, 64],
+    [63, 3, 5000, 63],
+  ],
+  'is empty if no cache is ever measured': [[0, 12, 12, null]],
+};
+for (const [title, rows] of Object.entries(cases)) {
+  it(`the line of traffic or capacity ${title}`, () => {
+    const points = rows.map(([sum, unmeasured, available], timeMs) => ({
+      ...{ timeMs, unmeasured, available, down: 0 },
+      ...{ kbps: sum, capacityKbps: sum, availableCapacityKbps: sum },
+    }));
+    for (const key of ['kbps', 'availableCapacityKbps'] as const)
+      assert.deepEqual(
+        measuredLine(points, key).map(({ value }) => value),
+        rows.map((row) => row[3]),
+      );
+  });
+}
