@@ -131,6 +131,7 @@ export class Monitoring {
           members: this.peering.states,
           cdn: () => this.#latest?.snapshot.cdn ?? null,
           sendPoll: (poll, done) => this.extraPolls.send(poll, done),
+          checksOf: (cache) => this.extraPolls.checksOf(cache),
           pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
           onAssignment: () => this.#applyAgain(),
           onStatuses: () => this.#applyAgain(),

@@ -27,7 +27,7 @@ import type { CertificateFiles } from './sites/certificate-files.ts';
 import { Sites } from './sites/sites.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { RemoteDetails } from './values/remote-details.ts';
-import { ValuesExchange } from './values/values-exchange.ts';
+import { ValuesExchange, type ValuesExchangeOptions } from './values/values-exchange.ts';
 import { CdnVerdicts, type CdnVerdictsOptions, TICK_MS } from './verdicts/cdn-verdicts.ts';
 import type { Report, ReportRequest } from './verdicts/report-format.ts';
 import type { VerdictsPlan } from './verdicts-plan.ts';
@@ -35,6 +35,7 @@ import type { VerdictsPlan } from './verdicts-plan.ts';
 export interface DistributedOptions
   extends Pick<CdnVerdictsOptions, 'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers'> {
   readonly self: MonitorName;
+  readonly checksOf: ValuesExchangeOptions['checksOf'];
   readonly settings: () => Settings;
   readonly userAgent: string;
   /** The start of the process, in ms since the epoch. */
@@ -172,7 +173,10 @@ export class DistributedMode {
           })
         : null;
     const client = { userAgent, sitePem, now: monotonicNow };
-    this.values = new ValuesExchange({ ...client, self, isDeveloperMonitor, states, log });
+    this.values = new ValuesExchange({
+      ...{ ...client, self, isDeveloperMonitor, states, log, checksOf: options.checksOf },
+      isAnswering: (cache) => this.verdicts.isAnswering(cache),
+    });
     this.details = new RemoteDetails({
       ...client,
       wallNow: Date.now,

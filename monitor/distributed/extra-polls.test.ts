@@ -254,6 +254,14 @@ describe('/api/second-opinion', () => {
   }
 });
 
+it('checks give values from the second answer on, until one fails', async (t) => {
+  const { extraPolls, farm, send } = await extraPollsOf(t, { loadAverage: 7 });
+  const loadAfterCheck = () => send().then(() => extraPolls.checksOf(edge1)?.health.vitals?.loadAverage);
+  assert.deepEqual([await loadAfterCheck(), await loadAfterCheck()], [undefined, 7]);
+  await farm.update(edge1, { httpStatus: 500 });
+  assert.equal(await loadAfterCheck(), undefined);
+});
+
 async function asked(found: ReturnType<ExtraPolls['poll']>) {
   const result = await found;
   if (result === null || typeof result === 'string') throw new Error(result ?? 'no result');

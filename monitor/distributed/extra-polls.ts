@@ -5,7 +5,7 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { oneStep } from '../../common/work.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import { LocalPolls } from '../health/local-polls.ts';
+import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import { reasonText } from '../health/status-text.ts';
 import { checkPoll, isGood, type PollEvaluation } from '../health/verdict.ts';
@@ -51,6 +51,9 @@ const MIN_TIMEOUT_MS = 500;
 
 /** A cache is forgotten after this time without a poll. Until then its bandwidth can be computed. */
 const KEPT_MS = 60_000;
+
+/** The results of checks stay current for this long after the next check should have ended. */
+const CURRENT_MS = 5000;
 
 interface Finished {
   readonly evaluation: PollEvaluation;
@@ -124,6 +127,18 @@ export class ExtraPolls {
       this.#poll(entry, Math.min(entry.target.timeoutMs, Math.max(withinMs, MIN_TIMEOUT_MS)));
     }
     return entry.finished.then((poll) => poll && opinionOf(entry.monitored, poll));
+  }
+
+  /** Returns what the checks of a cache measure, or null unless they are current, answered, and enough for a rate. */
+  checksOf(cache: CacheName): PollResults | null {
+    for (const family of ['ipv4', 'ipv6']) {
+      const entry = this.#polled.get(`check ${family} ${cache}`);
+      if (entry === undefined) continue;
+      const { isAnswering, goodPolls, spanMs } = entry.polls.health;
+      const isCurrent = monotonicNow() - entry.polledMs < spanMs + entry.target.timeoutMs + CURRENT_MS;
+      if (isCurrent && isAnswering && goodPolls > 1) return entry.polls;
+    }
+    return null;
   }
 
   stop(): void {

@@ -22,8 +22,8 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   readonly failing: Readonly<Record<Family, FailedPolls | null>>;
   /** The capacity on Go's routes: the speed of the fastest interface in the last successful poll. */
   readonly capacityKbps: number;
-  /** Client connections as last reported by the cache, or 0 if it does not report them. */
-  readonly connections: number;
+  /** Client connections as last reported by the cache, or null if its payloads lack them. */
+  readonly connections: number | null;
   /** The 5xx responses to clients, or null if the payloads do not count them. */
   readonly errors: Pick<ErrorWindow, 'share' | 'intervalMs' | 'isLasting'> | null;
 }
@@ -99,7 +99,7 @@ export class LocalPolls implements PollResults {
   rawValues: PollResults['rawValues'] = null;
   failing = NONE_FAILING;
   capacityKbps = 0;
-  connections = 0;
+  connections: number | null = null;
   errors: ErrorWindow | null = null;
   /** Only one poller feeds `errors`, because their answers may arrive out of order. */
   #errorsFrom: PollerName = 'stat';

@@ -31,7 +31,7 @@ function cacheStatus(state: CacheState, values: CacheValues, marks: Marks): Reco
     status_poller: judgedBy(state) ?? 'unknown',
     bandwidth_kbps: values.kbps ?? 0,
     bandwidth_capacity_kbps: values.fastestKbps,
-    connection_count: int64(values.connections ?? state.polls.connections),
+    connection_count: int64(values.connections ?? state.polls.connections ?? 0),
     ipv4_available: verdict?.ipv4Available ?? false,
     ipv6_available: verdict?.ipv6Available ?? false,
     combined_available: verdict?.isAvailable ?? false,

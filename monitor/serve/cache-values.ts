@@ -1,8 +1,10 @@
 import {
   type CacheValues,
+  isAnswered,
   NO_VALUES,
   ownValues,
   prefersOwnValues,
+  type Substitute,
   withCapacityOf,
 } from '../distributed/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
@@ -11,20 +13,36 @@ import { reportedKbps } from './totals.ts';
 
 export type ShownValues = CacheValues;
 
-/** Returns the current measurements of a cache, whichever monitor polls it. */
-export function shownValues(served: Served, state: CacheState): ShownValues {
+/** Returns the values of a cache's scheduled polls, whichever monitor sends them. */
+function polledValues(served: Served, state: CacheState): CacheValues {
   const { name } = state.monitored;
-  const { traffic } = served.statistics;
   const own = ownValues(state);
   // An ONLINE cache is no longer polled, but its last values would take a while to expire.
   const received = (state.phase === 'online' ? null : served.groups?.values.of(name)) ?? NO_VALUES;
-  const isPolledHere = isPolledLocally(state);
-  const isOwn = isPolledHere && prefersOwnValues(state, received);
-  const values = isOwn ? withCapacityOf(own, received) : withCapacityOf(received, own);
+  const isOwn = isPolledLocally(state) && prefersOwnValues(state, received);
+  return isOwn ? withCapacityOf(own, received) : withCapacityOf(received, own);
+}
+
+/** Returns the values of a monitor that reaches a cache while its scheduled polls fail, or null. */
+export const substituteOf = (
+  served: Served,
+  state: CacheState,
+  polled = polledValues(served, state),
+): Substitute | null =>
+  isAnswered(polled) || state.phase === 'online'
+    ? null
+    : (served.groups?.values.substituteOf(state.monitored.name) ?? null);
+
+/** Returns the current measurements of a cache, whichever monitor reaches it. */
+export function shownValues(served: Served, state: CacheState): ShownValues {
+  const { name } = state.monitored;
+  const { traffic } = served.statistics;
+  const polled = polledValues(served, state);
+  const values = withCapacityOf(substituteOf(served, state, polled)?.values ?? polled, polled);
   return {
     ...values,
     // With stat polling, the statistics are newer and not rounded, and earlier releases send them too.
-    kbps: (isPolledHere ? null : reportedKbps(served, state)) ?? values.kbps,
+    kbps: (isPolledLocally(state) ? null : reportedKbps(served, state)) ?? values.kbps,
     capacityKbps: values.capacityKbps || traffic.of(name).monitoredKbps,
     fastestKbps: (served.settings().monitor.statPolling && traffic.capacityKbps(name)) || values.fastestKbps,
   };

@@ -50,7 +50,10 @@ export interface ServedGroups extends GroupVerdicts {
   /** Returns the group that has to poll a cache, or null if the cache is unknown. */
   groupOf(cache: CacheName): GroupName | null;
   /** Load, traffic and capacity of the caches that other monitors poll. */
-  readonly values: Pick<ValuesExchange, 'revision' | 'self' | 'of' | 'pollerOf' | 'groupOf' | 'write'>;
+  readonly values: Pick<
+    ValuesExchange,
+    'revision' | 'self' | 'of' | 'substituteOf' | 'pollerOf' | 'groupOf' | 'write'
+  >;
   readonly details: Pick<RemoteDetails, 'fetch'>;
 }
 

@@ -62,8 +62,8 @@ export async function readCacheReport(client: MonitorClient, given: string): Pro
   const { fqdn, profile, hasIpv4, hasIpv6, isPolledHere, polledBy, pollerError } = detail;
   const isPolledElsewhere =
     !isPolledHere && groups.mode === 'distributed' && /^(REPORTED|ADMIN_DOWN)$/i.test(row.status);
-  if (pollerError) notes.push(pollerError);
-  else if (isPolledElsewhere && polledBy === undefined) notes.push(olderMonitorNote(row, groups));
+  const problem = pollerError || (isPolledElsewhere && polledBy === undefined && OLDER_MONITOR);
+  if (problem) notes.push(withAdvice(problem, monitor.name, detail, groups));
   const measuredBy = isPolledHere ? monitor.name : pollerError ? null : (polledBy?.monitor ?? null);
   const cache = readCaches(table, detail.familyFailures).find((one) => one.name === row.name) ?? row;
   return {
@@ -79,11 +79,24 @@ export async function readCacheReport(client: MonitorClient, given: string): Pro
   };
 }
 
-function olderMonitorNote({ cachegroup }: CacheStatus, { groups }: MonitorGroups): string {
-  const owners = groups
-    .filter(({ cachegroups }) => cachegroups.includes(cachegroup))
-    .map(({ site, name }) => `${site ? 'site' : 'group'} ${name}`);
-  return `this release of the monitor has values and polls only for the caches that it polls; run this command on a monitor of ${owners.join(' or ') || 'another group'}`;
+const OLDER_MONITOR = 'this release of the monitor has values and polls only for the caches that it polls';
+
+/** Adds the monitors that may poll the cache to a problem. The monitor that was asked is never one of them. */
+function withAdvice(
+  problem: string,
+  asked: string,
+  { cachegroup, own, polledBy }: Detail,
+  { groups }: MonitorGroups,
+): string {
+  const owners = groups.filter(({ cachegroups }) => cachegroups.includes(cachegroup));
+  const members = owners
+    .flatMap(({ site, members }) => (site ? [] : members.map(({ name }) => name)))
+    .filter((name) => name !== asked);
+  const poller = polledBy?.monitor ?? members.find((name) => name === own?.from);
+  const sites = owners.flatMap(({ site, name }) => (site ? [`a monitor of site ${name}`] : []));
+  const others = poller !== undefined && poller !== asked ? [poller] : [...members, ...sites];
+  if (others.length === 0) return problem;
+  return `${problem}; run this command on ${others.join(' or ')}${others.length > 1 ? ', whichever polls the cache' : ''}`;
 }
 
 /** Letter case counts only if it tells two caches apart. */

@@ -81,20 +81,29 @@ admin   london      out                      2026-05-07T04:03:01Z  >2m5s  out of
 });
 
 describe('status of a cache', () => {
-  it('says where the values are if the monitor is too old to fetch them', async (t) => {
-    const groups = [
-      { name: 'emea', cachegroups: ['london'], reachable: false },
-      { name: 'apac', cachegroups: ['london'], reachable: true, site: true },
-    ];
-    const routes = {
-      '/api/cache': { ...detail, isPolledHere: false },
-      '/api/monitor-groups': { mode: 'distributed', groups },
-    };
-    const { exitCode, stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('DEAD');
-    assert.match(stdout, /^Warning: these monitor groups do not answer: emea$/m);
-    assert.match(stdout, /^Note: .*; run this command on a monitor of group emea or site apac$/m);
-    assert.equal(exitCode, 1);
-  });
+  for (const [known, advice] of [
+    [{}, 'tm-2 or tm-3 or a monitor of site apac, whichever polls the cache'],
+    [{ own: { from: 'tm-3' } }, 'tm-3'],
+    [
+      { polledBy: null, pollerError: 'no such route' },
+      'tm-2 or tm-3 or a monitor of site apac, whichever polls the cache',
+    ],
+  ] as const)
+    it(`names other monitors to ask if it gets no values, given ${JSON.stringify(known)}`, async (t) => {
+      const members = ['tm-1', 'tm-2', 'tm-3'].map((name) => ({ name }));
+      const groups = [
+        { name: 'emea', cachegroups: ['london'], reachable: false, members },
+        { name: 'apac', cachegroups: ['london'], reachable: true, site: true },
+      ];
+      const routes = {
+        '/api/cache': { ...detail, isPolledHere: false, ...known },
+        '/api/monitor-groups': { mode: 'distributed', groups },
+      };
+      const { exitCode, stdout } = await (await statusAt(t, fakeMonitor(caches, routes)))('DEAD');
+      assert.match(stdout, /^Warning: these monitor groups do not answer: emea$/m);
+      assert.match(stdout, new RegExp(`^Note: .*; run this command on ${advice}$`, 'm'));
+      assert.equal(exitCode, 1);
+    });
 
   it("shows what the monitor has fetched from the cache's poller, or why it could not", async (t) => {
     const fetched = {
@@ -113,7 +122,7 @@ describe('status of a cache', () => {
     assert.deepEqual([measuredBy, cache.since.timeMs, verdicts[1].name], ['tm-2', NOW_MS - 9000, 'tm-2']);
     assert.match(cache.reason, /down over IPv6: no route$/);
     const failed = await report({ ...fetched, pollerError: 'no answer' });
-    assert.deepEqual([failed.measuredBy, failed.notes.at(-1)], [null, 'no answer']);
+    assert.deepEqual([failed.measuredBy, failed.notes.at(-1)], [null, 'no answer; run this command on tm-2']);
   });
 
   it('shows the availability of a day and a week', async (t) => {

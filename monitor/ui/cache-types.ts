@@ -57,6 +57,8 @@ export interface Cache {
   loadAverage: number | null;
   kbps: number | null;
   capacityKbps: number;
+  /** The traffic at which a limit takes it down, or null if none does. */
+  limitKbps: number | null;
   connections: number | null;
   healthMs: number;
   lastPollMs: number | null;

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { cachegroupsOf, pickCachegroups } from './page/cachegroups.ts';
-import { cdnLoadOf, FULL, loadOf, type MeasuredCache, NEARLY_FULL } from './page/capacity.ts';
-import { capacityTile, survivalText, usePercent, useText } from './page/capacity-texts.ts';
+import { cdnLoadOf, FULL, loadOf, type MeasuredCache, NEARLY_FULL, sendingOf } from './page/capacity.ts';
+import { capacityTile, fullHeading, remarksOn, survivalText, useText } from './page/capacity-texts.ts';
+import { percent } from './page/format.ts';
 import { initialState } from './page/page-state.ts';
 
 const GBPS = 1_000_000;
@@ -34,20 +35,18 @@ it('the thresholds are those of the capacity alerts', () => {
 });
 
 it('a percentage never looks as if it had reached a threshold that it has not', () => {
-  assert.deepEqual([0.05, 0.199, 0.799, 0.8, 1.5].map(usePercent), [
-    '5.0 %',
-    '20 %',
-    '79 %',
-    '80 %',
-    '150 %',
-  ]);
+  assert.deepEqual([0.05, 0.199, 0.799, 0.8, 1.5].map(percent), ['5.0 %', '20 %', '79 %', '80 %', '150 %']);
 });
 
 describe('the capacity tile', () => {
   const cases: [title: string, caches: MeasuredCache[], expected: string][] = [
     ['counts only available capacity', [cache(2), cache(null, down)], 'good|20 % of 10.0 Gbps|'],
     ['counts the traffic of down caches', [cache(2), cache(3, down)], 'good|50 % of 10.0 Gbps|'],
-    ['ignores caches that are out of service', [cache(2), cache(9, out)], 'good|20 % of 10.0 Gbps|'],
+    [
+      'ignores caches that are out of service',
+      [cache(2), cache(9, out)],
+      'good|20 % (2.00 Gbps) of 10.0 Gbps|',
+    ],
     ['has no percentage with none up', [cache(2, down), cache(0, out)], 'bad||no cache available'],
     ['does not let mids replace edges', [cache(2, out), cache(1, mid)], 'bad||no edge available'],
     ['shows a full cachegroup', [cache(9.5), cache(0.5, paris)], 'bad|10 % of 100 Gbps|95 % in london'],
@@ -69,15 +68,27 @@ describe('the capacity tile', () => {
     [
       'does not compare traffic with an unknown speed',
       [cache(2), cache(50, { capacityKbps: 0 })],
-      'unknown|20 % of 10.0 Gbps|partial: 1 cache not measured',
+      'unknown|20 % (2.00 Gbps) of 10.0 Gbps|partial: 1 cache not measured',
     ],
     ['raises an alarm even if partial', [cache(9), cache(null)], 'bad|90 % of 10.0 Gbps|90 % in london'],
+    [
+      'keeps the words in which long names differ',
+      ['london', 'paris'].map((city) =>
+        cache(9, { cachegroup: `production-edge-region-one-${city}-primary-hall` }),
+      ),
+      'bad|90 % of 20.0 Gbps|90 % in …london-primary-hall and 1 more',
+    ],
     ['knows nothing without values', [cache(null)], 'unknown|use unknown|partial: 1 cache not measured'],
   ];
   for (const [title, caches, expected] of cases) {
     it(title, () => {
       const { level, total, problem } = capacityTile({
-        usage: { ...cdnLoadOf(caches), kbps: 0, capacityKbps: 0, availableCapacityKbps: 0 },
+        usage: {
+          ...cdnLoadOf(caches),
+          kbps: loadOf(caches).kbps ?? 0,
+          capacityKbps: 0,
+          availableCapacityKbps: 0,
+        },
         caches: { ...loadOf(caches), all: caches.length, outOfService: 0, unpolled: 0 },
       });
       assert.equal(`${level}|${total}|${problem}`, expected);
@@ -89,6 +100,9 @@ describe('a cachegroup that loses its largest available cache', () => {
   const cases: [expected: string, caches: MeasuredCache[]][] = [
     ['Yes: 40 %', [cache(2), cache(2), cache(null, { ...down, capacityKbps: 99 * GBPS })]],
     ['Barely: 100 %', [cache(5), cache(5)]],
+    ['No: 94 %, limit 91 %', [4.7, 4.7].map((gbps) => cache(gbps, { limitKbps: 9.1 * GBPS }))],
+    ['Barely: 48 %, limit 50 %', [cache(2.4), cache(2.4, { limitKbps: 5 * GBPS })]],
+    ['No: 110 %', [5.5, 5.5].map((gbps) => cache(gbps, { limitKbps: 99 * GBPS }))],
     ['No: 120 %', [cache(2), cache(10, { capacityKbps: 100 * GBPS })]],
     ['No: 110 %', [cache(1), cache(1), cache(9, down)]],
     ['No: only 1 up', [cache(null), cache(0, out)]],
@@ -105,6 +119,19 @@ it('the use of a cachegroup says when it is partial', () => {
   assert.equal(
     useText(loadOf([cache(1), cache(null)])),
     '10 % of 10.0 Gbps used (partial: 1 cache not measured)',
+  );
+});
+
+it("a cachegroup's traffic is the one that its use counts, and the rest is a remark", () => {
+  const shown = (...caches: MeasuredCache[]) => [sendingOf(loadOf(caches)), remarksOn(loadOf(caches))];
+  assert.deepEqual(shown(cache(2), cache(0.8, out)), [2 * GBPS, 'plus 800 Mbps out of service']);
+  assert.deepEqual(shown(cache(2, { capacityKbps: 0 })), [2 * GBPS, 'partial: 1 cache not measured']);
+});
+
+it('no capacity is left from 100 %', () => {
+  assert.deepEqual(
+    [[0.99], [1.9, 0.8], [1.9]].map((uses) => fullHeading(uses.map((use) => ({ name: 'london', use })))),
+    ['Little', 'Little or no', 'No'].map((amount) => `${amount} capacity is left: `),
   );
 });
 

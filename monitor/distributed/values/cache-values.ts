@@ -14,6 +14,12 @@ export interface CacheValues {
   readonly fastestKbps: number;
 }
 
+/** Values that stand in for those of failed polls, and the monitor that has measured them. */
+export interface Substitute {
+  readonly values: CacheValues;
+  readonly monitor: string;
+}
+
 export const NO_VALUES: CacheValues = {
   loadAverage: null,
   kbps: null,
@@ -26,7 +32,7 @@ export const NO_VALUES: CacheValues = {
 export const isAnswered = ({ kbps }: CacheValues): boolean => kbps !== null;
 
 /** Returns what this monitor's own polls have measured. */
-export function ownValues({ polls }: CacheState): CacheValues {
+export function ownValues({ polls }: Pick<CacheState, 'polls'>): CacheValues {
   const { isAnswering, vitals, goodDurationMs } = polls.health;
   const current = isAnswering ? vitals : null;
   return {

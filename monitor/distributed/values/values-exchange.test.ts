@@ -75,6 +75,26 @@ it("failed polls leave only the capacity, unless another member's polls succeed"
   assert.deepEqual(seenBy('amer-0'), { ...NO_VALUES, ...capacities });
 });
 
+it("another group's checks stand in for failed polls on every monitor, while the cache answers", async (t) => {
+  const names = ['emea-0', 'emea-1', 'amer-0', 'amer-1', 'apac-0'];
+  const { monitors, cut } = await start(t, ...names);
+  const substitutes = () => names.map((name) => monitors.exchangeOf(name).substituteOf(edge));
+  cut('emea-0>amer-0', 'emea-0>amer-1');
+  monitors.measure('emea-0', edge, {});
+  monitors.checks.set(`amer-0 ${edge}`, busy);
+  await monitors.run(7);
+  assert.deepEqual(
+    substitutes(),
+    names.map(() => ({ values: busy, monitor: 'amer-0' })),
+  );
+  assert.equal(monitors.exchangeOf('apac-0').pollerOf(edge)?.monitor, 'emea-0');
+  monitors.dead.add(edge);
+  assert.deepEqual(
+    substitutes(),
+    names.map(() => null),
+  );
+});
+
 it('values follow a cache to another group without a gap', async (t) => {
   const { monitors, seenBy } = await start(t, 'emea-0', 'apac-0', 'amer-0');
   await monitors.run(1);

@@ -3,10 +3,19 @@ import type { CacheName, GroupName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import type { PollResults } from '../../health/local-polls.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { SitePem } from '../sites/certificate.ts';
 import { groupOfSite } from '../verdicts/other-sites.ts';
-import { type CacheValues, NO_VALUES, ownValues, prefersOwnValues, withCapacityOf } from './cache-values.ts';
+import {
+  type CacheValues,
+  isAnswered,
+  NO_VALUES,
+  ownValues,
+  prefersOwnValues,
+  type Substitute,
+  withCapacityOf,
+} from './cache-values.ts';
 import { JsonClient, MissingRouteError } from './json-client.ts';
 import { ReceivedValues } from './received-values.ts';
 import { relaysOf, type ValueSource, valueSources } from './value-sources.ts';
@@ -25,6 +34,10 @@ export interface ValuesExchangeOptions {
   readonly sitePem?: (() => SitePem) | undefined;
   readonly isDeveloperMonitor: boolean;
   readonly states: { readonly sorted: readonly CacheState[]; get(cache: CacheName): CacheState | undefined };
+  /** Returns the current results of this monitor's checks of a cache, if they are answered. */
+  readonly checksOf: (cache: CacheName) => PollResults | null;
+  /** Returns true if any monitor gets answers from a cache. This news is faster than the values. */
+  readonly isAnswering: (cache: CacheName) => boolean;
   readonly log: Pick<Log, 'warning'>;
   /** The monotonic clock. */
   readonly now: () => number;
@@ -79,6 +92,7 @@ export class ValuesExchange {
   readonly #options: ValuesExchangeOptions;
   readonly #client: JsonClient;
   readonly #received = new ReceivedValues();
+  readonly #checked = new ReceivedValues();
   readonly #polled = new Map<string, Polled>();
   /** The monitors whose last request has failed, by URL. */
   readonly #failures = new Map<string, Failure>();
@@ -112,7 +126,8 @@ export class ValuesExchange {
           isRunning: false,
         });
     }
-    this.#received.keepOnly({ has: (cache) => states.get(cache) !== undefined });
+    for (const rows of [this.#received, this.#checked])
+      rows.keepOnly({ has: (cache) => states.get(cache) !== undefined });
   }
 
   /** Polls the sources that are due. Resolves when these polls have ended. */
@@ -141,6 +156,19 @@ export class ValuesExchange {
   /** Returns the values that other monitors report for a cache. */
   of(cache: CacheName): CacheValues {
     return this.#received.valuesOf(cache, this.#oldestMs);
+  }
+
+  /** Returns the values of a monitor that reaches a cache: from another one's polls, or else from checks. */
+  substituteOf(cache: CacheName): Substitute | null {
+    const { self, checksOf, isAnswering } = this.#options;
+    if (!isAnswering(cache)) return null;
+    const polled = this.#received.current(cache, this.#oldestMs);
+    if (polled !== null && isAnswered(polled.values))
+      return { values: polled.values, monitor: polled.origin.monitor };
+    const polls = checksOf(cache);
+    if (polls !== null) return { values: ownValues({ polls }), monitor: self };
+    const checked = this.#checked.current(cache, this.#oldestMs);
+    return checked && { values: checked.values, monitor: checked.origin.monitor };
   }
 
   /** Returns the monitor that has measured the current values of a cache, if another one has. */
@@ -181,7 +209,8 @@ export class ValuesExchange {
           ? site === scope.name
           : scope.kind === 'all';
     const [nowMs, oldestMs] = [this.#options.now(), this.#oldestMs];
-    const origin = { ...self, takenMs: nowMs };
+    const origin = { ...self, takenMs: nowMs, isCheck: false };
+    const checkOrigin = { ...origin, isCheck: true };
     const hasOwn = scope.kind === 'own' || isWanted(self);
     const rows: ValuesRow[] = [];
     for (const state of this.#options.states.sorted) {
@@ -196,6 +225,10 @@ export class ValuesExchange {
           origin,
         });
       else if (other !== null) rows.push(other);
+      const polls = hasOwn ? this.#options.checksOf(cache) : null;
+      const checked = this.#checked.current(cache, oldestMs);
+      if (polls !== null) rows.push({ cache, values: ownValues({ polls }), origin: checkOrigin });
+      else if (checked !== null && isWanted(checked.origin)) rows.push(checked);
     }
     return writeValues(this.#plan.document.cdn, rows, knownHash, nowMs);
   }
@@ -268,8 +301,10 @@ export class ValuesExchange {
       if (rows.length > 0) polled.names = names;
       polled.via = rows.length > 0 ? url : null;
       const oldestMs = this.#oldestMs;
-      for (const row of rows)
-        if (states.get(row.cache) !== undefined) this.#received.record(row, source.name, url, oldestMs);
+      for (const row of rows) {
+        const store = row.origin.isCheck ? this.#checked : this.#received;
+        if (states.get(row.cache) !== undefined) store.record(row, source.name, url, oldestMs);
+      }
       return rows.length;
     } catch (error) {
       // The polls for verdicts already report monitors that cannot be reached.

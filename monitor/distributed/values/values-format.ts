@@ -4,7 +4,7 @@ import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 import type { CacheValues } from './cache-values.ts';
-import { amount, list, nullable, record, text } from './shape.ts';
+import { amount, flag, list, nullable, record, text } from './shape.ts';
 
 export const VALUES_ROUTE = '/api/cache-values';
 
@@ -21,6 +21,8 @@ export interface Poller {
 /** `takenMs` is the time at which the poller reported the values, on this monitor's monotonic clock. */
 export interface Origin extends Poller {
   readonly takenMs: number;
+  /** True if the values come from checks. A response may then have a second row for the cache, from polls. */
+  readonly isCheck: boolean;
 }
 
 export interface ValuesRow {
@@ -42,7 +44,10 @@ const documentShape = record({
   cdn: text,
   hash: text,
   caches: nullable(list(text, MAX_CACHES)),
-  origins: list(record({ monitor: text, group: text, site: nullable(text), ageMs: amount }), MAX_ORIGINS),
+  origins: list(
+    record({ monitor: text, group: text, site: nullable(text), isCheck: flag, ageMs: amount }),
+    MAX_ORIGINS,
+  ),
   columns: record({
     origin: column,
     loadAverage: sparseColumn,

@@ -13,7 +13,7 @@ import { CheckRequests } from './check-requests.ts';
 import { Checker } from './checker.ts';
 import { Checks } from './checks.ts';
 import { NewestStatuses } from './newest-statuses.ts';
-import { NEVER, type Observer } from './observation.ts';
+import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, CachePolling } from './observed-cache.ts';
 import { ObservedCaches } from './observed-caches.ts';
 import { Observers } from './observers.ts';
@@ -322,6 +322,13 @@ export class CdnVerdicts implements PollReview {
   isUnknown(cache: CacheName): boolean {
     const rows = this.#caches.get(cache)?.addresses.map(({ decision }) => decision.row) ?? [];
     return rows.some((row) => row === 'unknown' || row === 'waiting') && !rows.includes('owner');
+  }
+
+  /** Returns true if the latest poll or check by any monitor was answered. */
+  isAnswering(cache: CacheName): boolean {
+    return (
+      this.#caches.get(cache)?.addresses.some(({ observations }) => observations.some(isAnswer)) ?? false
+    );
   }
 
   /** Returns the cachegroups that a group, or without one this monitor, fails to reach while another does. */

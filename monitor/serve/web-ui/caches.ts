@@ -26,7 +26,7 @@ import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import { type Marks, type MarksOf, roundedShare } from '../protection-marks.ts';
 import { cacheFilter, type TableState } from './cache-filter.ts';
-import type { Limit } from './limits.ts';
+import { type Limit, limitKbpsOf } from './limits.ts';
 
 /** Columns of `/api/caches`. Their positions are public: add new ones only at the end. */
 export const cacheTableFields = [
@@ -56,6 +56,7 @@ export const cacheTableFields = [
   'isUnconfirmed',
   'peerReason',
   'familyFailure',
+  'limitKbps',
 ] as const;
 
 export interface CacheTableSource {
@@ -174,6 +175,7 @@ function rowOf(state: CacheState, source: CacheTableSource, cachegroups: Readonl
     source.isUnconfirmed?.(state) ?? false,
     source.peerReasonOf?.(state) ?? null,
     downFamily && state.polls.failing[downFamily],
+    limitKbpsOf(monitored, values.capacityKbps),
   ];
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import type { CacheServer, Comparator, Profile } from '../../../common/traffic-ops/monitoring.ts';
+import { NO_VALUES } from '../../distributed/values/cache-values.ts';
 import type { Sample } from '../../parse/sample.ts';
 import {
   cacheServer,
@@ -12,7 +13,7 @@ import {
   sample,
   statesOf,
 } from '../../testing/configs.ts';
-import { type LimitContext, limitsOf } from './limits.ts';
+import { type LimitContext, limitKbpsOf, limitsOf } from './limits.ts';
 
 const T = Date.UTC(2026, 4, 7);
 const name = cacheName('edge');
@@ -127,5 +128,36 @@ describe('the limits of a cache', () => {
       assert.deepEqual(polledCache(['loadavg < 0.1'], { status }).results(), [
         `not-checked: the cache is ${status}`,
       ]);
+    });
+});
+
+const limitedTo = (maxBandwidth: number | null) => ({
+  interfaces: [networkInterface(['192.0.2.1'], { maxBandwidth })],
+});
+
+it('while polls fail, limits have the values of the monitor that reaches the cache', () => {
+  const { states, results } = polledCache(['loadavg < 25', 'queryTime < 500'], limitedTo(9000));
+  recordError(states, name, T + 3000, 'connection refused');
+  const substitute = { monitor: 'amer-0', values: { ...NO_VALUES, loadAverage: 40, kbps: 8000 } };
+  assert.deepEqual(results({ substitute }), [
+    'violated: measured by amer-0',
+    'unknown: amer-0 reaches the cache, but does not report this value',
+    'passes: measured by amer-0',
+  ]);
+});
+
+describe('the traffic at which a cache of 10 Gbps is taken down', () => {
+  for (const [rules, maxBandwidth, expected] of [
+    [['loadavg < 25', 'kbps > 1'], null, null],
+    [['availableBandwidthInKbps > 1750000'], 9_000_000, 8_250_000],
+    [['availableBandwidthInMbps > 1000', 'gbps < 7'], null, 7_000_000],
+    [['bandwidth < 6000000'], 5_000_000, 5_000_000],
+  ] as const)
+    it(`is ${expected} with ${rules.join(', ')} and maxBandwidth ${maxBandwidth}`, () => {
+      const { configured } = polledCache(rules, limitedTo(maxBandwidth)).states;
+      assert.deepEqual(
+        configured.map(({ monitored }) => limitKbpsOf(monitored, 10_000_000)),
+        [expected],
+      );
     });
 });

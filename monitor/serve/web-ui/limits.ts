@@ -5,10 +5,13 @@ import type {
   Profile,
   Threshold,
 } from '../../../common/traffic-ops/monitoring.ts';
+import type { Substitute } from '../../distributed/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import {
   checkedStat,
+  computedStat,
   isBandwidthStat,
   isComputedStat,
   isTextualStat,
@@ -16,7 +19,7 @@ import {
 } from '../../health/thresholds.ts';
 import { interfaceVitals, type Vitals } from '../../health/vitals.ts';
 import type { Outlier } from '../../peers/error-outliers.ts';
-import { currentVitals } from '../cache-statuses.ts';
+import { currentVitals, soleInterfaceKbps } from '../cache-statuses.ts';
 
 export interface Limit {
   readonly kind: 'threshold' | 'maxBandwidth' | 'errors';
@@ -39,9 +42,13 @@ export interface LimitContext {
   readonly profile: Profile | null;
   readonly statPolling: boolean;
   readonly outlier: Outlier | null;
+  readonly substitute?: Substitute | null;
 }
 
-type Reading = number | { readonly result: 'unknown' | 'not-checked'; readonly note: string };
+type Reading =
+  | number
+  | { readonly value: number; readonly note: string }
+  | { readonly result: 'unknown' | 'not-checked'; readonly note: string };
 
 const unknown = (note: string): Reading => ({ result: 'unknown', note });
 const notChecked = (note: string): Reading => ({ result: 'not-checked', note });
@@ -57,7 +64,7 @@ export function limitsOf(state: CacheState, context: LimitContext): readonly Lim
   for (const each of server.interfaces) {
     if (each.maxBandwidth === null) continue;
     const threshold = { stat: each.name, comparator: '<=', value: each.maxBandwidth } as const;
-    limits.push(compare('maxBandwidth', threshold, readInterface(each, state)));
+    limits.push(compare('maxBandwidth', threshold, readInterface(each, state, context)));
   }
   if (protection !== undefined && protection.maxErrorPercent > 0) {
     const threshold = {
@@ -77,10 +84,40 @@ export function limitsOf(state: CacheState, context: LimitContext): readonly Lim
   return limits.map((limit) => ({ ...limit, result: 'not-checked', note: `the cache is ${server.status}` }));
 }
 
+/** The statistics that measure traffic or spare bandwidth, with their unit in kbps. */
+const TRAFFIC_UNITS = new Map(Object.entries({ kbps: 1, bandwidth: 1, gbps: 1_000_000 }));
+const SPARE_UNITS = new Map(Object.entries({ availableBandwidthInKbps: 1, availableBandwidthInMbps: 1000 }));
+
+/**
+ * Returns the traffic at which a limit takes a cache down, or null if none does. The `maxBandwidth` of several
+ * interfaces counts as their sum, so each needs one.
+ *
+ * @param capacityKbps 0 if it is unknown
+ */
+export function limitKbpsOf(
+  { status, computedThresholds, monitoredInterfaces }: MonitoredCache,
+  capacityKbps: number,
+): number | null {
+  if (status !== 'REPORTED' || monitoredInterfaces.length === 0) return null;
+  let kbps = monitoredInterfaces.reduce(
+    (sum, { maxBandwidth }) => sum + (maxBandwidth ?? Number.POSITIVE_INFINITY),
+    0,
+  );
+  for (const { stat, comparator, value } of computedThresholds) {
+    const [trafficUnit, spareUnit] = [TRAFFIC_UNITS.get(stat), SPARE_UNITS.get(stat)];
+    if (trafficUnit && comparator.startsWith('<')) kbps = Math.min(kbps, value * trafficUnit);
+    if (spareUnit && comparator.startsWith('>') && capacityKbps > 0)
+      kbps = Math.min(kbps, capacityKbps - value * spareUnit);
+  }
+  return kbps < Number.POSITIVE_INFINITY ? Math.max(0, Math.round(kbps)) : null;
+}
+
 function compare(kind: Limit['kind'], threshold: Threshold, reading: Reading): Limit {
   const { stat: name, comparator, value: bound } = threshold;
   const limit = Number.isFinite(bound) ? bound : bound > 0 ? 'inf' : '-inf';
   const fixed = { kind, name, comparator, limit } as const;
+  if (typeof reading !== 'number' && 'value' in reading)
+    return { ...compare(kind, threshold, reading.value), note: reading.note };
   if (typeof reading !== 'number') return { ...fixed, value: null, margin: null, ...reading };
   const below = bound - reading;
   const margin =
@@ -89,11 +126,16 @@ function compare(kind: Limit['kind'], threshold: Threshold, reading: Reading): L
   return { ...fixed, value: reading, margin: Number.isFinite(margin) ? margin : null, result, note: null };
 }
 
-function readStatistic(stat: string, state: CacheState, { profile, statPolling }: LimitContext): Reading {
+function readStatistic(
+  stat: string,
+  state: CacheState,
+  { profile, statPolling, substitute }: LimitContext,
+): Reading {
   const { monitoredInterfaces, computedThresholds } = state.monitored;
   if (isTextualStat(stat)) return notChecked('this statistic is not a number');
   if (isBandwidthStat(stat) && monitoredInterfaces.length === 0)
     return notChecked('the cache has no monitored interface');
+  if (substitute && isComputedStat(stat)) return readSubstitute(stat, substitute);
   if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
   if (!isComputedStat(stat))
     return statPolling
@@ -110,6 +152,21 @@ function readStatistic(stat: string, state: CacheState, { profile, statPolling }
   });
 }
 
+function readSubstitute(stat: string, substitute: Substitute): Reading {
+  const { loadAverage, kbps, capacityKbps } = substitute.values;
+  const vitals = {
+    loadAverage: loadAverage ?? Number.NaN,
+    kbpsOut: kbps ?? Number.NaN,
+    maxKbps: capacityKbps || Number.NaN,
+  };
+  return measuredBy(substitute, computedStat(stat, { vitals, queryTimeMs: Number.NaN }) ?? null);
+}
+
+const measuredBy = ({ monitor }: Substitute, value: number | null): Reading =>
+  value === null || Number.isNaN(value)
+    ? unknown(`${monitor} reaches the cache, but does not report this value`)
+    : { value, note: `measured by ${monitor}` };
+
 function readPayload(stat: string, { polls }: CacheState, profile: Profile | null): Reading {
   const value = polls.rawValues?.get(stat);
   // A violation stays in force for a few failed polls.
@@ -120,8 +177,15 @@ function readPayload(stat: string, { polls }: CacheState, profile: Profile | nul
   return value ?? notChecked(`the payload has no number of this name${several}`);
 }
 
-function readInterface({ name, monitor }: NetworkInterface, state: CacheState): Reading {
+function readInterface(
+  networkInterface: NetworkInterface,
+  state: CacheState,
+  { substitute }: LimitContext,
+): Reading {
+  const { name, monitor } = networkInterface;
   if (!monitor) return notChecked('the interface is not monitored');
+  if (substitute)
+    return measuredBy(substitute, soleInterfaceKbps(networkInterface, state, substitute.values));
   if (!isPolledLocally(state)) return POLLED_ELSEWHERE;
   return fromVitals(
     state,

@@ -4,7 +4,7 @@ import type { PollerDetails } from '../../distributed/values/details-format.ts';
 import type { Poller } from '../../distributed/values/values-format.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { localStatusText } from '../cache-statuses.ts';
-import { shownValues } from '../cache-values.ts';
+import { shownValues, substituteOf } from '../cache-values.ts';
 import { marksOf } from '../protection-marks.ts';
 import type { Served } from '../served.ts';
 import { type FromPoller, measuredDetail, NOT_FORWARDED, peerVerdicts } from './caches.ts';
@@ -15,6 +15,7 @@ export const limitsOfCache = (served: Served, state: CacheState): readonly Limit
     profile: served.snapshot()?.monitoring.profiles.get(state.monitored.server.profile) ?? null,
     statPolling: served.settings().monitor.statPolling,
     outlier: marksOf(served, state).outlier,
+    substitute: substituteOf(served, state),
   });
 
 /** Returns the details of a cache that this monitor polls, for another monitor. */

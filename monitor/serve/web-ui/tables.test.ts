@@ -96,7 +96,7 @@ describe('the table of caches', () => {
       loadAverage: 0.3,
       kbps: 8000,
       capacityKbps: 10_000_000,
-      connections: 0,
+      connections: null,
       healthMs: 5,
       lastPollMs: T + 2000,
       reason: 'REPORTED - available',
@@ -109,6 +109,7 @@ describe('the table of caches', () => {
       isUnconfirmed: false,
       peerReason: null,
       familyFailure: null,
+      limitKbps: null,
     });
     assert.deepEqual(table.cachegroups, ['cg-1']);
   });

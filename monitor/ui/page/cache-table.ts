@@ -105,6 +105,7 @@ export class CacheTable {
       cache.loadAverage = cell(row, 'loadAverage');
       cache.kbps = cell(row, 'kbps');
       cache.capacityKbps = cell(row, 'capacityKbps');
+      cache.limitKbps = cell(row, 'limitKbps') ?? null;
       cache.connections = cell(row, 'connections');
       cache.healthMs = cell(row, 'healthMs');
       cache.lastPollMs = cell(row, 'lastPollMs');
@@ -139,7 +140,8 @@ export function newCache(name: string): Cache {
     loadAverage: null,
     kbps: null,
     capacityKbps: 0,
-    connections: 0,
+    limitKbps: null,
+    connections: null,
     healthMs: 0,
     lastPollMs: null,
     reason: '',

@@ -2,8 +2,8 @@
 import type { Cache, CachegroupSortKey, PageState } from '../types.ts';
 import { type Cachegroup, cachegroupsOf, knownCapacity, pickCachegroups } from './cachegroups.ts';
 import { conditionWords } from './caches-view.ts';
-import { hasFailed, levelOf, loadOf, survivalOf, tierOf, useOf } from './capacity.ts';
-import { partialText, survivalText, usePercent, useText } from './capacity-texts.ts';
+import { hasFailed, levelOf, loadOf, sendingOf, survivalOf, tierOf, useOf } from './capacity.ts';
+import { remarksOn, survivalText, usePercent, useText } from './capacity-texts.ts';
 import { byId, element, followRowLinks, meter, replaceChanged, setAttribute, setText } from './dom.ts';
 import { bitRate, count, plural } from './format.ts';
 import { cachegroupSortKeys, initialState, linkToFullest } from './page-state.ts';
@@ -98,9 +98,10 @@ function stateOf(cachegroup: Cachegroup) {
 }
 
 function rowOf(cachegroup: Cachegroup) {
-  const { name, caches, available, down, unmeasured, kbps, polledBy } = cachegroup;
+  const { name, caches, available, down, polledBy } = cachegroup;
   const { level, sign, word } = stateOf(cachegroup);
   const use = useOf(cachegroup);
+  const remarks = remarksOn(cachegroup);
   /** A phone has no column titles, so its cells have labels. */
   const label = (text: string) => element('span', { class: 'small-only' }, text);
   return element(
@@ -119,7 +120,7 @@ function rowOf(cachegroup: Cachegroup) {
       element('span', { class: 'use-text', 'data-level': down > 0 && 'bad' }, `${available} of ${caches}`),
       label(' up'),
     ),
-    element('td', { class: 'num c-kbps' }, bitRate(kbps)),
+    element('td', { class: 'num c-kbps' }, bitRate(sendingOf(cachegroup))),
     element('td', { class: 'num c-capacity' }, label('of '), bitRate(knownCapacity(cachegroup))),
     element(
       'td',
@@ -136,7 +137,7 @@ function rowOf(cachegroup: Cachegroup) {
         { class: 'use-text', 'data-level': survivalLevels[survivalOf(cachegroup).answer] },
         survivalText(cachegroup),
       ),
-      ...(unmeasured > 0 ? [element('span', { class: 'quiet' }, ` (${partialText(unmeasured)})`)] : []),
+      ...(remarks !== '' ? [element('span', { class: 'quiet' }, ` (${remarks})`)] : []),
     ),
     element('td', { class: 'c-poller' }, label('polled by '), polledBy || 'no group'),
   );

@@ -1,7 +1,7 @@
 /** The data behind the table of cachegroups. */
 import type { CachegroupSortKey, PageState } from '../types.ts';
 import type { Load, MeasuredCache } from './capacity.ts';
-import { hasFailed, loadsByCachegroup, NEARLY_FULL, survivalOf, useOf } from './capacity.ts';
+import { hasFailed, loadsByCachegroup, NEARLY_FULL, sendingOf, survivalOf, useOf } from './capacity.ts';
 import { wordsIn } from './format.ts';
 import { sortedBy } from './sorting.ts';
 
@@ -35,7 +35,7 @@ const sortValues: Record<CachegroupSortKey, (cachegroup: Cachegroup) => string |
   condition: worstFirst,
   name: ({ name }) => name,
   caches: ({ available, caches }) => available / caches,
-  kbps: ({ kbps }) => kbps,
+  kbps: sendingOf,
   capacity: knownCapacity,
   use: useOf,
   survival: (load) => {

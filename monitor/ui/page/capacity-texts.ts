@@ -1,14 +1,18 @@
 /** Describes how full the CDN and its cachegroups are. */
 import type { Overview } from '../types.ts';
-import { FULL, type Load, levelOfUse, NEARLY_FULL, survivalOf, type UseLevel, useOf } from './capacity.ts';
+import {
+  type CdnLoad,
+  type Load,
+  levelOfUse,
+  sendingOf,
+  survivalOf,
+  type UseLevel,
+  useOf,
+} from './capacity.ts';
 import { bitRate, count, percent, plural } from './format.ts';
+import { NameSet, shownText } from './names.ts';
 
-/** Never rounds up to a threshold: 79.6 % is not nearly full yet. */
-export function usePercent(use: number | null) {
-  if (use === null) return percent(null);
-  const next = [NEARLY_FULL, FULL].find((threshold) => use < threshold);
-  return percent(next === undefined ? use : Math.min(use, next - 0.01));
-}
+export const usePercent = percent;
 
 /** `95 % of 30.0 Gbps used`, or the reason why the use is unknown. */
 export function useText(load: Pick<Load, 'available' | 'demandKbps' | 'usableKbps' | 'unmeasured'>) {
@@ -21,12 +25,32 @@ export function useText(load: Pick<Load, 'available' | 'demandKbps' | 'usableKbp
 
 export const partialText = (unmeasured: number) => `partial: ${plural(unmeasured, 'cache')} not measured`;
 
+/** Returns the remarks on a cachegroup's figures, or an empty string. */
+export function remarksOn(load: Load) {
+  const restKbps = Math.round((load.kbps ?? 0) - (sendingOf(load) ?? 0));
+  const source = load.unmeasured > 0 ? 'not counted' : 'out of service';
+  return [
+    load.unmeasured > 0 && partialText(load.unmeasured),
+    restKbps > 0 && `plus ${bitRate(restKbps)} ${source}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+/** Introduces the list of cachegroups that are at least nearly full. */
+export function fullHeading(cachegroups: CdnLoad['full']['first']) {
+  const exhausted = cachegroups.filter(({ use }) => use >= 1).length;
+  const amount = exhausted === 0 ? 'Little' : exhausted < cachegroups.length ? 'Little or no' : 'No';
+  return `${amount} capacity is left: `;
+}
+
 /** Answers "would it survive the loss of its largest cache?". */
 export function survivalText(load: Load) {
-  const { answer, use } = survivalOf(load);
+  const { answer, use, limit = 1 } = survivalOf(load);
   if (answer === 'unknown') return 'Unknown';
   if (use === null) return load.available === 0 ? 'No: none up' : 'No: only 1 up';
-  return `${{ yes: 'Yes', barely: 'Barely', no: 'No' }[answer]}: ${usePercent(use)}`;
+  const why = answer !== 'yes' && use <= 1 && limit < 1 ? `, limit ${percent(limit)}` : '';
+  return `${{ yes: 'Yes', barely: 'Barely', no: 'No' }[answer]}: ${usePercent(use)}${why}`;
 }
 
 interface CapacityTile {
@@ -38,21 +62,32 @@ interface CapacityTile {
   readonly problem: string;
 }
 
-export function capacityTile({ usage, caches }: Pick<Overview, 'usage' | 'caches'>): CapacityTile {
+const MAX_NAME_LENGTH = 20;
+
+/** @param cachegroups a long name keeps the words in which it differs from these */
+export function capacityTile(
+  { usage, caches }: Pick<Overview, 'usage' | 'caches'>,
+  cachegroups?: NameSet,
+): CapacityTile {
   const without = (level: UseLevel, problem: string) => ({ level, use: null, total: '', problem });
   if (caches.available === 0) return without('bad', 'no cache available');
   if (usage === undefined) return without('unknown', 'use unknown');
   if (usage.hasNoEdge) return without('bad', 'no edge available');
   const { full, failed, unmeasured } = usage;
   const use = useOf(usage);
-  const total = use === null ? 'use unknown' : `${usePercent(use)} of ${bitRate(usage.usableKbps)}`;
+  // The tile's figure is all traffic, including that of caches which the use leaves out.
+  const counted = bitRate(usage.demandKbps);
+  const part = counted === bitRate(usage.kbps) ? '' : ` (${counted})`;
+  const total = use === null ? 'use unknown' : `${usePercent(use)}${part} of ${bitRate(usage.usableKbps)}`;
   const [fullest] = full.first;
   const level =
     failed.count > 0 ? 'bad' : levelOfUse(use && Math.max(use, fullest?.use ?? 0), unmeasured > 0);
   const more = (all: number) => (all > 1 ? ` and ${count(all - 1)} more` : '');
+  const names = cachegroups ?? new NameSet([...full.first.map(({ name }) => name), ...failed.first]);
+  const shortName = (name = '') => shownText(names.shorten(name, ({ length }) => length <= MAX_NAME_LENGTH));
   const problems = [
-    fullest !== undefined && `${usePercent(fullest.use)} in ${fullest.name}${more(full.count)}`,
-    failed.count > 0 && `none up in ${failed.first[0]}${more(failed.count)}`,
+    fullest !== undefined && `${usePercent(fullest.use)} in ${shortName(fullest.name)}${more(full.count)}`,
+    failed.count > 0 && `none up in ${shortName(failed.first[0])}${more(failed.count)}`,
     unmeasured > 0 && partialText(unmeasured),
   ];
   return { level, use, total, problem: problems.find((problem) => problem !== false) ?? '' };

@@ -8,7 +8,8 @@ import type { Cache } from '../cache-types.ts';
 export const NEARLY_FULL = 0.8;
 export const FULL = 0.9;
 
-export type MeasuredCache = Pick<Cache, 'cachegroup' | 'type' | 'condition' | 'kbps' | 'capacityKbps'>;
+export type MeasuredCache = Pick<Cache, 'cachegroup' | 'type' | 'condition' | 'kbps' | 'capacityKbps'> &
+  Partial<Pick<Cache, 'limitKbps'>>;
 
 export interface Load {
   caches: number;
@@ -25,12 +26,16 @@ export interface Load {
   usableKbps: number;
   /** The capacity of the largest of them. */
   largestKbps: number;
+  /** The traffic that these caches can send before their limits take them down, and the most that one can. */
+  limitKbps: number;
+  largestLimitKbps: number;
 }
 
 export function loadOf(caches: readonly MeasuredCache[]): Load {
   const counts = { caches: caches.length, available: 0, down: 0, waiting: 0, unmeasured: 0 };
-  const load: Load = { ...counts, kbps: null, demandKbps: 0, usableKbps: 0, largestKbps: 0 };
-  for (const { condition, kbps, capacityKbps } of caches) {
+  const sums = { demandKbps: 0, usableKbps: 0, largestKbps: 0, limitKbps: 0, largestLimitKbps: 0 };
+  const load: Load = { ...counts, ...sums, kbps: null };
+  for (const { condition, kbps, capacityKbps, limitKbps } of caches) {
     if (kbps !== null) load.kbps = (load.kbps ?? 0) + kbps;
     if (condition === 'out') continue;
     load[condition]++;
@@ -42,6 +47,9 @@ export function loadOf(caches: readonly MeasuredCache[]): Load {
     if (condition !== 'available') continue;
     load.usableKbps += capacityKbps;
     load.largestKbps = Math.max(load.largestKbps, capacityKbps);
+    const mostKbps = Math.min(capacityKbps, limitKbps ?? capacityKbps);
+    load.limitKbps += mostKbps;
+    load.largestLimitKbps = Math.max(load.largestLimitKbps, mostKbps);
   }
   return load;
 }
@@ -60,6 +68,9 @@ export const tierOf = (caches: readonly MeasuredCache[], tier: 'EDGE' | 'MID') =
 export const useOf = ({ demandKbps, usableKbps }: Pick<Load, 'demandKbps' | 'usableKbps'>) =>
   usableKbps > 0 ? demandKbps / usableKbps : null;
 
+/** Returns the traffic to show beside the use, so that the figures add up. */
+export const sendingOf = (load: Load) => (useOf(load) === null ? load.kbps : load.demandKbps);
+
 /** Returns true if failures have left no cache. Taking all caches out of service is not a failure. */
 export const hasFailed = ({ available, waiting, down }: Load) => available + waiting === 0 && down > 0;
 
@@ -75,18 +86,22 @@ export const levelOf = (load: Load): UseLevel =>
   hasFailed(load) ? 'bad' : levelOfUse(useOf(load), load.unmeasured > 0);
 
 export interface Survival {
-  /** `barely` means that the other caches would be full, but not overloaded. */
+  /** `barely` means that the other caches would be within a tenth of their link speed or their limits. */
   readonly answer: 'yes' | 'barely' | 'no' | 'unknown';
   /** The use that would result, or null if it is unknown or no cache would be left. */
   readonly use: number | null;
+  /** The use at which limits would take the other caches down, or 1 without limits. */
+  readonly limit?: number;
 }
 
 /** Returns whether the other caches could carry the traffic if the largest available one failed. */
 export function survivalOf(load: Load): Survival {
   if (load.available + load.waiting < 2) return { answer: 'no', use: null };
-  const use = useOf({ ...load, usableKbps: load.usableKbps - load.largestKbps });
+  const usableKbps = load.usableKbps - load.largestKbps;
+  const use = useOf({ ...load, usableKbps });
   if (use === null || load.unmeasured > 0) return { answer: 'unknown', use: null };
-  return { answer: use > 1 ? 'no' : use >= FULL ? 'barely' : 'yes', use };
+  const limit = (load.limitKbps - load.largestLimitKbps) / usableKbps;
+  return { answer: use > limit ? 'no' : use >= FULL * limit ? 'barely' : 'yes', use, limit };
 }
 
 const MAX_NAMED = 5;

@@ -1,6 +1,7 @@
 /** Formats numbers and times for display. */
 
 import type { Since } from '../types.ts';
+import { FULL, NEARLY_FULL } from './capacity.ts';
 
 /** Formats a bit rate with three digits and a unit. */
 export function bitRate(kbps: number | null) {
@@ -48,9 +49,11 @@ export const wordsIn = (text: string) => text.toLowerCase().split(/\s+/).filter(
 export const shareOf = (value: number | null, capacity: number) =>
   value === null || capacity <= 0 ? null : Math.min(1, Math.max(0, value / capacity));
 
+/** Never rounds up to a threshold of use: 79.6 % is not nearly full yet. */
 export function percent(share: number | null) {
   if (share === null) return '–';
-  const value = share * 100;
+  const next = [NEARLY_FULL, FULL].find((threshold) => share < threshold);
+  const value = (next === undefined ? share : Math.min(share, next - 0.01)) * 100;
   return `${value > 0 && value < 10 ? value.toFixed(1) : value.toFixed(0)} %`;
 }
 

@@ -21,6 +21,10 @@ export class ValueMonitors {
     string,
     (...request: [...Parameters<RequestListener>, pass: () => void]) => void
   >();
+  /** The values that the checks of `MONITOR CACHE` measure. */
+  readonly checks = new Map<string, CacheValues>();
+  /** The caches from which no monitor gets an answer. */
+  readonly dead = new Set<CacheName>();
   readonly warnings: string[] = [];
   readonly #monitors = new Map<
     string,
@@ -89,6 +93,11 @@ export class ValueMonitors {
     const exchange = new ValuesExchange({
       ...{ self, userAgent: self, isDeveloperMonitor: false, now: () => this.nowMs },
       states: { sorted: [...states.values()], get: (cache) => states.get(cache) },
+      checksOf: (cache) => {
+        const values = this.checks.get(`${self} ${cache}`);
+        return values === undefined ? null : stateOf(cache, values).polls;
+      },
+      isAnswering: (cache) => !this.dead.has(cache),
       log: { warning: (message) => void this.warnings.push(message) },
     });
     const app = createDataApp({
