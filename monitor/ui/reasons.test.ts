@@ -125,7 +125,7 @@ describe('an incident', () => {
       { name: 'london', own: true },
       { name: 'tokyo', site: true },
     ];
-    const document = { groups, site: { name: 'london' } } as MonitorGroups;
+    const document = { groups, site: { name: 'london' } } as unknown as MonitorGroups;
     const where = (name: string) =>
       incidentTexts(asIncident(change({ subject: 'group', name })), (group) => isSite(document, group)).where;
     assert.deepEqual(['london', 'tokyo', 'emea'].map(where), ['site', 'site', 'group']);
