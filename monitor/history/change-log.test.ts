@@ -134,9 +134,9 @@ describe('causes', () => {
     ...change(name, 'applied', timeMs, '2 changes'),
     ...{ subject: 'snapshot', cachegroup: null, details: ['loadavg: 25 to 0.1'] },
   });
-  const log = logOf(snapshot('first', 1), snapshot('second', 2), change('a', 'down', 2));
+  const log = logOf(snapshot('first', 1), snapshot('second', 50), change('a', 'down', 2));
 
-  it('are incidents of their own, and come before what they cause', () =>
+  it('are incidents of their own, and come before what they cause, even if that poll ended earlier', () =>
     assert.deepEqual(
       incidents(log).incidents.map(({ first }) => first.map(({ name }) => name)),
       [['a'], ['second'], ['first']],

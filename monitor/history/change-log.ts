@@ -43,6 +43,9 @@ export const MAX_DISPUTES_PER_CACHE = 2;
 const INCIDENT_GAP_MS = { anyCause: 1500, sameCause: 10_000 };
 const MAX_INCIDENT_MS = 60_000;
 
+/** The longest time from the end of a poll to its verdict. */
+const MAX_QUEUED_MS = 10_000;
+
 interface OpenIncident {
   readonly id: string;
   readonly firstMs: number;
@@ -72,8 +75,11 @@ export class ChangeLog {
   /** The newest incident of each kind, for each subject. Disputes are apart from its other changes. */
   readonly #open = new Map<string, Map<ChangeKind, OpenIncident>>();
   #revision = 0;
+  /** The time at which this monitor last applied a snapshot. */
+  #appliedMs = 0;
 
-  add(change: NewChange): void {
+  add(given: NewChange): void {
+    const change = this.#afterSnapshot(given);
     const { timeMs, subject, name, cachegroup, kind, details } = change;
     const list = listOf(change);
     if (list === 'causes' && this.#isInherited(change)) return;
@@ -183,6 +189,14 @@ export class ChangeLog {
     });
     this.#lists[list] = kept.slice(excess);
     this.#forgetOmitted();
+  }
+
+  /** A poll that ended just before a snapshot may be judged by it. The change must not precede its cause. */
+  #afterSnapshot(change: NewChange): NewChange {
+    if (change.kind === 'applied') this.#appliedMs = change.timeMs;
+    const earlyMs = this.#appliedMs - change.timeMs;
+    const isEarly = change.subject === 'cache' && earlyMs > 0 && earlyMs <= MAX_QUEUED_MS;
+    return isEarly ? { ...change, timeMs: this.#appliedMs } : change;
   }
 
   /** The history of another monitor may bring a cause before this one learns of it. */
