@@ -50,7 +50,7 @@ test("a monitor behind a proxy shows another group's caches", {
       const row = `#caches-grid .rows .row:not([hidden]) >> nth=${at} >>`;
       await shows(page, `${row} .c-kbps`, /^9\d\.\d Gbps/);
       // Narrow screens hide some columns.
-      const cells = { load: /^7\.50$/, use: /^9\d(\.\d)? %/, conns: /^\d/, poll: /\d ms/ };
+      const cells = { load: /^7\.50$/, use: /^9\d(\.\d)? %/, conns: /^–$/, poll: /\d ms/ };
       for (const [column, hasText] of Object.entries(cells))
         await page.locator(`${row} .c-${column}`, { hasText }).waitFor({ state: 'attached' });
     }
