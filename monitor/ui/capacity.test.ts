@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { cachegroupsOf, pickCachegroups } from './page/cachegroups.ts';
 import { cdnLoadOf, FULL, loadOf, type MeasuredCache, NEARLY_FULL, sendingOf } from './page/capacity.ts';
-import { capacityTile, fullHeading, remarksOn, survivalText, useText } from './page/capacity-texts.ts';
+import { capacityTile, remarksOn, survivalText, useText } from './page/capacity-texts.ts';
 import { percent } from './page/format.ts';
 import { initialState } from './page/page-state.ts';
 
@@ -126,13 +126,6 @@ it("a cachegroup's traffic is the one that its use counts, and the rest is a rem
   const shown = (...caches: MeasuredCache[]) => [sendingOf(loadOf(caches)), remarksOn(loadOf(caches))];
   assert.deepEqual(shown(cache(2), cache(0.8, out)), [2 * GBPS, 'plus 800 Mbps out of service']);
   assert.deepEqual(shown(cache(2, { capacityKbps: 0 })), [2 * GBPS, 'partial: 1 cache not measured']);
-});
-
-it('no capacity is left from 100 %', () => {
-  assert.deepEqual(
-    [[0.99], [1.9, 0.8], [1.9]].map((uses) => fullHeading(uses.map((use) => ({ name: 'london', use })))),
-    ['Little', 'Little or no', 'No'].map((amount) => `${amount} capacity is left: `),
-  );
 });
 
 describe('the table of cachegroups', () => {

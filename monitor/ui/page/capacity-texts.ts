@@ -1,14 +1,6 @@
 /** Describes how full the CDN and its cachegroups are. */
 import type { Overview } from '../types.ts';
-import {
-  type CdnLoad,
-  type Load,
-  levelOfUse,
-  sendingOf,
-  survivalOf,
-  type UseLevel,
-  useOf,
-} from './capacity.ts';
+import { type Load, levelOfUse, sendingOf, survivalOf, type UseLevel, useOf } from './capacity.ts';
 import { bitRate, count, percent, plural } from './format.ts';
 import { NameSet, shownText } from './names.ts';
 
@@ -35,13 +27,6 @@ export function remarksOn(load: Load) {
   ]
     .filter(Boolean)
     .join('; ');
-}
-
-/** Introduces the list of cachegroups that are at least nearly full. */
-export function fullHeading(cachegroups: CdnLoad['full']['first']) {
-  const exhausted = cachegroups.filter(({ use }) => use >= 1).length;
-  const amount = exhausted === 0 ? 'Little' : exhausted < cachegroups.length ? 'Little or no' : 'No';
-  return `${amount} capacity is left: `;
 }
 
 /** Answers "would it survive the loss of its largest cache?". */
