@@ -188,7 +188,7 @@ const overviewReader = new Reader<Overview>({
   hiddenMs: HIDDEN_MS,
   failures,
   show: (overview) => {
-    summary.show(overview);
+    summary.show(overview, caches.table.names.cachegroups);
     setAlertmanager(overview);
     signs.update({ overview });
     // State ages grow even if no table changes.

@@ -120,7 +120,7 @@ describe('the limits of a cache', () => {
     recordError(states, name, T + 4000, 'gone');
     assert.deepEqual(results(), ['unknown: the last poll failed']);
     states.setPolledElsewhere(new Set([name]));
-    assert.deepEqual(results(), ['unknown: another monitor polls the cache']);
+    assert.deepEqual(results(), ['unknown: this monitor does not poll the cache']);
   });
 
   for (const status of ['ADMIN_DOWN', 'ONLINE', 'OFFLINE'])

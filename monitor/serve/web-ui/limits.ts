@@ -53,7 +53,7 @@ type Reading =
 const unknown = (note: string): Reading => ({ result: 'unknown', note });
 const notChecked = (note: string): Reading => ({ result: 'not-checked', note });
 
-const POLLED_ELSEWHERE = unknown('another monitor polls the cache');
+const POLLED_ELSEWHERE = unknown('this monitor does not poll the cache');
 
 /** Returns the thresholds of the cache's profile, the `maxBandwidth` of its interfaces, and its limit on 5xx. */
 export function limitsOf(state: CacheState, context: LimitContext): readonly Limit[] {

@@ -6,6 +6,7 @@ import { byId, element, replaceChanged, setAttribute, setMeter, setText } from '
 import { bitRate, count, duration, moment, plural } from './format.ts';
 import { healthOf, lostPeersOf, peersOf, stateOf, webUiUrl } from './groups.ts';
 import { monitorNow, setMonitorClock } from './monitor-api.ts';
+import type { NameSet } from './names.ts';
 import { linkToFullest } from './page-state.ts';
 import { withPeriod } from './reasons.ts';
 import { lostSitesOf, siteProblems } from './sites.ts';
@@ -19,7 +20,7 @@ export class Summary {
   #groups: MonitorGroups | null = null;
   #services: { count: number; available: number; down: number } | null = null;
 
-  show(overview: Overview) {
+  show(overview: Overview, cachegroups: NameSet) {
     const { caches, protection, snapshot, nowMs, unconfirmed = 0 } = overview;
     this.#overview = overview;
     // Nothing is known without a snapshot, and zeros would look like a healthy CDN.
@@ -60,7 +61,7 @@ export class Summary {
     setText(byId('snapshot-state'), text);
     setAttribute(byId('tile-snapshot'), 'title', title);
     setAttribute(byId('tile-snapshot'), 'data-level', level);
-    this.#drawCapacity(overview);
+    this.#drawCapacity(overview, cachegroups);
     this.#showNotices(overview);
     this.#drawServices();
     this.#drawAgreement();
@@ -79,9 +80,9 @@ export class Summary {
     setAttribute(byId(id), 'data-level', shown);
   }
 
-  #drawCapacity(overview: Overview) {
+  #drawCapacity(overview: Overview, cachegroups: NameSet) {
     const { usage, snapshot } = overview;
-    const { level, use, total, problem } = capacityTile(overview);
+    const { level, use, total, problem } = capacityTile(overview, cachegroups);
     const unmeasured = usage?.unmeasured ?? 0;
     setText(byId('bandwidth-name'), unmeasured > 0 ? 'Sending (partial)' : 'Sending');
     setText(byId('bandwidth'), bitRate(snapshot === null ? null : (usage?.kbps ?? overview.bandwidthKbps)));
