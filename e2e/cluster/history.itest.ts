@@ -75,7 +75,7 @@ test('a rolling restart of all monitors loses no incident', { skip: missing ?? f
     assert.deepEqual(
       failed.map((cache) => `${cache} ${kindsOf(changes, cache)}`),
       failed.map((cache) => `${cache} down,up`),
-      pod,
+      `${pod}: ${JSON.stringify(changes.slice(0, 30))}`,
     );
     const since = await sinceOf(pod);
     assert.ok(sinces.some(({ timeMs }) => timeMs === since.timeMs) && !since.isLonger, pod);

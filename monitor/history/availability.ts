@@ -30,7 +30,7 @@ export interface Availability {
   readonly watchedMs: number;
 }
 
-/** All caches in the hour that starts at `timeMs`, in 12 bytes each. Traffic and load are the peaks. */
+/** All caches in the hour that starts at `timeMs`, in 10 bytes each. Traffic and load are the peaks. */
 export interface Hour extends CacheColumns {
   readonly upSeconds: Uint16Array;
   readonly downSeconds: Uint16Array;
@@ -182,7 +182,7 @@ export class CacheHours {
     const names = sharedNames([...this.#tallies.keys()].sort(), this.#past.at(-1)?.names);
     const column = (): Uint16Array => new Uint16Array(names.length);
     const counts = { upSeconds: column(), downSeconds: column(), outages: column() };
-    const hour = { timeMs, names, ...counts, kbps: new Float32Array(names.length), loads: column() };
+    const hour = { timeMs, names, ...counts, kbps: column(), loads: column() };
     names.forEach((name, at) => {
       const tally = this.#tallies.get(name) ?? NOTHING;
       hour.upSeconds[at] = Math.round(tally.upMs / 1000);

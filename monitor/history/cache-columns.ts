@@ -16,25 +16,27 @@ export interface CacheColumns {
   readonly timeMs: number;
   /** Sorted. Neighbours share this list as long as the set of caches stays the same. */
   readonly names: readonly string[];
-  readonly kbps: Float32Array;
+  /** Traffic to three significant digits: 1,000 times the exponent, plus the digits. */
+  readonly kbps: Uint16Array;
   /** Load averages, in hundredths. */
   readonly loads: Uint16Array;
 }
 
-const NO_LOAD = 0xffff;
+const UNKNOWN = 0xffff;
 
 export function setValues({ kbps, loads }: CacheColumns, at: number, values: CacheValues): void {
-  const { loadAverage } = values;
-  kbps[at] = values.kbps ?? Number.NaN;
-  loads[at] =
-    loadAverage === null ? NO_LOAD : Math.max(0, Math.min(NO_LOAD - 1, Math.round(loadAverage * 100)));
+  const clamped = (code: number): number => Math.max(0, Math.min(UNKNOWN - 1, Math.round(code)));
+  let [digits, exponent] = [values.kbps ?? 0, 0];
+  for (; digits >= 999.5 && exponent < 60; exponent++) digits /= 10;
+  kbps[at] = values.kbps === null ? UNKNOWN : clamped(1000 * exponent + digits);
+  loads[at] = values.loadAverage === null ? UNKNOWN : clamped(100 * values.loadAverage);
 }
 
 export function valuesAt({ kbps, loads }: CacheColumns, at: number): CacheValues {
-  const [sent = Number.NaN, load = NO_LOAD] = [kbps[at], loads[at]];
+  const [sent = UNKNOWN, load = UNKNOWN] = [kbps[at], loads[at]];
   return {
-    kbps: Number.isFinite(sent) ? Math.round(sent) : null,
-    loadAverage: load === NO_LOAD ? null : load / 100,
+    kbps: sent === UNKNOWN ? null : (sent % 1000) * 10 ** Math.floor(sent / 1000),
+    loadAverage: load === UNKNOWN ? null : load / 100,
   };
 }
 

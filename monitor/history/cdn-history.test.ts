@@ -167,6 +167,15 @@ describe('trends', () => {
     );
   });
 
+  it("keep three digits of a cache's traffic", () => {
+    const { trends, sample } = sampled();
+    for (const [at, kbps] of [0, 999, 999.6, 12_345, 99_960_000].entries()) sample(10 + at, kbps);
+    assert.deepEqual(
+      trends.ofCache(EDGE).map(({ kbps }) => kbps),
+      [0, 999, 1000, 12_300, 100_000_000],
+    );
+  });
+
   it('have fewer points for each cache in a larger CDN', () => {
     assert.deepEqual(
       [0, 10_000, 10_001, 50_000].map((caches) => cacheStepMs(caches) / 60_000),

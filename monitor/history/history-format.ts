@@ -193,12 +193,11 @@ export class HistoryReader {
   }
 
   #hour(fields: Readonly<Record<string, unknown>>): Hour {
-    const [upSeconds, downSeconds] = [fields['upSeconds'], fields['downSeconds']];
     return {
       ...this.#columns(fields),
-      upSeconds: new Uint16Array(this.#bytes(upSeconds, 2)),
-      downSeconds: new Uint16Array(this.#bytes(downSeconds, 2)),
-      outages: new Uint16Array(this.#bytes(fields['outages'], 2)),
+      upSeconds: this.#column(fields['upSeconds']),
+      downSeconds: this.#column(fields['downSeconds']),
+      outages: this.#column(fields['outages']),
     };
   }
 
@@ -210,9 +209,13 @@ export class HistoryReader {
     return {
       timeMs: number(timeMs),
       names: this.#names,
-      kbps: new Float32Array(this.#bytes(kbps, 4)),
-      loads: new Uint16Array(this.#bytes(loads, 2)),
+      kbps: this.#column(kbps),
+      loads: this.#column(loads),
     };
+  }
+
+  #column(value: unknown): Uint16Array {
+    return new Uint16Array(this.#bytes(value, 2));
   }
 
   #bytes(value: unknown, perCache: number): ArrayBuffer {

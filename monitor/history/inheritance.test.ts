@@ -263,8 +263,8 @@ describe('the format', () => {
       `{"cacheChanges":[[${START_MS + 9000},"cache","edge-1","cg-1","up","fine","a-2","first"]]}`,
       `{"points":[[${START_MS},1,3,2,6,5,4]]}`,
       '{"names":["edge-1"]}',
-      `{"hour":{"timeMs":${START_MS},"upSeconds":"WgA=","downSeconds":"CgA=","outages":"AwA=","kbps":"AAD6RA==","loads":"lgA="}}`,
-      `{"sample":{"timeMs":${START_MS},"states":"Ag==","kbps":"AAD6RA==","loads":"lgA="}}`,
+      `{"hour":{"timeMs":${START_MS},"upSeconds":"WgA=","downSeconds":"CgA=","outages":"AwA=","kbps":"sAQ=","loads":"lgA="}}`,
+      `{"sample":{"timeMs":${START_MS},"states":"Ag==","kbps":"sAQ=","loads":"lgA="}}`,
       END,
     ]);
     const { log, trends } = tm.history;

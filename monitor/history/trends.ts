@@ -23,7 +23,7 @@ const HOURS: Scale = { spanMs: TREND_SPAN_MS, stepMs: CDN_STEP_MS };
 const WEEK: Scale = { spanMs: WEEK_MS, stepMs: WEEK_STEP_MS };
 
 /**
- * Returns the interval between per-cache points (7 bytes each). It grows with the CDN to stay within 13 MB.
+ * Returns the interval between per-cache points (5 bytes each). It grows with the CDN to stay within 9 MB.
  */
 export const cacheStepMs = (caches: number): number => 120_000 * Math.max(1, Math.ceil(caches / 10_000));
 
@@ -104,7 +104,7 @@ export class Trends implements TrendData {
     const previous = this.samples.at(-1);
     const { length } = caches;
     const names = caches.map(({ monitored }) => monitored.name);
-    const [states, kbps, loads] = [new Uint8Array(length), new Float32Array(length), new Uint16Array(length)];
+    const [states, kbps, loads] = [new Uint8Array(length), new Uint16Array(length), new Uint16Array(length)];
     const sample = { timeMs, names: sharedNames(names, previous?.names), states, kbps, loads };
     caches.forEach((cache, at) => {
       states[at] = stateSince(cache, previous?.timeMs ?? timeMs);
