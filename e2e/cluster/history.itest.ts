@@ -72,11 +72,9 @@ test('a rolling restart of all monitors loses no incident', { skip: missing ?? f
   await untilAll('the first outage', async (pod) => kindsOf(await changesOf(pod), first as CacheName) !== '');
   for (const pod of readyPods()) {
     const changes = await changesOf(pod);
-    assert.deepEqual(
-      failed.map((cache) => `${cache} ${kindsOf(changes, cache)}`),
-      failed.map((cache) => `${cache} down,up`),
-      `${pod}: ${JSON.stringify(changes.slice(0, 30))}`,
-    );
+    // A verdict may change twice more while a new monitor gets the first answers of the others.
+    for (const cache of failed)
+      assert.match(kindsOf(changes, cache), /^down,up(,down,up)?$/, `${cache} on ${pod}`);
     const since = await sinceOf(pod);
     assert.ok(sinces.some(({ timeMs }) => timeMs === since.timeMs) && !since.isLonger, pod);
     assert.equal((await read(pod, `/api/cache-history?cache=${first}`)).availability.week.outages, 1, pod);

@@ -43,6 +43,13 @@ export interface Caches {
   get(name: CacheName): CombinedCache | undefined;
 }
 
+/** A monitor may miss a short outage in its first seconds, and two monitors see a change some time apart. */
+const UNSURE_MS = 3000;
+const LAG_MS = 2000;
+
+/** Another monitor's history fills a gap only if it reaches this far beyond it. */
+export const OVERLAP_MS = UNSURE_MS + LAG_MS;
+
 const UNWATCHED = 'it changed while no monitor was watching';
 
 /** The history of the CDN in the last week. Each part bounds its own memory. */
@@ -211,11 +218,14 @@ export class CdnHistory {
     const other = new WatchedTime(data.watched);
     this.trends.inherit(data, nowMs);
     yield* this.hours.inherit(data.hours, nowMs);
-    yield* this.log.inherit(data, { own: this.watched, other });
+    const { resumedMs } = this.watched;
+    const isUnsure = (timeMs: number): boolean =>
+      timeMs >= resumedMs && timeMs < Math.min(resumedMs + UNSURE_MS, nowMs - LAG_MS);
+    yield* this.log.inherit(data, { own: this.watched, other, isUnsure });
     this.watched.add(data.watched, nowMs);
     const untilMs = Math.min(other.lastMs, nowMs);
     this.#inherited.add(data.states, untilMs);
-    for (const cache of caches.sorted) yield this.#logCurrentState(cache);
+    for (const cache of caches.sorted) yield this.#logCurrentState(cache, nowMs);
     for (const { subject, name, isAvailable } of data.states) {
       const own = subject === 'service' ? this.#services.get(deliveryServiceId(name)) : undefined;
       if (own === undefined || own.isAvailable === isAvailable || !own.since.isLonger) continue;
@@ -246,11 +256,12 @@ export class CdnHistory {
   }
 
   /** Adds a change if the inherited ones end in another state. */
-  #logCurrentState(cache: CombinedCache): void {
+  #logCurrentState(cache: CombinedCache, nowMs: number): void {
     const { name, server } = cache.monitored;
     const kind = this.#notUp.get(name) ?? 'up';
     const last = this.log.ofCache(name).findLast((change) => !isDispute(change.kind));
-    if (cache.since === null) return;
+    // This monitor may be about to see the same change.
+    if (cache.since === null || (last?.seenBy !== undefined && last.timeMs > nowMs - LAG_MS)) return;
     if (last === undefined ? kind === 'up' || kind === 'out' : kind === stateOf(last)) return;
     const timeMs = Math.max(cache.since.timeMs, (last?.timeMs ?? 0) + 1);
     const isUnseen = cache.since.isLonger && !this.watched.includes(cache.since.timeMs - 1);

@@ -82,8 +82,8 @@ export class ChangeLog {
     const change = this.#afterSnapshot(given);
     const { timeMs, subject, name, cachegroup, kind, details } = change;
     const list = listOf(change);
-    if (list === 'causes' && this.#isInherited(change)) return;
     const own = subject === 'cache' ? this.ofCache(name) : NONE;
+    if (isInherited(change, list === 'causes' ? this.causes : own)) return;
     const reason = storedReason(change.reason, own);
     const incident = this.#incidentOf(change, groupingKey({ kind, reason }, own));
     const plain = { timeMs, subject, name, cachegroup, kind, reason, incident };
@@ -199,14 +199,6 @@ export class ChangeLog {
     return isEarly ? { ...change, timeMs: this.#appliedMs } : change;
   }
 
-  /** The history of another monitor may bring a cause before this one learns of it. */
-  #isInherited(change: NewChange): boolean {
-    const last = this.causes.findLast(
-      ({ subject, name }) => subject === change.subject && name === change.name,
-    );
-    return last?.seenBy !== undefined && repeats(last, change);
-  }
-
   #forgetOmitted(): void {
     if (this.#omitted.size > 0)
       keepOnly(this.#omitted, new Set(this.changes.map(({ incident }) => incident)));
@@ -251,6 +243,15 @@ function storedReason(reason: string, earlier: readonly Change[]): string {
   const known = earlier.find((change) => change.reason === short)?.reason;
   // A substring keeps the whole original in memory unless it is copied.
   return known ?? (short === reason ? reason : Buffer.from(short).toString());
+}
+
+/** The history of another monitor may bring a change before this one sees it. */
+function isInherited(change: NewChange, earlier: readonly Change[]): boolean {
+  const last = earlier.findLast(
+    ({ subject, name, kind }) =>
+      subject === change.subject && name === change.name && isDispute(kind) === isDispute(change.kind),
+  );
+  return last?.seenBy !== undefined && repeats(last, change);
 }
 
 /** Returns the latest changes and disputes of a cache's list. */

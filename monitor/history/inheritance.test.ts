@@ -53,6 +53,15 @@ describe('a starting monitor', () => {
     }
   });
 
+  it('has a change once that it sees only after inheriting it', () => {
+    const [old, tm] = [veteran(), started(300, 'up')];
+    old.sees(300.9, 'down');
+    tm.inherit(old.lines());
+    tm.sees(301.5, 'down');
+    tm.sees(310, 'up');
+    assert.deepEqual(tm.changes().slice(2), ['300.9 down', '310 up']);
+  });
+
   it('drops its own verdicts that routers never got', () => {
     const [old, tm] = [veteran(), watcher('new')];
     tm.sees(300, 'down');

@@ -5,6 +5,8 @@ import type { WatchedTime } from './watched-time.ts';
 export interface Watchers {
   readonly own: Pick<WatchedTime, 'includes'>;
   readonly other: Pick<WatchedTime, 'includes'>;
+  /** Returns true for a time at which this monitor had only just begun to watch, and may have missed a change. */
+  readonly isUnsure: (timeMs: number) => boolean;
 }
 
 /** Two monitors record the same start of a process within this time. */
@@ -23,7 +25,8 @@ export function mergeChanges(own: readonly Change[], other: readonly Change[], w
     (change) =>
       !isVerdict(change) || watched.own.includes(change.timeMs) || !watched.other.includes(change.timeMs),
   );
-  const isUnwatched = ({ timeMs }: Change): boolean => !watched.own.includes(timeMs);
+  const isUnwatched = ({ timeMs }: Change): boolean =>
+    !watched.own.includes(timeMs) || watched.isUnsure(timeMs);
   // What no monitor has watched may have been inherited before.
   const known = new Set(kept.filter(isUnwatched).map(idOf));
   const taken = new Set(other.filter((change) => isUnwatched(change) && !known.has(idOf(change))));

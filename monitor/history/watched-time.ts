@@ -11,6 +11,8 @@ export const MAX_PERIODS = 1000;
 export class WatchedTime {
   #periods: readonly Period[];
   #isWatching = false;
+  /** The time at which this process last began to watch. */
+  resumedMs = 0;
 
   constructor(periods: readonly Period[] = []) {
     this.#periods = joined(periods);
@@ -18,6 +20,7 @@ export class WatchedTime {
 
   /** Extends the last period to now, or starts one after a pause. */
   watch(nowMs: number): void {
+    if (!this.#isWatching) this.resumedMs = nowMs;
     const last = this.#isWatching ? this.#periods.at(-1) : undefined;
     const earlier = this.#periods.filter(([fromMs, toMs]) => fromMs < nowMs && toMs > nowMs - WEEK_MS);
     const periods = joined([...earlier, [Math.min(last?.[0] ?? nowMs, nowMs), nowMs]]);

@@ -13,7 +13,11 @@ export async function readHistoryFile(file: string): Promise<AsyncIterable<strin
   });
   if (found === null) return null;
   if (!found.isFile()) throw new Error('it is not a regular file');
-  return linesOf(Promise.resolve(createReadStream(file).compose(createGunzip())), () => {});
+  const text = createGunzip();
+  // The reader of `text` gets any error, even one that occurs before it starts to read.
+  pipeline(createReadStream(file), text).catch(() => {});
+  text.on('error', () => {});
+  return linesOf(Promise.resolve(text), () => {});
 }
 
 /** Replaces the file in one step, without holding its content in memory. Returns its size. */

@@ -179,11 +179,29 @@ describe('other monitors', () => {
     await keeper.tick(0);
     assert.deepEqual(tm.changes(), []);
     last = answering(historyOf());
-    for (const nowMs of [1000, 3000, 200_000]) await keeper.tick(nowMs);
+    for (const nowMs of [1000, 6000, 200_000]) await keeper.tick(nowMs);
     assert.deepEqual(
       [asked.map((one) => one[0]).join(''), tm.changes(), warnings()],
       ['01234234', OUTAGE, []],
     );
+  });
+
+  it('are asked a second time for the first seconds, in which this one may miss an outage', async (t) => {
+    const [other, tm] = [veteran(), started(300, 'up')];
+    const { keeper, asked } = await keeperOf(t, tm, '', [
+      (_, response) => response.end(other.lines().join('')),
+    ]);
+    other.until(301);
+    await keeper.tick(0);
+    other.sees(302, 'down');
+    other.sees(303, 'up');
+    for (const one of [other, tm]) one.until(307);
+    for (const nowMs of [6000, 200_000]) await keeper.tick(nowMs);
+    assert.deepEqual(
+      asked,
+      [0, START_MS + 296_000].map((after) => `0 /api/history?after=${after}`),
+    );
+    assert.deepEqual([tm.changes(), tm.past().availability.day.outages], [other.changes(), 2]);
   });
 
   it('are not asked for ever', async (t) => {

@@ -4,7 +4,7 @@ import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
 import { type LineSource, StatusError } from '../../distributed/monitor-client.ts';
 import { isSiteUrl } from '../../distributed/sites/site-plan.ts';
-import type { Caches, CdnHistory } from '../../history/cdn-history.ts';
+import { type Caches, type CdnHistory, OVERLAP_MS } from '../../history/cdn-history.ts';
 import { HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
 import { WatchedTime } from '../../history/watched-time.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
@@ -22,7 +22,7 @@ const SAVE_MS = { afterChange: 5000, always: 300_000 };
 const SAVE_BYTES_PER_MS = 100;
 
 /** The pauses between the rounds in which other monitors are asked, and the transfers in one round. */
-const RETRY_MS = [3000, 10_000, 30_000, 120_000];
+const RETRY_MS = [6000, 10_000, 30_000, 120_000];
 const MAX_TRANSFERS = 3;
 const MAX_TRANSFER_MS = 600_000;
 
@@ -164,12 +164,12 @@ export class HistoryKeeper {
 
   /** Asks one monitor after the other, until one has watched the gap and has no gap to fill itself. */
   async #ask(gap: Gap, nowMs: number): Promise<void> {
-    const { history, groups, source, log, now } = this.#options;
-    const gapEndMs = history.watched.periods.at(-1)?.[0] ?? now();
+    const { history, groups, source, log } = this.#options;
+    const gapEndMs = history.watched.resumedMs;
     const others = otherMonitors(groups().groups).filter(({ url }) => !this.#withoutHistory.has(url));
     let [transfers, isFilled] = [0, others.length === 0];
     for (const { name, url } of others.filter(({ isLive }) => isLive)) {
-      if (isFilled || transfers === MAX_TRANSFERS) break;
+      if (transfers === MAX_TRANSFERS) break;
       const ended = new AbortController();
       const signal = AbortSignal.any([
         ended.signal,
@@ -182,8 +182,12 @@ export class HistoryKeeper {
           source.lines(address, signal, { keepAlive: false }),
         );
         transfers++;
-        isFilled = isComplete && watched.includes(gapEndMs);
         log.info(`got the history of monitor ${name}`);
+        if (!isComplete || !watched.includes(gapEndMs)) continue;
+        // A history that is fetched right after the gap lacks the overlap. The next round fetches only that.
+        gap.fromMs = gapEndMs - OVERLAP_MS;
+        isFilled = watched.includes(gapEndMs + OVERLAP_MS);
+        break;
       } catch (error) {
         if (this.#stopped.signal.aborted) return;
         if (error instanceof NoHistoryError || (error instanceof StatusError && error.status < 500))
