@@ -30,6 +30,9 @@ async function capture(browser: Browser, url: string, { name, hash, screen, read
   await page.locator('#live[data-live="true"]').waitFor();
   // Wait for some data in the traffic graph and the history.
   await sleep(12_000);
+  // The demo also breaks Traffic Ops and network paths now and then.
+  const calm = 'body:has(#notice-traffic-ops[hidden]):has(#notice-path-lost[hidden])';
+  await page.locator(`${calm} ${ready}`).first().waitFor({ timeout: 180_000 });
   await save(page, name);
   await page.close();
 }
@@ -49,7 +52,12 @@ async function main(): Promise<void> {
   try {
     const [url = ''] = demo.pages.get('amer') ?? [];
     const rows = '#caches-grid .rows .row[data-condition="down"]';
-    await capture(browser, url, { name: 'caches', hash: '', screen: wide, ready: rows });
+    await capture(browser, url, {
+      name: 'caches',
+      hash: '',
+      screen: wide,
+      ready: '#troubled-groups :has-text("5 of 5")',
+    });
     await capture(browser, url, {
       name: 'details',
       // This cache is in a cachegroup that fails in the scenario.
@@ -59,7 +67,10 @@ async function main(): Promise<void> {
     });
     await capture(browser, url, { name: 'phone', hash: '', screen: phone, ready: rows });
     const { page: events } = await openPage(browser, `${url}#events?only=down`, wide, '#events-all .event');
-    await events.locator('#events-all [aria-expanded]', { hasText: '5 caches' }).first().click();
+    await events
+      .locator('#events-all [aria-expanded]', { hasText: /[45] caches/ })
+      .first()
+      .click();
     await sleep(2000);
     await save(events, 'events');
     await events.close();

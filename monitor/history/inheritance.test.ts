@@ -119,7 +119,7 @@ describe('a starting monitor', () => {
     });
     old.history.log.add(start(200));
     tm.inherit(old.lines());
-    for (const second of [199, 290]) tm.history.log.add(start(second));
+    for (const second of [199, 202]) tm.history.log.add(start(second));
     assert.deepEqual(
       tm.history.log.causes.map(({ seenBy }) => seenBy),
       ['old', undefined],

@@ -9,8 +9,8 @@ export interface Watchers {
   readonly isUnsure: (timeMs: number) => boolean;
 }
 
-/** Two monitors record the same start of a process within this time. */
-const SAME_START_MS = 10_000;
+/** Two monitors record the same start of a process within this time. A restart takes longer. */
+const SAME_START_MS = 1000;
 
 /** They learn of a snapshot or an assignment at different times, depending on their polling interval. */
 const SAME_NEWS_MS = 120_000;

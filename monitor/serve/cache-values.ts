@@ -44,6 +44,6 @@ export function shownValues(served: Served, state: CacheState): ShownValues {
     // With stat polling, the statistics are newer and not rounded, and earlier releases send them too.
     kbps: (isPolledLocally(state) ? null : reportedKbps(served, state)) ?? values.kbps,
     capacityKbps: values.capacityKbps || traffic.of(name).monitoredKbps,
-    fastestKbps: (served.settings().monitor.statPolling && traffic.capacityKbps(name)) || values.fastestKbps,
+    fastestKbps: served.settings().monitor.statPolling ? traffic.capacityKbps(name) : values.fastestKbps,
   };
 }

@@ -18,9 +18,9 @@ const cases: Record<string, readonly Row[]> = {
     [64, 1, 14, 64],
     [0, 1, 1, 0],
   ],
-  'has no gap for a few of thousands of caches': [
-    [64, 0, 5000, 64],
-    [63, 3, 5000, 63],
+  'has no gap for a few caches': [
+    [64, 0, 60, 64],
+    [61, 3, 60, 61],
   ],
   'is empty if no cache is ever measured': [[0, 12, 12, null]],
 };

@@ -44,8 +44,8 @@ export function pointsIn(trend: Trend<CdnPoint> | null, range: TrendRange) {
 const lineOf = (points: readonly CdnPoint[], key: 'available' | 'down') =>
   points.map((point) => ({ timeMs: point.timeMs, value: point[key] }));
 
-/** A large CDN has a few more or fewer unmeasured caches at every point, which no chart could show. */
-const NEGLIGIBLE_SHARE = 0.01;
+/** A cache that fails or recovers is unmeasured for a moment. A few of these must not break the line. */
+const NEGLIGIBLE_SHARE = 0.1;
 
 /** Leaves out sums that lack more caches than usual, because they would look like a drop. */
 export function measuredLine(points: readonly CdnPoint[], key: 'kbps' | 'availableCapacityKbps') {
