@@ -210,6 +210,20 @@ describe('the history of an earlier run', () => {
   });
 });
 
+it('a monitor keeps its since if another one has watched for a shorter time', () => {
+  const [young, tm] = [started(300, 'up'), veteran()];
+  tm.until(301);
+  tm.inherit(young.lines());
+  assert.equal(tm.since(), '130');
+});
+
+it('incidents are kept for seven days, and those of a cache for longer', () => {
+  const saved = veteran().lines();
+  const tm = started(7 * 86_400 + 110, 'up');
+  tm.inherit(saved);
+  assert.deepEqual([tm.changes(), tm.ofCache().length], [['130 up'], 2]);
+});
+
 it('a monitor that was cut off gets what it has missed', () => {
   const [other, tm] = [veteran(), veteran()];
   tm.history.pause();
