@@ -867,7 +867,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
   namespace: traffic-control
 spec:
   maxUnavailable: 1
@@ -887,7 +887,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
   namespace: traffic-control
 automountServiceAccountToken: false
 ---
@@ -900,7 +900,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups:
@@ -923,7 +923,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
 rules:
@@ -948,7 +948,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
   namespace: traffic-control
 rules:
   - apiGroups:
@@ -1097,7 +1097,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
   namespace: traffic-control
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -1117,7 +1117,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
     app.kubernetes.io/component: operator
   namespace: traffic-control
 spec:
@@ -1169,7 +1169,7 @@ spec:
                     app.kubernetes.io/component: operator
       containers:
         - name: operator
-          image: traffic-monitor-operator:0.1.0
+          image: traffic-monitor-operator:0.2.0
           imagePullPolicy: IfNotPresent
           args:
             - operator/main.ts
@@ -1187,7 +1187,7 @@ spec:
                 fieldRef:
                   fieldPath: spec.serviceAccountName
             - name: MONITOR_IMAGE
-              value: traffic-monitor-operator:0.1.0
+              value: traffic-monitor-operator:0.2.0
             - name: MONITOR_IMAGE_PULL_POLICY
               value: IfNotPresent
             - name: MONITOR_IMAGE_PULL_SECRETS
@@ -1257,7 +1257,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1299,7 +1299,7 @@ metadata:
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: traffic-monitor-operator
     app.kubernetes.io/part-of: traffic-control
-    app.kubernetes.io/version: 0.1.0
+    app.kubernetes.io/version: 0.2.0
 spec:
   policyName: traffic-control.traffic-monitor.pod-fields
   validationActions:
