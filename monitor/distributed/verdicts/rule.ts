@@ -1,4 +1,4 @@
-/** The table in docs/distributed.md, "Which verdict counts". Start at `decide`. */
+/** The rules that docs/distributed.md summarises in "Which verdict counts". Start at `decide`. */
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { needsMeasuring } from '../../health/status-text.ts';
@@ -31,13 +31,21 @@ export interface Facts {
 }
 
 export interface Decision {
-  /** The rows of the table, in its order. */
+  /**
+   * The rule that decided, in order of precedence:
+   * - `status`: the newest snapshot gives the cache a status other than REPORTED.
+   * - `owner`, `other`: a monitor of the owning group has an answer, or else any monitor.
+   * - `waiting`: a poll has failed and other monitors are still checking, so the last state stays.
+   * - `down`: a witness has failed while its network worked, and no monitor has had an answer since.
+   * - `unknown`: the last state stays, although no monitor can confirm it.
+   * - `no-state`: there is no last state, so any confirmed failure takes the cache down.
+   */
   readonly row: 'status' | 'owner' | 'other' | 'waiting' | 'down' | 'unknown' | 'no-state';
   /** The observation whose verdict is served, or null if there is none. */
   readonly by: Observation | null;
 }
 
-/** Returns the first row of the table that applies. */
+/** Returns the first rule that applies. */
 export function decide(facts: Facts): Decision {
   const { status, observations, last, protocol, usesSecondOpinions, isOverdue } = facts;
   const answer = bestAnswer(facts);

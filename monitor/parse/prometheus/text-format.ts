@@ -1,6 +1,7 @@
 /**
- * Parses the Prometheus text format 0.0.4. It accepts what `promtool check metrics` accepts;
- * docs/payload-formats.md lists the differences.
+ * Parses the Prometheus text format 0.0.4. It accepts what `promtool check metrics` 2.42 accepts, and
+ * also CRLF and a byte order mark. It refuses a type with a backslash or a non-ASCII letter, and what exceeds
+ * limits.ts.
  */
 import { PART_BYTES } from '../../../common/json/large-json.ts';
 import type { Work } from '../../../common/work.ts';
