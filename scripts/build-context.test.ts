@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { test } from 'node:test';
 import { RUNBOOKS_FOLDER } from '../common/runbook-pages.ts';
 import { podPrograms } from './image-files.ts';
 import { readProjectFile } from './project-files.ts';
+import { packagedPath } from './release/chart.ts';
 
 test('.dockerignore keeps everything that the image is built from', () => {
   const kept = readProjectFile('.dockerignore')
@@ -24,4 +26,19 @@ test('.dockerignore keeps everything that the image is built from', () => {
   ];
   const ignored = needed.filter((file) => !kept.some((one) => file === one || file.startsWith(`${one}/`)));
   assert.deepEqual(ignored, []);
+});
+
+test('the image and the packages contain only what is listed, and so nothing of .github', () => {
+  const [first, ...rules] = readProjectFile('.dockerignore')
+    .split('\n')
+    .filter((line) => !line.startsWith('#'));
+  assert.equal(first, '*');
+  const { files } = JSON.parse(readProjectFile('package.json')) as { readonly files: readonly string[] };
+  const listed = [...files, ...rules.filter((line) => line.startsWith('!')).map((line) => line.slice(1))];
+  const workflow = '.github/workflows/ci.yml';
+  assert.deepEqual(
+    listed.filter((one) => path.matchesGlob(workflow, `{${one},${one}/**}`)),
+    [],
+  );
+  assert.equal(packagedPath(workflow), null);
 });

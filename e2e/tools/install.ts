@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { type KubernetesVersion, packages } from './programs.ts';
-import { toolFolder, withLock } from './tool-cache.ts';
+import { type KubernetesVersion, linterPackages, packages } from './programs.ts';
+import { linterFolder, toolFolder, withLock } from './tool-cache.ts';
 
 const installTimeoutMs = 600_000;
 
@@ -12,7 +12,15 @@ const installTimeoutMs = 600_000;
  * @throws {Error} if that fails; then nothing is installed
  */
 export function installTools(version: KubernetesVersion): Promise<string> {
-  const folder = toolFolder(version);
+  return install(toolFolder(version), packages[version]);
+}
+
+/** Installs actionlint and shellcheck in the same way. */
+export function installLinters(): Promise<string> {
+  return install(linterFolder(), linterPackages);
+}
+
+function install(folder: string, wanted: readonly string[]): Promise<string> {
   const waiting = (): void => console.log('waiting for another installation');
   return withLock('install-tools', waiting, async () => {
     if (fs.existsSync(folder)) return folder;
@@ -21,7 +29,7 @@ export function installTools(version: KubernetesVersion): Promise<string> {
     fs.rmSync(unfinished, { recursive: true, force: true });
     fs.mkdirSync(path.dirname(folder), { recursive: true });
     try {
-      runMicromamba(unfinished, packages[version]);
+      runMicromamba(unfinished, wanted);
       fs.renameSync(unfinished, folder);
     } finally {
       fs.rmSync(unfinished, { recursive: true, force: true });

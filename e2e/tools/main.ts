@@ -1,9 +1,9 @@
 /**
- * `npm run tools`: installs all Kubernetes versions of the tests, and the oldest Node.js that works, into a cache
- * outside of the project. Deprecated: with the names of sets or programs, it installs only the newest Kubernetes
+ * `npm run tools`: installs all Kubernetes versions of the tests, actionlint and the oldest Node.js that works, into a
+ * cache outside of the project. Deprecated: with the names of sets or programs, it installs only the newest Kubernetes
  * and prints the paths of these programs.
  */
-import { installTools } from './install.ts';
+import { installLinters, installTools } from './install.ts';
 import { installOldestNode, oldestNode } from './oldest-node.ts';
 import { kubernetesVersions, newestKubernetes, type ProgramName, programSets } from './programs.ts';
 import { findTools, whyMissing } from './tools.ts';
@@ -19,6 +19,7 @@ const programsByName = new Map<string, readonly ProgramName[]>([
 async function installAll(): Promise<void> {
   for (const version of kubernetesVersions)
     console.log(`Kubernetes ${version}: ${await installTools(version)}/bin`);
+  console.log(`actionlint: ${await installLinters()}/bin`);
   console.log(`Node.js ${oldestNode}: ${await installOldestNode()}`);
 }
 

@@ -18,6 +18,9 @@ export const packages: Readonly<Record<KubernetesVersion, readonly string[]>> = 
   '1.31': [...kubernetesPackages('1.31.4=h6d84b8b_0'), ...sharedPackages],
 };
 
+/** The same for the linters of the GitHub workflows. actionlint runs shellcheck. */
+export const linterPackages = ['actionlint=1.7.12=h8bc977c_0', 'shellcheck=0.11.0=ha770c72_1'];
+
 /** The programs that each part of the tests needs. */
 export const programSets = {
   api: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl'],

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type KubernetesVersion, packages } from './programs.ts';
+import { type KubernetesVersion, linterPackages, packages } from './programs.ts';
 
 /** Returns the folder that caches programs and images for the tests. */
 export function cacheFolder(environment: NodeJS.ProcessEnv = process.env): string {
@@ -14,10 +14,17 @@ export function cacheFolder(environment: NodeJS.ProcessEnv = process.env): strin
   return path.join(base, 'traffic-monitor-operator');
 }
 
-/** Returns the folder for a version's programs. Its name changes with the package list. */
-export function toolFolder(version: KubernetesVersion): string {
-  const hash = createHash('sha256').update(packages[version].join(' ')).digest('hex').slice(0, 16);
-  return path.join(cacheFolder(), 'tools', `kubernetes-${version}-${hash}`);
+/** Returns the folder for a version's programs. */
+export const toolFolder = (version: KubernetesVersion): string =>
+  packageFolder(`kubernetes-${version}`, packages[version]);
+
+/** Returns the folder for actionlint and shellcheck. */
+export const linterFolder = (): string => packageFolder('linters', linterPackages);
+
+/** The folder's name changes with the package list. */
+function packageFolder(name: string, list: readonly string[]): string {
+  const hash = createHash('sha256').update(list.join(' ')).digest('hex').slice(0, 16);
+  return path.join(cacheFolder(), 'tools', `${name}-${hash}`);
 }
 
 const checkIntervalMs = 100;

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, test } from 'node:test';
 import { findObstacles } from './obstacles.ts';
 
 describe('findObstacles', () => {
-  const variables = ['PATH', 'KUBEBUILDER_ASSETS'] as const;
+  const variables = ['PATH', 'KUBEBUILDER_ASSETS', 'TRAFFIC_MONITOR_OPERATOR_CACHE'] as const;
   const before = variables.map((name) => [name, process.env[name]] as const);
   let scratch: string;
   let clone: string;
@@ -42,6 +42,13 @@ describe('findObstacles', () => {
     assert.deepEqual(await findObstacles(release, clone), []);
     fs.mkdirSync(release);
     assert.deepEqual(await findObstacles(release, clone), []);
+  });
+
+  test('reports no missing Helm for a release without the chart', async () => {
+    fs.rmSync(path.join(scratch, 'bin/helm'));
+    process.env['TRAFFIC_MONITOR_OPERATOR_CACHE'] = scratch;
+    assert.match((await findObstacles(release, clone)).join(), /helm not found/);
+    assert.deepEqual(await findObstacles(release, clone, false), []);
   });
 
   test('reports uncommitted changes, a non-empty folder and missing programs, with what to do', async () => {
