@@ -9,42 +9,52 @@ interface Schema {
   readonly required?: readonly string[];
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly items?: Schema;
-  readonly additionalProperties?: Schema;
-  readonly 'x-kubernetes-validations'?: readonly { readonly message: string }[];
   readonly 'x-kubernetes-int-or-string'?: boolean;
 }
 
-/** A Markdown table of all fields of an object. The fields of inner objects follow their object. */
-export function fieldTable(schema: Schema): string {
-  const rows = fieldsOf(schema, '').map((cells) => `| ${cells.map(cell).join(' | ')} |`);
-  return ['| field | type | default | meaning |', '|---|---|---|---|', ...rows].join('\n');
+/** Standard Kubernetes structures in the spec. Their row names the inner fields, which get no rows. */
+const STANDARD = /^(resources|service|podTemplate\.metadata|trafficOps\.\w+Ref)$/;
+
+/** The sentence with a default that the operator or the monitor applies, and not the API server. */
+const STATED_DEFAULT = /\s*Default: (.+?)\.(?= |$)/;
+
+/** A Markdown table of the fields that users set. The fields of inner objects follow their object. */
+export function specTable(schema: Schema): string {
+  return table(['Field', 'Type', 'Default', 'Meaning'], specRows(schema, ''));
 }
 
-/** The messages of an object's validation rules, one line each. */
-export function ruleList(schema: Schema): string {
-  return rulesOf(schema, '')
-    .map((rule) => `- ${rule}`)
-    .join('\n');
+/** A Markdown table of read-only fields, with one row for each top-level field. */
+export function statusTable(schema: Schema): string {
+  const rows = fieldsOf(schema).map(([name, field]) => [code(name), withInnerNames(field)]);
+  return table(['Field', 'Meaning'], rows);
 }
 
-function fieldsOf(schema: Schema, path: string): string[][] {
-  return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
+function specRows(schema: Schema, path: string): string[][] {
+  return fieldsOf(schema).flatMap(([name, field]) => {
     const full = `${path}${name}`;
-    const needed = schema.required?.includes(name) === true;
-    const inner =
-      field.type === 'array' ? fieldsOf(field.items ?? {}, `${full}[].`) : fieldsOf(field, `${full}.`);
-    return [[`\`${full}\``, kindOf(field), defaultOf(field, needed), field.description ?? ''], ...inner];
+    const isStandard = STANDARD.test(full);
+    const meaning = isStandard ? withInnerNames(field) : (field.description ?? '');
+    const fallback = schema.required?.includes(name) ? 'required' : defaultOf(field);
+    const row = [code(full), kindOf(field), fallback, meaning.replace(STATED_DEFAULT, '').trim()];
+    return isStandard ? [row] : [row, ...specRows(field, `${full}.`)];
   });
 }
 
-function rulesOf(schema: Schema, path: string): string[] {
-  const own = (schema['x-kubernetes-validations'] ?? []).map(({ message }) =>
-    path === '' ? message : `\`${path}\`: ${message}`,
-  );
-  const inner = Object.entries(schema.properties ?? {}).flatMap(([name, field]) =>
-    rulesOf(field, path === '' ? name : `${path}.${name}`),
-  );
-  return [...own, ...inner];
+const fieldsOf = (schema: Schema) => Object.entries((schema.items ?? schema).properties ?? {});
+
+function withInnerNames(field: Schema): string {
+  const names = innerNames(field, '').join(', ');
+  return `${field.description ?? ''}${names === '' ? '' : ` Fields: ${names}.`}`;
+}
+
+/** The paths of the innermost fields, each with its default if the API server sets one. */
+function innerNames(schema: Schema, path: string): string[] {
+  return fieldsOf(schema).flatMap(([name, field]) => {
+    const full = `${path}${name}`;
+    if (fieldsOf(field).length > 0)
+      return innerNames(field, field.type === 'array' ? `${full}[].` : `${full}.`);
+    return field.default === undefined ? code(full) : `${code(full)} (default ${defaultOf(field)})`;
+  });
 }
 
 function kindOf(field: Schema): string {
@@ -58,11 +68,17 @@ function kindOf(field: Schema): string {
   return field.type === 'string' ? 'string' : 'object';
 }
 
-function defaultOf(field: Schema, needed: boolean): string {
-  if (needed) return 'required';
-  const value = field.default;
+function defaultOf({ default: value, description = '' }: Schema): string {
   const isEmpty = typeof value === 'object' && Object.keys(value ?? {}).length === 0;
-  return value === undefined || isEmpty ? '' : `\`${String(value)}\``;
+  if (value !== undefined && !isEmpty) return code(String(value));
+  const stated = STATED_DEFAULT.exec(description)?.[1] ?? '';
+  return /^\w+$/.test(stated) ? code(stated) : stated;
 }
 
-const cell = (text: string): string => text.replaceAll('|', '\\|');
+function table(titles: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
+  return [line(titles), `|${'---|'.repeat(titles.length)}`, ...rows.map(line)].join('\n');
+}
+
+const code = (text: string): string => `\`${text}\``;

@@ -4,8 +4,9 @@ import { openApi } from '../operator/api/v1alpha1/schema-kinds.ts';
 import { specSchema } from '../operator/api/v1alpha1/spec-schema.ts';
 import { statusSchema } from '../operator/api/v1alpha1/status-schema.ts';
 import { chartFiles } from './chart/chart-files.ts';
-import { fieldTable, ruleList } from './field-reference.ts';
+import { specTable, statusTable } from './field-reference.ts';
 import { versionedFiles } from './release/version.ts';
+import { schemaFiles } from './schemas/schema-files.ts';
 
 /** The files that are generated from the sources, by their path in the project. */
 export function generatedFiles(): ReadonlyMap<string, string> {
@@ -13,6 +14,7 @@ export function generatedFiles(): ReadonlyMap<string, string> {
     ['crds/trafficmonitorgroups.yaml', definition()],
     ['docs/trafficmonitorgroup-fields.md', fieldReference()],
     ...chartFiles(definition()),
+    ...schemaFiles(),
   ]);
   return new Map([...files, ...versionedFiles(files)]);
 }
@@ -30,18 +32,16 @@ function fieldReference(): string {
 
 <!-- Made from ${source} by "npm run generate": change it there. -->
 
-\`trafficcontrol.cdn/v1alpha1\`, short name \`tmg\`. \`kubectl explain tmg.spec\` shows the same.
+A \`TrafficMonitorGroup\` (\`trafficcontrol.cdn/v1alpha1\`, short name \`tmg\`) describes one [group](concepts.md#group) of
+monitors. The API server explains any value that it refuses, and \`kubectl explain tmg.spec.service\`, for example,
+describes the fields that are only named here.
 
 ## spec
 
-${fieldTable(spec ?? {})}
-
-The API server refuses a group that breaks one of these rules:
-
-${ruleList(spec ?? {})}
+${specTable(spec ?? {})}
 
 ## status
 
-${fieldTable(status ?? {})}
+${statusTable(status ?? {})}
 `;
 }

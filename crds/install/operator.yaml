@@ -9,7 +9,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: c9589e28e37848c0
+    trafficcontrol.cdn/spec-hash: f47ee5062f0b9919
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -137,7 +137,7 @@ spec:
                   type: string
                   minLength: 1
                   description: >-
-                    The cachegroup whose coordinates are the group's position, for strategy. To place pods,
+                    The cachegroup nearest to the group. Required unless strategy is buckets. To place pods,
                     use podTemplate.spec.nodeSelector.
                   maxLength: 128
                 replicas:
@@ -150,8 +150,8 @@ spec:
                 redundancy:
                   x-kubernetes-int-or-string: true
                   description: >-
-                    Monitors that poll each cache. With a number N, more replicas add capacity, and N-1 may
-                    fail.
+                    Monitors that poll each cache, at most replicas. With a number N, more replicas add
+                    capacity, and N-1 may fail.
                   default: All
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 1 : self == ''All'''
@@ -163,10 +163,8 @@ spec:
                     - buckets
                     - nearest
                   description: >-
-                    How unclaimed cachegroups are assigned. nearest: each to its nearest group, so shares may
-                    be unequal. closest: equal shares, picked by distance, so a group may poll another
-                    continent. buckets: equal shares, by name hash. The first group by name decides for the
-                    CDN.
+                    How groups share cachegroups: each to its nearest group (nearest), or in equal shares by
+                    distance (closest) or hash (buckets). The first group by name decides.
                   default: closest
                 cacheGroups:
                   type: array
@@ -221,7 +219,9 @@ spec:
                     url:
                       type: string
                       minLength: 1
-                      description: 'Default: the operator''s URL.'
+                      description: >-
+                        Traffic Ops URL. Needs secretRef or clientCertificateSecretRef. Default: the
+                        operator's.
                       maxLength: 1024
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https?://[^\s/?#@]+(/[^\s?#]*)?$')
@@ -254,8 +254,8 @@ spec:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: 'must be the name of a Secret: lower-case letters, digits, - and .'
                       description: >-
-                        Instead of secretRef: Secret with tls.crt and tls.key, whose subject's UID is the
-                        Traffic Ops user. Renewals need no restart. The key url works as in secretRef.
+                        Like secretRef, but with tls.crt and tls.key. The certificate's UID is the Traffic Ops
+                        user. Renewals need no restart.
                       required:
                         - name
                     caConfigMapRef:
@@ -357,13 +357,15 @@ spec:
                 statFlushIntervalMs:
                   type: integer
                   format: int32
-                  description: Maximum delay until statistics are served.
+                  description: 'Maximum delay until statistics are served. Needs statPolling. Default: 200.'
                   minimum: 0
                   maximum: 60000
                 statBufferIntervalMs:
                   type: integer
                   format: int32
-                  description: Added to statFlushIntervalMs. Raise it if many clients request large statistics.
+                  description: >-
+                    Added to statFlushIntervalMs. Raise it if many clients request large statistics. Needs
+                    statPolling. Default: 0.
                   minimum: 0
                   maximum: 60000
                 httpTimeoutMs:
@@ -417,7 +419,7 @@ spec:
                 image:
                   type: string
                   minLength: 1
-                  description: 'Default: the operator''s image.'
+                  description: 'Monitor image. Default: the operator''s.'
                   maxLength: 1024
                   x-kubernetes-validations:
                     - rule: self.matches(r'^\S+$')
@@ -428,7 +430,7 @@ spec:
                     - Always
                     - IfNotPresent
                     - Never
-                  description: Image pull policy.
+                  description: 'Image pull policy. Default: the operator''s.'
                 resources:
                   type: object
                   properties:
@@ -577,14 +579,14 @@ spec:
                   default: true
                 networkPolicy:
                   type: boolean
-                  description: Allow ingress only to the HTTP port.
+                  description: Allow ingress only to the monitors' ports.
                   default: false
                 progressDeadlineSeconds:
                   type: integer
                   format: int32
                   description: >-
-                    Time that a rollout may go without progress before the group is Stalled and Degraded. The
-                    operator keeps trying. Default: 600.
+                    Time without rollout progress before the group is Stalled. The operator keeps trying.
+                    Default: 600.
                   minimum: 5
                   maximum: 86400
                 paused:
@@ -802,7 +804,7 @@ spec:
                       - name
                       - ready
                       - live
-                  description: Its monitors.
+                  description: The group's monitors.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name

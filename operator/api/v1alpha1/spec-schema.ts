@@ -26,7 +26,7 @@ const assignment = {
   location: Type.Optional(
     text<CachegroupName>({
       description:
-        "The cachegroup whose coordinates are the group's position, for strategy. To place pods, use podTemplate.spec.nodeSelector.",
+        'The cachegroup nearest to the group. Required unless strategy is buckets. To place pods, use podTemplate.spec.nodeSelector.',
       maxLength: MAX_NAME,
     }),
   ),
@@ -39,7 +39,7 @@ const assignment = {
   redundancy: Type.Unsafe<'All' | number>({
     'x-kubernetes-int-or-string': true,
     description:
-      'Monitors that poll each cache. With a number N, more replicas add capacity, and N-1 may fail.',
+      'Monitors that poll each cache, at most replicas. With a number N, more replicas add capacity, and N-1 may fail.',
     default: 'All',
     'x-kubernetes-validations': [
       {
@@ -50,7 +50,7 @@ const assignment = {
   }),
   strategy: oneOf(['closest', 'buckets', 'nearest'], {
     description:
-      'How unclaimed cachegroups are assigned. nearest: each to its nearest group, so shares may be unequal. closest: equal shares, picked by distance, so a group may poll another continent. buckets: equal shares, by name hash. The first group by name decides for the CDN.',
+      'How groups share cachegroups: each to its nearest group (nearest), or in equal shares by distance (closest) or hash (buckets). The first group by name decides.',
     default: 'closest',
   }),
   cacheGroups: names<CachegroupName>({
@@ -121,14 +121,15 @@ const polling = {
   }),
   statFlushIntervalMs: Type.Optional(
     whole({
-      description: 'Maximum delay until statistics are served.',
+      description: 'Maximum delay until statistics are served. Needs statPolling. Default: 200.',
       minimum: 0,
       maximum: 60_000,
     }),
   ),
   statBufferIntervalMs: Type.Optional(
     whole({
-      description: 'Added to statFlushIntervalMs. Raise it if many clients request large statistics.',
+      description:
+        'Added to statFlushIntervalMs. Raise it if many clients request large statistics. Needs statPolling. Default: 0.',
       minimum: 0,
       maximum: 60_000,
     }),
@@ -185,13 +186,15 @@ const polling = {
 const running = {
   image: Type.Optional(
     text({
-      description: "Default: the operator's image.",
+      description: "Monitor image. Default: the operator's.",
       maxLength: 1024,
       form: { pattern: '^\\S+$', message: 'must be the name of an image, without spaces' },
     }),
   ),
   imagePullPolicy: Type.Optional(
-    oneOf(['Always', 'IfNotPresent', 'Never'], { description: 'Image pull policy.' }),
+    oneOf(['Always', 'IfNotPresent', 'Never'], {
+      description: "Image pull policy. Default: the operator's.",
+    }),
   ),
   resources: Type.Optional(resourcesSchema),
   podTemplate: Type.Optional(podTemplateSchema),
@@ -202,13 +205,13 @@ const running = {
     default: true,
   }),
   networkPolicy: flag({
-    description: 'Allow ingress only to the HTTP port.',
+    description: "Allow ingress only to the monitors' ports.",
     default: false,
   }),
   progressDeadlineSeconds: Type.Optional(
     whole({
       description:
-        'Time that a rollout may go without progress before the group is Stalled and Degraded. The operator keeps trying. Default: 600.',
+        'Time without rollout progress before the group is Stalled. The operator keeps trying. Default: 600.',
       minimum: 5,
       maximum: 86_400,
     }),

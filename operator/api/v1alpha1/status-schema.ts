@@ -113,7 +113,7 @@ export const statusSchema = fields(
     site: Type.Optional(siteSchema),
     members: Type.Optional(
       Type.Array(memberSchema, {
-        description: 'Its monitors.',
+        description: "The group's monitors.",
         'x-kubernetes-list-type': 'map',
         'x-kubernetes-list-map-keys': ['name'],
       }),

@@ -15,7 +15,8 @@ export const trafficOpsSchema = fields(
   {
     url: Type.Optional(
       text({
-        description: "Default: the operator's URL.",
+        description:
+          "Traffic Ops URL. Needs secretRef or clientCertificateSecretRef. Default: the operator's.",
         maxLength: 1024,
         form: HTTP_URL,
       }),
@@ -34,7 +35,7 @@ export const trafficOpsSchema = fields(
         { name: objectName('Secret') },
         {
           description:
-            "Instead of secretRef: Secret with tls.crt and tls.key, whose subject's UID is the Traffic Ops user. Renewals need no restart. The key url works as in secretRef.",
+            "Like secretRef, but with tls.crt and tls.key. The certificate's UID is the Traffic Ops user. Renewals need no restart.",
         },
       ),
     ),
