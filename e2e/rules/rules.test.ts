@@ -7,11 +7,11 @@ import {
   CACHE_METRICS,
   MAX_NAMED_SERVICES,
   METRICS,
-  metricTable,
   SITE_METRICS,
 } from '../../monitor/serve/metrics/definitions.ts';
 import { MetricsRegistry } from '../../monitor/serve/metrics/registry.ts';
 import { checkTable } from '../../monitor/serve/testing/checked-table.ts';
+import { metricList } from '../../monitor/serve/testing/metric-list.ts';
 import { monitorOf } from '../../monitor/serve/testing/monitor-state.ts';
 import { GroupMetrics } from '../../operator/serve/group-metrics.ts';
 import { OperatorMetrics } from '../../operator/serve/metrics.ts';
@@ -100,6 +100,7 @@ describe('an alert', () => {
         assert.ok(page.startsWith(`# ${alert}\n`));
         for (const title of ['Symptom', 'Meaning', 'What still works', 'What to do'])
           assert.ok(page.includes(`\n## ${title}\n`), title);
+        assert.equal(page.includes('**Critical.**'), labels.severity === 'critical', 'its severity');
       });
 
       it('is tested by promtool: it does not fire, fires, and is resolved', () => {
@@ -165,9 +166,17 @@ describe('the target labels of the chart', () => {
 });
 
 describe('docs/metrics.md', () => {
-  it('has the metrics of the operator', async () => {
-    const own = operatorMetrics().filter(({ name }) => !/^(process|nodejs)_/.test(name));
-    const table = metricTable(Object.fromEntries(own.map((metric) => [metric.name, metric])));
-    await checkTable('docs/metrics.md', 'metrics of the operator', table);
+  it('has the metrics of the operator', () => {
+    const own = operatorMetrics().filter(({ name }) => name.startsWith('tm_'));
+    const list = metricList(Object.fromEntries(own.map((metric) => [metric.name, metric])));
+    return checkTable('docs/metrics.md', 'metrics of the operator', list);
+  });
+
+  it('has the metrics that all Kubernetes controllers have', () => {
+    const usual = operatorMetrics().filter(({ name }) => !/^(tm|process|nodejs)_/.test(name));
+    const list = metricList(
+      Object.fromEntries(usual.map(({ name, type, labels }) => [name, { type, labels }])),
+    );
+    return checkTable('docs/metrics.md', 'metrics of controllers', list);
   });
 });

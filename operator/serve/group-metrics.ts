@@ -20,15 +20,14 @@ export interface GroupValues {
 
 const CDN_GAUGES = {
   tm_operator_assignment_revision: 'Revision of the current assignment.',
-  tm_operator_handovers: 'Cachegroups that are being handed over to another group.',
-  tm_operator_failovers: 'Cachegroups that another group polls because their own group is down.',
+  tm_operator_handovers: 'Cachegroups being handed over.',
+  tm_operator_failovers: 'Cachegroups taken over from a group that is down.',
   tm_operator_coverage_gaps: 'Problems that leave cachegroups unpolled.',
   tm_operator_groups: 'Groups of the CDN.',
-  tm_operator_traffic_ops_reachable: '1 if Traffic Ops responds, otherwise 0.',
+  tm_operator_traffic_ops_reachable: '1 if Traffic Ops responds.',
   tm_operator_snapshot_accepted_timestamp_seconds:
-    'Time when Traffic Ops last sent or confirmed the current snapshot, or when a saved one was loaded.',
-  tm_operator_snapshot_held_back_caches:
-    'Caches that a held-back snapshot would drop or make unpollable; 0 if no snapshot is held back.',
+    'When the snapshot was last received, confirmed or loaded.',
+  tm_operator_snapshot_held_back_caches: 'Caches that a held-back snapshot drops or makes unpollable.',
 } as const;
 
 type CdnGauge = keyof typeof CDN_GAUGES;
@@ -63,25 +62,25 @@ export class GroupMetrics {
     });
     this.#monitors = new Gauge({
       name: 'tm_operator_group_monitors',
-      help: 'Monitors of a group: desired, live, ready, applied (has the current assignment) and updated (its pod is up to date).',
+      help: 'Monitors that are desired, live, ready, applied (current assignment) or updated (current pod).',
       labelNames: ['cdn', 'group', 'state'],
       registers,
     });
     this.#condition = new Gauge({
       name: 'tm_operator_group_condition',
-      help: 'Conditions of a group: 1 for the status that each has, 0 for the others.',
+      help: '1 for the current status of each condition.',
       labelNames: ['cdn', 'group', 'type', 'status'],
       registers,
     });
     this.#writes = new Counter({
       name: 'tm_operator_writes_total',
-      help: 'Objects applied or removed, by kind.',
+      help: 'Objects applied or removed.',
       labelNames: ['kind'],
       registers,
     });
     this.#markedDead = new Counter({
       name: 'tm_operator_monitors_marked_dead_total',
-      help: 'Pods that were marked not ready because their monitor was dead.',
+      help: 'Pods marked not ready because their monitor was dead.',
       registers,
     });
   }

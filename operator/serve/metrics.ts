@@ -105,28 +105,19 @@ export class OperatorMetrics {
   readonly #workers = this.#gauge('controller_runtime_max_concurrent_reconciles', 'Number of workers.', [
     'controller',
   ]);
-  readonly #lists = this.#counter('tm_operator_lists_total', 'Full lists read from the API server.', [
+  readonly #lists = this.#counter('tm_operator_lists_total', 'Full lists read.', ['kind']);
+  readonly #watches = this.#counter('tm_operator_watches_total', 'Watches opened.', ['kind']);
+  readonly #watchFailures = this.#counter('tm_operator_watch_failures_total', 'Failed lists and watches.', [
     'kind',
+    'during',
   ]);
-  readonly #watches = this.#counter('tm_operator_watches_total', 'Watches opened at the API server.', [
-    'kind',
-  ]);
-  readonly #watchFailures = this.#counter(
-    'tm_operator_watch_failures_total',
-    'Lists and watches that failed. Each is retried.',
-    ['kind', 'during'],
-  );
-  readonly #objects = this.#gauge('tm_operator_watched_objects', 'Cached objects, by kind.', ['kind']);
+  readonly #objects = this.#gauge('tm_operator_watched_objects', 'Cached objects.', ['kind']);
   readonly #silent = this.#gauge(
     'tm_operator_watch_silent_seconds',
-    'Time since the API server last sent anything about a kind. Above three minutes it is unreachable.',
+    'Time since the API server last sent anything.',
     ['kind'],
   );
-  readonly #listAge = this.#gauge(
-    'tm_operator_list_age_seconds',
-    'Time since a kind was last listed in full.',
-    ['kind'],
-  );
+  readonly #listAge = this.#gauge('tm_operator_list_age_seconds', 'Time since the last full list.', ['kind']);
 
   readonly #scrapes: (() => void)[] = [];
 

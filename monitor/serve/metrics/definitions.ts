@@ -25,45 +25,37 @@ const histogram = (help: string, ...labels: string[]): DeclaredMetric => ({
 /** The metrics that every monitor declares. Units are seconds, bytes, and kbps as in Traffic Control. */
 export const METRICS = {
   tm_build_info: gauge('Always 1.', 'version', 'revision', 'node'),
-  tm_monitor_info: gauge(
-    'Always 1. The mode is legacy or distributed; unknown labels are empty.',
-    'cdn',
-    'group',
-    'mode',
-  ),
-  tm_gate_open: gauge('1 if every cache has a verdict. Otherwise data routes return 503.'),
+  tm_monitor_info: gauge('Always 1. `mode` is legacy or distributed.', 'cdn', 'group', 'mode'),
+  tm_gate_open: gauge('1 if the readiness gate is open.'),
   tm_ready: gauge('1 if /readyz succeeds.'),
-  tm_errors_total: counter('Error log lines.'),
+  tm_errors_total: counter('`Error Count` of /publish/Stats. It omits Traffic Ops errors.'),
   tm_events_total: counter('Availability changes in the event log.'),
 
   tm_cachegroup_caches: gauge('ONLINE, REPORTED and ADMIN_DOWN caches.', 'cachegroup'),
   tm_cachegroup_caches_available: gauge('Caches available in CrStates.', 'cachegroup'),
   tm_cachegroup_caches_down: gauge('Unavailable REPORTED caches.', 'cachegroup'),
   tm_cachegroup_caches_path_lost: gauge(
-    'Caches unreachable from here that stay available because group `up_from` sees them healthy. Absent if none.',
+    'Caches unreachable from here, but healthy from group `up_from`. Absent if none.',
     'cachegroup',
     'up_from',
   ),
   tm_cachegroup_caches_family_down: gauge(
-    'Available caches that are down over one IP family, ipv4 or ipv6. Absent if none.',
+    'Available caches that are down over ipv4 or ipv6. Absent if none.',
     'cachegroup',
     'family',
   ),
   tm_cachegroup_bandwidth_kbps: gauge('Outgoing traffic of responding caches.', 'cachegroup'),
-  tm_cachegroup_bandwidth_capacity_kbps: gauge(
-    'Speed of the monitored interfaces, from the last successful health polls.',
-    'cachegroup',
-  ),
+  tm_cachegroup_bandwidth_capacity_kbps: gauge('Last known link speed.', 'cachegroup'),
   tm_cachegroup_measured_ratio: gauge(
     'Share of polled caches that this monitor measures itself.',
     'cachegroup',
   ),
   tm_cachegroup_demand_kbps: gauge(
-    'Outgoing traffic of responding REPORTED caches, available or not, on interfaces of known speed. Absent if none.',
+    'Outgoing traffic of responding REPORTED caches, available or not, with known link speed.',
     'cachegroup',
   ),
   tm_cachegroup_usable_capacity_kbps: gauge(
-    'Speed of the interfaces in `tm_cachegroup_demand_kbps`, available caches only.',
+    'Link speed of the available caches in `tm_cachegroup_demand_kbps`.',
     'cachegroup',
   ),
   tm_caches_flapping: gauge(
@@ -80,12 +72,12 @@ export const METRICS = {
     'scope',
   ),
   tm_cachegroup_caches_held: gauge(
-    'Caches that a hold keeps unavailable. `reason` is overload, or errors for ejected caches. Absent if none.',
+    'Caches that a hold keeps unavailable. `reason` is overload or errors. Absent if none.',
     'cachegroup',
     'reason',
   ),
   tm_cachegroup_error_outliers: gauge(
-    'Caches that serve far more 5xx than their cachegroup, or are ejected for that. Absent if none.',
+    'Caches with far more 5xx than their cachegroup, ejected or not. Absent if none.',
     'cachegroup',
   ),
   tm_outlier_cache_error_ratio: gauge(
@@ -96,15 +88,12 @@ export const METRICS = {
   tm_caches_unpolled: gauge('Caches without a verdict from any monitor.'),
   tm_caches_polled_here: gauge('Caches that this monitor polls.'),
 
-  tm_caches_overridden: gauge('Caches whose local verdict is overridden by peers.'),
+  tm_caches_overridden: gauge('Caches whose verdict peers override.'),
 
-  tm_peers: gauge('Peers; in distributed mode, the other group members.'),
+  tm_peers: gauge('Peers, available or not.'),
   tm_peers_available: gauge('Peers with a recent, good response.'),
   tm_peer_up: gauge('1 if this peer is available.', 'peer'),
-  tm_peer_age_seconds: gauge(
-    'Time since the last peer poll, successful or not. Absent before the first.',
-    'peer',
-  ),
+  tm_peer_age_seconds: gauge('Time since the last peer poll, successful or not.', 'peer'),
   tm_quorum: gauge('0 if too few peers respond, so CrStates returns 503.'),
   tm_quorum_minimum: gauge('Peers required for a quorum; 0 if disabled.'),
 
@@ -113,28 +102,20 @@ export const METRICS = {
   tm_assignment_refused: gauge('1 if the latest assignment document was refused.'),
   tm_caches_leaving: gauge('Caches still polled here until their new owner reports them.'),
   tm_handovers: gauge('Cachegroups being handed over.'),
-  tm_cachegroups_unassigned: gauge(
-    'Cachegroups that the assignment omits. The monitors pick a group for them.',
-  ),
-  tm_cut_off: gauge('1 while no cache responds, and until all are polled again. Data routes return 503.'),
+  tm_cachegroups_unassigned: gauge('Cachegroups that the assignment omits.'),
+  tm_cut_off: gauge('1 while no cache responds, and until all are polled again.'),
   tm_group_cachegroups: gauge('Cachegroups assigned to the group.', 'group'),
-  tm_group_cachegroups_unreachable: gauge(
-    'Cachegroups that the group cannot reach while another group can.',
-    'group',
-  ),
+  tm_group_cachegroups_unreachable: gauge('Cachegroups that only other groups can reach.', 'group'),
   tm_cachegroup_without_backup: gauge(
-    '1 if no group but its owner, `group`, can reach the cachegroup. Absent otherwise.',
+    '1 if only its owner, `group`, can reach the cachegroup.',
     'cachegroup',
     'group',
   ),
   tm_group_members: gauge('Members of the group.', 'group'),
   tm_group_reachable: gauge('1 if the last request to the group succeeded.', 'group'),
-  tm_group_age_seconds: gauge(
-    'Time since the group last reported its caches. Absent before the first report.',
-    'group',
-  ),
+  tm_group_age_seconds: gauge('Time since the group last reported its caches.', 'group'),
   tm_group_members_live: gauge('Live members, as seen from here.', 'group'),
-  tm_group_stood_in: gauge('1 if this monitor has taken over caches of the unreachable group.', 'group'),
+  tm_group_stood_in: gauge("1 if this monitor has taken over the group's caches.", 'group'),
 
   tm_delivery_services: gauge('Delivery services.'),
   tm_delivery_services_available: gauge('Delivery services available in CrStates.'),
@@ -144,10 +125,10 @@ export const METRICS = {
     'delivery_service',
   ),
   tm_bandwidth_kbps: gauge('Outgoing traffic of all caches.'),
-  tm_bandwidth_capacity_kbps: gauge('Speed of the monitored interfaces of all caches.'),
+  tm_bandwidth_capacity_kbps: gauge('Link speed of all caches.'),
 
   tm_requests_total: counter(
-    'Responses of data routes. A route ending in ? counts requests with a query or from Go clients, so not from routers.',
+    'Responses of data routes. Requests with a query or from Go clients count as `ROUTE?`.',
     'route',
     'code',
   ),
@@ -158,19 +139,12 @@ export const METRICS = {
   tm_polls_missed_total: counter('Skipped polls.', 'poller', 'reason'),
   tm_poll_lateness_seconds: histogram('Delay before a scheduled poll starts.', 'poller'),
   tm_polls_for_other_groups_total: counter('Checks and second opinions on caches that others poll.'),
-  tm_caches_throttled: gauge(
-    'Caches polled less often because their responses cost too much CPU. See the warning log.',
-    'poller',
-  ),
+  tm_caches_throttled: gauge('Caches polled less often because of their CPU cost.', 'poller'),
   tm_poll_interval_seconds: gauge('Health poll interval.'),
 
-  tm_snapshot_age_seconds: gauge(
-    'Time since the snapshot was last received, confirmed or read from backup. Absent without one.',
-  ),
-  tm_snapshot_created_timestamp_seconds: gauge('Date of the current snapshot, if it has one.'),
-  tm_snapshot_held_back_caches: gauge(
-    'Caches that a held-back snapshot drops or makes unpollable; 0 if none is held back.',
-  ),
+  tm_snapshot_age_seconds: gauge('Time since the snapshot was last received, confirmed or read from backup.'),
+  tm_snapshot_created_timestamp_seconds: gauge('Date of the current snapshot.'),
+  tm_snapshot_held_back_caches: gauge('Caches that a held-back snapshot drops or makes unpollable.'),
   tm_snapshot_from_backup: gauge('1 if the snapshot comes from the backup files.'),
   tm_traffic_ops_reachable: gauge('1 if Traffic Ops responded to the last requests.'),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
@@ -182,24 +156,17 @@ const otherSiteGauge = (help: string): DeclaredMetric => gauge(help, 'site', 'ot
 /** The metrics of a monitor with the key `site`. The label `site` is always its own site. */
 export const SITE_METRICS = {
   tm_site_listed: gauge('1 if the snapshot lists this site.', 'site'),
-  tm_site_cachegroups_taken_over: gauge('Cachegroups that this site polls in place of other sites.', 'site'),
-  tm_site_certificate_valid: gauge(
-    "0 if this site's certificate has a problem, such as having expired.",
-    'site',
-  ),
+  tm_site_cachegroups_taken_over: gauge('Cachegroups taken over from other sites.', 'site'),
+  tm_site_certificate_valid: gauge("0 if this site's certificate is expired or unusable.", 'site'),
   tm_site_certificate_expiry_timestamp_seconds: gauge(
     "First expiry in this site's certificate chain, including its CA.",
     'site',
   ),
   tm_site_reachable: otherSiteGauge('1 if the other site responds. Absent until it has been asked.'),
-  tm_site_certificate_rejected: otherSiteGauge(
-    "1 if the network works, but either site rejects the other's certificate.",
-  ),
-  tm_site_silent: otherSiteGauge(
-    '1 if there is no news of the other site, even through a third one, so its cachegroups are taken over.',
-  ),
+  tm_site_certificate_rejected: otherSiteGauge("1 if either site rejects the other's certificate."),
+  tm_site_silent: otherSiteGauge('1 if there is no news of the other site, even through a third one.'),
   tm_site_disagrees: otherSiteGauge('1 if the other site responds, and splits the CDN differently.'),
-  tm_group_is_site: gauge('1 for each group that is another site. Absent for other groups.', 'group'),
+  tm_group_is_site: gauge('1 for each group that is another site.', 'group'),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 
 export type SiteMetricName = keyof typeof SITE_METRICS;
@@ -211,8 +178,8 @@ export const CACHE_METRICS = {
   tm_cache_available: cacheGauge('1 if available in CrStates.'),
   tm_cache_load_average: cacheGauge('One-minute load average. Absent while polls fail.'),
   tm_cache_bandwidth_kbps: cacheGauge('Outgoing traffic. Absent while polls fail.'),
-  tm_cache_error_ratio: cacheGauge('Share of 5xx among its responses to clients. Absent if unknown.'),
-  tm_cache_poll_duration_seconds: cacheGauge('Duration of the last health poll, successful or not.'),
+  tm_cache_error_ratio: cacheGauge('Share of 5xx served to clients. Absent if unknown.'),
+  tm_cache_poll_duration_seconds: cacheGauge('Duration of the last health poll.'),
 } as const satisfies Readonly<Record<string, DeclaredMetric>>;
 
 export type CacheMetricName = keyof typeof CACHE_METRICS;
@@ -222,7 +189,7 @@ type Described = Pick<DeclaredMetric, 'help'> & {
   readonly labels?: readonly string[];
 };
 
-/** Returns the Markdown table for docs/metrics.md. */
+/** Returns the Markdown table for docs/compare.md. */
 export const metricTable = (metrics: Readonly<Record<string, Described>>): string =>
   [
     '| Metric | Type | Labels | Meaning |',

@@ -7,9 +7,10 @@ import { MinimumState } from '../../peers/minimum-state.ts';
 import { NO_ANSWER } from '../../peers/peer-answer.ts';
 import { cacheServer, recordError, recordGood, recordPathLost } from '../../testing/configs.ts';
 import { checkTable } from '../testing/checked-table.ts';
+import { metricList } from '../testing/metric-list.ts';
 import { monitorOf, NOW_MS } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
-import { CACHE_METRICS, METRICS, metricTable } from './definitions.ts';
+import { CACHE_METRICS, METRICS } from './definitions.ts';
 import { MetricsRegistry } from './registry.ts';
 import type { MonitorState } from './values.ts';
 
@@ -377,10 +378,10 @@ describe('the declared metrics', () => {
 
 describe('docs/metrics.md', () => {
   it('has the metrics of the monitor', () =>
-    checkTable('docs/metrics.md', 'metrics of the monitor', metricTable(METRICS)));
+    checkTable('docs/metrics.md', 'metrics of the monitor', metricList(METRICS)));
 
   it('has the metrics of single caches', () =>
-    checkTable('docs/metrics.md', 'metrics of single caches', metricTable(CACHE_METRICS)));
+    checkTable('docs/metrics.md', 'metrics of single caches', metricList(CACHE_METRICS)));
 
   it('has the metrics of the process', async () => {
     const collected = await registryOf(monitorOf().readState).collect();

@@ -4,9 +4,10 @@ import { cachegroupName, groupName } from '../../../common/ids.ts';
 import type { OtherSite, SiteStatus } from '../../../common/sites/site-status.ts';
 import type { GroupView } from '../../peers/groups-view.ts';
 import { checkTable } from '../testing/checked-table.ts';
+import { metricList } from '../testing/metric-list.ts';
 import { monitorOf } from '../testing/monitor-state.ts';
 import { textOf } from '../testing/reply-text.ts';
-import { metricTable, SITE_METRICS } from './definitions.ts';
+import { SITE_METRICS } from './definitions.ts';
 import { MetricsRegistry } from './registry.ts';
 import type { GroupState } from './values.ts';
 
@@ -107,5 +108,5 @@ describe('metrics of sites', () => {
     assert.doesNotMatch(await metricsOf(undefined), /tm_site_|tm_group_is_site/));
 
   it('are in docs/metrics.md', () =>
-    checkTable('docs/metrics.md', 'metrics of sites', metricTable(SITE_METRICS)));
+    checkTable('docs/metrics.md', 'metrics of sites', metricList(SITE_METRICS)));
 });
