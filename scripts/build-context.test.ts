@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { RUNBOOKS_FOLDER } from '../common/runbook-pages.ts';
+import { SCHEMAS_FOLDER } from '../monitor/serve/api-description.ts';
 import { podPrograms } from './image-files.ts';
 import { readProjectFile } from './project-files.ts';
 import { packagedPath } from './release/chart.ts';
@@ -21,6 +22,7 @@ test('.dockerignore keeps everything that the image is built from', () => {
     ...folders,
     'common',
     RUNBOOKS_FOLDER,
+    SCHEMAS_FOLDER,
     'LICENSE',
     'NOTICE',
   ];

@@ -12,6 +12,7 @@ const missing = whyNoDocumentGround();
 if (missing !== null) console.log(`SKIPPED: quick starts: ${missing}`);
 
 const chartPage = 'helm/traffic-monitor/README.md';
+const namespace = 'traffic-control';
 const blocks = commandsOf('e2e/chart/quick-start.itest.ts');
 
 /** The commands in the notes of `helm install`. */
@@ -31,7 +32,7 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
   after(() => ground?.close());
 
   test('with the README', async () => {
-    ground.attend('default');
+    ground.attend(namespace);
     for (const { text } of blocks.filter(({ document }) => document === 'README.md')) {
       const printed = await ground.run(text);
       assert.match(printed, /^first /m, 'one line a group');
@@ -42,7 +43,7 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
   test('and with the notes of helm install', async () => {
     // Without credentials, and for routers outside of the cluster, the notes are longer.
     const more = await ground.run(
-      'helm install my-cdn helm/traffic-monitor --dry-run=client --set cdn=my-cdn ' +
+      `helm install my-cdn helm/traffic-monitor --namespace ${namespace} --dry-run=client --set cdn=my-cdn ` +
         '--set trafficOps.url=https://traffic-ops.example.net --set routerService.type=NodePort',
     );
     const commands = [...new Set([...notes, ...notesIn(more)])];
@@ -50,12 +51,13 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
     assert.ok(commands.length >= 5 && commands.some(isLast), `${commands}`);
     await ground.plane.until('the Service of the routers', async () => {
       return (
-        (await ground.plane.admin.get('/api/v1/namespaces/default/services/traffic-monitor-my-cdn')) !== null
+        (await ground.plane.admin.get(`/api/v1/namespaces/${namespace}/services/traffic-monitor-my-cdn`)) !==
+        null
       );
     });
     for (const command of commands.filter((one) => !isLast(one)))
       assert.notEqual(await ground.run(command), '', command);
-    await ground.run('helm uninstall my-cdn');
+    await ground.run(`helm uninstall my-cdn --namespace ${namespace}`);
     for (const command of commands.filter(isLast)) await ground.run(command);
   });
 
@@ -64,10 +66,22 @@ describe('the shortest way to a monitored CDN works', { skip: missing ?? false }
       ({ language }) => language === 'yaml',
     );
     fs.writeFileSync(path.join(ground.shell.folder, 'my-cdn.yaml'), ground.here(values?.text ?? ''));
-    ground.attend('traffic-control');
-    await ground.run(`kubectl create namespace traffic-control
-      kubectl create secret generic traffic-ops --namespace traffic-control \\
-        --from-literal=username=USER --from-literal=password=PASSWORD`);
-    for (const { text } of blocks.filter(({ document }) => document === chartPage)) await ground.run(text);
+    // The page creates its namespace, and deleting the README's would take long.
+    const other = 'chart-page';
+    ground.attend(other);
+    for (const { text } of blocks.filter(({ document }) => document === chartPage))
+      await ground.run(text.replaceAll(namespace, other));
   });
+});
+
+test('the examples name an image, and install into the namespace that they create', () => {
+  for (const page of ['README.md', chartPage]) {
+    const code = codeIn(page, readProjectFile(page)).fences.map(({ text }) => text);
+    assert.match(code.join('\n'), /image\.repository=|^image:\n +repository: /m, page);
+    const [first, ...others] = blocks
+      .filter(({ document }) => document === page)
+      .flatMap(({ text }) => singleCommands(text));
+    assert.equal(first, `kubectl create namespace ${namespace}`, page);
+    for (const command of others) assert.ok(command.includes(`--namespace ${namespace}`), command);
+  }
 });

@@ -25,7 +25,6 @@ const selections = {
     documents: [
       'docs/install.md',
       'docs/upgrade.md',
-      'helm/traffic-monitor/UPGRADE.md',
       'docs/traffic-router.md',
       'docs/migrate.md',
       'docs/security.md',
@@ -109,7 +108,4 @@ export const notRun: Readonly<Record<string, string>> = {
   'docker build --tag': 'needs a registry for its base images; e2e/cluster builds the same Dockerfile',
   'docker push': 'needs a registry',
   'docker buildx': 'needs a registry, and other CPU architectures',
-  'buildah manifest': 'needs a registry',
-  'buildah build --platform': 'needs a registry, and other CPU architectures',
-  'cosign attest': 'needs a registry, and a key',
 };

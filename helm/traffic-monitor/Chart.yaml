@@ -13,7 +13,7 @@ annotations:
   artifacthub.io/category: networking
   artifacthub.io/operator: "true"
   artifacthub.io/operatorCapabilities: Deep Insights
-  artifacthub.io/prerelease: "true"
+  artifacthub.io/prerelease: "false"
   artifacthub.io/links: |
     - name: Apache Traffic Control
       url: https://trafficcontrol.apache.org/
@@ -35,4 +35,14 @@ annotations:
         replicas: 3
   artifacthub.io/changes: |
     - kind: added
-      description: First version
+      description: Sites, which let several clusters share a CDN over mutual TLS
+    - kind: added
+      description: The strategy nearest, which assigns each cachegroup to its nearest group
+    - kind: added
+      description: The conditions Ready, Reconciling and Stalled, and wait.enabled, which fails a stuck upgrade
+    - kind: added
+      description: Login to Traffic Ops with a client certificate, and logs as JSON lines
+    - kind: added
+      description: Alerts for sites, protections, stuck rollouts and cachegroups without a backup group
+    - kind: changed
+      description: An uninstall deletes the groups after the operator; see UPGRADE.md for all upgrade steps

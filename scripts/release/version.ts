@@ -1,4 +1,5 @@
 import { listProjectFiles, readProjectFile } from '../project-files.ts';
+import { isPrerelease } from './names.ts';
 
 /** Returns the version in `package.json`, which all release artifacts share. */
 export function projectVersion(): string {
@@ -9,8 +10,11 @@ export function projectVersion(): string {
 const stated =
   /(?<=^(?:version|appVersion): |^ARG VERSION=|^ +tag: |traffic-monitor(?:-operator|-ts)?[-_:@])\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)[.\d]*)?/gm;
 
-/** Replaces the project's version wherever the text states it. */
-export const withVersion = (text: string, version: string): string => text.replace(stated, version);
+const prereleaseMark = /(?<=artifacthub\.io\/prerelease: ")\w+/;
+
+/** Replaces the project's version wherever the text states it, and the chart's mark of a prerelease. */
+export const withVersion = (text: string, version: string): string =>
+  text.replace(stated, version).replace(prereleaseMark, String(isPrerelease(version)));
 
 /**
  * The files that state the version, with that of `package.json`. Decisions are left out: they are history.
