@@ -35,10 +35,10 @@ describe('the availability of a cache', () => {
     assert.partialDeepStrictEqual(tm.past().availability.week, { share: 0, outages: 1 });
   });
 
-  it('is unknown for a cache that nobody has watched', () =>
+  it('is unknown for a cache that was never observed', () =>
     assert.partialDeepStrictEqual(watcher('tm-1').past().availability.day, { share: null, outages: 0 }));
 
-  it('leaves out the time in which nobody polls it, without counting its outage again', () => {
+  it('leaves out the time in which no monitor polls it, without counting its outage again', () => {
     const { history, combined, sees, past } = watched();
     sees(10, 'down');
     for (const [second, values] of [

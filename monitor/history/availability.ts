@@ -114,7 +114,7 @@ export class CacheHours {
     return this.#hourMs === null ? this.#past : [...this.#past, this.#current(this.#hourMs)];
   }
 
-  /** Takes each hour from whoever has watched more of it. */
+  /** Takes each hour from the history that covers more of it. */
   *inherit(hours: readonly Hour[], nowMs: number): Work {
     const seconds = new Map<Hour, number>();
     const secondsOf = (hour: Hour): number =>

@@ -122,7 +122,7 @@ export class CdnHistory {
     if (this.#services.size > sorted.length) keepOnly(this.#services, new Set(sorted));
   }
 
-  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null if nobody polls one. */
+  /** Counts the uptime of all caches until now, and records their peaks. `valuesOf` is null if no monitor polls one. */
   recordUptime(caches: Caches, valuesOf: (cache: CombinedCache) => CacheValues | null, nowMs: number): void {
     for (const cache of caches.sorted) {
       const [{ name }, kind, values] = [cache.monitored, kindOf(cache), valuesOf(cache)];
@@ -236,7 +236,7 @@ export class CdnHistory {
     this.expire(caches, nowMs);
   }
 
-  /** Ends the inherited outages and failovers of things that work, if nobody has recorded their end. */
+  /** Ends the inherited outages and failovers of things that work, if their end was not recorded. */
   logRecoveries(working: readonly Pick<Change, 'subject' | 'name' | 'reason'>[], nowMs: number): void {
     const others = [...this.log.causes, ...this.log.changes].filter(({ subject }) => subject !== 'cache');
     const latest = new Map(others.map((change) => [`${change.subject} ${change.name}`, change]));

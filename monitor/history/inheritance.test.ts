@@ -174,7 +174,7 @@ describe('the history of an earlier run', () => {
     assert.deepEqual([tm.changes().at(-1), tm.past().availability.day.outages], ['300 already-down', 2]);
   });
 
-  it('leaves a gap for the time in which nobody watched', () => {
+  it('leaves a gap for the time in which no monitor ran', () => {
     const tm = started(300, 'up');
     tm.inherit(veteran().lines());
     assert.deepEqual(tm.history.watched.gaps, [[START_MS + 130_000, START_MS + 301_000]]);

@@ -8,7 +8,7 @@ export interface KnownState {
   readonly since: Since;
 }
 
-/** A state counts as unbroken across a restart if nobody watched it for at most this long. */
+/** A state counts as unbroken across a restart if it went unobserved for at most this long. */
 export const MAX_UNWATCHED_MS = 15 * 60_000;
 
 /** The states in an inherited history. They tell when the states began that this monitor found at its start. */

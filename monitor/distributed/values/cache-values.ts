@@ -14,7 +14,7 @@ export interface CacheValues {
   readonly fastestKbps: number;
 }
 
-/** Values that stand in for those of failed polls, and the monitor that has measured them. */
+/** Values that replace those of failed polls, and the monitor that has measured them. */
 export interface Substitute {
   readonly values: CacheValues;
   readonly monitor: string;

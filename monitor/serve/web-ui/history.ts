@@ -14,7 +14,7 @@ import type { Query } from '../http/url.ts';
 
 type History = Pick<CdnHistory, 'log' | 'fromMs' | 'watched'>;
 
-/** Tells a calm time from one that nobody has watched. */
+/** Distinguishes a calm period from an unobserved one. */
 const coverageOf = ({ fromMs, watched }: History) => ({ historyFromMs: fromMs, historyGaps: watched.gaps });
 
 const DEFAULT_INCIDENTS = 100;
@@ -28,7 +28,7 @@ const onlyValues: readonly ChangeFilter['only'][] = ['', 'down', 'disputes', 'ca
 /** `/api/incidents`: the latest incidents that pass the filter of the query, newest first. */
 export const incidentsReply = (query: Query, history: History): Reply =>
   listReply(query, history, 'incidents', (changes, { filter, words, limit }) => {
-    // Nobody knows whether the omitted changes would pass these filters.
+    // It is unknown whether the omitted changes would pass these filters.
     const isWhole = filter.cache === '' && filter.cachegroup === '' && words.length === 0;
     const { count, incidents } = groupIntoIncidents(
       changes,
