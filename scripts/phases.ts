@@ -26,6 +26,7 @@ export const phases: readonly Phase[] = [
       program('style', bin('biome'), ['check', '.']),
     ],
   },
+  { name: 'quick', about: '*.test.ts: functions, and servers within the process', jobs: quickJobs },
   {
     name: 'smoke',
     about: 'the chart on a Kubernetes cluster of three nodes',
@@ -61,7 +62,6 @@ export const phases: readonly Phase[] = [
     about: 'the monitor against a real Apache Traffic Server',
     jobs: eachFile('e2e/trafficserver/**/*.itest.ts'),
   },
-  { name: 'quick', about: '*.test.ts: functions, and servers within the process', jobs: quickJobs },
   {
     name: 'browser-slow',
     about: 'more tests of the web UI',
