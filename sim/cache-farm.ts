@@ -1,7 +1,7 @@
 import type { Server, Socket } from 'node:net';
 import type { CacheName } from '../common/ids.ts';
 import { behave, type PendingRequest, parseRequestHead, type RequestHead } from './cache-responses.ts';
-import { closeServer, listenOn, listenWidely, portOf } from './listening.ts';
+import { closeServer, hasManyLoopbackAddresses, listenOn, listenWidely, portOf } from './listening.ts';
 import { type CacheDescription, type CacheState, SimulatedCache } from './simulated-cache.ts';
 
 export interface CacheFarmOptions {
@@ -62,7 +62,9 @@ export class CacheFarm {
 
   /** Starts listening. Caches are added afterwards, because their documents need the port. */
   static async start(options: CacheFarmOptions = {}): Promise<CacheFarm> {
-    const servers = [...(await listenWidely('0.0.0.0', options.port ?? 0))];
+    // With one loopback address, as on macOS, listening on all addresses would only make the firewall ask.
+    const needsAll = options.address !== undefined || (await hasManyLoopbackAddresses());
+    const servers = [...(await listenWidely(needsAll ? '0.0.0.0' : '127.0.0.1', options.port ?? 0))];
     if (options.ipv6 === true) {
       try {
         servers.push(await listenOn('::1', portOf(servers[0])));

@@ -60,6 +60,23 @@ function runDemo(
 
 type Watch = (output: string, kill: (signal: NodeJS.Signals) => void) => void;
 
+/** Requests each command once, when the output has the text beside it, and sends Ctrl-C at the text `last`. */
+function script(commands: readonly (readonly [text: string, command: string])[], last: string): Watch {
+  let asked = 0;
+  return (output, kill) => {
+    const [text, command] = commands[asked] ?? [];
+    if (text !== undefined && output.includes(text)) {
+      asked++;
+      const url = /curl (\S+)\/next/.exec(output)?.[1];
+      // The demo may end before it has answered.
+      fetch(`${url}/${command}`)
+        .then((answer) => answer.text())
+        .catch(() => {});
+    }
+    if (output.includes(last)) kill('SIGINT');
+  };
+}
+
 /** Waits until the port is free again, as it is when the monitor has ended. */
 const monitorIsGone = (port: number): Promise<void> =>
   until(`the monitor at port ${port} has ended`, async () => {
@@ -73,11 +90,12 @@ const monitorIsGone = (port: number): Promise<void> =>
 
 suite('demo with one monitor', { concurrency: true }, () => {
   test('--seconds ends it with exit code 0 and leaves no files behind', async (t) => {
-    const { code, output, leftBehind, port } = await runDemo(t, { args: ['--seconds', '5'] });
+    const { code, output, leftBehind, port } = await runDemo(t, { args: ['--seconds', '1'] });
     assert.equal(code, 0, output);
     assert.match(output, /66 caches in 15 cachegroups/);
     assert.match(output, /publish\/CrStates/);
-    assert.match(output, /done {5}edge-\S+ is overloaded/);
+    assert.match(output, / counts +66 caches, 66 available/);
+    assert.ok(!output.includes('\x1b'), 'a pipe gets no escape sequences');
     assert.deepEqual(leftBehind, []);
     await monitorIsGone(port);
   });
@@ -112,24 +130,19 @@ suite('demo with one monitor', { concurrency: true }, () => {
 suite('demo with groups', { concurrency: true }, () => {
   const form: string[] = [];
   const pages = (output: string): number[] =>
-    [...(/starting at (.*)/.exec(output)?.[1] ?? '').matchAll(/:(\d+)/g)].map(([, port]) => Number(port));
+    [...output.matchAll(/:(\d+)\/\s/g)].map(([, port]) => Number(port));
 
-  test('starts three groups of two, kills one and brings it back when it is asked to, and Ctrl-C ends everything', async (t) => {
-    const asked = new Set<string>();
-    const { code, output, leftBehind } = await runDemo(t, {
-      form,
-      onOutput: (text, kill) => {
-        const url = /curl (\S+)\/kill/.exec(text)?.[1];
-        const once = (what: string, when: boolean): void => {
-          if (!when || asked.has(what)) return;
-          asked.add(what);
-          void fetch(`${url}/${what}`).then((answer) => answer.text());
-        };
-        once('kill', text.includes('counts '));
-        once('back', text.includes('group apac is killed'));
-        if (text.includes('started again: apac')) kill('SIGINT');
-      },
-    });
+  test('starts three groups of two, follows every command, and Ctrl-C ends everything', async (t) => {
+    const commands = [
+      ['counts ', 'kill'],
+      ['group apac is killed', 'back'],
+      ['started again: apac', 'next'],
+      ['fault    cachegroup', 'resume'],
+      ['resumed; cachegroup', 'pause'],
+      ['paused; cachegroup', 'next'],
+    ] as const;
+    const onOutput = script(commands, 'repair   cachegroup');
+    const { code, output, leftBehind } = await runDemo(t, { form, args: ['--paused'], onOutput });
     assert.equal(code, 0, output);
     assert.match(output, /66 caches in 15 cachegroups/);
     for (const group of ['amer', 'emea', 'apac']) assert.match(output, new RegExp(`${group} +http`));
@@ -173,10 +186,9 @@ suite('the demo of overload', { concurrency: true }, () => {
   test('kills a cache in each cachegroup', async (t) => {
     const { code, output } = await runDemo(t, {
       form,
-      onOutput: (text, kill) => text.includes(' die\n') && kill('SIGINT'),
+      onOutput: script([['Ctrl-C quits', 'next']], ' die\n'),
     });
     assert.equal(code, 0, output);
-    assert.match(output, /router +london: 8 of 8 caches available/);
     assert.match(output, /edge-new-york-04 and edge-london-04 die/);
   });
 

@@ -3,15 +3,14 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { handleHelpAndVersion, moduleFile, type Program } from '../common/program-info.ts';
+import type { DemoContext } from './demo/context.ts';
 import { showGroups } from './demo/groups.ts';
 import { showOverload } from './demo/overload.ts';
-import type { DemoContext } from './demo/run-scenario.ts';
+import { Screen } from './demo/screen.ts';
 import { showOneMonitor } from './demo/single-monitor.ts';
 import { showSites } from './demo/sites.ts';
 import { freePort } from './listening.ts';
 import { numberOption } from './number-option.ts';
-
-const oneDay = 86_400;
 
 const PROGRAM: Program = {
   command: 'traffic-monitor-demo',
@@ -19,15 +18,17 @@ const PROGRAM: Program = {
   help: (command) => `usage: ${command} [options]
 
 A simulated CDN, three groups of two Traffic Monitors that share it, and things that go wrong.
-While it runs, k kills a group and b brings it back.
+There is one fault at a time. While it runs, p pauses, n goes to the next step, k kills a
+group, b brings it back, and q quits.
 
   --legacy       one monitor that polls the whole CDN
   --sites        three sites that share the CDN over mutual TLS; c cuts one off and b
                  reconnects it (needs openssl)
   --overload     traffic follows the verdicts, and a cache dies in two busy cachegroups, of
                  which one is protected (ignores --caches and --seed)
+  --paused       start paused, so that only n starts and ends faults
   --seconds N    end N seconds after the monitors are ready (default: run until Ctrl-C)
-  --caches N     edges in 12 cities, beside 6 mids (default 60)
+  --caches N     edges in 12 cities, plus 6 mids (default 60)
   --seed N       seed of the simulated failures (default 1)
   --port N       port of the first monitor; the others use the next free ports (default 8080)
   --monitor F    main file of another monitor, to run instead of this one
@@ -43,6 +44,7 @@ async function demo(ending: AbortController): Promise<number> {
       legacy: { type: 'boolean', default: false },
       sites: { type: 'boolean', default: false },
       overload: { type: 'boolean', default: false },
+      paused: { type: 'boolean', default: false },
       seconds: { type: 'string' },
       caches: { type: 'string' },
       seed: { type: 'string' },
@@ -59,8 +61,10 @@ async function demo(ending: AbortController): Promise<number> {
   process.once('exit', removeFolder);
   const context: DemoContext = {
     seed: numberOption('--seed', values.seed, 1),
-    seconds: numberOption('--seconds', values.seconds, oneDay),
+    seconds: numberOption('--seconds', values.seconds, Number.POSITIVE_INFINITY),
+    startsPaused: values.paused,
     ending,
+    screen: new Screen(process.stdout, process.env['TERM']),
     main: values.monitor === undefined ? moduleFile('monitor/main') : resolve(values.monitor),
     folder,
     async nextPort() {
@@ -81,7 +85,7 @@ async function demo(ending: AbortController): Promise<number> {
       },
     }),
     describe: ({ world, trafficOps }) =>
-      `Simulated CDN: ${world.caches.length} caches in ${world.cachegroups.length} cachegroups, Traffic Ops at ${trafficOps.url}`,
+      `Simulated CDN: ${world.caches.length} caches in ${world.cachegroups.length} cachegroups\nTraffic Ops at ${trafficOps.url}`,
   };
   try {
     if (values.sites) return await showSites(context);

@@ -82,12 +82,15 @@ test('the demo shows three groups, one of which dies and comes back', {
 
   await t.test('the events have the caches of other groups too', async () => {
     await page.keyboard.press('4');
-    await page.locator('#events-group').selectOption('frankfurt');
-    // The demo scenario starts with a crash in this cachegroup, which group emea polls.
+    const [, cachegroup = ''] = (await demo.nextStep()).split(' ');
+    assert.equal(await card('amer').locator('.chip', { hasText: cachegroup }).count(), 0);
+    await page.locator('#events-group').selectOption(cachegroup);
     await page
-      .locator('#events-all .event[data-condition="down"]', { hasText: 'edge-frankfurt' })
+      .locator('#events-all .event[data-condition="down"]', { hasText: cachegroup })
       .first()
       .waitFor();
+    await until('the demo reports it', () => / monitor +5 caches are down after/.test(demo.output));
+    await demo.nextStep();
     await page.locator('#events-group').selectOption('');
   });
 
@@ -122,11 +125,10 @@ test('the demo shows three groups, one of which dies and comes back', {
       const { text } = await ask({ port: Number(new URL(url).port), path: '/publish/CrStates' });
       const { caches } = JSON.parse(text) as { caches: Record<string, { isAvailable: boolean }> };
       const tokyo = Object.entries(caches).filter(([name]) => name.startsWith('edge-tokyo'));
-      // The demo scenario may have taken down a cache or a cachegroup, or added one. Every cache is still
-      // polled.
-      assert.ok(tokyo.length >= 5, `${tokyo.length} caches in tokyo`);
+      assert.equal(tokyo.length, 5);
+      // A poll may fail on a busy machine, so this is only reported.
       console.log(
-        `of tokyo ${tokyo.filter(([, { isAvailable }]) => isAvailable).length} of ${tokyo.length} caches are available`,
+        `of tokyo ${tokyo.filter(([, { isAvailable }]) => isAvailable).length} of 5 caches are available`,
       );
     },
   );
@@ -139,7 +141,11 @@ test('the demo shows three groups, one of which dies and comes back', {
       async () => (await card('apac').locator('.chip').count()) === 5,
       90_000,
     );
-    await until('nobody else does', async () => (await page.locator('.card .chip').count()) === 15, 90_000);
+    await until(
+      'no other group does',
+      async () => (await page.locator('.card .chip').count()) === 15,
+      90_000,
+    );
     assert.deepEqual([errors, foreignRequests], [[], []]);
   });
 

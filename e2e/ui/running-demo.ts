@@ -1,11 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../common/testing/waiting.ts';
 
 const DEMO = join(import.meta.dirname, '..', '..', 'sim', 'demo.ts');
+/** The last line of the demo's instructions. */
+const READY_LINE = 'Ctrl-C quits';
 const READY_WITHIN_MS = 120_000;
 
-/** `npm run demo` as a child process, and its output. */
+/** `npm run demo` as a child process, and its output. It is paused, so only `nextStep` causes faults. */
 export class RunningDemo {
   readonly #child: ChildProcess;
   readonly ended: Promise<number | null>;
@@ -13,7 +16,7 @@ export class RunningDemo {
   #isRunning = true;
 
   private constructor(args: readonly string[]) {
-    this.#child = spawn(process.execPath, [DEMO, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = spawn(process.execPath, [DEMO, '--paused', ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
         this.output += chunk.toString();
@@ -31,7 +34,7 @@ export class RunningDemo {
   static async start(args: readonly string[]): Promise<RunningDemo> {
     const demo = new RunningDemo(args);
     const deadline = performance.now() + READY_WITHIN_MS;
-    while (!demo.output.includes('know all caches') && !demo.output.includes('knows all caches')) {
+    while (!demo.output.includes(READY_LINE)) {
       if (!demo.#isRunning || performance.now() > deadline) {
         await demo.stop();
         throw new Error(`the demo did not get ready:\n${demo.output}`);
@@ -48,10 +51,19 @@ export class RunningDemo {
   }
 
   /** Runs one of the demo's commands, and returns the response. */
-  async ask(what: 'kill' | 'cut' | 'back'): Promise<string> {
+  async ask(what: 'kill' | 'cut' | 'back' | 'next'): Promise<string> {
     const url = /curl (http:\S+)\/back/.exec(this.output)?.[1];
     const answer = await fetch(`${url}/${what}`, { signal: AbortSignal.timeout(60_000) });
     return answer.text();
+  }
+
+  /** Goes to the next step, and returns its text. */
+  async nextStep(): Promise<string> {
+    const from = this.output.length;
+    const step = () => / (?:fault|repair|change) +(.*)\n/.exec(this.output.slice(from))?.[1];
+    await this.ask('next');
+    await until('the demo starts the next step', () => step() !== undefined);
+    return step() ?? '';
   }
 
   /** Sends Ctrl-C. Returns the exit code. */

@@ -14,8 +14,8 @@ const FOLDER = join(import.meta.dirname, '..', '..', 'docs', 'screenshots');
 const wide: Screen = { width: 1360, height: 800 };
 const phone: Screen = { width: 390, height: 760 };
 
-/** Together with the earlier screenshots, this wait fills the shortest time axis. */
-const TRENDS_MS = 210_000;
+/** Together with the earlier screenshots, these steps fill the shortest time axis. An odd number ends on a repair. */
+const TRENDS = { steps: 9, stepMs: 24_000 };
 
 interface Picture {
   readonly name: string;
@@ -30,8 +30,8 @@ async function capture(browser: Browser, url: string, { name, hash, screen, read
   await page.locator('#live[data-live="true"]').waitFor();
   // Wait for some data in the traffic graph and the history.
   await sleep(12_000);
-  // The demo also breaks Traffic Ops and network paths now and then.
-  const calm = 'body:has(#notice-traffic-ops[hidden]):has(#notice-path-lost[hidden])';
+  // A busy machine can cause a notice for a moment.
+  const calm = 'body:not(:has(.notices .notice:not([hidden])))';
   await page.locator(`${calm} ${ready}`).first().waitFor({ timeout: 180_000 });
   await save(page, name);
   await page.close();
@@ -51,6 +51,8 @@ async function main(): Promise<void> {
   const browser = await launchBrowser();
   try {
     const [url = ''] = demo.pages.get('amer') ?? [];
+    // The first fault takes a cachegroup down. The demo is paused, so it lasts.
+    const [, cachegroup = ''] = (await demo.nextStep()).split(' ');
     const rows = '#caches-grid .rows .row[data-condition="down"]';
     await capture(browser, url, {
       name: 'caches',
@@ -60,8 +62,7 @@ async function main(): Promise<void> {
     });
     await capture(browser, url, {
       name: 'details',
-      // This cache is in a cachegroup that fails in the scenario.
-      hash: '#caches?cache=edge-denver-02',
+      hash: `#caches?cache=edge-${cachegroup}-02`,
       screen: { ...wide, colorScheme: 'dark' },
       ready: '#drawer-body .band .silent',
     });
@@ -80,7 +81,10 @@ async function main(): Promise<void> {
       screen: wide,
       ready: '#cachegroups-rows tr',
     });
-    await sleep(TRENDS_MS);
+    for (let step = 0; step < TRENDS.steps; step++) {
+      await demo.nextStep();
+      await sleep(TRENDS.stepMs);
+    }
     await capture(browser, url, { name: 'trends', hash: '#trends', screen: wide, ready: '.chart' });
     await demo.ask('kill');
     await capture(browser, url, {

@@ -1,11 +1,12 @@
 import { cdnName, type GroupName, groupName, monitorName } from '../../common/ids.ts';
 import { SimulatedCdn } from '../simulated-cdn.ts';
 import type { WorldCachegroup, WorldMonitor } from '../world-parts.ts';
-import { listenToControls } from './controls.ts';
+import { type DemoContext, localMonitor, pause, untilReady } from './context.ts';
 import { LocalOperator } from './local-operator.ts';
 import { MonitorFleet, urlOf } from './monitor-fleet.ts';
 import { Narrator } from './narrator.ts';
-import { type DemoContext, localMonitor, narrateScenario, pause, untilReady } from './run-scenario.ts';
+import { monitorTable, runTour } from './run-tour.ts';
+import { planTour } from './tour.ts';
 
 /** The city of each group. */
 const homes = { amer: 'new-york', emea: 'london', apac: 'tokyo' } as const;
@@ -40,7 +41,7 @@ async function runGroups(
   cdn: SimulatedCdn,
   placed: ReadonlyMap<GroupName, readonly WorldMonitor[]>,
 ): Promise<number> {
-  const { ending } = context;
+  const { ending, screen } = context;
   const lost: string[] = [];
   const groups = new Map(
     [...placed].map(([name, members]) => [
@@ -70,7 +71,7 @@ async function runGroups(
     world.cachegroups.map((each) => ({ name: each.cachegroup, coordinates: each })),
     times,
   );
-  const narrator = new Narrator((line) => console.log(line), performance.now());
+  const narrator = new Narrator(screen);
   const announce = (text: string): string => {
     narrator.note('groups', text, performance.now());
     return text;
@@ -78,7 +79,9 @@ async function runGroups(
   const reconcile = async (): Promise<void> => {
     const { documents, messages } = operator.reconcile(await fleet.observe(), performance.now());
     if (documents !== null) fleet.assign(documents);
-    for (const text of messages) announce(text);
+    // The line about the new owner says enough.
+    for (const text of messages)
+      if (!text.includes(' stops polling ')) announce(text.replace(/^revision \d+: /, ''));
   };
   const names = [...groups.keys()];
   const first = operator.reconcile(
@@ -86,8 +89,8 @@ async function runGroups(
     0,
   );
   if (first.documents !== null) fleet.assign(first.documents);
-  console.log(
-    `${context.describe(cdn)}\nTraffic Monitors starting at ${[...groups.values()].flat().map(urlOf).join(' ')}`,
+  screen.print(
+    `${context.describe(cdn)}\nStarting ${names.length * MEMBERS_PER_GROUP} monitors in ${names.length} groups`,
   );
   const kill = (): string => {
     const running = names.filter((name) => fleet.isRunning(name));
@@ -96,12 +99,12 @@ async function runGroups(
     fleet.kill(victim);
     return announce(`group ${victim} is killed, with all of its monitors`);
   };
+  const killed = (): GroupName[] => names.filter((name) => !fleet.isRunning(name));
   const bringBack = (): string => {
-    const down = names.filter((name) => !fleet.isRunning(name));
+    const down = killed();
     for (const name of down) fleet.start(name);
     return announce(down.length === 0 ? 'all groups run' : `started again: ${down.join(', ')}`);
   };
-  const controls = await listenToControls({ kill, back: bringBack }, ending);
   try {
     for (const name of names) fleet.start(name);
     const startedAt = performance.now();
@@ -112,14 +115,24 @@ async function runGroups(
     if (late !== undefined) lost.push(`A monitor ${late}.`);
     if (lost.length === 0 && !ending.signal.aborted) {
       const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-      console.log(`All monitors know all caches after ${seconds} s.\n\n${instructions(groups, controls)}`);
+      screen.print(`All monitors know all caches after ${seconds} s.\n\n${monitorTable(groups)}`);
       const reconciling = reconcileLoop(reconcile, ending.signal);
-      await narrateScenario(cdn, narrator, () => fleet.onePerGroup, context);
+      await runTour(context, {
+        cdn,
+        narrator,
+        steps: planTour(world, context.seed),
+        // The first group is never killed.
+        monitorUrl: [...groups.values()].flat().map(urlOf)[0] ?? '',
+        commands: [
+          { name: 'kill', help: 'kill a group', run: kill },
+          { name: 'back', help: 'bring it back', run: bringBack },
+        ],
+        ownFault: () => (killed().length === 0 ? null : `killed ${killed().join(' and ')}`),
+      });
       ending.abort();
       await reconciling;
     }
   } finally {
-    controls.close();
     await fleet.stop();
   }
   for (const text of lost) console.error(`\n${text}`);
@@ -136,22 +149,4 @@ async function reconcileLoop(reconcile: () => Promise<void>, signal: AbortSignal
 function coordinatesOf(cachegroups: readonly WorldCachegroup[], group: GroupName): WorldCachegroup | null {
   const home: string | undefined = (homes as Readonly<Record<string, string>>)[group];
   return cachegroups.find(({ cachegroup }) => cachegroup === home) ?? null;
-}
-
-function instructions(
-  groups: ReadonlyMap<GroupName, readonly { readonly host: string; readonly port: number }[]>,
-  { url, hasKeys }: { readonly url: string; readonly hasKeys: boolean },
-): string {
-  const pages = [...groups].map(([name, members]) => {
-    const urls = members.map((member) => `${urlOf(member)}/`).join('  ');
-    return `          ${name.padEnd(6)} ${urls}`;
-  });
-  const keys = hasKeys
-    ? '          k kills a group, b brings it back, Ctrl-C ends everything.\n'
-    : '          Ctrl-C ends everything.\n';
-  return (
-    `Open the page of any monitor; #groups shows who polls what\n${pages.join('\n')}\n` +
-    `          curl ${url}/kill    kills a group\n` +
-    `          curl ${url}/back    brings it back\n${keys}`
-  );
 }

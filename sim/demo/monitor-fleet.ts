@@ -9,8 +9,7 @@ import type { CachegroupName, GroupName } from '../../common/ids.ts';
 import { type MonitorFiles, MonitorProcess, writeMonitorFiles } from '../monitor-process.ts';
 import type { SimulatedTrafficOps } from '../traffic-ops.ts';
 import type { ObservedGroup } from './local-operator.ts';
-import { MonitorView } from './narrator.ts';
-import type { WatchedMonitor } from './run-scenario.ts';
+import { MonitorView } from './monitor-view.ts';
 
 /** One monitor of the fleet. `process` is null while it is not running. */
 interface Member extends GroupMember {
@@ -18,8 +17,7 @@ interface Member extends GroupMember {
   readonly folder: string;
   readonly files: MonitorFiles;
   process: MonitorProcess | null;
-  /** Replaced for each process, because event indexes restart. */
-  view: MonitorView;
+  readonly view: MonitorView;
 }
 
 export interface SiteConfig {
@@ -106,7 +104,6 @@ export class MonitorFleet {
       if (member.process !== null) continue;
       const started = new MonitorProcess(this.#options.main, member.files);
       member.process = started;
-      member.view = new MonitorView(urlOf(member));
       started.ended.then((how) => {
         if (member.process !== started) return;
         member.process = null;
@@ -141,12 +138,12 @@ export class MonitorFleet {
   }
 
   /** All running monitors. */
-  get running(): readonly WatchedMonitor[] {
+  get running(): readonly { readonly view: MonitorView }[] {
     return this.#members.filter(({ process }) => process !== null);
   }
 
-  /** One running monitor per group. Together they see every cache once. */
-  get onePerGroup(): readonly WatchedMonitor[] {
+  /** One running monitor per group. */
+  get onePerGroup(): readonly { readonly view: MonitorView }[] {
     return [...this.#options.groups.keys()].flatMap((group) =>
       this.#of(group)
         .filter(({ process }) => process !== null)

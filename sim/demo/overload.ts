@@ -1,20 +1,19 @@
 import { busyCdn, isVictim, recommendedParameters } from '../router/busy-cachegroups.ts';
 import { SimulatedRouter } from '../router/simulated-router.ts';
 import type { SimulatedCdn } from '../simulated-cdn.ts';
+import type { DemoContext } from './context.ts';
 import { Narrator } from './narrator.ts';
 import { RouterNews } from './router-news.ts';
-import { type DemoContext, pause } from './run-scenario.ts';
+import { runTour } from './run-tour.ts';
 import { demoMonitor, runOneMonitor } from './single-monitor.ts';
+import type { TourStep } from './tour.ts';
 
 /** Eight caches are below their thresholds. Seven are above them, but can carry everything. */
 const LOAD_PERCENT = 95;
 
-/** In each cycle, the caches die and later return. */
-const CYCLE_MS = 120_000;
-const DEAD_FROM_MS = 3000;
-const DEAD_UNTIL_MS = 75_000;
-
-const WATCH_INTERVAL_MS = 250;
+/** The caches are dead for 72 s of every two minutes. */
+const DEAD_MS = 72_000;
+const ALIVE_MS = 48_000;
 
 /** Kills a cache in two busy cachegroups, only one of which is protected. Resolves with the exit code. */
 export async function showOverload(context: DemoContext): Promise<number> {
@@ -24,49 +23,52 @@ export async function showOverload(context: DemoContext): Promise<number> {
     context.cdnWith([server]).world,
   );
   return runOneMonitor(context, server, options, async (cdn, monitorUrl) => {
-    console.log(introduction(cdn));
+    context.screen.print(introduction(cdn));
     const router = SimulatedRouter.start(cdn, { monitorUrl, demandKbps });
+    const narrator = new Narrator(context.screen);
+    const news = new RouterNews((cache) => router.statusOf(cache));
+    // The verdicts of the unprotected cachegroup change every few seconds, so the router's summary replaces them.
+    const report = (step: TourStep | null, nowMs: number): void => {
+      if (step !== null) news.restart();
+      for (const traffic of router.report())
+        for (const text of news.about(traffic, nowMs)) narrator.note('router', text, nowMs);
+    };
     try {
-      await narrateOverload(cdn, router, context);
+      await runTour(context, { cdn, monitorUrl, narrator, steps: planOverload(cdn), report });
+      for (const traffic of router.report()) narrator.note('total', news.summary(traffic), performance.now());
     } finally {
       router.close();
     }
   });
 }
 
-async function narrateOverload(
-  cdn: SimulatedCdn,
-  router: SimulatedRouter,
-  { seconds, ending }: DemoContext,
-): Promise<void> {
-  const startedAt = performance.now();
-  const narrator = new Narrator((line) => console.log(line), startedAt);
-  const news = new RouterNews((cache) => router.statusOf(cache));
-  const victims = cdn.world.caches.filter(isVictim).map(({ name }) => name);
-  let wereDead = false;
-  while (!ending.signal.aborted && performance.now() - startedAt < seconds * 1000) {
-    const nowMs = performance.now();
-    const cycleMs = (nowMs - startedAt) % CYCLE_MS;
-    const areDead = cycleMs >= DEAD_FROM_MS && cycleMs < DEAD_UNTIL_MS;
-    if (areDead !== wereDead) {
-      wereDead = areDead;
-      narrator.note('done', `${victims.join(' and ')} ${areDead ? 'die' : 'are back'}`, nowMs);
-      for (const name of victims)
-        await cdn.farm.update(name, { behaviour: { kind: areDead ? 'refused' : 'healthy' } });
-    }
-    for (const traffic of router.report())
-      for (const text of news.about(traffic, nowMs)) narrator.note('router', text, nowMs);
-    await pause(WATCH_INTERVAL_MS, ending.signal);
+function* planOverload({ world }: SimulatedCdn): Generator<TourStep, never> {
+  const caches = world.caches.filter(isVictim).map(({ name }) => name);
+  const [unprotected, guarded] = world.cachegroups.map(({ cachegroup }) => cachegroup);
+  for (;;) {
+    yield {
+      kind: 'fault',
+      text: `${caches.join(' and ')} die`,
+      look: `Caches tab: ${unprotected} loses more caches, ${guarded} keeps its seven`,
+      action: { kind: 'caches', caches, state: { behaviour: { kind: 'refused' } }, available: false },
+      lastsMs: DEAD_MS,
+    };
+    yield {
+      kind: 'repair',
+      text: `${caches.join(' and ')} are back`,
+      look: null,
+      action: { kind: 'caches', caches, state: { behaviour: { kind: 'healthy' } }, available: true },
+      lastsMs: ALIVE_MS,
+    };
   }
-  for (const traffic of router.report()) narrator.note('total', news.summary(traffic), performance.now());
 }
 
 function introduction({ world }: SimulatedCdn): string {
   const [unprotected, guarded] = world.cachegroups.map(({ cachegroup }) => cachegroup);
   const parameters = Object.entries(recommendedParameters).map(([name, value]) => `${name} ${value}`);
   return (
-    `Traffic follows the monitor's verdicts. Both cachegroups run at ${LOAD_PERCENT} % of their bandwidth thresholds.\n` +
+    `Traffic follows the monitor's verdicts.\nBoth cachegroups run at ${LOAD_PERCENT} % of their bandwidth thresholds.\n` +
     'Each will lose one of its eight caches; the other seven could carry everything.\n' +
-    `${unprotected} has no protection.\n${guarded} has ${parameters.join(', ')}.\n`
+    `${unprotected} has no protection. ${guarded} has:\n  ${parameters.join('\n  ')}\n`
   );
 }

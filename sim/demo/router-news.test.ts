@@ -18,27 +18,24 @@ const traffic = (available: number, carriedBits: number, demandBits: number): Ca
   possibleBits: demandBits,
 });
 
-test('a line appears after a change or ten seconds, with the share since the previous one', () => {
+test('one line sums up 15 s, unless it would repeat the previous one', () => {
   const news = new RouterNews(() => '');
-  const line = (available: number, share: number): string[] => [
+  const line = (available: string, share: number): string[] => [
     `london: ${available} of 3 caches available, ${share} % of the demand carried`,
   ];
-  assert.deepEqual(news.about(traffic(3, 0, 0), 0), line(3, 100));
-  assert.deepEqual(news.about(traffic(3, 10, 10), 1000), []);
-  assert.deepEqual(news.about(traffic(2, 18, 20), 2000), line(2, 90));
-  assert.deepEqual(news.about(traffic(2, 68, 120), 12_000), line(2, 50));
+  assert.deepEqual(news.about(traffic(3, 0, 0), 0), []);
+  assert.deepEqual(news.about(traffic(1, 10, 10), 1000), []);
+  assert.deepEqual(news.about(traffic(2, 18, 20), 15_000), line('1 to 3', 90));
+  assert.deepEqual(news.about(traffic(2, 18, 20), 15_000), []);
+  assert.deepEqual(news.about(traffic(2, 68, 120), 30_000), line('2', 50));
+  assert.deepEqual(news.about(traffic(2, 68, 120), 30_000), []);
+  assert.deepEqual(news.about(traffic(2, 120, 220), 45_000), []);
 });
 
-test('a protection is printed when it starts and ends, however its details change', () => {
-  const kept = (second: number): string =>
-    `REPORTED - kept available: only 1 of 3 caches pass their thresholds; held until 03:12:${second} UTC`;
-  let status = kept(45);
-  const news = new RouterNews((name) => (name === 'a' ? 'REPORTED - available' : status));
-  const lines = (): string[] => news.about(traffic(3, 0, 0), 0);
-  assert.deepEqual(lines().slice(1), [`b: ${status}`]);
-  status = kept(47);
-  assert.deepEqual(lines(), []);
+test('the line says if the protection has kept caches in service', () => {
+  let status = 'REPORTED - kept available: only 1 of 3 caches pass their thresholds';
+  const news = new RouterNews(() => status);
+  news.about(traffic(3, 0, 0), 0);
   status = 'REPORTED - available';
-  assert.deepEqual(lines(), ['london: no cache is kept available or held any more']);
-  assert.deepEqual(lines(), []);
+  assert.match(news.about(traffic(3, 0, 0), 15_000).join(), /overloaded ones are kept in service/);
 });

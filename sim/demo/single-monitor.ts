@@ -2,19 +2,25 @@ import { monitorName } from '../../common/ids.ts';
 import { MonitorProcess, writeMonitorFiles } from '../monitor-process.ts';
 import { SimulatedCdn, type SimulatedCdnOptions } from '../simulated-cdn.ts';
 import type { WorldMonitor } from '../world-parts.ts';
-import { MonitorView, Narrator } from './narrator.ts';
-import { type DemoContext, localMonitor, narrateScenario, untilReady } from './run-scenario.ts';
+import { type DemoContext, localMonitor, untilReady } from './context.ts';
+import { MonitorView } from './monitor-view.ts';
+import { Narrator } from './narrator.ts';
+import { runTour } from './run-tour.ts';
+import { planTour } from './tour.ts';
 
 const READY_TIMEOUT_MS = 60_000;
 
 /** Runs one monitor that polls the whole CDN. Resolves with the exit code. */
 export async function showOneMonitor(context: DemoContext): Promise<number> {
   const server = await demoMonitor(context);
-  return runOneMonitor(context, server, context.cdnWith([server]), (cdn, url) => {
-    const narrator = new Narrator((line) => console.log(line), performance.now());
-    const monitors = [{ name: 'monitor', view: new MonitorView(url) }];
-    return narrateScenario(cdn, narrator, () => monitors, context);
-  });
+  return runOneMonitor(context, server, context.cdnWith([server]), (cdn, monitorUrl) =>
+    runTour(context, {
+      cdn,
+      monitorUrl,
+      narrator: new Narrator(context.screen),
+      steps: planTour(cdn.world, context.seed),
+    }),
+  );
 }
 
 export const demoMonitor = async (context: DemoContext): Promise<WorldMonitor> =>
@@ -27,7 +33,7 @@ export async function runOneMonitor(
   options: SimulatedCdnOptions,
   show: (cdn: SimulatedCdn, monitorUrl: string) => Promise<void>,
 ): Promise<number> {
-  const { ending } = context;
+  const { ending, screen } = context;
   const cdn = await SimulatedCdn.start(options);
   try {
     const files = await writeMonitorFiles(context.folder, cdn.trafficOps, server);
@@ -40,13 +46,13 @@ export async function runOneMonitor(
     });
     try {
       const url = `http://127.0.0.1:${server.port}`;
-      console.log(`${context.describe(cdn)}\nTraffic Monitor starting at ${url}`);
+      screen.print(`${context.describe(cdn)}\nTraffic Monitor starting at ${url}`);
       const view = new MonitorView(url);
       const startedAt = performance.now();
       lost = (await untilReady(view, READY_TIMEOUT_MS, ending.signal)) ?? lost;
       if (lost === null && !ending.signal.aborted) {
         const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-        console.log(`It knows all caches after ${seconds} s.\n\n${instructions(url)}`);
+        screen.print(`It knows all caches after ${seconds} s.\n\n${instructions(url)}`);
         await show(cdn, url);
       }
       if (lost === null) return 0;
@@ -63,5 +69,4 @@ export async function runOneMonitor(
 const instructions = (url: string): string =>
   `Look at   ${url}/                    the web UI\n` +
   `          ${url}/publish/CrStates    what Traffic Router reads\n` +
-  `          ${url}/publish/EventLog    what changed\n` +
-  '          Ctrl-C ends everything.\n';
+  `          ${url}/publish/EventLog    what changed\n`;

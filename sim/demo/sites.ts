@@ -1,15 +1,16 @@
 import { join } from 'node:path';
 import type { GroupMember } from '../../common/assignment/document.ts';
 import { type GroupName, groupName, monitorName } from '../../common/ids.ts';
-import type { SiteStatus } from '../../common/sites/site-status.ts';
 import { freePort } from '../listening.ts';
 import { SimulatedCdn } from '../simulated-cdn.ts';
 import { hasOpenssl, SiteAuthority, writeSiteCertificate } from '../sites/certificates.ts';
-import { listenToControls, type RunningControls } from './controls.ts';
+import { type DemoContext, localMonitor, pause, untilReady } from './context.ts';
 import { MonitorFleet, urlOf } from './monitor-fleet.ts';
 import { Narrator } from './narrator.ts';
-import { type DemoContext, localMonitor, narrateScenario, pause, untilReady } from './run-scenario.ts';
+import { monitorTable, runTour } from './run-tour.ts';
 import { SiteLinks } from './site-links.ts';
+import { SiteNews } from './site-news.ts';
+import { planTour } from './tour.ts';
 
 /** The prefix of each site's monitors. */
 const prefixes = { 'new-york': 'nyc', london: 'lon', tokyo: 'tyo' } as const;
@@ -63,7 +64,7 @@ async function runSites(
   sites: Sites,
   links: SiteLinks,
 ): Promise<number> {
-  const { ending, main, folder } = context;
+  const { ending, main, folder, screen } = context;
   const lost: string[] = [];
   const authority = new SiteAuthority();
   const fleet = await MonitorFleet.prepare({
@@ -87,18 +88,19 @@ async function runSites(
     },
   });
   process.once('exit', () => fleet.killAll());
-  const narrator = new Narrator((line) => console.log(line), performance.now());
-  const command = (isCut: boolean, text: string) => (): string => {
+  const narrator = new Narrator(screen);
+  let isCut = false;
+  const command = (cuts: boolean, text: string) => (): string => {
+    isCut = cuts;
     links.setCut(CUT_SITE, isCut);
-    narrator.note('done', text, performance.now());
+    narrator.note('sites', text, performance.now());
     return text;
   };
   const cut = command(true, `site ${CUT_SITE} is cut off from the other sites, but not from the caches`);
   const back = command(false, `site ${CUT_SITE} is connected`);
-  console.log(
-    `${context.describe(cdn)}\nTraffic Monitors starting at ${[...sites.values()].flat().map(urlOf).join(' ')}`,
+  screen.print(
+    `${context.describe(cdn)}\nStarting ${sites.size * MEMBERS_PER_SITE} monitors at ${sites.size} sites`,
   );
-  const controls = await listenToControls({ cut, back }, ending);
   try {
     for (const site of sites.keys()) fleet.start(site);
     const startedAt = performance.now();
@@ -109,14 +111,23 @@ async function runSites(
     if (late !== undefined) lost.push(`A monitor ${late}.`);
     if (lost.length === 0 && !ending.signal.aborted) {
       const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-      console.log(`All monitors know all caches after ${seconds} s.\n\n${instructions(sites, controls)}`);
+      screen.print(`All monitors know all caches after ${seconds} s.\n\n${monitorTable(sites)}`);
       const watching = watchSites(fleet, links, narrator, ending.signal);
-      await narrateScenario(cdn, narrator, () => fleet.onePerGroup, context);
+      await runTour(context, {
+        cdn,
+        narrator,
+        steps: planTour(cdn.world, context.seed),
+        monitorUrl: [...sites.values()].flat().map(urlOf)[0] ?? '',
+        commands: [
+          { name: 'cut', help: `cut ${CUT_SITE} off`, run: cut },
+          { name: 'back', help: 'bring it back', run: back },
+        ],
+        ownFault: () => (isCut ? `${CUT_SITE} is cut off` : null),
+      });
       ending.abort();
       await watching;
     }
   } finally {
-    controls.close();
     await fleet.stop();
   }
   for (const text of lost) console.error(`\n${text}`);
@@ -130,39 +141,13 @@ async function watchSites(
   narrator: Narrator,
   signal: AbortSignal,
 ): Promise<void> {
-  const last = new Map<GroupName, SiteStatus>();
+  const news = new SiteNews();
   while (!signal.aborted) {
     await links.mirror();
     for (const status of await Promise.all(fleet.onePerGroup.map(({ view }) => view.site()))) {
-      if (status === null) continue;
-      for (const text of siteChanges(last.get(status.name), status))
-        narrator.note('sites', `${status.name} ${text}`, performance.now());
-      last.set(status.name, status);
+      if (status === null || signal.aborted) continue;
+      for (const text of news.about(status)) narrator.note('sites', text, performance.now());
     }
     await pause(WATCH_INTERVAL_MS, signal);
   }
-}
-
-function siteChanges(before: SiteStatus | undefined, now: SiteStatus): string[] {
-  const contacts = now.others.flatMap(({ name, state }) => {
-    if (state === 'unknown' || state === before?.others.find((old) => old.name === name)?.state) return [];
-    return state === 'reachable' ? `reaches ${name}` : `has lost ${name}`;
-  });
-  const taken = now.takenOver.filter((name) => !before?.takenOver.includes(name));
-  const returned = before?.takenOver.filter((name) => !now.takenOver.includes(name)) ?? [];
-  return [
-    ...contacts,
-    ...(taken.length > 0 ? [`takes over ${taken.join(', ')}`] : []),
-    ...(returned.length > 0 ? [`gives back ${returned.join(', ')}`] : []),
-  ];
-}
-
-function instructions(sites: Sites, { url, hasKeys }: RunningControls): string {
-  const lines = [
-    ...[...sites].map(([site, all]) => `${site.padEnd(9)} ${all.map((one) => `${urlOf(one)}/`).join('  ')}`),
-    `curl ${url}/cut     cuts ${CUT_SITE} off; sites take over after ${FAILOVER_MS / 1000} s`,
-    `curl ${url}/back    reconnects it`,
-    `${hasKeys ? `c cuts ${CUT_SITE} off, b reconnects it, ` : ''}Ctrl-C ends everything.`,
-  ];
-  return `Open the web UI of any monitor; #groups shows the sites\n${lines.map((line) => `          ${line}\n`).join('')}`;
 }

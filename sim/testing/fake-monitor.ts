@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { basename, dirname } from 'node:path';
 
 /**
- * A minimal fake Traffic Monitor for the demo's own tests: always ready, with no events. It crashes shortly
+ * A minimal fake Traffic Monitor for the demo's own tests: always ready, with all caches available. It crashes shortly
  * after starting if FAKE_MONITOR_CRASH is the name of its config folder, or `any`.
  */
 const opsCfg = process.argv[process.argv.indexOf('--opsCfg') + 1] ?? '';
@@ -14,12 +14,10 @@ const listener =
     : '';
 const [host, port] = listener.split(':');
 
-const answers = new Map([
-  ['/publish/CrStates', '{"caches":{},"deliveryServices":{}}'],
-  ['/publish/EventLog', '{"events":[]}'],
-  ['/api/cache-count', '66'],
-  ['/api/cache-available-count', '66'],
-]);
+const caches = Object.fromEntries(
+  Array.from({ length: 66 }, (_, index) => [`cache-${index}`, { isAvailable: true }]),
+);
+const answers = new Map([['/publish/CrStates', JSON.stringify({ caches, deliveryServices: {} })]]);
 
 createServer((request, response) => {
   const body = answers.get(request.url ?? '');
