@@ -43,3 +43,16 @@ test('the lock file has the native packages for macOS and Alpine', () => {
       name,
     );
 });
+
+test('with Node.js 18 on Linux, npm installs the native packages that the pinned Node.js needs', () => {
+  // npm silently skips an optional package whose `engines` exclude the Node.js that runs npm.
+  const locked: Record<string, { engines?: { node?: string } }> = JSON.parse(
+    readProjectFile('package-lock.json'),
+  ).packages;
+  for (const [folder, { engines }] of Object.entries(locked)) {
+    if (!/-linux-(x64|arm64)(-gnu)?$/.test(folder)) continue;
+    const oldest = Number(/\d+/.exec(engines?.node ?? '0')?.[0]);
+    assert.ok(oldest < 18, `delete "engines" of ${folder} in package-lock.json`);
+  }
+  assert.match(readProjectFile('.npmrc'), /^install-links=false$/m);
+});
