@@ -51,6 +51,8 @@ describe('the npm package', () => {
     const files = fs.readdirSync(installed, { recursive: true, encoding: 'utf8' });
     for (const file of ['README.md', 'LICENSE', 'NOTICE', 'docs/configuration.md', 'dist/build.json'])
       assert.ok(files.includes(file), file);
+    for (const file of ['openapi.json', 'traffic_monitor.schema.json', 'traffic_ops.schema.json'])
+      assert.ok(files.includes(`dist/schemas/${file}`), file);
     assert.deepEqual(
       files.filter((file) => file.endsWith('.ts')),
       [],

@@ -5,15 +5,14 @@ import { MONITOR_KEYS } from './monitor-keys.ts';
 import { OPS_KEYS } from './ops-settings.ts';
 import type { KeyTable } from './read-keys.ts';
 
-/** Returns the Markdown table of a settings file's keys. */
+/** Returns the Markdown table of a settings file's keys. Types and ranges are in its schema. */
 const keyTable = (table: KeyTable): string =>
   [
-    '| Key | Type | Default | Meaning |',
-    '|---|---|---|---|',
-    ...Object.entries(table).map(([name, { type, initialText, meaning, inGo, isNew }]) =>
+    '| Key | Default | Meaning |',
+    '|---|---|---|',
+    ...Object.entries(table).map(([name, { initialText, meaning, inGo, isNew }]) =>
       row([
         `\`${name}\`${isNew ? '†' : ''}`,
-        type,
         initialText === 'empty' ? 'empty' : `\`${initialText}\``,
         inGo === undefined ? meaning : `${meaning} In Go: ${inGo}`,
       ]),

@@ -2,7 +2,7 @@ import { isInteger } from '../../common/json/fields.ts';
 import { POLLING_PROTOCOLS, type PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import type { LogLocation } from './settings.ts';
 
-/** The documentation of a key. The tables in docs/configuration.md are generated from it. */
+/** The documentation of a key. The tables in docs/configuration.md and the JSON schemas are generated from it. */
 export interface KeyDoc {
   readonly meaning: string;
   /** Completes "In Go: …" if the Go monitor treats the key differently. */
@@ -13,12 +13,16 @@ export interface KeyDoc {
 
 /** One key of a settings file. */
 export interface Key<T> extends KeyDoc {
-  /** The type as shown in the documentation. */
+  /** The kind of value, such as `path`. The JSON schema shows it as the title. */
   readonly type: string;
   readonly initial: T;
   readonly initialText: string;
   /** Completes "must be ...". */
   readonly rule: string;
+  /** The limits of an integer. */
+  readonly range?: { readonly min: number; readonly max: number };
+  /** The only valid strings, in lower case. */
+  readonly names?: readonly string[];
   /** Its value must not appear in a message. */
   readonly secret?: boolean;
   /**
@@ -42,9 +46,10 @@ export const integer = (initial: number, doc: IntegerDoc): Key<number> => {
   const { min = 0 } = doc;
   return {
     ...doc,
-    type: min > 0 ? `integer ≥${min}` : min < 0 ? 'signed integer' : 'integer',
+    type: 'integer',
     initial,
     initialText: String(initial),
+    range: { min, max: MAX_INTEGER },
     rule: `a whole number, ${min < 0 ? `${min} to ${MAX_INTEGER}` : `${min} or more and at most ${MAX_INTEGER}`}`,
     read: (value, current) => {
       if (value === null) return current;
@@ -79,6 +84,7 @@ interface StringDoc<T> extends KeyDoc {
   readonly type?: string;
   readonly rule?: string;
   readonly secret?: boolean;
+  readonly names?: readonly string[];
   /** Returns undefined if the string breaks the rule. */
   readonly as: (text: string) => T | undefined;
 }
@@ -111,12 +117,13 @@ export const logLocation = (initialText: string, doc: KeyDoc): Key<LogLocation> 
     as: locationOf,
   });
 
-/** Case-insensitive. As in the Go monitor, this is the only string key that refuses null. */
+/** Case-insensitive. It refuses null, as in the Go monitor. */
 export const protocol = (initial: PollingProtocol, doc: KeyDoc): Key<PollingProtocol> => ({
   ...doc,
   type: 'string',
   initial,
   initialText: initial,
+  names: PROTOCOLS,
   rule: '"both", "ipv4only", "ipv6only", "ipv4forboth" or "ipv6forboth", in any case',
   read: (value) => PROTOCOLS.find((name) => typeof value === 'string' && value.toLowerCase() === name),
   // Go prints the value without quotes. A line break in it must not break the message.
@@ -130,6 +137,7 @@ export const choice = <const Name extends string>(
 ): Key<Name> =>
   parsedString(names[0], names[0], {
     ...doc,
+    names,
     rule: `${names.map((name) => `"${name}"`).join(' or ')}, in any case`,
     as: (value) => names.find((name) => value.toLowerCase() === name),
   });

@@ -40,19 +40,18 @@ export const MONITOR_KEYS = {
     rule: WEB_ADDRESS_RULE,
     secret: true,
     as: webAddress,
-    meaning:
-      "Alertmanager's http(s) URL, without credentials, query or fragment, for [links in the web UI](web-ui.md#silences).",
+    meaning: "Alertmanager's URL, for [links in the web UI](web-ui.md#silences).",
     isNew: true,
   }),
   assignment_config_map: optionalString({
     meaning:
-      "ConfigMap in the pod's namespace with `assignment.json`. Turns on distributed mode and the monitor's Lease. With `assignment_file` too, the higher revision wins.",
+      "ConfigMap in the pod's namespace with `assignment.json`. Turns on distributed mode. With `assignment_file` too, the higher revision wins.",
     isNew: true,
   }),
   assignment_file: optionalString({
     type: 'path',
     meaning:
-      '[Assignment document](distributed.md), watched for changes. YAML if named `.yaml` or `.yml`, otherwise JSON. Turns on distributed mode.',
+      '[Assignment document](distributed.md) in JSON, or YAML if named `.yaml` or `.yml`. Turns on distributed mode.',
     isNew: true,
   }),
   bandwidth_history_polls: integer(0, {
@@ -62,8 +61,7 @@ export const MONITOR_KEYS = {
   }),
   cache_polling_ca_file: optionalString({
     type: 'path',
-    meaning:
-      'Extra CA certificates (PEM) for HTTPS polls of caches, not peers. Must be valid at startup. Reloaded within seconds; a broken replacement is ignored.',
+    meaning: 'File of extra CA certificates for HTTPS polls of caches, not peers.',
     isNew: true,
   }),
   cache_polling_protocol: protocol('both', {
@@ -84,7 +82,7 @@ export const MONITOR_KEYS = {
       return names.length === 0 && text !== '' ? undefined : names;
     },
     meaning:
-      "[For development](distributed.md#a-developers-monitor): poll only these caches or cachegroups (comma-separated) and get other verdicts from the CDN's monitors. Turns on distributed mode.",
+      '[For development](distributed.md#a-developers-monitor): poll only these caches or cachegroups (comma-separated).',
     isNew: true,
   }),
   developer_monitor: parsedString<MonitorAddress | null>('', null, {
@@ -92,12 +90,11 @@ export const MONITOR_KEYS = {
     rule: MONITOR_RULE,
     as: (address) => (address === '' ? null : monitorAddress(address)),
     meaning:
-      "Monitor to query over HTTP (default port 80); requires `developer_caches`. Empty means the CDN's `ONLINE` monitors in turn.",
+      "The monitor (`host:port`) that gives the other verdicts. Empty means the CDN's `ONLINE` monitors.",
     isNew: true,
   }),
   distributed_polling: boolean(false, {
-    meaning:
-      "[Poll only this group's cachegroups](distributed.md). Without an assignment document, groups come from the snapshot.",
+    meaning: "[Poll only this group's cachegroups](distributed.md).",
   }),
   drain_ms: milliseconds(5000, { meaning: 'Time to keep serving after SIGTERM.', isNew: true }),
   group_failover_ms: milliseconds(60_000, {
@@ -127,8 +124,7 @@ export const MONITOR_KEYS = {
   }),
   lease_duration_ms: milliseconds(10_000, {
     min: 1000,
-    meaning:
-      'The operator sets this, and considers a monitor dead after this long without a Lease renewal. Renewed five times as often, at least every 2 s.',
+    meaning: 'The operator sets this, and considers a monitor dead after this long without a Lease renewal.',
     isNew: true,
   }),
   log_format: choice(['text', 'json'], {
@@ -172,7 +168,7 @@ export const MONITOR_KEYS = {
   }),
   service_account_dir: string('/var/run/secrets/kubernetes.io/serviceaccount', {
     type: 'path',
-    meaning: 'Holds `token`, `ca.crt` and `namespace` for `assignment_config_map`.',
+    meaning: 'Directory with `token`, `ca.crt` and `namespace` for `assignment_config_map`.',
     isNew: true,
   }),
   short_hostname_override: string('', {
@@ -185,12 +181,12 @@ export const MONITOR_KEYS = {
   }),
   site_ca_file: optionalString({
     type: 'path',
-    meaning: 'The only authorities trusted between sites (PEM). All three files are reloaded within seconds.',
+    meaning: 'The only authorities trusted between sites.',
     isNew: true,
   }),
   site_cert_file: optionalString({
     type: 'path',
-    meaning: "This site's certificate, as server and as client, with any intermediate ones (PEM).",
+    meaning: "This site's certificate, as server and as client, with any intermediate ones.",
     isNew: true,
   }),
   site_failover_ms: milliseconds(15_000, {
@@ -198,23 +194,23 @@ export const MONITOR_KEYS = {
       'If there is no news of another site for this long, the nearest site polls its caches until it returns. 0 disables this.',
     isNew: true,
   }),
-  site_key_file: optionalString({ type: 'path', meaning: 'The key of `site_cert_file` (PEM).', isNew: true }),
+  site_key_file: optionalString({ type: 'path', meaning: 'The key of `site_cert_file`.', isNew: true }),
   site_listener: parsedString(':8443', ':8443', {
     type: 'listen address',
     rule: LISTEN_RULE,
     as: (value) => (listenAddress(value) ? value : undefined),
-    meaning: 'The port for other sites. It is opened only with `site`.',
+    meaning: 'The listen address for other sites, used only with `site`.',
     isNew: true,
   }),
   snapshot_seed_dir: optionalString({
     type: 'path',
     meaning:
-      'Holds `tmconfig.json.gz` and `crconfig.json.gz`, which replace missing, unreadable or older backup files at startup.',
+      'Directory with `tmconfig.json.gz` and `crconfig.json.gz`, which replace missing, unreadable or older backup files at startup.',
     isNew: true,
   }),
   snapshot_shrink_hold_ms: milliseconds(SHRINK_HOLD_MS, {
     meaning:
-      'Time to [hold back](traffic-ops.md) a snapshot that drops ten or more caches and over a quarter of them. One that makes over a quarter unpollable is never used. 0 disables both checks.',
+      'Time to [hold back](traffic-ops.md) a snapshot that drops many caches. 0 disables this, and the check for unpollable caches.',
     isNew: true,
   }),
   stat_buffer_interval_ms: milliseconds(0, {
@@ -226,14 +222,14 @@ export const MONITOR_KEYS = {
     inGo: 'the time to collect a batch.',
   }),
   stat_polling: boolean(true, {
-    meaning: 'Also poll all statistics, over separate connections.',
+    meaning: 'Also poll all statistics.',
     inGo: 'refused with `distributed_polling`.',
   }),
   statsd_address: parsedString<StatsdAddress | null>('', null, {
     type: 'host:port',
     rule: `empty (off), ${STATSD_RULE}`,
     as: (address) => (address === '' ? null : statsdAddress(address)),
-    meaning: 'UDP address of statsd (DogStatsD tags).',
+    meaning: 'UDP `host:port` of statsd (DogStatsD tags).',
     isNew: true,
   }),
   statsd_interval_ms: milliseconds(10_000, {
@@ -243,25 +239,24 @@ export const MONITOR_KEYS = {
   }),
   statsd_mdm_account: parsedString('*', '*', {
     as: anyIfEmpty,
-    meaning: 'Geneva account. Empty means `*`.',
+    meaning: 'Geneva account.',
     isNew: true,
   }),
   statsd_mdm_namespace: parsedString('*', '*', {
     as: anyIfEmpty,
-    meaning: 'Geneva namespace. Empty means `*`.',
+    meaning: 'Geneva namespace.',
     isNew: true,
   }),
   statsd_mdm_socket: optionalString({
     type: 'path',
-    meaning:
-      "Unix socket of Azure's [mdm agent](metrics.md#mdm), usually `/var/etw/mdm_statsd.socket`. Independent of `statsd_address`.",
+    meaning: "Unix socket of Azure's [mdm agent](metrics.md#mdm), usually `/var/etw/mdm_statsd.socket`.",
     isNew: true,
   }),
   static_file_dir: parsedString<string | null>('', null, {
     type: 'path',
     as: (dir) => (dir === '' || path.resolve(dir) === GO_STATIC_DIR ? null : dir),
     meaning:
-      "Holds `index.html`, `script.js` and `style.css`. If empty, unreadable or Go's default `/opt/traffic_monitor/static/`, the built-in web UI is served.",
+      "Directory whose `index.html`, `script.js` and `style.css` replace the web UI. Go's default `/opt/traffic_monitor/static/` is ignored.",
   }),
   tmconfig_backup_file: string('/opt/traffic_monitor/tmconfig.backup', {
     type: 'path',

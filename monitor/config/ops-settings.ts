@@ -26,14 +26,13 @@ export const OPS_KEYS = {
   }),
   credentialsDir: string('', {
     type: 'path',
-    meaning:
-      'Holds `username`, `password` and `ca.crt` (PEM), which is then the only trusted CA. Reloaded within seconds.',
+    meaning: 'Directory with `username`, `password` and `ca.crt`, which is then the only trusted CA.',
     isNew: true,
   }),
   clientCertFile: pemPath(
-    '[Client certificate](traffic-ops.md#client-certificate) for the login, with any intermediate ones (PEM). Replaces `username` and `password`. Reloaded within seconds.',
+    '[Client certificate](traffic-ops.md#client-certificate) for the login, with any intermediate ones. Replaces `username` and `password`.',
   ),
-  clientKeyFile: pemPath('Its unencrypted key (PEM). Empty means that the key is in `clientCertFile`.'),
+  clientKeyFile: pemPath('Its unencrypted key. Empty means that the key is in `clientCertFile`.'),
   insecure: boolean(false, {
     meaning: 'Skip verifying the certificate of Traffic Ops. An impostor can then get the password.',
   }),
@@ -45,7 +44,7 @@ export const OPS_KEYS = {
     type: 'listen address',
     rule: LISTEN_RULE,
     as: (value) => listener(value === '' ? ':80' : value),
-    meaning: 'Empty means `:80`. With `httpsListener`, it only redirects.',
+    meaning: 'The HTTP listen address. With `httpsListener`, it only redirects.',
     inGo: 'an invalid address leaves no server.',
   }),
   httpsListener: parsedString('', '', {
@@ -53,11 +52,11 @@ export const OPS_KEYS = {
     rule: `empty (no HTTPS), ${LISTEN_RULE}`,
     as: (value) => (value === '' ? value : listener(value)),
     meaning:
-      "Requires `certFile` and `keyFile`. Redirects use this port and the request's host. Traffic Routers must trust the certificate.",
-    inGo: 'redirects use the whole value.',
+      'The HTTPS listen address, which requires `certFile` and `keyFile`. Traffic Routers must trust the certificate.',
+    inGo: 'redirects use the whole value, not only its port with the host of the request.',
   }),
-  certFile: string('', { type: 'path', meaning: 'Certificate chain (PEM). Reloaded within seconds.' }),
-  keyFile: string('', { type: 'path', meaning: 'Private key (PEM).' }),
+  certFile: string('', { type: 'path', meaning: 'Certificate chain.' }),
+  keyFile: string('', { type: 'path', meaning: 'Private key.' }),
 };
 
 /** The Go monitor prints this state with its settings, so it often gets copied into the file. */

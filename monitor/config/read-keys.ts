@@ -42,6 +42,9 @@ export interface KeysRead<Table extends KeyTable> {
   readonly problems: string[];
 }
 
+/** Names the file's JSON schema, for editors. */
+const SCHEMA_KEY = '$schema';
+
 /**
  * Reads a settings file. As in the Go monitor, keys are case-insensitive, the last duplicate wins, and a missing
  * key has its default.
@@ -64,7 +67,7 @@ export function readKeys<Table extends KeyTable>(
     const name = names.get(member.key.toLowerCase());
     const key = name === undefined ? undefined : table[name];
     if (name === undefined || key === undefined) {
-      if (!ignored.has(member.key.toLowerCase())) unknownKeys.add(member.key);
+      if (member.key !== SCHEMA_KEY && !ignored.has(member.key.toLowerCase())) unknownKeys.add(member.key);
       continue;
     }
     const value = key.read(member.value, values.get(name));

@@ -6,6 +6,7 @@ import { SECOND_OPINION_ROUTE } from '../distributed/second-opinions/opinion-for
 import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
+import { apiDescriptionRoute } from './api-description.ts';
 import { cacheStatusParts } from './cache-statuses.ts';
 import { shownValues } from './cache-values.ts';
 import { configDoc, monitorConfigParts } from './config-documents.ts';
@@ -169,6 +170,7 @@ export function createRoutes(served: Served): readonly Route[] {
     },
     ...valuesRoutes(served, 'main'),
     ...webUiRoutes(served, values),
+    apiDescriptionRoute(boot),
   ];
 }
 

@@ -8,6 +8,7 @@ import { rolldown } from 'rolldown';
 import { BUILD_FILE, readBuildInfo } from '../../common/program-info.ts';
 import { withoutOutsideLinks } from '../../common/runbook-html.ts';
 import { RUNBOOKS_FOLDER } from '../../common/runbook-pages.ts';
+import { SCHEMAS_FOLDER } from '../../monitor/serve/api-description.ts';
 import { browserName, browserScript } from '../../monitor/serve/http/browser-script.ts';
 import { builtInFiles } from '../../monitor/serve/http/static-pages.ts';
 import { projectRoot } from '../project-files.ts';
@@ -35,6 +36,7 @@ export async function build(
   const engine = readEngine();
   const packages = await bundle(target, wanted, engine);
   await writeWebUi(target);
+  fs.cpSync(path.join(projectRoot, SCHEMAS_FOLDER), path.join(target, SCHEMAS_FOLDER), { recursive: true });
   const write = (name: string, text: string): void => fs.writeFileSync(path.join(target, name), text);
   fs.mkdirSync(path.join(target, RUNBOOKS_FOLDER), { recursive: true });
   for (const name of fs.readdirSync(path.join(projectRoot, RUNBOOKS_FOLDER))) {

@@ -1,0 +1,170 @@
+/** The routes for probes, Prometheus and administrators. */
+import { BUSY, flag, json, type RouteDescription, text } from './operation.ts';
+import {
+  about,
+  anything,
+  boolean,
+  dateTime,
+  either,
+  integer,
+  list,
+  map,
+  named,
+  nullable,
+  number,
+  object,
+  oneOf,
+  string,
+  timeMs,
+} from './shapes.ts';
+import { since } from './shared-schemas.ts';
+
+const source = oneOf(['snapshot', 'file', 'configmap'], 'The origin of the assignment.');
+
+const contact = {
+  since: nullable(since, 'The time since which it answers, or does not. Null until it has been polled.'),
+  error: nullable(string('Why its last response was unusable.')),
+};
+
+const member = named(
+  'GroupMember',
+  object({
+    name: string(),
+    host: string(),
+    port: integer(),
+    self: boolean('True for this monitor.'),
+    live: boolean(),
+    lastSeenMs: nullable(timeMs('Its last answer')),
+    ...contact,
+  }),
+);
+
+const group = named(
+  'Group',
+  object(
+    {
+      name: string("Another site's name is followed by ` (site)` if a group here has the same one."),
+      own: boolean("True for this monitor's group."),
+      cachegroups: list(string()),
+      members: list(member),
+      reachable: boolean(),
+      ageMs: nullable(number('The age of its last response. Null if it has never answered.')),
+      unreachableCachegroups: list(
+        string(),
+        'The cachegroups that it fails to reach while another group does.',
+      ),
+      ...contact,
+    },
+    { site: boolean('Present and true if the group is another site. Its members are then its URLs.') },
+  ),
+);
+
+const otherSite = named(
+  'OtherSite',
+  object({
+    name: string(),
+    urls: list(string()),
+    state: oneOf(
+      ['reachable', 'unreachable', 'certificate', 'unknown'],
+      "`certificate`: one side refuses the other's certificate. `unknown`: it has not been asked yet.",
+    ),
+    error: nullable(string('The reason for `unreachable` or `certificate`.')),
+    split: nullable(string('The hash of its split. Null unless it is reachable.')),
+    silent: boolean(
+      'True if there is no news of it, even through a third site, so others poll its cachegroups.',
+    ),
+  }),
+);
+
+const site = named(
+  'Site',
+  object({
+    name: string(),
+    listed: boolean('False if the snapshot has no parameter for this site.'),
+    split: string(
+      'A hash of how the cachegroups are split among the sites. Sites with different ones disagree.',
+    ),
+    certificate: object({
+      expires: dateTime("The first expiry in this site's chain, including its CA."),
+      problem: nullable(string('Why other sites will refuse it.')),
+    }),
+    takenOver: list(string(), 'The cachegroups of other sites that this site polls in their place.'),
+    others: list(otherSite),
+  }),
+);
+
+const verdictSource = named(
+  'VerdictSource',
+  object(
+    {
+      cachegroup: string(),
+      group: nullable(string('The group that owns the cache.')),
+      from: nullable(string('The source of its verdict. Null if no poll has given one.')),
+      direct: boolean('True if this monitor polls it.'),
+      ageMs: nullable(number('The age of the verdict.')),
+    },
+    { unknown: boolean('Present and true while no monitor can confirm its state.') },
+  ),
+);
+
+const monitorGroups = object(
+  {
+    cdn: nullable(string()),
+    mode: oneOf(['legacy', 'distributed'], 'In legacy mode, this monitor and its peers are one group.'),
+    group: nullable(string("This monitor's group. Null if it has none yet.")),
+    revision: integer('The revision of the assignment, or 0 if it is computed from the snapshot.'),
+    source,
+    redundancy: about(either(oneOf(['All']), integer()), 'How many members of a group poll each cache.'),
+    groups: list(group),
+    handovers: list(
+      object({ cachegroup: string(), from: string(), to: string() }),
+      '`from` keeps polling the cachegroup until `to` does.',
+    ),
+    failovers: list(
+      object({ cachegroup: string(), home: string(), standIn: string() }),
+      '`standIn` polls the cachegroup while `home` is down. Includes takeovers between sites.',
+    ),
+    cachegroupsWithoutBackup: list(string(), 'The cachegroups that no other group could take over.'),
+    refused: nullable(
+      object({ source, reason: string(), time: dateTime() }),
+      'The last refused assignment, until the same source delivers a good one.',
+    ),
+    caches: map(verdictSource, 'By host name.'),
+  },
+  { site: about(site, 'Only with the key `site`.') },
+);
+
+export const operationsRoutes: readonly RouteDescription[] = [
+  { path: '/healthz', id: 'getLiveness', summary: 'Liveness', body: text('text/plain', '`ok`') },
+  {
+    path: '/readyz',
+    id: 'getReadiness',
+    summary: 'Readiness',
+    body: text('text/plain', '`ready`'),
+    unavailable: ['Routers should not use this monitor. The body is `not ready:` and the reason.'],
+  },
+  {
+    path: '/metrics',
+    id: 'getMetrics',
+    summary: 'Metrics for Prometheus',
+    body: text('text/plain', "Prometheus's text format."),
+    unavailable: [BUSY],
+  },
+  {
+    path: '/api/monitor-groups',
+    id: 'getMonitorGroups',
+    summary: 'The groups, what they poll, and the source of each verdict',
+    parameters: [flag('brief', 'Leaves `caches` empty.')],
+    body: json(named('MonitorGroups', monitorGroups)),
+    hasEtag: true,
+    unavailable: [BUSY],
+  },
+  {
+    path: '/api/openapi.json',
+    id: 'getOpenApi',
+    summary: 'This description',
+    body: json(map(anything(), 'An OpenAPI 3.1 document.')),
+    hasEtag: true,
+    unavailable: [BUSY],
+  },
+];

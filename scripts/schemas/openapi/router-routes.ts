@@ -1,0 +1,54 @@
+/** The two routes that Traffic Router polls. */
+import { flag, json, NOT_READY, type RouteDescription } from './operation.ts';
+import { anything, boolean, dateTime, list, map, named, object, string } from './shapes.ts';
+import { stay } from './shared-schemas.ts';
+
+const cacheState = named(
+  'CacheState',
+  object({
+    isAvailable: boolean(),
+    ipv4Available: boolean(),
+    ipv6Available: boolean(),
+    status: string('The status in Traffic Ops and the reason, such as `REPORTED - available`.'),
+    lastPoll: dateTime('`0001-01-01T00:00:00Z` if the cache has never been polled.'),
+  }),
+);
+
+const serviceState = named(
+  'DeliveryServiceState',
+  object({ disabledLocations: list(string(), 'Always empty.'), isAvailable: boolean() }),
+);
+
+const crStates = object(
+  { caches: map(cacheState, 'By host name.'), deliveryServices: map(serviceState, 'By XML ID.') },
+  { stays: list(stay, 'Only with `raw` in legacy mode, and only if there are any.') },
+);
+
+export const routerRoutes: readonly RouteDescription[] = [
+  {
+    path: '/publish/CrStates',
+    id: 'getCrStates',
+    summary: 'Availability of caches and delivery services',
+    description:
+      'Combines the verdicts of this monitor, its peers and other groups. Requests never queue behind those for other routes.',
+    parameters: [
+      flag('raw', "Only this monitor's own verdicts, without peers and minimums. It needs no quorum."),
+      flag('local', "In distributed mode, only the caches that this monitor's group polls."),
+    ],
+    body: json(named('CrStates', crStates)),
+    hasEtag: true,
+    unavailable: [NOT_READY, 'Fewer peers than `peer_optimistic_quorum_min` are available.'],
+  },
+  {
+    path: '/publish/CrConfig',
+    id: 'getCrConfig',
+    summary: 'The snapshot of the CDN',
+    description: 'Requests never queue behind those for other routes.',
+    body: json(named('CrConfig', map(anything(), 'The CRConfig of Traffic Ops, byte for byte.'))),
+    headers: {
+      Age: { description: 'Seconds since the snapshot was last accepted, if known.', schema: string() },
+    },
+    hasEtag: true,
+    unavailable: [NOT_READY],
+  },
+];

@@ -1,0 +1,182 @@
+/** Schemas that several routes share. */
+import {
+  about,
+  boolean,
+  either,
+  integer,
+  list,
+  named,
+  nullable,
+  number,
+  object,
+  oneOf,
+  row,
+  type Schema,
+  string,
+  timeMs,
+} from './shapes.ts';
+
+export const family = oneOf(['ipv4', 'ipv6']);
+export const comparator = oneOf(
+  ['=', '>', '<', '>=', '<='],
+  'The healthy relation of the value to the limit.',
+);
+export const serverStatus = string(
+  'The status in Traffic Ops, such as `REPORTED`, `ONLINE` or `ADMIN_DOWN`.',
+);
+
+/** The members of Go's documents that repeat the request. */
+export const echo = {
+  pp: string('The query of the request.'),
+  date: string('The time of the response, such as `Thu May 07 04:05:06 UTC 2026`.'),
+};
+
+export const since = named(
+  'Since',
+  object({
+    timeMs: timeMs('The start'),
+    isLonger: boolean('True if the state is older than the history, so it began at or before `timeMs`.'),
+  }),
+  'The start of a state.',
+);
+
+/** A count, with only the first few items. */
+export const firstOf = (item: Schema, description: string): Schema =>
+  about(object({ count: integer(), first: list(item, 'The first few.') }), description);
+
+export const stay = named(
+  'Stay',
+  row({
+    cachegroup: string('Empty for the minimum of the whole CDN.'),
+    percent: number(),
+    untilMs: timeMs('The end'),
+  }),
+  'A minimum of available caches that stays in force because it was missed repeatedly.',
+);
+
+export const event = named(
+  'Event',
+  object({
+    time: integer('Seconds since 1970.'),
+    index: integer('Counts up from the start of the monitor.'),
+    description: string(),
+    name: string('The cache, delivery service or peer.'),
+    hostname: string('The same as `name`.'),
+    type: string('The type of the cache, such as `EDGE`, or the kind of any other subject.'),
+    isAvailable: boolean(),
+    ipv4Available: boolean(),
+    ipv6Available: boolean(),
+  }),
+  'A change of availability, also of one IP family.',
+);
+
+export const familyFailure = named(
+  'FamilyFailure',
+  object({
+    timeMs: timeMs('The first failed poll'),
+    isLonger: boolean('True if the failures may have begun earlier.'),
+    error: string(),
+  }),
+  'Failing polls over one IP family.',
+);
+
+/** The measured values of a cache. */
+export const cacheValues = {
+  loadAverage: nullable(number('Null if unknown.')),
+  kbps: nullable(number('Outgoing traffic. Null if unknown.')),
+  capacityKbps: number('The speed of the monitored interfaces, or 0 if unknown.'),
+  connections: nullable(number('Client connections. Null if the payload lacks them.')),
+};
+
+const pollerState = named(
+  'PollerState',
+  object({
+    lastMs: nullable(timeMs('The end of the last poll')),
+    error: nullable(string('Null unless the last poll failed.')),
+    spanMs: number('The time between the last two polls.'),
+    goodDurationMs: number('The duration of the last successful poll.'),
+    goodPolls: integer('The number of successful polls.'),
+  }),
+  'The health polls or the statistics polls of one cache.',
+);
+
+const limit = named(
+  'Limit',
+  object({
+    kind: oneOf(['threshold', 'maxBandwidth', 'errors']),
+    name: string('By `kind`: the statistic, the interface, or `health.errors.max.percent`.'),
+    comparator,
+    limit: either(number(), oneOf(['inf', '-inf'])),
+    value: nullable(number('The last value, or null if there is none.')),
+    margin: nullable(
+      number('The distance to the limit, negative beyond it. Null without a value or a finite limit.'),
+    ),
+    result: oneOf(
+      ['passes', 'violated', 'unknown', 'not-checked'],
+      '`unknown` has no current value, and `not-checked` cannot take the cache down.',
+    ),
+    note: nullable(string('The reason for `unknown` and `not-checked`, or a remark.')),
+  }),
+  'A limit that can take a cache down.',
+);
+
+const networkInterface = named(
+  'NetworkInterface',
+  object({
+    name: string(),
+    isMonitored: boolean(),
+    status: string(),
+    isAvailable: boolean(),
+    kbps: nullable(number('Outgoing traffic. Null if unknown.')),
+    speedKbps: nullable(number('Null if unknown.')),
+    maxBandwidthKbps: nullable(number('The limit in Traffic Ops, or null if there is none.')),
+    addresses: list(object({ address: string(), isService: boolean('True for a service address.') })),
+  }),
+);
+
+/** The part of a cache's details that comes from polls. */
+export const measured = {
+  ...cacheValues,
+  health: pollerState,
+  stat: pollerState,
+  familyFailures: object({ ipv4: nullable(familyFailure), ipv6: nullable(familyFailure) }),
+  limits: list(limit),
+  interfaces: list(networkInterface),
+};
+
+export const monitorVerdict = named(
+  'MonitorVerdict',
+  object({
+    name: string('The monitor.'),
+    isAvailable: nullable(boolean()),
+    ipv4Available: nullable(boolean()),
+    ipv6Available: nullable(boolean()),
+    reason: string('The status of the cache, or the error if the monitor does not answer.'),
+  }),
+  "One monitor's verdict on a cache. The flags are null if it has none.",
+);
+
+export const recentPolls = list(
+  named(
+    'Poll',
+    object({
+      timeMs: timeMs('The end of the poll'),
+      isAvailable: boolean('The verdict after the poll.'),
+      isAnswered: boolean('If false, load and traffic are those of the last successful poll.'),
+      loadAverage: nullable(number()),
+      kbpsOut: number(),
+      durationMs: number('At most 16,383.'),
+    }),
+  ),
+  'The last 60 health polls, oldest first.',
+);
+
+export const cdnPointFields = {
+  timeMs: timeMs('The time'),
+  kbps: number('Outgoing traffic.'),
+  capacityKbps: number(),
+  availableCapacityKbps: number('The capacity of the caches that routers may use.'),
+  unmeasured: integer('Available caches whose traffic or speed is unknown. The sums lack them.'),
+  available: integer(),
+  down: integer('`REPORTED` caches that were down at any time since the previous point.'),
+};
