@@ -12,7 +12,7 @@ export interface Orders {
   readonly news: ReconcileResult['messages'];
 }
 
-/** @deprecated Kept for code written for release b073774. Use `LocalOperator` from `index.ts`. */
+/** @deprecated Kept for code written for version 0.1.0. Use `LocalOperator` from `index.ts`. */
 export class ActingOperator extends LocalOperator {
   look(seen: ReadonlyMap<GroupName, ObservedGroup>, nowMs: number): Orders {
     const { documents, messages } = this.reconcile(seen, nowMs);

@@ -17,7 +17,7 @@ import { speedOf } from './speed.ts';
 import { timestampOf } from './timestamp.ts';
 import { Unreadable, withPrefix } from './unreadable.ts';
 
-/** @deprecated Kept for formats written for release 686c391. Import from `format-api.ts`. */
+/** @deprecated Kept for formats written for version 0.1.0. Import from `format-api.ts`. */
 export { interfaceOf, readLoadavgLine, readNetDevLine };
 
 /** The default format. */

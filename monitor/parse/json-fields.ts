@@ -1,4 +1,4 @@
-/** @deprecated Kept for formats written for release b073774. Use `PayloadFields` from `format-api.ts`. */
+/** @deprecated Kept for formats written for version 0.1.0. Use `PayloadFields` from `format-api.ts`. */
 import { isInteger, type JsonObject } from '../../common/json/fields.ts';
 import { INT64_LIMIT } from './numbers.ts';
 import { PayloadFields } from './payload-fields.ts';

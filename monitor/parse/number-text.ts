@@ -1,2 +1,2 @@
-/** @deprecated Kept for formats written for release b073774. Import from `format-api.ts`. */
+/** @deprecated Kept for formats written for version 0.1.0. Import from `format-api.ts`. */
 export * from './numbers.ts';

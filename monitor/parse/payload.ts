@@ -1,4 +1,4 @@
-/** @deprecated Kept for formats written for release 686c391. Import from `format-api.ts`. */
+/** @deprecated Kept for formats written for version 0.1.0. Import from `format-api.ts`. */
 export * from './cache-body.ts';
 export * from './content-type.ts';
 export * from './json-value.ts';
