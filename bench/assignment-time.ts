@@ -6,40 +6,52 @@ import { cachegroupName, type GroupName, groupName } from '../common/ids.ts';
 export interface AssignmentTime {
   readonly what: string;
   readonly ms: number;
+  /** The time to serialize all groups and cachegroups as JSON and parse them again. */
+  readonly baselineMs: number;
 }
 
-/** Times the assignment of cachegroups to groups. Each case reports the fastest of three runs. */
+const RUNS = 5;
+
+/** Times the assignment of cachegroups to groups. Each case takes turns with the baseline, and both report their fastest run. */
 export function measureAssignment(groups: number, cachegroups: number): AssignmentTime[] {
   const places = Array.from({ length: cachegroups }, (_, i) => ({
     name: cachegroupName(`cg-${i}`),
     coordinates: coordinatesOf(i),
   }));
   const times: AssignmentTime[] = [];
-  const size = `${cachegroups} cachegroups, ${groups} groups`;
   for (const strategy of ['closest', 'buckets'] as const) {
     const all = Array.from({ length: groups }, (_, i) => groupOf(i, strategy));
-    const initial = timed(() => assign({ groups: all, cachegroups: places, previous: null }));
-    times.push({ what: `${size}, ${strategy}, from scratch`, ms: initial.ms });
+    const timed = <Result>(what: string, run: () => Result): Result => {
+      const roundTrip = (): unknown => JSON.parse(JSON.stringify({ groups: all, cachegroups: places }));
+      const result = run();
+      const runs = Array.from({ length: RUNS }, () => ({
+        baselineMs: durationMs(roundTrip),
+        ms: durationMs(run),
+      }));
+      const fastest = (key: 'ms' | 'baselineMs'): number => Math.min(...runs.map((each) => each[key]));
+      times.push({ what: `${strategy}, ${what}`, ms: fastest('ms'), baselineMs: fastest('baselineMs') });
+      return result;
+    };
+    const initial = timed('from scratch', () => assign({ groups: all, cachegroups: places, previous: null }));
     const added = [...all, groupOf(groups, strategy)];
-    const again = timed(() => assign({ groups: added, cachegroups: places, previous: initial.result }));
-    times.push({ what: `${size}, ${strategy}, one group added`, ms: again.ms });
+    const again = timed('one group added', () =>
+      assign({ groups: added, cachegroups: places, previous: initial }),
+    );
     const tenDown = all.map((group, i) => ({ ...group, onDuty: i % 20 !== 0 }));
-    const down = timed(() => assign({ groups: tenDown, cachegroups: places, previous: initial.result }));
-    times.push({ what: `${size}, ${strategy}, every 20th group down`, ms: down.ms });
+    timed('every 20th group down', () => assign({ groups: tenDown, cachegroups: places, previous: initial }));
     if (strategy === 'buckets') continue;
     const progress = new Map<GroupName, GroupProgress>(
       added.map(({ name }) => [name, { live: true, polledRevision: 1, handoverTimeoutMs: 30_000 }]),
     );
-    const owners = new Map([...initial.result.owners].map(([name, owner]) => [name, [owner]]));
-    const step = timed(() =>
+    const owners = new Map([...initial.owners].map(([name, owner]) => [name, [owner]]));
+    timed('one handover step', () =>
       planHandover({
         current: { revision: 1, owners, pending: [] },
-        desired: again.result.owners,
+        desired: again.owners,
         progress,
         nowMs: 0,
       }),
     );
-    times.push({ what: `${size}, one step of handovers`, ms: step.ms });
   }
   return times;
 }
@@ -55,13 +67,8 @@ const coordinatesOf = (index: number) => ({
   longitude: ((index * 101.7) % 360) - 180,
 });
 
-function timed<Result>(run: () => Result): { result: Result; ms: number } {
-  let ms = Number.POSITIVE_INFINITY;
-  let result = run();
-  for (let i = 0; i < 3; i++) {
-    const started = performance.now();
-    result = run();
-    ms = Math.min(ms, performance.now() - started);
-  }
-  return { result, ms };
+function durationMs(run: () => unknown): number {
+  const startMs = performance.now();
+  run();
+  return performance.now() - startMs;
 }

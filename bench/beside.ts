@@ -40,7 +40,7 @@ const statMicroseconds = async ({ root, caches, nginx, port }: Side): Promise<nu
   (await measureStatCost(caches, nginx, port, STAT_WINDOW, root)).microseconds;
 
 const latencyMs = async ({ root, caches, port }: Side): Promise<number> =>
-  (await measureVerdictLatency(caches, 400, port, root)).p50;
+  (await measureVerdictLatency('monitor', caches, port, root)).p50;
 
 /** Runs the assignment benchmark of a checkout, and adds up its times. */
 async function assignmentMs({ root }: Side): Promise<number> {
@@ -58,7 +58,7 @@ const serveRates: Round = async (first, second) => {
     const rates: [number, number] = [0, 0];
     for (let turn = 0; turn < SERVE_TURNS; turn++) {
       for (const side of [0, 1] as const)
-        rates[side] += (await requestRate(monitors[side], 1)).requestsPerSecond / SERVE_TURNS;
+        rates[side] += (await requestRate(monitors[side].url, 1)) / SERVE_TURNS;
     }
     return rates;
   } finally {

@@ -2,7 +2,7 @@
 // parses astats, and only searches stats_over_http for the load. It has no timeouts and makes no decisions.
 import { connect } from 'node:net';
 import { gunzipSync } from 'node:zlib';
-import { caches, intervalMs, isAstats, path, states } from './baseline.ts';
+import { caches, intervalMs, isAstats, path, setState } from './baseline.ts';
 
 const SLOT_MS = 10;
 const LOAD = Buffer.from('plugin.system_stats.loadavg.one');
@@ -15,6 +15,7 @@ function pollOf({ name, host, port }: (typeof caches)[number]): () => void {
   const request = Buffer.from(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\nAccept-Encoding: gzip\r\n\r\n`);
   const socket = connect({ host, port, noDelay: true });
   let missingBytes = 0;
+  let isWaiting = false;
   let gzipped: Buffer[] | null = null;
   socket.on('data', (data: Buffer) => {
     let body = data;
@@ -26,11 +27,16 @@ function pollOf({ name, host, port }: (typeof caches)[number]): () => void {
       body = data.subarray(headEnd);
     }
     missingBytes -= body.length;
+    isWaiting = missingBytes > 0;
     gzipped?.push(body);
     if (body.length === 0 || (gzipped !== null && missingBytes > 0)) return;
-    if (isReadable(gzipped === null ? body : gunzipSync(Buffer.concat(gzipped)))) states.set(name, true);
+    if (isReadable(gzipped === null ? body : gunzipSync(Buffer.concat(gzipped)))) setState(name, true);
   });
-  return () => socket.write(request);
+  return () => {
+    // Two responses could arrive in one chunk, which this reader cannot split.
+    if (!isWaiting) socket.write(request);
+    isWaiting = true;
+  };
 }
 
 const polls = caches.map(pollOf);

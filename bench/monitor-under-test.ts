@@ -7,17 +7,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { writeMonitorFiles } from '../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../sim/traffic-ops.ts';
 import { buildWorld, type World, type WorldOptions } from '../sim/world.ts';
+import { startHaproxy } from './haproxy.ts';
 import type { LoopStats } from './loop-probe.ts';
 
-/** The program to measure: the monitor, or the baseline in `bare.ts` or `floor.ts`. */
-export type Program = 'monitor' | 'bare' | 'floor';
+/** The program to measure: the monitor, the baseline in `bare.ts` or `floor.ts`, or HAProxy's health checks. */
+export type Program = 'monitor' | 'bare' | 'floor' | 'haproxy';
 
 const START_TIMEOUT_MS = 300_000;
 
 interface StartOptions {
   readonly program?: Program;
   readonly settings: Readonly<Record<string, unknown>>;
-  /** The checkout to run. Defaults to `BENCH_ROOT`, or this one. */
+  /** The checkout of the monitor. Defaults to `BENCH_ROOT`, or this one. */
   readonly root?: string | undefined;
   /** Loads `loop-probe.ts` to measure the event loop. */
   readonly isProbed?: boolean;
@@ -41,7 +42,7 @@ export class MonitorUnderTest {
   /**
    * Starts `program` on the CDN that `options` describe; resolves when it knows all its caches.
    *
-   * @param root the checkout that `program` comes from
+   * @param root the checkout that the monitor comes from
    */
   static start(
     program: Program,
@@ -69,15 +70,18 @@ export class MonitorUnderTest {
     );
     const args =
       program !== 'monitor'
-        ? [`bench/${program}.ts`, files.opsCfg]
+        ? [join(import.meta.dirname, `${program}.ts`), files.opsCfg, files.config]
         : ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
     const probe = isProbed ? ['--import', join(import.meta.dirname, 'loop-probe.ts')] : [];
-    const child = spawn(process.execPath, [...nodeFlags, ...probe, ...args], {
-      cwd: root,
-      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    });
+    const child =
+      program === 'haproxy'
+        ? await startHaproxy(world, folder, port)
+        : spawn(process.execPath, [...nodeFlags, ...probe, ...args], {
+            cwd: root,
+            stdio: ['ignore', 'ignore', program === 'monitor' ? 'ignore' : 'inherit', 'ipc'],
+          });
     const started = new MonitorUnderTest(`http://127.0.0.1:${port}`, trafficOps, folder, child);
-    await started.#untilReady();
+    await started.#untilReady(program);
     return started;
   }
 
@@ -108,6 +112,14 @@ export class MonitorUnderTest {
     return performance.now();
   }
 
+  /** Returns true if CrStates answers with 200. */
+  isReady(): Promise<boolean> {
+    return fetch(`${this.url}/publish/CrStates`).then(
+      (response) => response.text().then(() => response.status === 200),
+      () => false,
+    );
+  }
+
   async stop(): Promise<void> {
     // Its port is free only after it has ended.
     if (this.#child.kill('SIGKILL')) await once(this.#child, 'exit');
@@ -115,17 +127,18 @@ export class MonitorUnderTest {
     await rm(this.#folder, { recursive: true, force: true });
   }
 
-  async #untilReady(): Promise<void> {
+  async #untilReady(program: Program): Promise<void> {
     const end = performance.now() + START_TIMEOUT_MS;
     while (performance.now() < end && this.#child.exitCode === null) {
-      const status = await fetch(`${this.url}/publish/CrStates`).then(
-        (response) => response.text().then(() => response.status),
-        () => 0,
-      );
-      if (status === 200) return;
+      if (await this.isReady()) return;
       await sleep(100);
     }
+    const { exitCode } = this.#child;
     await this.stop();
-    throw new Error(`the program was not ready within ${START_TIMEOUT_MS / 1000} s`);
+    throw new Error(
+      exitCode === null
+        ? `${program} was not ready within ${START_TIMEOUT_MS / 1000} s; use an idle machine, or fewer caches`
+        : `${program} exited with status ${exitCode} at startup; check that ${this.url} is free, and the open file limit`,
+    );
   }
 }

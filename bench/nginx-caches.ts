@@ -9,6 +9,9 @@ import { bodyOf } from '../sim/payloads.ts';
 import { SimulatedCache } from '../sim/simulated-cache.ts';
 import { buildWorld } from '../sim/world.ts';
 
+/** Debian installs servers in /usr/sbin, which is not in an ordinary user's PATH. */
+export const withSystemPath = { ...process.env, PATH: `${process.env['PATH']}:/usr/sbin` };
+
 const system = {
   'inf.name': 'bond0',
   'inf.speed': 20_000,
@@ -99,7 +102,7 @@ export class NginxCaches {
     }
     await writeFile(join(folder, 'nginx.conf'), configuration(folder, port, port + 1));
     const args = ['-c', join(folder, 'nginx.conf'), '-e', join(folder, 'error.log')];
-    const nginx = spawn('nginx', args, { stdio: ['ignore', 'ignore', 'inherit'] });
+    const nginx = spawn('nginx', args, { env: withSystemPath, stdio: ['ignore', 'ignore', 'inherit'] });
     const caches = new NginxCaches(port, folder, nginx);
     await caches.#untilItAnswers();
     return caches;

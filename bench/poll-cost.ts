@@ -3,6 +3,7 @@ import { recommendedParameters } from '../sim/router/busy-cachegroups.ts';
 import { MonitorUnderTest, type Program } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
 import { cpuSeconds, residentMb } from './process-usage.ts';
+import type { Window } from './turns.ts';
 
 export interface PollCost {
   readonly program: Program;
@@ -12,11 +13,6 @@ export interface PollCost {
   /** The fraction of due polls that ran. */
   readonly done: number;
   readonly residentMb: number;
-}
-
-export interface Window {
-  readonly warmupMs: number;
-  readonly measureMs: number;
 }
 
 /** The profile of the polled caches. */
@@ -66,16 +62,21 @@ export async function measurePollCost(
   );
   try {
     await sleep(warmupMs);
-    const before = { cpu: cpuSeconds(tested.pid), answered: await nginx.answered(), time: performance.now() };
+    const before = { answered: await nginx.answered(), cpu: cpuSeconds(tested.pid), time: performance.now() };
     await sleep(measureMs);
-    const elapsedMs = performance.now() - before.time;
     // The request for nginx's count is counted too.
     const polls = (await nginx.answered()) - before.answered - 1;
+    const elapsedMs = performance.now() - before.time;
     const due = (elapsedMs / (INTERVAL_MS * 0.97)) * caches;
+    const cpu = cpuSeconds(tested.pid) - before.cpu;
+    if (!(await tested.isReady()))
+      throw new Error(
+        `${program} failed to poll some of ${caches} caches; use an idle machine, or fewer caches`,
+      );
     return {
       program,
       caches,
-      microseconds: ((cpuSeconds(tested.pid) - before.cpu) / polls) * 1e6,
+      microseconds: (cpu / polls) * 1e6,
       done: polls / due,
       residentMb: residentMb(tested.pid),
     };

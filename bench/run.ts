@@ -1,15 +1,14 @@
 // npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites values operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
-import { measureFormats } from './format-cost.ts';
 import { measureLostCaches } from './lost-caches.ts';
 import { NginxCaches } from './nginx-caches.ts';
 import { measureOperatorMemory } from './operator-memory.ts';
 import { measureOperator } from './operator-scale.ts';
 import { measureOverload } from './overload.ts';
-import { chosenProfile, measurePollCost, type PollCost } from './poll-cost.ts';
+import { compareFormats, comparePolls } from './poll-comparison.ts';
 import { measureAssignmentBlock, measureBlocks, measureSize, measureSoak, type Scenario } from './scale.ts';
-import { measureServeRate } from './serve-rate.ts';
+import { compareServing } from './serve-rate.ts';
 import {
   budgetMb,
   concurrentChecks,
@@ -18,88 +17,30 @@ import {
   measureSharedGroup,
 } from './shared-group.ts';
 import { measureSiteTraffic } from './site-traffic.ts';
-import { measureStatCost, STAT_WINDOW } from './stat-cost.ts';
+import { compareStatPolls } from './stat-cost.ts';
+import { chosenNumbers, printHeader } from './turns.ts';
 import { valueTraffic } from './value-traffic.ts';
-import { measureVerdictLatency } from './verdict-latency.ts';
+import { compareLatency } from './verdict-latency.ts';
 import { measureWebUi } from './web-ui.ts';
 
 const CACHE_PORT = 18_090;
 const MONITOR_PORT = 18_093;
-const SIZES = [500, 2000, 8000];
-const window = { warmupMs: 8000, measureMs: 12_000 };
 
-async function pollCosts(): Promise<void> {
-  const options = { ...window, ...chosenProfile() };
+async function withNginx(measure: (nginx: NginxCaches, port: number) => Promise<void>): Promise<void> {
   const nginx = await NginxCaches.start(CACHE_PORT);
   try {
-    console.log(
-      '| caches | bare, µs CPU per poll | monitor | times bare | polls done of due | memory, MB (KB per cache) |',
-    );
-    console.log('| --- | --- | --- | --- | --- | --- |');
-    for (const caches of SIZES) {
-      const bare = await measurePollCost('bare', caches, nginx, MONITOR_PORT, options);
-      const ours = await measurePollCost('monitor', caches, nginx, MONITOR_PORT, options);
-      console.log(row(bare, ours));
-    }
+    await measure(nginx, MONITOR_PORT);
   } finally {
     await nginx.stop();
   }
 }
 
-function row(bare: PollCost, ours: PollCost): string {
-  const memory = `${ours.residentMb.toFixed(0)} (${((ours.residentMb * 1024) / ours.caches).toFixed(0)})`;
-  const times = (ours.microseconds / bare.microseconds).toFixed(2);
-  return `| ${ours.caches} | ${bare.microseconds.toFixed(0)} | ${ours.microseconds.toFixed(0)} | ${times} | ${(ours.done * 100).toFixed(1)} % | ${memory} |`;
-}
-
-async function statCosts(): Promise<void> {
-  const nginx = await NginxCaches.start(CACHE_PORT);
-  try {
-    console.log('| caches | µs CPU per poll | polls done of due | memory, MB |');
-    console.log('| --- | --- | --- | --- |');
-    const summaries: string[] = [];
-    for (const caches of [200, 1000]) {
-      const { microseconds, done, residentMb, whole } = await measureStatCost(
-        caches,
-        nginx,
-        MONITOR_PORT,
-        STAT_WINDOW,
-      );
-      console.log(
-        `| ${caches} | ${microseconds.toFixed(0)} | ${(done * 100).toFixed(1)} % | ${residentMb.toFixed(0)} |`,
-      );
-      summaries.push(
-        `All statistics of ${caches} caches: ${(whole.bytes / 1e6).toFixed(0)} MB in ${(whole.tookMs / 1000).toFixed(1)} s, with ${(whole.done * 100).toFixed(1)} % of due polls; /healthz meanwhile p99 ${whole.p99Ms.toFixed(0)} ms`,
-      );
-    }
-    for (const line of summaries) console.log(line);
-  } finally {
-    await nginx.stop();
-  }
-}
-
-async function serveRate(): Promise<void> {
-  const nginx = await NginxCaches.start(CACHE_PORT);
-  try {
-    const { caches, bodyBytes, requestsPerSecond, p99 } = await measureServeRate(4000, nginx, MONITOR_PORT);
-    const size = `${(bodyBytes / 1024).toFixed(0)} KB`;
-    console.log(
-      `CrStates of ${caches} caches (${size}) while they are polled: ${requestsPerSecond.toFixed(0)} a second, p99 ${p99}`,
-    );
-  } finally {
-    await nginx.stop();
-  }
-}
-
-async function verdictLatency(): Promise<void> {
-  const { caches, samples, p50, p99, max } = await measureVerdictLatency(2000, 400, MONITOR_PORT);
-  console.log(
-    `From the deciding answer to the changed CrStates, ${caches} caches, ${samples} changes: p50 ${p50.toFixed(1)} ms, p99 ${p99.toFixed(1)} ms, longest ${max.toFixed(1)} ms`,
-  );
-}
-
+/** `beside.ts` reads the time at the end of each line. */
 async function assignment(): Promise<void> {
-  for (const { what, ms } of measureAssignment(200, 5000)) console.log(`${what}: ${ms.toFixed(0)} ms`);
+  for (const { what, ms, baselineMs } of measureAssignment(200, 5000)) {
+    const times = `${(ms / baselineMs).toFixed(1)} times the JSON round trip of ${baselineMs.toFixed(1)} ms`;
+    console.log(`${what}, ${times}: ${ms.toFixed(0)} ms`);
+  }
 }
 
 /**
@@ -213,20 +154,17 @@ function overload(): Promise<void> {
 }
 
 /** Runs a measurement for each size in BENCH_CACHES, without and with statistics, or as BENCH_STATISTICS says. */
-async function forEachSize(
-  sizes: string,
+function forEachSize(
+  sizes: readonly number[],
   measure: (scenario: Scenario) => Promise<void>,
   statistics = 'no,yes',
 ): Promise<void> {
-  const nginx = await NginxCaches.start(CACHE_PORT);
-  try {
+  return withNginx(async (nginx, port) => {
     for (const word of (process.env['BENCH_STATISTICS'] ?? statistics).split(',')) {
-      for (const caches of (process.env['BENCH_CACHES'] ?? sizes).split(',').map(Number))
-        await measure({ caches, hasStatistics: word === 'yes', nginx, port: MONITOR_PORT });
+      for (const caches of chosenNumbers('BENCH_CACHES', sizes))
+        await measure({ caches, hasStatistics: word === 'yes', nginx, port });
     }
-  } finally {
-    await nginx.stop();
-  }
+  });
 }
 
 async function blocks(scenario: Scenario): Promise<void> {
@@ -235,32 +173,27 @@ async function blocks(scenario: Scenario): Promise<void> {
 }
 
 function sizing(): Promise<void> {
-  console.log(
-    '| caches | health polls | stat polls | cores | polls done of due | memory, MB | peak with a new snapshot, MB |',
+  printHeader(
+    'caches',
+    'health, stat interval',
+    'cores',
+    'floor.ts per poll',
+    'due polls done',
+    'memory (peak)',
   );
-  console.log('| --- | --- | --- | --- | --- | --- | --- |');
-  return forEachSize('1000,5000,20000', measureSize);
-}
-
-async function webUi(): Promise<void> {
-  const nginx = await NginxCaches.start(CACHE_PORT);
-  try {
-    await measureWebUi(10_000, nginx, MONITOR_PORT);
-  } finally {
-    await nginx.stop();
-  }
+  return forEachSize([1000, 5000, 20_000], measureSize);
 }
 
 const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
-  ['poll', pollCosts],
-  ['formats', () => measureFormats(CACHE_PORT, MONITOR_PORT)],
-  ['stats', statCosts],
-  ['serve', serveRate],
-  ['latency', verdictLatency],
+  ['poll', () => comparePolls(CACHE_PORT, MONITOR_PORT)],
+  ['formats', () => compareFormats(CACHE_PORT, MONITOR_PORT)],
+  ['stats', () => withNginx(compareStatPolls)],
+  ['serve', () => withNginx(compareServing)],
+  ['latency', () => compareLatency(MONITOR_PORT)],
   ['assign', assignment],
-  ['blocks', () => forEachSize('500,5000,20000', blocks)],
+  ['blocks', () => forEachSize([500, 5000, 20_000], blocks)],
   ['sizing', sizing],
-  ['soak', () => forEachSize('1000', (scenario) => measureSoak(scenario, 30), 'yes')],
+  ['soak', () => forEachSize([1000], (scenario) => measureSoak(scenario, 30), 'yes')],
   ['lost', lostCaches],
   ['overload', overload],
   ['share', sharedGroup],
@@ -268,7 +201,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['values', valueTraffic],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
-  ['ui', webUi],
+  ['ui', () => withNginx((nginx, port) => measureWebUi(10_000, nginx, port))],
 ]);
 
 /** These run only when named: they take minutes each and need an idle host. */

@@ -8,8 +8,9 @@ import type { World } from '../sim/world.ts';
 import { type LargeCdnOptions, largeCdn, polledCaches } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
-import { chosenProfile } from './poll-cost.ts';
+import { chosenProfile, measurePollCost } from './poll-cost.ts';
 import { cpuSeconds, peakMb, residentMb } from './process-usage.ts';
+import { chosenWindow, percent, printRow } from './turns.ts';
 
 const ROUTES = [
   '/metrics',
@@ -45,6 +46,9 @@ const ROUTES = [
   '/api/changes',
   '/api/trends',
 ];
+
+/** The same as the first size of the `poll` benchmark, which prints the floor's cost too. */
+const FLOOR_CACHES = 2000;
 
 export interface Scenario {
   readonly caches: number;
@@ -158,8 +162,36 @@ export async function measureAssignmentBlock(scenario: Scenario): Promise<void> 
   }
 }
 
-/** Prints CPU and memory in steady state, with full histories, and the peak of a new snapshot. */
+/** Prints the monitor's size, beside the cost of `floor.ts` before and after it as a measure of the machine. */
 export async function measureSize(scenario: Scenario): Promise<void> {
+  const { caches, hasStatistics, nginx, port } = scenario;
+  const { health, stat } = intervalsOf(scenario);
+  const options = { ...chosenWindow(), format: 'astats', isProtected: false } as const;
+  const floor = async (): Promise<number> =>
+    (await measurePollCost('floor', FLOOR_CACHES, nginx, port, options)).microseconds;
+  const before = await floor();
+  const size = await measureSteadyState(scenario);
+  const floorMicroseconds = (before + (await floor())) / 2;
+  printRow(
+    caches,
+    hasStatistics ? `${health / 1000} s, ${stat / 1000} s` : `${health / 1000} s`,
+    size.cores.toFixed(2),
+    `${floorMicroseconds.toFixed(0)} µs`,
+    percent(size.done),
+    `${size.steadyMb.toFixed(0)} (${size.peakMb.toFixed(0)}) MB`,
+  );
+}
+
+interface Size {
+  readonly cores: number;
+  /** The fraction of due polls that ran. */
+  readonly done: number;
+  readonly steadyMb: number;
+  readonly peakMb: number;
+}
+
+/** Measures CPU and memory with full histories, and the peak of a new snapshot. */
+async function measureSteadyState(scenario: Scenario): Promise<Size> {
   const { caches, hasStatistics, nginx } = scenario;
   const { health, stat } = intervalsOf(scenario);
   const tested = await start(scenario, {}, false);
@@ -177,21 +209,12 @@ export async function measureSize(scenario: Scenario): Promise<void> {
     const world = largeCdn(optionsOf(scenario), 1);
     tested.prepareSnapshot(world)();
     await applied(tested, world);
-    const cells = [
-      caches,
-      `${health / 1000} s`,
-      hasStatistics ? `${stat / 1000} s` : 'none',
-      cores.toFixed(2),
-    ];
-    const memory = [steadyMb, peakMb(tested.pid)].map((mb) => mb.toFixed(0));
-    console.log(`| ${[...cells, `${(done * 100).toFixed(1)} %`, ...memory].join(' | ')} |`);
-    if (!hasStatistics || caches !== 5000) return;
-    const startMs = performance.now();
-    const bytes = await download(`${tested.url}/publish/CacheStatsNew?hc=0`, []);
-    const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
-    console.log(
-      `CacheStatsNew?hc=0 of ${caches} caches: ${(bytes / 1e9).toFixed(1)} GB in ${seconds} s, complete`,
-    );
+    const size = { cores, done, steadyMb, peakMb: peakMb(tested.pid) };
+    if (hasStatistics && caches === 5000) {
+      const bytes = await download(`${tested.url}/publish/CacheStatsNew?hc=0`, []);
+      console.log(`CacheStatsNew?hc=0 of ${caches} caches: ${(bytes / 1e9).toFixed(1)} GB, complete`);
+    }
+    return size;
   } finally {
     await tested.stop();
   }

@@ -1,112 +1,154 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MonitorUnderTest } from './monitor-under-test.ts';
+import { promisify } from 'node:util';
+import { MonitorUnderTest, type Program } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
-import type { Window } from './poll-cost.ts';
 import { cpuSeconds, residentMb } from './process-usage.ts';
+import {
+  chosenNumbers,
+  chosenWindow,
+  percent,
+  printHeader,
+  printRow,
+  ratioCell,
+  type Window,
+} from './turns.ts';
 
-export interface StatCost {
+interface PollingCost {
   /** CPU, user and system, per poll; every other poll is a stat poll. */
   readonly microseconds: number;
   /** The fraction of due polls that ran. */
   readonly done: number;
   readonly residentMb: number;
+}
+
+export interface StatCost extends PollingCost {
   /** An answer with all statistics of all caches. */
   readonly whole: {
     readonly bytes: number;
-    readonly tookMs: number;
     /** Share of the due polls that were done while it was sent. */
     readonly done: number;
-    /** The p99 response time of `/healthz` meanwhile. */
-    readonly p99Ms: number;
   };
 }
 
 /** The interval of both health polls and stat polls. */
 const INTERVAL_MS = 2000;
-const PINGS_EVERY_MS = 5;
 
 /** The warm-up is long enough to fill the histories of 30 values. */
 export const STAT_WINDOW: Window = { warmupMs: 65_000, measureMs: 12_000 };
+
+/**
+ * Prints the CPU time of polls with statistics as a ratio to `bare.ts`. The monitor needs a long warm-up, so it
+ * runs once, and the baseline runs before and after it.
+ */
+export async function compareStatPolls(nginx: NginxCaches, port: number): Promise<void> {
+  const notes: string[] = [];
+  printHeader(
+    'caches',
+    'times bare.ts',
+    'due polls done',
+    'memory',
+    'all statistics',
+    'due polls done meanwhile',
+  );
+  for (const caches of chosenNumbers('BENCH_CACHES', [1000])) {
+    const bare = (): Promise<PollingCost> =>
+      whilePolling('bare', caches, nginx, port, (tested) =>
+        measurePolling(tested, caches, nginx, chosenWindow()),
+      );
+    const first = await bare();
+    const ours = await measureStatCost(caches, nginx, port, STAT_WINDOW);
+    const last = await bare();
+    printRow(
+      caches,
+      ratioCell([ours.microseconds, ours.microseconds], [first.microseconds, last.microseconds]),
+      percent(ours.done),
+      `${ours.residentMb.toFixed(0)} MB`,
+      `${(ours.whole.bytes / 1e6).toFixed(0)} MB`,
+      percent(ours.whole.done),
+    );
+    for (const [name, { microseconds, done }] of [
+      ['bare', first],
+      ['monitor', ours],
+      ['bare', last],
+    ] as const)
+      notes.push(
+        `${caches} caches, ${name}: ${microseconds.toFixed(0)} µs of CPU per poll, ${percent(done)} of due polls`,
+      );
+  }
+  console.log(`\n${notes.join('\n')}`);
+}
 
 /**
  * The cost of polling `caches` caches with full statistics, and how a request for all statistics affects the
  * polls.
  * @param root the checkout to run; defaults to this one
  */
-export async function measureStatCost(
+export function measureStatCost(
   caches: number,
   nginx: NginxCaches,
   port: number,
   window: Window,
   root?: string,
 ): Promise<StatCost> {
+  const measure = async (tested: MonitorUnderTest): Promise<StatCost> => ({
+    ...(await measurePolling(tested, caches, nginx, window)),
+    whole: await measureWhole(tested, caches, nginx),
+  });
+  return whilePolling('monitor', caches, nginx, port, measure, root);
+}
+
+async function whilePolling<Result>(
+  program: Program,
+  caches: number,
+  nginx: NginxCaches,
+  port: number,
+  measure: (tested: MonitorUnderTest) => Promise<Result>,
+  root?: string,
+): Promise<Result> {
   const options = {
     cachePort: nginx.port,
     edges: caches,
     cachegroups: 12,
     intervals: { health: INTERVAL_MS, stat: INTERVAL_MS },
   };
-  const tested = await MonitorUnderTest.start('monitor', port, options, { stat_polling: true }, root);
-  const due = (elapsedMs: number): number => 2 * (elapsedMs / (INTERVAL_MS * 0.97)) * caches;
+  const tested = await MonitorUnderTest.start(program, port, options, { stat_polling: true }, root);
   try {
-    await sleep(window.warmupMs);
-    const before = { cpu: cpuSeconds(tested.pid), answered: await nginx.answered(), time: performance.now() };
-    await sleep(window.measureMs);
-    const polls = (await nginx.answered()) - before.answered - 1;
-    const elapsedMs = performance.now() - before.time;
-    const microseconds = ((cpuSeconds(tested.pid) - before.cpu) / polls) * 1e6;
-    const memory = residentMb(tested.pid);
-    return {
-      microseconds,
-      done: polls / due(elapsedMs),
-      residentMb: memory,
-      whole: await measureWhole(tested, nginx, due),
-    };
+    return await measure(tested);
   } finally {
     await tested.stop();
   }
 }
 
+const duePolls = (caches: number, sinceMs: number): number =>
+  2 * ((performance.now() - sinceMs) / (INTERVAL_MS * 0.97)) * caches;
+
+async function measurePolling(
+  { pid }: MonitorUnderTest,
+  caches: number,
+  nginx: NginxCaches,
+  window: Window,
+): Promise<PollingCost> {
+  await sleep(window.warmupMs);
+  const before = { answered: await nginx.answered(), cpu: cpuSeconds(pid), time: performance.now() };
+  await sleep(window.measureMs);
+  const polls = (await nginx.answered()) - before.answered - 1;
+  return {
+    microseconds: ((cpuSeconds(pid) - before.cpu) / polls) * 1e6,
+    done: polls / duePolls(caches, before.time),
+    residentMb: residentMb(pid),
+  };
+}
+
 async function measureWhole(
   { url }: MonitorUnderTest,
+  caches: number,
   nginx: NginxCaches,
-  due: (elapsedMs: number) => number,
 ): Promise<StatCost['whole']> {
-  const pings: number[] = [];
   const before = { answered: await nginx.answered(), time: performance.now() };
   // Another process reads the answer, so that the load of this process does not change the result.
-  const reader = spawn('curl', [
-    '-s',
-    `${url}/publish/CacheStatsNew`,
-    '-o',
-    '/dev/null',
-    '-w',
-    '%{size_download}',
-  ]);
-  let size = '';
-  reader.stdout.on('data', (chunk: Buffer) => {
-    size += chunk.toString();
-  });
-  const ended = once(reader, 'close').then(() => performance.now());
-  let isOver = false;
-  void ended.then(() => {
-    isOver = true;
-  });
-  while (!isOver) {
-    const startMs = performance.now();
-    await (await fetch(`${url}/healthz`)).text();
-    pings.push(performance.now() - startMs);
-    await sleep(PINGS_EVERY_MS);
-  }
-  const tookMs = (await ended) - before.time;
+  const flags = ['--silent', '--fail', '--output', '/dev/null', '--write-out', '%{size_download}'];
+  const { stdout } = await promisify(execFile)('curl', [...flags, `${url}/publish/CacheStatsNew`]);
   const polls = (await nginx.answered()) - before.answered - 1;
-  pings.sort((a, b) => a - b);
-  return {
-    bytes: Number(size),
-    tookMs,
-    done: polls / due(performance.now() - before.time),
-    p99Ms: pings[Math.floor(pings.length * 0.99)] ?? Number.NaN,
-  };
+  return { bytes: Number(stdout), done: polls / duePolls(caches, before.time) };
 }

@@ -2,15 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from 'undici';
 import type { SimulatedCache } from '../sim/simulated-cache.ts';
 import { SimulatedCdn } from '../sim/simulated-cdn.ts';
-import { MonitorUnderTest } from './monitor-under-test.ts';
+import { MonitorUnderTest, type Program } from './monitor-under-test.ts';
+import { chosenNumbers, inTurns, median, printHeader, printRow, ratioCell } from './turns.ts';
 
 export interface VerdictLatency {
-  readonly caches: number;
-  readonly samples: number;
   /** ms from the cache's answer to the CrStates body with the new verdict. */
   readonly p50: number;
   readonly p99: number;
-  readonly max: number;
 }
 
 /** A change of a cache, and when the cache has first answered with it. */
@@ -23,6 +21,25 @@ const READ_EVERY_MS = 5;
 /** Simultaneous changes, among the caches that are changed in turn. */
 const CHANGES = 20;
 const CHANGED_CACHES = 100;
+const SAMPLES = 400;
+
+/** Prints the verdict latency as a ratio to `bare.ts`. */
+export async function compareLatency(port: number): Promise<void> {
+  const [caches = 0] = chosenNumbers('BENCH_CACHES', [2000]);
+  const resultsOf = await inTurns(['bare', 'monitor'] as const, (program) =>
+    measureVerdictLatency(program, caches, port),
+  );
+  const times = (program: 'bare' | 'monitor', key: keyof VerdictLatency): number[] =>
+    resultsOf(program).map((result) => result[key]);
+  const keys = ['p50', 'p99'] as const;
+  printHeader('caches', ...keys.map((key) => `${key}, times bare.ts`));
+  printRow(caches, ...keys.map((key) => ratioCell(times('monitor', key), times('bare', key))));
+  console.log();
+  for (const program of ['bare', 'monitor'] as const)
+    console.log(
+      `${program}: ${keys.map((key) => `${key} ${median(times(program, key)).toFixed(1)} ms`).join(', ')}`,
+    );
+}
 
 /**
  * Overloads caches and relieves them again. Measures the time from the answer that shows it until a client
@@ -30,30 +47,30 @@ const CHANGED_CACHES = 100;
  * @param root the checkout to run; defaults to this one
  */
 export async function measureVerdictLatency(
+  program: Program,
   caches: number,
-  samples: number,
   port: number,
   root?: string,
 ): Promise<VerdictLatency> {
   const cdn = await SimulatedCdn.start({ world: { edges: caches, intervals: { health: 1000 } } });
   const world = { cachePort: cdn.farm.port, edges: caches, intervals: { health: 1000 } };
-  const tested = await MonitorUnderTest.start('monitor', port, world, { stat_polling: false }, root);
+  const tested = await MonitorUnderTest.start(program, port, world, { stat_polling: false }, root);
   try {
-    return summary(caches, await collect(cdn, tested.url, samples));
+    return summary(await collect(cdn, tested.url));
   } finally {
     await tested.stop();
     await cdn.close();
   }
 }
 
-async function collect(cdn: SimulatedCdn, url: string, samples: number): Promise<number[]> {
+async function collect(cdn: SimulatedCdn, url: string): Promise<number[]> {
   const pending = new Map<string, Change>();
   const latencies: number[] = [];
   const names = cdn.world.caches.slice(0, CHANGED_CACHES).map(({ name }) => name);
   for (const name of names) watchAnswers(cdn.farm.cache(name), () => pending.get(name));
   let next = 0;
   let healthy = false;
-  while (latencies.length < samples) {
+  while (latencies.length < SAMPLES) {
     while (pending.size < CHANGES) {
       const name = names[next % names.length];
       if (name === undefined || pending.has(name)) break;
@@ -85,9 +102,9 @@ function watchAnswers(cache: SimulatedCache, changeOf: () => Change | undefined)
   };
 }
 
-function summary(caches: number, latencies: number[]): VerdictLatency {
+function summary(latencies: number[]): VerdictLatency {
   const sorted = latencies.toSorted((a, b) => a - b);
   const at = (share: number): number =>
     sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
-  return { caches, samples: sorted.length, p50: at(0.5), p99: at(0.99), max: at(1) };
+  return { p50: at(0.5), p99: at(0.99) };
 }

@@ -12,6 +12,7 @@ import { largeCdn } from './large-cdn.ts';
 import { MonitorUnderTest } from './monitor-under-test.ts';
 import type { NginxCaches } from './nginx-caches.ts';
 import { cpuSeconds } from './process-usage.ts';
+import { median } from './turns.ts';
 
 const LOADS = 7;
 const ROUNDS = 5;
@@ -31,9 +32,6 @@ const fragments = (cache: string): readonly string[] => [
   '#events',
   '#trends',
 ];
-
-const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
 /** The first row of each view that is timed. */
 const FIRST_ROWS = {

@@ -42,8 +42,14 @@ export const debianPackages: readonly DebianPackage[] = [
   { name: 'wrk', neededBy: 'bench: load on CrStates' },
 ];
 
-const missingPackages = (): readonly DebianPackage[] =>
-  debianPackages.filter(({ name }) => !isInstalled(name));
+/** Debian packages that the benchmarks need. No test needs HAProxy, so CI does not install it. */
+export const benchmarkPackages: readonly DebianPackage[] = [
+  ...debianPackages.filter(({ name }) => ['curl', 'nginx-light', 'openssl', 'wrk'].includes(name)),
+  { name: 'haproxy', neededBy: 'bench: health checks to compare with' },
+];
+
+const missingPackages = (packages = debianPackages): readonly DebianPackage[] =>
+  packages.filter(({ name }) => !isInstalled(name));
 
 /** Prints which packages are missing, if any, and how to install them. */
 export function printMissingPackages(): void {
@@ -62,8 +68,8 @@ export const canInstallPackages = (): boolean =>
  * Installs the missing packages, without starting their services. Needs root on Debian.
  * @throws Error that names the packages that could not be installed
  */
-export async function installMissingPackages(): Promise<void> {
-  const names = missingPackages().map(({ name }) => name);
+export async function installMissingPackages(packages = debianPackages): Promise<void> {
+  const names = missingPackages(packages).map(({ name }) => name);
   if (names.length === 0) return;
   if (!canInstallPackages()) {
     throw new Error(`only root on Debian can install packages; missing: ${names.join(', ')}`);
