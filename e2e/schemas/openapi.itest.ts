@@ -162,17 +162,14 @@ test('every response matches the OpenAPI description, and they confirm all of it
     // The caches alternate between the sites. In each, one fails and the minimum keeps an overloaded one.
     for (const cache of caches.slice(0, 2)) await cdn.farm.update(cache, { httpStatus: 500 });
     for (const cache of caches.slice(2, 4)) await cdn.farm.update(cache, { loadAverage: 60 });
-    await untilSeen(
-      /^(CacheRow.(keptBy|limitKbps)|CdnPoint\.|Usage.full)/,
-      /^.api.(caches|trends|overview)$/,
-    );
+    await untilSeen(/^(CacheRow|CdnPoint\.|Usage.full)/, /^.api.(caches|trends|overview)$/);
     // Everything that needs the far site must be seen now.
     await untilSeen(
       /^(CacheDetail(?!.pollerError)|CacheHistory.polledBy|PeerStates|Observations|OtherSite.split)/,
       /^.api.(cache\?|cache-history|observations|monitor-groups)|PeerStates$/,
     );
     await untilSeen(
-      /^(CacheValues|CachePolls|GroupStatistics|ServiceCounters|CacheStatsEntry|DsStats|Change\.)/,
+      /^(Limit|Poll|CacheValues|CachePolls|GroupStatistics|ServiceCounters|CacheStatsEntry|DsStats|Change\.)/,
     );
   });
 
