@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ajv } from 'ajv';
 import { loadAll } from 'js-yaml';
+import { openApi } from '../../operator/api/v1alpha1/schema-kinds.ts';
+import { specSchema } from '../../operator/api/v1alpha1/spec-schema.ts';
 import { valuesSchema } from '../../scripts/chart/values-schema.ts';
 import { listProjectFiles, readProjectFile } from '../../scripts/project-files.ts';
 import { allCommands, isCommand, singleCommands, userDocuments } from './document-commands.ts';
@@ -83,6 +85,29 @@ test('the chart accepts the values that documents show', () => {
   assert.deepEqual(wrong, []);
 });
 
+test('the CRD accepts the groups that documents show', () => {
+  const schema = { ...(openApi(specSchema) as object), additionalProperties: false };
+  const isAccepted = new Ajv({ strict: false, logger: false }).compile(schema);
+  const groups = userDocuments()
+    .flatMap((document) => codeOf(document).fences)
+    .filter(({ language, text }) => language === 'yaml' && /^kind: TrafficMonitorGroup$/m.test(text))
+    .map((fence) => ({ at: place(fence), group: loadAll(fence.text)[0] as { spec: object } }));
+  assert.ok(groups.some(({ at }) => at.startsWith('README.md')));
+  assert.deepEqual(
+    groups.filter(({ group }) => !isAccepted(group.spec)),
+    [],
+  );
+});
+
+test('commands for users name the namespace of what they install or read', () => {
+  const namespaced = /^(helm (install|upgrade|rollback|uninstall|test)|kubectl (create secret|get tmg)) /;
+  const incomplete = allCommands()
+    .filter(({ form }) => form === 'block')
+    .flatMap((command) => singleCommands(command.text).map((text) => ({ at: place(command), text })))
+    .filter(({ text }) => namespaced.test(text) && !/ (--namespace|-n|--all-namespaces)\b/.test(text));
+  assert.deepEqual(incomplete, []);
+});
+
 test('runbooks have complete commands that can be copied', () => {
   const incomplete = userDocuments()
     .filter((document) => document.startsWith('docs/runbooks/'))
@@ -101,13 +126,14 @@ test('docs/image.md lists the build arguments of the Dockerfile', () => {
   for (const [, name] of page.matchAll(/--build-arg (\w+)=/g)) assert.ok(stated.includes(name), name);
 });
 
-test('docs/routes.md lists exactly the routes of the monitor', () => {
+test('docs/routes.md and the OpenAPI description list exactly the routes of the monitor', () => {
   const sources = listProjectFiles().filter((file) =>
     /^monitor\/(serve|stats|distributed)\/(?!testing\/)[\w/-]+\.ts$/.test(file),
   );
   const routesIn = (file: string): readonly string[] =>
-    readProjectFile(file).match(/(?<=['`])\/(publish|api)\/[\w-]+(?=['`?])/g) ?? [];
-  assert.deepEqual([...new Set(routesIn('docs/routes.md'))].sort(), [
-    ...new Set(sources.flatMap(routesIn).sort()),
-  ]);
+    readProjectFile(file).match(/(?<=['`])\/(publish|api)\/[\w.-]+(?=['`?])/g) ?? [];
+  const served = [...new Set(sources.flatMap(routesIn).sort())];
+  assert.deepEqual([...new Set(routesIn('docs/routes.md'))].sort(), served);
+  const described = Object.keys(JSON.parse(readProjectFile('schemas/openapi.json')).paths);
+  assert.deepEqual(described.filter((path) => /^\/(publish|api)\/[^/]+$/.test(path)).sort(), served);
 });
