@@ -81,6 +81,7 @@ export async function runTour(context: DemoContext, tour: Tour): Promise<void> {
     screen.print(controlHelp(commands, controls));
     if (!screen.hasPanel) screen.print(`${keyHelp().join(', ')}\n`);
     await readVerdicts();
+    if (tour.report !== undefined) narrator.note('counts', counts, performance.now());
     if (clock.isPaused && !screen.hasPanel) narrator.note('demo', 'paused', performance.now());
     // A slow monitor must not delay the keys, so it is watched in a loop of its own.
     void (async () => {
