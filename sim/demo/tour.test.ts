@@ -7,7 +7,8 @@ const world = buildWorld({ cachePort: 80, edges: 60, mids: 6 });
 
 test('every fault lasts at least 30 s, says where to look, and is repaired before the next one', () => {
   for (const each of [world, buildWorld({ cachePort: 80, edges: 1, mids: 6 })]) {
-    const steps = [...planTour(each, 7).take(100)];
+    const tour = planTour(each, 7);
+    const steps = Array.from({ length: 100 }, () => tour.next().value);
     for (const [index, { kind, lastsMs, look }] of steps.entries()) {
       assert.equal(kind === 'repair', steps[index - 1]?.kind === 'fault');
       assert.ok(kind === 'repair' || (lastsMs >= 30_000 && look !== null));
