@@ -9,7 +9,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: f47ee5062f0b9919
+    trafficcontrol.cdn/spec-hash: 8c6ab56ea80d0d2d
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -185,7 +185,7 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 128
-                  description: Cachegroups never polled.
+                  description: Cachegroups never assigned to this group.
                 failoverAfterSeconds:
                   type: integer
                   format: int32

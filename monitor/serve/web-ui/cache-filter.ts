@@ -1,4 +1,4 @@
-/** Reads the filters of `/api/caches`. See docs/routes.md. */
+/** Reads the filters of `/api/caches`. The OpenAPI description has their rules. */
 import type { CacheState } from '../../health/cache-state.ts';
 import { type Query, quoted } from '../http/url.ts';
 

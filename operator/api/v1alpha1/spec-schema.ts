@@ -58,7 +58,7 @@ const assignment = {
     maxItems: MAX_NAMED,
   }),
   exclude: names<CachegroupName>({
-    description: 'Cachegroups never polled.',
+    description: 'Cachegroups never assigned to this group.',
     maxItems: MAX_NAMED,
   }),
   failoverAfterSeconds: whole({

@@ -62,7 +62,9 @@ export const event = named(
     description: string(),
     name: string('The cache, delivery service or peer.'),
     hostname: string('The same as `name`.'),
-    type: string('The type of the cache, such as `EDGE`, or the kind of any other subject.'),
+    type: string(
+      'The type of the cache, such as `EDGE`, or else `DELIVERYSERVICE`, `PEER` or `DISTRIBUTED_PEER`.',
+    ),
     isAvailable: boolean(),
     ipv4Available: boolean(),
     ipv6Available: boolean(),
