@@ -48,7 +48,8 @@ async function run(
   { prepare = writeOps, monitor = {} }: { prepare?: (folder: string) => void; monitor?: object } = {},
 ): Promise<Running> {
   const folder = mkdtempSync(join(tmpdir(), 'reloading-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  // The last reload may still be writing its result file.
+  t.after(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
   const files = { opsCfg: join(folder, 'traffic_ops.cfg'), config: join(folder, 'traffic_monitor.cfg') };
   prepare(folder);
   writeFileSync(files.config, JSON.stringify(monitor));
