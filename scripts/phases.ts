@@ -93,10 +93,13 @@ function eachFile(glob: string, except: readonly string[] = [], options: FileOpt
     );
 }
 
+/** Distributed mode has half of the monitor's test time, so it runs, and is repeated, on its own. */
+const folderOf = (file: string): string => /^(monitor\/distributed|[^/]+)/.exec(file)?.[0] ?? file;
+
 /** One process for each top-level folder, because starting Node takes longer than most tests. */
 function quickJobs(withSlow: boolean): readonly Job[] {
   const groups = Map.groupBy(findFiles('**/*.test.ts', withSlow), (file) =>
-    readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${file.split('/')[0]}`,
+    readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${folderOf(file)}`,
   );
   return [...groups].map(([name, files]) => testFiles(name, files));
 }

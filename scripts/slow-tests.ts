@@ -10,12 +10,12 @@ export const slowFiles: readonly string[] = [
   'sim/{cache-farm,cache-responses,simulated-cache,traffic-ops}.test.ts',
   // Slow tests of rarer cases.
   'e2e/api/kube-watch.itest.ts',
-  'e2e/api/operator-{cdns,certificate,deletion,faults,killed,nearest,outage}.itest.ts',
+  'e2e/api/operator-{cdns,certificate,deletion,faults,killed,leader,nearest,outage}.itest.ts',
   'e2e/api/operator-{recreation,replacement,scale,single-monitors}.itest.ts',
   'e2e/api/sites.itest.ts',
-  'e2e/chart/{administrator,first-release,rollout,scraping,sites,uninstall}.itest.ts',
+  'e2e/chart/{administrator,documents,first-release,kubectl,rollout,scraping,sites,uninstall}.itest.ts',
   'e2e/distributed/{protection,statistics,values}.itest.ts',
-  'e2e/monitor/neighbours.itest.ts',
+  'e2e/monitor/{credentials,neighbours}.itest.ts',
   'e2e/packages/rpm.itest.ts',
   'e2e/rules/prometheus.itest.ts',
   'e2e/ui/{demo,outage,small-screens}.itest.ts',
@@ -27,11 +27,6 @@ export const slowTitles: Readonly<Record<string, readonly string[]>> = {
   'e2e/api/operator-rollout.itest.ts': [
     'refused evictions in four groups',
     'their ServiceAccount is recreated',
-  ],
-  'e2e/chart/kubectl.itest.ts': [
-    'the errors of Helm lead from there',
-    'the uninstall leaves nothing',
-    'an upgrade does not delete the CRD',
   ],
   'e2e/chart/release.itest.ts': [
     'a field of a group can become empty',
