@@ -90,7 +90,7 @@ describe('a kubeconfig', () => {
   });
 
   for (const [what, exec, reason] of [
-    ['is missing', { command: 'no-such-plugin' }, 'spawn no-such-plugin ENOENT'],
+    ['is missing', { command: '/no-such-plugin' }, 'spawn /no-such-plugin ENOENT'],
     ['fails', { command: 'sh', args: ['-c', 'echo not logged in >&2; exit 3'] }, 'not logged in'],
   ] as const) {
     test(`with a command that ${what} names the user and the reason`, async () => {
