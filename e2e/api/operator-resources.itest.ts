@@ -148,7 +148,8 @@ describeOnGround('the operator creates everything that the monitors of a group n
     assert.equal((await podSpec()).containers.length, 1);
     await ground.patchGroup('emea', { podTemplate: null });
     await plane.until('the override to be gone', async () => !(await hasZone()));
-    await ground.untilSettled('emea');
+    // The simulated kubelets end with this test, so the last new pod must be ready by then.
+    await ground.untilReady('emea');
   });
 
   test('Kubernetes refuses another load balancer class: the group reports it, and gets it when the Service is created again', async () => {
