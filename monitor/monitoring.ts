@@ -161,6 +161,7 @@ export class Monitoring {
     this.extraPolls = new ExtraPolls({
       userAgent,
       secureContext,
+      gzip: this.polling.gzip,
       onFault,
       cutOffReason: () => this.distributed?.cutOffReason ?? null,
       cacheNamed: (cache) => this.states.get(cache)?.monitored,

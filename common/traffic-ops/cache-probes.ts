@@ -14,6 +14,8 @@ export const usesNetwork = ({ kind, service }: Probe): boolean => kind === 'http
 
 const FAMILIES: readonly Family[] = ['ipv4', 'ipv6'];
 
+const HOST = /^\w[\w.-]{0,252}(?::\d{1,5})?$/;
+
 /** The supported values of `health.polling.format`. Empty means `astats`. The monitor adds its other formats. */
 export const POLLING_FORMATS: Set<string> = new Set([
   '',
@@ -41,6 +43,9 @@ export function planProbes(
   if (families.length === 0) return addresses.problem ?? noFamily(protocol);
   const noop = profile.pollingType.toLowerCase() === 'noop';
   if (!noop && profile.pollingUrl === '') return `its profile "${profile.name}" has no health.polling.url`;
+  const host = profile.service?.host?.replaceAll('${cache_name}', () => server.name);
+  if (host !== undefined && !HOST.test(host))
+    return `its health.service.host becomes ${JSON.stringify(host)}, which is not a host name`;
   const probes: Probe[] = [];
   for (const family of families) {
     const url = cacheUrl(healthTemplate(profile.pollingUrl), server, addresses, family);
@@ -48,6 +53,7 @@ export function planProbes(
     const probe: Probe = noop ? { kind: 'noop', family } : { kind: 'http', family, url };
     const service = profile.service && {
       ...profile.service,
+      ...(host !== undefined && { host }),
       url: cacheUrl(profile.service.url, server, addresses, family),
     };
     if (service !== undefined && !isHttpUrl(service.url)) return notHttp('health.service.url', service.url);

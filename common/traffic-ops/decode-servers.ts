@@ -168,7 +168,8 @@ export function decodeProfile(profile: Fields): Profile {
   ]);
 
   const polling = splitCredentials(text('health.polling.url'));
-  const service = splitCredentials(text('health.service.url').trim());
+  const host = text('health.service.host').trim();
+  const service = { ...splitCredentials(text('health.service.url').trim()), ...(host !== '' && { host }) };
 
   return {
     name: profileName(name),

@@ -110,6 +110,8 @@ export interface ServiceUrl {
   readonly url: string;
   /** The credentials of the URL as an `Authorization` header, if it has any. Never log or serve it. */
   readonly authorization?: string;
+  /** `health.service.host`, which replaces the cache's FQDN as `Host` header and TLS name. */
+  readonly host?: string;
 }
 
 export type Comparator = '=' | '>' | '<' | '>=' | '<=';

@@ -40,6 +40,7 @@ export const CACHE_PARAMETERS = [
   'health.polling.format',
   'health.polling.type',
   'health.service.url',
+  'health.service.host',
   'health.connection.timeout',
   'history.count',
   ...PROTECTION_PARAMETERS,

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -19,6 +20,8 @@ import { missingPrograms, nginx, nodeExporter, recipeParameter, varnish } from '
 const SELECTOR = 'disk_errors{ path="/a.b,c=d", bay="1" }';
 const STAT = 'disk_errors{bay="1",model="x",path="/a.b,c=d"}';
 
+const TIMEOUT_MS = 30_000;
+
 const SETUPS = [
   {
     title: "nginx, with the recipe's collectors",
@@ -38,7 +41,12 @@ const SETUPS = [
 ];
 
 /** One cache on loopback, whose profile has the recipe's format and service URL. */
-function worldOf(monitor: WorldMonitor, cachePort: number, pollingUrl: string): World {
+function worldOf(
+  monitor: WorldMonitor,
+  cachePort: number,
+  pollingUrl: string,
+  connectionTimeoutMs: number,
+): World {
   const parameters = Object.fromEntries(
     ['health.polling.format', 'health.service.url'].map((name) => [name, recipeParameter(name)]),
   );
@@ -50,9 +58,9 @@ function worldOf(monitor: WorldMonitor, cachePort: number, pollingUrl: string): 
       pollingUrl,
       parameters,
       thresholds: { loadavg: 10_000, [SELECTOR]: 5 },
-      connectionTimeoutMs: 30_000,
+      connectionTimeoutMs,
     },
-    intervals: { health: 150, stat: 150 },
+    intervals: { health: 150, stat: 150, trafficOps: 500 },
   });
 }
 
@@ -66,6 +74,8 @@ function describeSetup({ title, webServer, pollingUrl, options }: (typeof SETUPS
     let origin: string;
     let exporterPort: number;
     let cache: string;
+    let trafficOps: SimulatedTrafficOps;
+    let worldWith: (timeoutMs: number) => World;
 
     function setDiskErrors(value: string): void {
       fs.writeFileSync(path.join(folder, 'next'), `${STAT} ${value}\n`);
@@ -117,8 +127,9 @@ function describeSetup({ title, webServer, pollingUrl, options }: (typeof SETUPS
         port,
         status: 'ONLINE',
       };
-      const world = worldOf(self, cachePort, pollingUrl().replace(':9100', `:${exporterPort}`));
-      const trafficOps = await SimulatedTrafficOps.start(world);
+      worldWith = (ms) => worldOf(self, cachePort, pollingUrl().replace(':9100', `:${exporterPort}`), ms);
+      const world = worldWith(TIMEOUT_MS);
+      trafficOps = await SimulatedTrafficOps.start(world);
       cleanUp.defer(() => trafficOps.close());
       const main = path.join(import.meta.dirname, '../../monitor/main.ts');
       monitor = new MonitorProcess(main, await writeMonitorFiles(folder, trafficOps, self));
@@ -148,6 +159,29 @@ function describeSetup({ title, webServer, pollingUrl, options }: (typeof SETUPS
       for (const route of ['CacheStatsNew', 'StatSummary', 'EventLog', 'ConfigDoc', 'CrStates'])
         assert.ok(await get(`/publish/${route}`), route);
     });
+
+    // Varnish serves from a child process, whose ID is not known here.
+    if (webServer === nginx) {
+      it('goes down while it has no file descriptors for new clients', async () => {
+        const limitFiles = (count: number) =>
+          execFileSync('prlimit', [`--pid=${server.pid}`, `--nofile=${count}:`]);
+        const timeout = (connectionTimeoutMs: number) => trafficOps.replace(worldWith(connectionTimeoutMs));
+        // New connections hang instead of being refused, so the usual timeout would make this test slow.
+        timeout(3000);
+        await until('the shorter timeout', async () =>
+          JSON.stringify(await get('/api/monitor-config'))?.includes('timeout":3000,'),
+        );
+        const goodPolls = async () =>
+          (await get<{ health: { goodPolls: number } }>(`/api/cache?name=${cache}`))?.health.goodPolls ?? 0;
+        const before = await goodPolls();
+        await until('open connections', async () => (await goodPolls()) > before + 2);
+        limitFiles(3);
+        await untilDown('health.service.url: ');
+        limitFiles(1024);
+        timeout(TIMEOUT_MS);
+        await untilUp();
+      });
+    }
 
     it('goes down when the web server stops while the exporter lives, and comes back with it', async () => {
       await server.stop(10_000);

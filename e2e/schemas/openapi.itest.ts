@@ -28,7 +28,7 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // Always empty, or not part of a response.
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
-  /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.url)$/,
+  /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$/,
   // Holds, relapses of a minimum, and outliers.
   /^(CacheDetail.hold|CacheRow.heldFor|Stay\.)|\.(stays|typicalErrorShare)/,
   // More peers or groups, other paths to the caches, or an expired certificate.

@@ -30,8 +30,8 @@ export class TrafficServer {
   };
   #child: ChildProcess | null = null;
 
-  /** `port` has to be free; requests for the host `remapped` go to an origin that does not answer. */
-  constructor(port: number, remapped: string) {
+  /** `port` has to be free; requests for the hosts in `remapped` go to an origin that does not answer. */
+  constructor(port: number, remapped: readonly string[]) {
     this.port = port;
     this.#root = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'tm-trafficserver-')));
     for (const name of ['run', 'log', 'cache']) fs.mkdirSync(path.join(this.#root, name));
@@ -46,11 +46,18 @@ export class TrafficServer {
     return `http://127.0.0.1:${this.port}`;
   }
 
+  /** The signal that has ended it, or null if it runs or was stopped. */
+  get crash(): string | null {
+    return this.#child?.signalCode ?? null;
+  }
+
   /** Starts it and waits until it answers. */
   async start(): Promise<void> {
     const log = fs.openSync(path.join(this.#root, 'output.log'), 'a');
     const runRoot = path.join(this.#root, 'runroot.yaml');
-    const child = spawn(program, [`--run-root=${runRoot}`], { stdio: ['ignore', log, log] });
+    const child = spawn(program, [`--run-root=${runRoot}`, '--maxRecords', '20000'], {
+      stdio: ['ignore', log, log],
+    });
     fs.closeSync(log);
     this.#child = child;
     const end = performance.now() + startTimeoutMs;
@@ -82,7 +89,7 @@ export class TrafficServer {
     fs.rmSync(this.#root, { recursive: true, force: true });
   }
 
-  #configure(remapped: string): void {
+  #configure(remapped: readonly string[]): void {
     const write = (name: string, lines: readonly string[]): void =>
       fs.writeFileSync(path.join(this.#root, name), `${lines.join('\n')}\n`);
     const at = (name: string): string => path.join(this.#root, name);
@@ -102,7 +109,10 @@ export class TrafficServer {
       `cachedir: ${at('cache')}`,
     ]);
     write('etc/plugin.config', ['system_stats.so', 'stats_over_http.so _stats', 'remap_stats.so']);
-    write('etc/remap.config', [`map http://${remapped}/ http://127.0.0.1:1/`]);
+    write(
+      'etc/remap.config',
+      remapped.map((host) => `map http://${host}/ http://127.0.0.1:1/`),
+    );
     write('etc/storage.config', [`${at('cache')} 32M`]);
     fs.appendFileSync(
       at('etc/records.config'),
@@ -114,6 +124,7 @@ export class TrafficServer {
         'CONFIG proxy.config.crash_log_helper STRING NULL',
         'CONFIG proxy.config.exec_thread.autoconfig INT 0',
         'CONFIG proxy.config.exec_thread.limit INT 1',
+        'CONFIG proxy.config.stat_api.max_stats_allowed INT 16000',
         '',
       ].join('\n'),
     );

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { request } from 'undici';
 import { until } from '../../common/testing/waiting.ts';
 import { freePort } from '../../sim/listening.ts';
 import { missingParts, TrafficServer } from './traffic-server.ts';
@@ -19,7 +20,7 @@ describe('a real Apache Traffic Server as a cache', { skip: missing ?? false }, 
   let cache: TrafficServer;
 
   before(async () => {
-    cache = new TrafficServer(await freePort(), remapped);
+    cache = new TrafficServer(await freePort(), [remapped]);
     await cache.start();
   });
 
@@ -71,6 +72,35 @@ describe('a real Apache Traffic Server as a cache', { skip: missing ?? false }, 
       }
     });
   }
+});
+
+test('a real Traffic Server survives its polls while it grows to 1,300 host names', {
+  skip: missing ?? false,
+}, async (t) => {
+  const hosts = Array.from(
+    { length: 1300 },
+    (_, index) =>
+      `edge-london-01.video-on-demand-of-customer-${index}.a-long-name-makes-up-for-unused-status-counters.cdn.example.net`,
+  );
+  const cache = new TrafficServer(await freePort(), hosts);
+  t.after(() => cache.destroy());
+  await cache.start();
+  const watch = async (): Promise<WatchingMonitor> => {
+    const ports = { cachePort: cache.port, monitorPort: await freePort() };
+    const monitor = await WatchingMonitor.start({ ...ports, interfaceName, accept: 'text/json' });
+    t.after(() => monitor.stop());
+    return monitor;
+  };
+  const monitor = await watch();
+  for (const [index, host] of hosts.entries()) {
+    if (index % 260 === 0) await monitor.untilPolled();
+    await (await request(cache.origin, { headers: { host } })).body.dump();
+  }
+  const statistics = await (await request(`${cache.origin}/_stats`)).body.text();
+  t.diagnostic(`${statistics.length} bytes of statistics`);
+  assert.ok(statistics.length > 600_000, `only ${statistics.length} bytes`);
+  for (const each of [monitor, await watch()]) await each.untilPolled();
+  assert.equal(cache.crash, null);
 });
 
 function hasLoad({ load_average }: { readonly load_average: number }): boolean {

@@ -3,6 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
+import { until } from '../../common/testing/waiting.ts';
 import { MonitorProcess, writeMonitorFiles } from '../../sim/monitor-process.ts';
 import { SimulatedTrafficOps } from '../../sim/traffic-ops.ts';
 import type { World } from '../../sim/world.ts';
@@ -88,6 +89,18 @@ export class WatchingMonitor {
     throw new Error(
       `timed out waiting for: ${what}; last ${JSON.stringify(last)}; monitor output:\n${output}`,
     );
+  }
+
+  /** Waits until a health poll that starts after this call has succeeded. */
+  async untilPolled(): Promise<void> {
+    const goodPolls = async (): Promise<number> => {
+      const details = (await this.#get(`/api/cache?name=${this.#cache}`)) as {
+        health: { goodPolls: number };
+      } | null;
+      return details?.health.goodPolls ?? 0;
+    };
+    const before = await goodPolls();
+    await until('two more good polls', async () => (await goodPolls()) >= before + 2);
   }
 
   /** Returns the cache's availability in CrStates. */

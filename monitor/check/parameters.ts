@@ -46,10 +46,17 @@ export function parameterWarnings(monitoring: MonitoringConfig, statPolling: boo
       ? `${name} is ${value}, which has no effect; write the word false`
       : nameProblem(name, MONITORS, CACHES);
   });
-  const ofCaches = [...monitoring.profiles.values()].flatMap(({ name, parameterNames = [], thresholds }) =>
-    [...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)), ...thresholds.map(thresholdProblem)]
-      .filter((problem) => problem !== null)
-      .map((problem) => `profile "${name}": ${problem}`),
+  const ofCaches = [...monitoring.profiles.values()].flatMap(
+    ({ name, parameterNames = [], thresholds, service }) =>
+      [
+        ...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)),
+        ...thresholds.map(thresholdProblem),
+        !service && parameterNames.includes('health.service.host')
+          ? 'health.service.host has no effect without health.service.url'
+          : null,
+      ]
+        .filter((problem) => problem !== null)
+        .map((problem) => `profile "${name}": ${problem}`),
   );
   return [
     ...ofMonitors.filter((problem) => problem !== null).map((problem) => `the monitors' profile: ${problem}`),

@@ -1,4 +1,5 @@
 /** Polls caches until each has a verdict. It keeps no statistics, so it needs little memory beside a monitor. */
+
 import type { CacheName } from '../../common/ids.ts';
 import { CacheAuthorities } from '../config/cache-authorities.ts';
 import type { CacheState } from '../health/cache-state.ts';
@@ -10,6 +11,7 @@ import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import type { CachePlan } from '../pipeline/cache-plan.ts';
 import { parsePoll } from '../pipeline/parse-poll.ts';
 import { CachePoller } from '../poll/cache-poller.ts';
+import { GzipGuard } from '../poll/gzip-guard.ts';
 import { type PollTarget, statTarget } from '../poll/poll-targets.ts';
 import type { Report } from './report.ts';
 
@@ -50,6 +52,7 @@ export async function pollUntilJudged(options: TrialOptions, report: Report): Pr
   await authorities.follow(settings.cachePollingCaFile);
   authorities.stop();
   const shapes = new ShapeMemory();
+  const gzip = new GzipGuard();
 
   async function pollAll(name: PollerName, all: readonly PollTarget[], isEnough: IsEnough): Promise<void> {
     if (all.length === 0) return;
@@ -59,6 +62,7 @@ export async function pollUntilJudged(options: TrialOptions, report: Report): Pr
       userAgent,
       seed: `check ${name}`,
       maxEarlyPolls: 0,
+      gzip,
       secureContext: () => authorities.context,
       onResult: (result) => {
         const { cache, probes } = result.target;
@@ -66,6 +70,7 @@ export async function pollUntilJudged(options: TrialOptions, report: Report): Pr
         if (state === undefined || polls === undefined) return;
         try {
           const poll = parsePoll(result, name, shapes);
+          gzip.record(result, poll.outcome.kind === 'sample');
           states.record(poll);
           onPoll(poll, state);
           pending.set(cache, polls + 1);

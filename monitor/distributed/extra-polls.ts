@@ -16,6 +16,7 @@ import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
 import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
 import { isNetworkFailure } from '../poll/fetch-failure.ts';
+import type { GzipGuard } from '../poll/gzip-guard.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
 import type { RemotePollResult } from './second-opinions/opinion-format.ts';
@@ -24,6 +25,7 @@ import type { ExtraPoll, ExtraPollResult } from './verdicts/probes.ts';
 export interface ExtraPollsOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly gzip?: GzipGuard;
   /** Returns why this monitor is cut off from the caches, or null if it is not. */
   readonly cutOffReason: () => string | null;
   /** Returns a cache of the snapshot, or undefined if there is none with this name. */
@@ -163,10 +165,11 @@ export class ExtraPolls {
     if (typeof target === 'string') return `cache "${name}" ${target}`;
     const probe = target.probes.find((one) => one.family === family);
     if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
-    const { userAgent, secureContext } = this.#options;
+    const { userAgent, secureContext, gzip } = this.#options;
     const connection = connectProbe(target, probe, {
       userAgent,
       secureContext,
+      gzip,
       accept: settings.httpPollingFormat,
       // An older monitor does not wait longer for its opinion.
       isFar: purpose !== 'opinion' && monitored.isFar,
@@ -210,6 +213,7 @@ export class ExtraPolls {
           this.#running--;
           entry.isRunning = false;
           if (parsed.kind === 'error') connection.reconnect();
+          this.#options.gzip?.record(result, parsed.kind === 'sample');
           const evaluation = polls.record(monitored, toParsedPoll(result, 'health', parsed));
           resolve(isOwnFault(result.outcome) ? null : { evaluation, result });
         }),

@@ -14,6 +14,7 @@ import { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { TOO_LARGE } from '../parse/unreadable.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import { CachePoller, type PollResult, SMALL_BYTES } from '../poll/cache-poller.ts';
+import { GzipGuard } from '../poll/gzip-guard.ts';
 import { PollCounters, type PollFailure } from '../poll/poll-counters.ts';
 import { statTarget } from '../poll/poll-targets.ts';
 import type { Statistics } from '../stats/statistics.ts';
@@ -63,6 +64,7 @@ export class PollProcessor {
   /** The latest health polls of each cache, for the web UI. */
   readonly recent = new RecentPolls();
   readonly costly: CostlyCaches;
+  readonly gzip = new GzipGuard();
   readonly #options: PollProcessorOptions;
   /** The two polls of a cache may get different payloads, which must not evict each other's shape. */
   readonly #shapes = { health: new ShapeMemory(), stat: new ShapeMemory() };
@@ -107,6 +109,7 @@ export class PollProcessor {
     const polled = new Set(own.map(({ cache }) => cache));
     for (const perCache of [...Object.values(this.#shapes), this.recent, this.costly])
       perCache.keepOnly(polled);
+    this.gzip.keepOnly(plan.monitoring.caches);
     return warnings;
   }
 
@@ -127,6 +130,7 @@ export class PollProcessor {
     return new CachePoller({
       userAgent,
       secureContext,
+      gzip: this.gzip,
       // The health poll and the stat poll of a cache run at different moments.
       seed: `${seed} ${poller}`,
       slotMs: SLOT_MS[poller],
@@ -195,6 +199,10 @@ export class PollProcessor {
       this.counters[poller].ended(state.monitored.server.cachegroup, result.durationMs, failure);
     // The connection may lead to something that is not the cache, such as a proxy's maintenance page.
     if (failure === 'parse') this.#pollers[poller].reconnect(cache);
+    // An old connection of the other poller or IP family would bring back a cache that accepts no new ones.
+    if (outcome.kind === 'failure' && outcome.failure.url !== undefined)
+      for (const each of Object.values(this.#pollers)) each.reconnectService(cache);
+    this.gzip.record(result, failure === null);
     const isEvicted = outcome.kind === 'failure' && outcome.failure.isEvicted === true;
     const reason = parsed.outcome.kind === 'error' ? parsed.outcome.reason : '';
     if (failure === 'too_large' || reason.includes(TOO_LARGE))

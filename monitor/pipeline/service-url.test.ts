@@ -28,8 +28,12 @@ const cache = cacheServer(edge1, at('192.0.2.1/24', '2001:db8::1/64'));
 const snapshotWith = (parameters: Readonly<Record<string, unknown>>) =>
   snapshotOf({ caches: [cache], profiles: [profileWith(parameters)] });
 
-function targetWith(url: string) {
-  const target = planTarget(cache, snapshotWith({ 'health.service.url': url }).monitoring, 'both');
+function targetWith(url: string, host = '') {
+  const target = planTarget(
+    cache,
+    snapshotWith({ 'health.service.url': url, 'health.service.host': host }).monitoring,
+    'both',
+  );
   return typeof target === 'string' ? assert.fail(target) : target;
 }
 
@@ -59,6 +63,34 @@ describe('health.service.url', () => {
       urls.map((url) => sameTarget(target, targetWith(url))),
       [true, false, false, false],
     );
+  });
+
+  it('takes its name from health.service.host, which must be a host name', () => {
+    const url = 'https://${hostname}/';
+    const target = targetWith(url, ' ${cache_name}.video.test ');
+    assert.equal(target.probes[0]?.service?.host, 'edge-1.video.test');
+    assert.equal(sameTarget(target, targetWith(url)), false);
+    for (const host of ['https://video.test', 'a\r\nb: c', '*.video.test', '${hostname}'])
+      assert.throws(() => targetWith(url, host), /health.service.host becomes .* not a host name/);
+  });
+
+  it('replaces the connections of both pollers when one fails', async (t) => {
+    const sockets = new Set<unknown>();
+    // It drops the first connection, serves the second for ever, and refuses all later ones.
+    const { port } = await httpServer(t, ({ socket }, response) => {
+      if (sockets.add(socket).size < 2 || socket === [...sockets][1]) response.end();
+      else socket.destroy();
+    });
+    const { states, apply } = pollingOf(t);
+    const noop = { 'health.polling.format': 'noop', 'health.polling.type': 'noop' };
+    apply(
+      { ...at('127.0.0.1'), port },
+      { profile: profileWith({ ...noop, 'health.service.url': 'http://${hostname}/' }) },
+    );
+    const state = states.get(edge1) ?? assert.fail();
+    const failures = () => [state.polls.health.failures, state.polls.stat.failures];
+    await until('many failures', () => Math.max(...failures()) > 30);
+    assert.ok(Math.min(...failures()) > 0);
   });
 
   it('must be an HTTP URL', () => {

@@ -25,12 +25,14 @@ export interface ConnectionOptions {
   /** The `Authorization` header, if any. */
   readonly authorization?: string | undefined;
   readonly accept: string;
+  /** Called for each request. Defaults to true. */
+  readonly asksForGzip?: (() => boolean) | undefined;
   readonly userAgent: string;
   /** Covers connecting, headers and body together. */
   readonly timeoutMs: number;
   /** True if the timeout grows with the round trip and the size of the body. */
   readonly isFar?: boolean | undefined;
-  /** True if any 2xx or 3xx is a good answer. Its body is dropped. */
+  /** True if any 2xx or 3xx is a good answer. Its body must arrive, and is dropped. */
   readonly isStatusOnly?: boolean;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
@@ -63,6 +65,8 @@ const READ_BUFFER = Buffer.allocUnsafeSlow(65_536);
 const PAUSE_AFTER_BYTES = 262_144;
 
 const TCP_KEEP_ALIVE_MS = 60_000;
+
+const GZIP_HEADER = 'accept-encoding: gzip';
 
 /**
  * An HTTP/1.1 client for one URL, with one kept-alive socket and one exchange at a time. After a redirect it
@@ -232,7 +236,8 @@ export class CacheConnection implements ExchangeConnection {
   #write(socket: Socket): void {
     if (socket !== this.#socket || this.#request === null) return;
     this.#awaiting?.exchange.onSent();
-    socket.write(this.#request, 'latin1');
+    const asksForGzip = this.#options.asksForGzip?.() ?? true;
+    socket.write(asksForGzip ? this.#request : this.#request.replace(`\r\n${GZIP_HEADER}`, ''), 'latin1');
   }
 
   /** Returns false to pause the socket. */
@@ -317,7 +322,7 @@ function requestOf({
     `connection: ${keepAlive ? 'keep-alive' : 'close'}`,
     `user-agent: ${userAgent}`,
     `accept: ${accept}`,
-    'accept-encoding: gzip',
+    GZIP_HEADER,
     ...(authorization === undefined ? [] : [`authorization: ${authorization}`]),
     '\r\n',
   ].join('\r\n');

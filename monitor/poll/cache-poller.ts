@@ -6,6 +6,7 @@ import { BatchedTimers } from './batched-timers.ts';
 import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
 import { attemptStartMs, type FetchOutcome, waitedMs } from './exchange.ts';
+import type { GzipGuard } from './gzip-guard.ts';
 import type { MissReason, TickObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
@@ -43,6 +44,7 @@ export interface PollerOptions {
   /** Called when a poll has had no response for half its timeout, and is sent again. */
   readonly onRetry?: ((cache: CacheName, family: Family) => void) | undefined;
   readonly secureContext?: ConnectionOptions['secureContext'];
+  readonly gzip?: GzipGuard;
   /** Drives ticks, timeouts and durations. Defaults to the system timers. */
   readonly timers?: Timers;
 }
@@ -132,6 +134,12 @@ export class CachePoller {
     for (const connection of this.#loop.states.get(cache)?.connections ?? []) connection?.reconnect();
   }
 
+  /** Like `reconnect`, for the service URL. */
+  reconnectService(cache: CacheName): void {
+    for (const connection of this.#loop.states.get(cache)?.connections ?? [])
+      connection?.reconnectService?.();
+  }
+
   /** Polls a cache before its regular tick, as soon as there is room. Without a family, it takes the next one. */
   pollSoon(cache: CacheName, family?: Family): void {
     const polled = this.#loop.states.get(cache);
@@ -214,6 +222,7 @@ export class CachePoller {
       retriesRefusals: () => retriesRefusals?.(target.cache, family) ?? false,
       onRetry: onRetry && (() => onRetry(target.cache, family)),
       secureContext: this.#options.secureContext,
+      gzip: this.#options.gzip,
       timers: this.#timers,
     });
   }

@@ -57,7 +57,7 @@ export interface ExchangeConnection {
   readonly maxBodyBytes: number;
   /** True if the timeout grows while the body arrives. */
   readonly isFar: boolean;
-  /** True if any 2xx or 3xx is a good answer, whatever its body is. */
+  /** True if any 2xx or 3xx is a good answer, whatever its body contains. */
   readonly isStatusOnly: boolean;
   readonly timers: Timers;
   readonly budget: BodyBudget;
@@ -107,6 +107,9 @@ export class Exchange implements ResponseHandler, BodyHolder {
   #location = '';
   readonly #body: ReceivedBody;
   #skippedBytes = 0;
+  /** The arrival of the last skipped bytes, and the `Content-Length` or -1. */
+  #skippedMs = Number.NEGATIVE_INFINITY;
+  #length = -1;
 
   /** @param timeoutMs for connecting, headers and body together */
   constructor(connection: ExchangeConnection, timeoutMs: number, done: (outcome: FetchOutcome) => void) {
@@ -156,6 +159,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#dateMs = dateMsOf(date);
     this.#etag = etag;
     this.#status = status;
+    this.#length = length;
     this.#contentType = contentType;
     this.#gzip = contentEncoding.toLowerCase() === 'gzip';
     if (this.#hasPayload) this.#body.reserve(length);
@@ -168,6 +172,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
       return;
     }
     this.#skippedBytes += end - start;
+    this.#skippedMs = this.#first.timers.now();
     if (this.#skippedBytes > MAX_ERROR_PAGE_BYTES) throw new BodyLimitError('the error page is too large');
   }
 
@@ -184,13 +189,13 @@ export class Exchange implements ResponseHandler, BodyHolder {
 
   /** Called when the request has failed. Its socket is already closed. */
   onError(error: unknown): void {
-    // The status has already decided the poll, even if the body fails too.
-    if (this.#status !== 0 && !this.#hasPayload) {
+    const hasHeaders = this.#status !== 0;
+    // A bad status has already decided the poll, even if the body fails too.
+    if (hasHeaders && (this.#isGoodService ? this.#isFlowing(error) : !this.#hasPayload)) {
       this.#finishByStatus();
       return;
     }
     const reason = error instanceof Error ? error : new Error(String(error));
-    const hasHeaders = isSuccess(this.#status);
     const failure = fetchFailure(reason, this.#connection.url, hasHeaders ? 'body' : 'before-headers');
     this.#finish({ kind: 'failure', failure: hasHeaders ? { ...failure, status: this.#status } : failure });
   }
@@ -243,7 +248,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   /** A body from far away takes several round trips, and more if packets are lost. */
   #allowedMs(): number {
     if (!this.#first.isFar) return this.#timeoutMs;
-    const roundTrips = Math.ceil(this.#body.bytes.length / BYTES_PER_ROUND_TRIP);
+    const roundTrips = Math.ceil((this.#body.bytes.length + this.#skippedBytes) / BYTES_PER_ROUND_TRIP);
     const transferMs = Math.round(roundTrips * this.#roundTripMs);
     return Math.min(this.#timeoutMs + transferMs, MAX_FAR_TIMEOUTS * this.#timeoutMs);
   }
@@ -264,8 +269,20 @@ export class Exchange implements ResponseHandler, BodyHolder {
     return isSuccess(this.#status) && !this.#first.isStatusOnly;
   }
 
+  get #isGoodService(): boolean {
+    return this.#first.isStatusOnly && this.#status < 400;
+  }
+
+  /** Returns true if this monitor has cut off a large or endless body that was still arriving. */
+  #isFlowing(error: unknown): boolean {
+    if (error instanceof BodyLimitError) return true;
+    const isLong = this.#length < 0 || this.#length > MAX_ERROR_PAGE_BYTES;
+    const halfwayMs = (this.#requestMs + this.#roundTripMs + this.#dueMs) / 2;
+    return error instanceof DeadlineError && isLong && this.#skippedMs >= halfwayMs;
+  }
+
   #finishByStatus(): void {
-    if (this.#first.isStatusOnly && this.#status < 400) {
+    if (this.#isGoodService) {
       this.#succeed();
       return;
     }

@@ -89,6 +89,7 @@ const sameProbe = (a: Probe, b: Probe | undefined): boolean =>
   a.kind === b?.kind &&
   a.family === b.family &&
   a.service?.url === b.service?.url &&
+  a.service?.host === b.service?.host &&
   a.service?.authorization === b.service?.authorization &&
   (a.kind === 'noop' || (b.kind === 'http' && a.url === b.url));
 

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { createServer } from 'node:https';
 import { describe, it, type TestContext } from 'node:test';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { cacheName } from '../../common/ids.ts';
+import { makeChain } from '../../common/testing/certificate-chain.ts';
 import { ManualTimers } from '../../common/testing/manual-time.ts';
 import { until } from '../../common/testing/waiting.ts';
-import { freePort, httpServer } from '../testing/servers.ts';
+import { optionsFor } from '../testing/fetching.ts';
+import { freePort, httpServer, portOf } from '../testing/servers.ts';
 import { BodyBudget } from './body-budget.ts';
-import type { FetchOutcome } from './exchange.ts';
+import { CacheConnection } from './cache-connection.ts';
+import { Exchange, type FetchOutcome } from './exchange.ts';
 import type { Probe } from './poll-targets.ts';
 import { connectProbe } from './probe-connection.ts';
 
@@ -28,16 +34,20 @@ async function cacheOf(
       ? { kind: 'noop' }
       : { kind: 'http', url: `http://127.0.0.1:${(await httpServer(t, payload)).port}/metrics` }),
   };
+  return { ...connectionOf(t, probe), server, url };
+}
+
+function connectionOf(t: TestContext, probe: Probe, context?: SecureContext) {
   const target = { cache: cacheName('edge-1'), fqdn: 'edge-1.cdn.test', format: '', timeoutMs: 2000 };
   const timers = new ManualTimers();
   const budget = new BodyBudget(30_000);
   const connection = connectProbe({ ...target, authorization: 'Basic YTpi', probes: [probe] }, probe, {
     ...{ accept: 'text/json', userAgent: 'tm', maxBodyBytes: 50_000, keepAlive: true, idleMs: 60_000 },
-    ...{ timers, budget, retriesRefusals: () => false },
+    ...{ timers, budget, retriesRefusals: () => false, secureContext: () => context },
   });
   t.after(() => connection.close());
   const poll = (): Promise<FetchOutcome> => new Promise((resolve) => connection.fetch(resolve));
-  return { poll, server, url, timers, budget, connection };
+  return { poll, timers, budget, connection };
 }
 
 /** A cache whose payload has arrived, and whose service URL has not responded yet. */
@@ -91,6 +101,52 @@ describe('a poll with a service URL', () => {
     assert.equal(bodyOf(await poll()), PAYLOAD);
   });
 
+  for (const status of [200, 302]) {
+    it(`fails if the body of a ${status} breaks off`, async (t) => {
+      const { poll } = await cacheOf(t, ({ socket }) =>
+        socket.end(`HTTP/1.1 ${status} X\r\nContent-Length: 9\r\n\r\nab`),
+      );
+      assert.equal(failureOf(await poll()).text, 'health.service.url: reading body: unexpected EOF');
+    });
+  }
+
+  it('replaces its connection after 15 s, and closes the old one afterwards', async (t) => {
+    const open: unknown[] = [];
+    const { poll, timers, server } = await cacheOf(t, (_, response) => {
+      open.push(server?.open());
+      response.end();
+    });
+    for (const ms of [0, 14_999, 1]) {
+      timers.pass(ms);
+      await poll();
+    }
+    assert.deepEqual(open, [1, 1, 2]);
+    await until('the old connection to close', () => server?.open() === 1);
+  });
+
+  it('uses health.service.host for Host and SNI, and checks the certificate again', async (t) => {
+    const chain = makeChain(t, 'DNS:video.cdn.test');
+    if (chain === null) return;
+    const seen: unknown[] = [];
+    const server = createServer(chain.server, ({ headers, socket }, response) => {
+      seen.push([headers.host, (socket as TLSSocket).servername, headers['accept-encoding']]);
+      response.end();
+    }).listen(0, '127.0.0.1');
+    t.after(() => server.close());
+    await once(server, 'listening');
+    const service = { url: `https://127.0.0.1:${portOf(server)}/`, host: 'video.cdn.test:8443' };
+    const context = createSecureContext({ ca: chain.root });
+    const { poll, timers } = connectionOf(t, { kind: 'noop', family: 'ipv4', service }, context);
+    assert.equal((await poll()).kind, 'answer');
+    assert.deepEqual(seen, [['video.cdn.test:8443', 'video.cdn.test', undefined]]);
+    // With the same ticket keys, a resumed session would hide the expiry.
+    const ticketKeys = server.getTicketKeys();
+    server.setSecureContext({ ...chain.client({ days: -1, usage: 'serverAuth' }), ticketKeys });
+    timers.pass(15_000);
+    for (const outcome of [await poll(), await poll()])
+      assert.match(failureOf(outcome).text, /certificate has expired/);
+  });
+
   it("sends the cache's name, but not the credentials of the polling URL", async (t) => {
     const requests: IncomingMessage[] = [];
     const { poll } = await cacheOf(t, (request, response) => response.end(() => requests.push(request)));
@@ -141,4 +197,35 @@ describe('a poll with a service URL', () => {
     assert.equal(budget.bytes, 0);
     await until('the closed connection', () => server?.open() === 0);
   });
+});
+
+describe('at the timeout, the body of a service URL', () => {
+  for (const [what, length, lastByteMs, kind] of [
+    ['never began', -1, null, 'failure'],
+    ['has stalled', 1e9, 100, 'failure'],
+    ['is small and incomplete', 100, 1900, 'failure'],
+    ['is large and still flows', 1e9, 1900, 'answer'],
+    ['is endless and still flows', -1, 1000, 'answer'],
+  ] as const) {
+    it(`${kind === 'answer' ? 'passes' : 'fails'} if it ${what}`, () => {
+      const timers = new ManualTimers();
+      const connection = new CacheConnection(optionsFor('http://127.0.0.1/', { timers, isStatusOnly: true }));
+      const kinds: string[] = [];
+      const exchange = new Exchange(connection, 2000, (outcome) => kinds.push(outcome.kind));
+      exchange.onSent();
+      exchange.onHead({
+        status: 200,
+        length,
+        contentType: '',
+        contentEncoding: '',
+        location: '',
+        date: '',
+        etag: '',
+      });
+      timers.pass(lastByteMs ?? 0);
+      if (lastByteMs !== null) exchange.onBody(Buffer.from('x'), 0, 1);
+      timers.pass(2000 - (lastByteMs ?? 0));
+      assert.deepEqual(kinds, [kind]);
+    });
+  }
 });

@@ -1,15 +1,26 @@
 /** Sends the requests of one poll: to the polling URL and, at the same time, to the service URL. */
-import { systemTimers, type Timers } from '../../common/time.ts';
+
+import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, type BodyHolder, cacheBodies } from './body-budget.ts';
 import { evictedOutcome, type FetchOutcome } from './exchange.ts';
+import { type GzipGuard, mayCrashOnGzip } from './gzip-guard.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 import { aliasesOf } from './redirect.ts';
 import { RetryingConnection, type RetryingConnectionOptions } from './retrying-connection.ts';
 
-export type ProbeConnection = Pick<RetryingConnection, 'fetch' | 'reconnect' | 'close'>;
+export interface ProbeConnection extends Pick<RetryingConnection, 'fetch' | 'reconnect' | 'close'> {
+  /** Like `reconnect`, for the service URL. */
+  reconnectService?(): void;
+}
 
 /** The options that the target and the probe do not give. */
-type ProbeOptions = Omit<RetryingConnectionOptions, 'url' | 'fqdn' | 'timeoutMs'>;
+interface ProbeOptions extends Omit<RetryingConnectionOptions, 'url' | 'fqdn' | 'timeoutMs'> {
+  /** Without it, `stats_over_http` is never asked for gzip. */
+  readonly gzip?: GzipGuard | undefined;
+}
+
+/** The first poll after this time replaces the service's connection, so that happens at least every 30 s. */
+const MAX_SERVICE_CONNECTION_MS = 15_000;
 
 const NO_REQUEST: ProbeConnection = {
   fetch: (done) => done({ kind: 'answer', body: Buffer.alloc(0), contentType: '' }),
@@ -26,31 +37,44 @@ export function connectProbe(target: PollTarget, probe: Probe, options: ProbeOpt
           ...options,
           ...{ url: probe.url, fqdn, timeoutMs, authorization },
           aliases: () => aliasesOf(target),
+          asksForGzip: mayCrashOnGzip(target, probe.url)
+            ? () => options.gzip?.allows(target, monotonicNow()) ?? false
+            : undefined,
         });
   if (probe.service === undefined) return payload;
-  const service = { ...options, ...probe.service, fqdn, timeoutMs, accept: '*/*', isStatusOnly: true };
-  return new ServiceCheck(payload, service);
+  return new ServiceCheck(payload, {
+    ...options,
+    ...probe.service,
+    fqdn: probe.service.host?.replace(/:\d+$/, '') ?? fqdn,
+    ...{ timeoutMs, accept: '*/*', isStatusOnly: true },
+    // This URL may lead to `stats_over_http` too.
+    asksForGzip: () => false,
+  });
 }
 
 /** Fails a poll unless the service URL returns 2xx or 3xx. If both requests fail, the payload's failure counts. */
 class ServiceCheck implements ProbeConnection, BodyHolder {
   readonly #payload: ProbeConnection;
-  readonly #service: RetryingConnection;
-  readonly #url: string;
+  readonly #options: RetryingConnectionOptions;
   readonly #timers: Timers;
   readonly #budget: BodyBudget;
+  #service: RetryingConnection | null = null;
+  #connectedMs = Number.NEGATIVE_INFINITY;
+  /** It stays open until its successor has a result. Closing it would free a place on a full server. */
+  #replaced: RetryingConnection | null = null;
+  #isClosed = false;
   /** The payload's outcome, while it waits for the service. */
   #waiting: FetchOutcome | null = null;
 
   constructor(payload: ProbeConnection, service: RetryingConnectionOptions) {
     this.#payload = payload;
-    this.#service = new RetryingConnection(service);
-    this.#url = service.url;
+    this.#options = service;
     this.#timers = service.timers ?? systemTimers;
     this.#budget = service.budget ?? cacheBodies;
   }
 
   fetch(done: (outcome: FetchOutcome) => void, timeoutMs?: number): void {
+    if (this.#isClosed) return;
     let service: FetchOutcome | null = null;
     let arrivedMs = 0;
     this.#payload.fetch((payload) => {
@@ -59,7 +83,10 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
       this.#waiting = payload;
       if (payload.kind === 'answer' && !this.#budget.hold(this, payload.body.length)) this.evict();
     }, timeoutMs);
-    this.#service.fetch((outcome) => {
+    this.#serviceConnection().fetch((outcome) => {
+      this.#replaced?.close();
+      this.#replaced = null;
+      if (outcome.kind === 'failure') this.reconnectService();
       service = outcome;
       const payload = this.#takeWaiting();
       if (payload !== null) done(this.#combine(payload, outcome, this.#timers.now() - arrivedMs));
@@ -74,10 +101,27 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
     this.#payload.reconnect();
   }
 
+  reconnectService(): void {
+    this.#connectedMs = Number.NEGATIVE_INFINITY;
+  }
+
   close(): void {
+    this.#isClosed = true;
     this.#takeWaiting();
     this.#payload.close();
-    this.#service.close();
+    this.#service?.close();
+    this.#replaced?.close();
+  }
+
+  /** A new connection has no TLS session to resume, so it checks the certificate like a new client. */
+  #serviceConnection(): RetryingConnection {
+    const nowMs = this.#timers.now();
+    if (this.#service === null || nowMs - this.#connectedMs >= MAX_SERVICE_CONNECTION_MS) {
+      this.#replaced = this.#service;
+      this.#service = new RetryingConnection(this.#options);
+      this.#connectedMs = nowMs;
+    }
+    return this.#service;
   }
 
   #takeWaiting(): FetchOutcome | null {
@@ -93,6 +137,6 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
     const { failure } = service;
     const text = `health.service.url: ${failure.text}`;
     const hasPayload = this.#payload !== NO_REQUEST;
-    return { kind: 'failure', failure: { ...failure, text, url: this.#url, hasPayload } };
+    return { kind: 'failure', failure: { ...failure, text, url: this.#options.url, hasPayload } };
   }
 }

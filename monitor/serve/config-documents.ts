@@ -96,6 +96,7 @@ function profile({ name, type, thresholds, ...parameters }: Profile): unknown {
       'health.polling.format': parameters.pollingFormat,
       'health.polling.type': parameters.pollingType,
       ...(parameters.service && { 'health.service.url': parameters.service.url }),
+      ...(parameters.service?.host && { 'health.service.host': parameters.service.host }),
       'history.count': parameters.historyCount,
       ...parameters.protection,
       MinFreeKbps: int64(free?.value ?? 0),

@@ -180,6 +180,7 @@ const profileValues = (profile: Profile): Values => ({
   'health.polling.url': profile.pollingUrl || undefined,
   'credentials of health.polling.url': profile.pollingAuthorization,
   'health.service.url': profile.service?.url,
+  'health.service.host': profile.service?.host,
   'credentials of health.service.url': profile.service?.authorization,
   'health.polling.format': profile.pollingFormat || undefined,
   'health.polling.type': profile.pollingType || undefined,

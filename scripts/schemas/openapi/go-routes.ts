@@ -141,6 +141,7 @@ const profileParameters = object(
   {
     health_threshold: map(threshold, 'By statistic.'),
     'health.service.url': string(),
+    'health.service.host': string(),
     ...Object.fromEntries(PROTECTION_PARAMETERS.map((name) => [name, anything('As it is in Traffic Ops.')])),
   },
 );
