@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { randomRuns, seed } from '../../common/testing/full-run.ts';
 import { finish } from '../../common/work.ts';
-import { InvalidLine, readSamples } from '../../monitor/parse/prometheus/text-format.ts';
+import { readSamples } from '../../monitor/parse/prometheus/text-format.ts';
 import { missingPromtool } from '../rules/promtool.ts';
 import { metricTexts } from './metric-texts.ts';
 
-const TEXTS_PER_PAGE = 100;
+const TEXTS_PER_BATCH = 100;
 
 /** Exit statuses of `promtool check metrics`. Lint findings, such as a missing HELP, are not parse errors. */
 const [CLEAN, INVALID, LINT_FINDINGS] = [0, 1, 3];
@@ -22,65 +22,27 @@ function promtoolsLine(page: string): number | null {
   return Number(line);
 }
 
-/** Returns null if the page is valid. Any error other than an invalid line fails the test. */
+/** Returns the first line that we skip, or null if there is none. */
 function ourProblem(page: string): { readonly line: number; readonly cause: string } | null {
-  try {
-    finish(readSamples(Buffer.from(page, 'latin1'), () => {}));
-    return null;
-  } catch (error) {
-    if (!(error instanceof InvalidLine)) throw error;
-    const [, line, cause = ''] = /line (\d+): (.*?): '/.exec(error.message) ?? [];
-    return { line: Number(line), cause };
-  }
+  const problem = finish(readSamples(Buffer.from(page, 'latin1'), () => {}));
+  const [, line, cause = ''] = /line (\d+): (.*?): '/.exec(problem ?? '') ?? [];
+  return problem === null ? null : { line: Number(line), cause };
 }
 
-function assertAgreement(page: string): void {
-  const ours = ourProblem(page)?.line ?? null;
-  const theirs = promtoolsLine(page.replaceAll('\r\n', '\n'));
-  const disputed = page.split('\n')[Math.min(ours ?? Infinity, theirs ?? Infinity) - 1];
-  assert.equal(
-    ours,
-    theirs,
-    `first invalid line: ours ${ours}, promtool ${theirs}: ${JSON.stringify(disputed)}`,
-  );
-}
-
-/** promtool ignores backslashes in a type. */
-const ODD_TYPE = /TYPE[^\n]*\\/;
-
-describe('the Prometheus parser and promtool', { skip: missingPromtool ?? false }, () => {
-  // promtool takes 50 ms to start and stops at the first error. So each page has all texts of a batch that we
-  // accept, and then one that we refuse.
-  it('agree on the first invalid line of random pages', async () => {
+describe('the Prometheus parser', { skip: missingPromtool ?? false }, () => {
+  // promtool takes 50 ms to start, so it gets one line of each batch: the one whose cause was tested least.
+  it('skips only lines that promtool refuses too', async () => {
     const timesTested = new Map<string, number>();
     const timesOf = ({ cause }: { readonly cause: string }): number => timesTested.get(cause) ?? 0;
     for (let run = 0; run < randomRuns(40, 500).numRuns; run++) {
-      let page = '';
-      const refused: { text: string; cause: string }[] = [];
-      const texts = await metricTexts(TEXTS_PER_PAGE, seed + run);
-      for (const text of texts.filter((one) => !ODD_TYPE.test(one))) {
-        const problem = ourProblem(text) ?? ourProblem(page + text);
-        if (problem === null) page += text;
-        else refused.push({ text, cause: problem.cause });
-      }
-      if (run % 20 === 0) assertAgreement(page);
-      const [rarest = assert.fail('no text was refused')] = refused.sort((a, b) => timesOf(a) - timesOf(b));
+      const skipped = (await metricTexts(TEXTS_PER_BATCH, seed + run)).flatMap((text) => {
+        const problem = ourProblem(text);
+        return problem === null ? [] : [{ ...problem, text: text.split(/(?<=\n)/)[problem.line - 1] ?? '' }];
+      });
+      const [rarest = assert.fail('no line was skipped')] = skipped.sort((a, b) => timesOf(a) - timesOf(b));
       timesTested.set(rarest.cause, timesOf(rarest) + 1);
-      assertAgreement(page + rarest.text);
+      assert.equal(promtoolsLine(rarest.text.replace('\r\n', '\n')), 1, JSON.stringify(rarest));
     }
-    assert.ok(timesTested.size >= 15, `too few causes were tested: ${[...timesTested.keys()].join('; ')}`);
+    assert.ok(timesTested.size >= 10, `too few causes were tested: ${[...timesTested.keys()].join('; ')}`);
   });
-
-  const differences: readonly (readonly [what: string, page: string, isAccepted: boolean])[] = [
-    ['CRLF', 'a 1\r\n', true],
-    ['a byte order mark', '\xef\xbb\xbfa 1\n', true],
-    ['a backslash in a type', '# TYPE a gau\\ge\n', false],
-    ['a non-ASCII letter in a type', '# TYPE a \xc5\xbfummary\n', false],
-  ];
-  for (const [what, page, isAccepted] of differences) {
-    it(`differ on ${what}, which we ${isAccepted ? 'accept' : 'refuse'}`, () => {
-      assert.equal(ourProblem(page) === null, isAccepted);
-      assert.equal(promtoolsLine(page) === null, !isAccepted);
-    });
-  }
 });

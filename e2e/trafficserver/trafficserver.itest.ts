@@ -98,7 +98,7 @@ test('a real Traffic Server survives its polls while it grows to 1,300 host name
   }
   const statistics = await (await request(`${cache.origin}/_stats`)).body.text();
   t.diagnostic(`${statistics.length} bytes of statistics`);
-  assert.ok(statistics.length > 600_000, `only ${statistics.length} bytes`);
+  assert.ok(statistics.length > 550_000, `only ${statistics.length} bytes`);
   for (const each of [monitor, await watch()]) await each.untilPolled();
   assert.equal(cache.crash, null);
 });

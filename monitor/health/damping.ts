@@ -7,6 +7,7 @@ import {
   FAILED,
   hasSameFamilies,
   isOverload,
+  isUnmeasured,
   type Level,
   levelOver,
   OVERLOADED,
@@ -62,7 +63,8 @@ export class Damping {
     const [from, to] = [levelOver(before, family, cache), levelOf(cause)];
     // The cache asks for this itself, so neither its start nor its end waits.
     const isRequest = cause.kind === 'not-available';
-    const isFirstAnswer = to !== FAILED && (isStarting || (!polls.hasDecided && to > from));
+    const isAnswer = to !== FAILED && cause.kind !== 'poll-failed';
+    const isFirstAnswer = isAnswer && (isStarting || (!polls.hasDecided && to > from));
     const [wasUndecided, level] = [polls.isUndecided, polls.level(from)];
     polls.add(to);
     polls.isUndecided = !isRequest && !isFirstAnswer && !polls.isEnough(level, to, cache.protection);
@@ -93,7 +95,8 @@ export class Damping {
     // A slow poll says more about one network path than about the cache.
     const isSlow = cause.kind === 'threshold' && cause.violation.stat === 'queryTime';
     const isEjected = isActive(this.hold, nowMs) && this.hold.errors !== null;
-    if (level === OVERLOADED && cache.protection.maxHoldMs > 0 && !isSlow && !isEjected)
+    const isFull = level === OVERLOADED && !isSlow && !isUnmeasured(cause);
+    if (isFull && cache.protection.maxHoldMs > 0 && !isEjected)
       this.hold = nextHold(this.hold, null, cache, nowMs);
     return protectedVerdict(finding, this.hold, protocol, nowMs);
   }

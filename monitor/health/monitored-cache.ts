@@ -56,6 +56,7 @@ export function planMonitoredCache(
     hasIpv4: addresses.ipv4 !== null,
     hasIpv6: addresses.ipv6 !== null,
     deliveryServices,
+    ...(profile?.service && { hasServiceUrl: true }),
     ...(protection && { protection }),
   };
 }

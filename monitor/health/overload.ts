@@ -1,11 +1,12 @@
 /**
  * Tells caches that are merely overloaded from those that are down. The status text carries the difference, so
- * it reaches all monitors, and the texts of Go monitors count too.
+ * it reaches all monitors, and the texts of Go monitors count too. A cache whose service URL passes without a usable
+ * payload is unmeasured. It may be overloaded, so it counts as such, but is never held.
  */
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { type Cause, HEALTHY } from './cause.ts';
 import { isUpOver } from './family-events.ts';
-import { parseStatusText, statusText } from './status-text.ts';
+import { parseStatusText, statusText, UNMEASURED } from './status-text.ts';
 import type { HealthRules, Verdict } from './verdict.ts';
 
 type Addresses = Pick<HealthRules, 'hasIpv4' | 'hasIpv6'>;
@@ -27,11 +28,20 @@ const OVERLOAD = new RegExp(
   `^REPORTED - (?:${FINDING}${NOTES}|${SECOND_OPINION}|overloaded when it last answered;)`,
 );
 
-const FAMILIES = /; overloaded on (IPv4 and IPv6|IPv4|IPv6)/;
+const NO_PAYLOAD = new RegExp(
+  String.raw`^(?:REPORTED - )?(?:down from (?![^:]*, up from )[^:;()]+(?:: |\())?${UNMEASURED}`,
+);
 
-/** Returns true if a cache answers, and only thresholds, `maxBandwidth` or their hold speak against it. */
+const FAMILIES = /; (?:overloaded|serving) on (IPv4 and IPv6|IPv4|IPv6)/;
+const ALL_FAMILIES = new RegExp(FAMILIES, 'g');
+
+/** Returns true if a status, or the error of a poll, says that the service URL passes without a usable payload. */
+export const isUnmeasured = (cause: Cause): boolean =>
+  cause !== HEALTHY && NO_PAYLOAD.test(statusText({ cause }));
+
+/** Returns true if a cache answers, and only thresholds, `maxBandwidth`, their hold or its exporter speak against it. */
 export const isOverload = (cause: Cause): boolean =>
-  cause !== HEALTHY && OVERLOAD.test(statusText({ cause }));
+  cause !== HEALTHY && (OVERLOAD.test(statusText({ cause })) || isUnmeasured(cause));
 
 /**
  * Returns a verdict in which the overloaded families are up, or `verdict` itself if there are none. Go monitors
@@ -69,6 +79,7 @@ export function withOverload(verdict: Verdict, overload: Cause, usable: Families
     ...(usable.ipv4Available && !verdict.ipv4Available ? ['IPv4'] : []),
     ...(usable.ipv6Available && !verdict.ipv6Available ? ['IPv6'] : []),
   ];
-  const text = statusText({ cause: overload }).replace(FAMILIES, '');
-  return { ...verdict, cause: parseStatusText(`${text}; overloaded on ${names.join(' and ')}`) };
+  const text = statusText({ cause: overload }).replace(ALL_FAMILIES, '');
+  const state = isUnmeasured(overload) ? 'serving' : 'overloaded';
+  return { ...verdict, cause: parseStatusText(`${text}; ${state} on ${names.join(' and ')}`) };
 }

@@ -14,6 +14,9 @@ import { isBandwidthStat, isComputedStat, type Violation } from './thresholds.ts
 
 const AVAILABLE = 'REPORTED - available';
 
+/** Starts the reason of a cache that serves clients but cannot be measured. A minimum keeps such a cache. */
+export const UNMEASURED = 'service URL passes, but no usable payload: ';
+
 /** Returns the published status, e.g. `REPORTED - loadavg too high (30.50 > 25.00)`. It is empty without a verdict. */
 export const statusText = (verdict: { readonly cause: Cause } | null | undefined): string =>
   causeText(verdict?.cause ?? NO_CAUSE);

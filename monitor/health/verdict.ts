@@ -16,7 +16,7 @@ import {
   type SecondOpinion,
   type ServerFinding,
 } from './cause.ts';
-import { statusText } from './status-text.ts';
+import { statusText, UNMEASURED } from './status-text.ts';
 import { firstViolation, type Violation } from './thresholds.ts';
 import { interfaceVitals, type Vitals } from './vitals.ts';
 
@@ -33,6 +33,8 @@ export interface HealthRules {
   readonly status: ServerStatus;
   /** The profile's URL template, or null if the monitoring config lacks the profile. */
   readonly pollingUrl: string | null;
+  /** Set if a poll has vitals only when its service URL has passed too. */
+  readonly hasServiceUrl?: true;
   /** Thresholds on computed stats, which every poll provides. */
   readonly computedThresholds: readonly Threshold[];
   readonly monitoredInterfaces: readonly NetworkInterface[];
@@ -124,6 +126,16 @@ export const passesAllChecks = (cache: HealthRules, evaluation: PollEvaluation):
 export function checkPoll(cache: HealthRules, evaluation: PollEvaluation): PollCause {
   const finding = checkServer(cache, evaluation);
   const interfaces = checkInterfaces(cache, evaluation);
+  const isServing = cache.hasServiceUrl && (finding.kind === 'passed' || finding.kind === 'threshold');
+  if (isServing && interfaces.some(({ kind }) => kind === 'missing')) {
+    const names = interfaces.flatMap(({ name, kind }) => (kind === 'missing' ? [name] : [])).join(', ');
+    return {
+      kind: 'poll-failed',
+      reason: `${UNMEASURED}it lacks interface ${names}`,
+      second: null,
+      interfaces,
+    };
+  }
   return finding.kind === 'passed' && interfaces.length === 0 ? HEALTHY : { ...finding, interfaces };
 }
 

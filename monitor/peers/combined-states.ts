@@ -5,6 +5,7 @@ import type { DeliveryServiceAvailability } from '../health/delivery-service-sta
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
 import { isOnlyHeld } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
+import { isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
 import { clearedText, combine, detectedText, isDisputed } from './combine.ts';
@@ -225,15 +226,20 @@ export class CombinedStates {
     const isInService = state.monitored.status === 'REPORTED';
     const { name } = state.monitored;
     const opinions = isInService ? this.#peers.opinions(name) : [];
-    const verdict = combine(local, opinions, this.#protocol, (opinion) =>
+    const agreed = combine(local, opinions, this.#protocol, (opinion) =>
       this.#peers.reporterOf(name, opinion),
     );
+    const ifKept = verdictIfKept({ monitored: state.monitored, agreed }, local, opinions, this.#protocol);
+    // A good payload over one IP family measures the whole cache. Otherwise exporters that listen only on IPv4
+    // would keep a minimum in force for ever.
+    const isMeasured = ifKept !== null && agreed?.isAvailable === true && isUnmeasured(ifKept.cause);
+    const verdict = isMeasured ? ifKept : agreed;
     const before = cache.agreed;
     if (!sameVerdict(before ?? DOWN, verdict ?? DOWN)) {
       cache.agreed = verdict;
       this.#revision++;
     } else cache.agreed ??= verdict;
-    cache.ifKept = verdictIfKept(cache, local, opinions, this.#protocol);
+    cache.ifKept = isMeasured ? null : ifKept;
     this.#setOverridden(cache, local !== null && verdict?.isAvailable !== local.isAvailable, timeMs);
     const wasDisputed = cache.isDisputed;
     cache.isDisputed = isDisputed(local, opinions);

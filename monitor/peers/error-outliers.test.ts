@@ -97,6 +97,25 @@ for (const [monitors, protocol] of [
       assert.deepEqual(cdn.set(['a1'], { answer: 'dead' }).run(2).down, ['a1']);
     });
 
+    for (const mild of [0.15, 0.7]) {
+      it(`gives the slot of a cache with a share of ${mild} to a broken one, which keeps it`, () => {
+        const cdn = start().set(['a0'], { errorShare: mild });
+        cdn.runUntil('a0', false);
+        cdn.set(['a5'], { errorShare: 1 }).run(15, () => assert.ok(cdn.down.length <= 1));
+        assert.deepEqual(cdn.down, ['a5']);
+        cdn.run(200, () => assert.ok(!cdn.down.includes('a0')));
+        cdn.set(['a5'], { errorShare: 0 }).runUntil('a5', true);
+        assert.ok(cdn.runUntil('a0', false) < 5);
+      });
+    }
+
+    it('keeps the slot for only a minute for a cache that returns to no traffic', () => {
+      const cdn = start().set(['a0'], { errorShare: 0.2 }).set(['a5'], { errorShare: 1 });
+      cdn.runUntil('a5', false);
+      cdn.set(['a5'], { requestsPerSecond: 0 }).runUntil('a5', true);
+      assert.equal(cdn.runUntil('a0', false), 60);
+    });
+
     it('chooses the worst cache, and a minimum does not keep it', () => {
       const cdn = start({ minPercent: 100 })
         .set(['a0'], { errorShare: 0.2 })
@@ -114,3 +133,16 @@ it('continues an ejection after a restart', () => {
   cdn.run(20, () => assert.deepEqual(cdn.down, ['a0']));
   assert.equal(cdn.status('a0', monitor), cdn.status('a0'));
 });
+
+for (const answer of ['good', 'dead'] as const) {
+  it(`lifts no stored ejection when a lone monitor starts, and its first polls are ${answer}`, () => {
+    const cdn = new ProtectedCdn({ maxErrorPercent: 10 }).set(['a0'], { errorShare: 1 });
+    cdn.runUntil('a0', false);
+    const { hold } = cdn.first.states.get(cacheName('a0')) ?? assert.fail();
+    const { states, outliers, combined } = cdn.restart(0);
+    states.adoptHold(cacheName('a0'), hold);
+    outliers.review(combined.sorted, cdn.nowMs, cdn.nowMs);
+    cdn.set(firstOf('a', 8), { answer }).run(3).set(['a0'], { answer: 'good' }).run(3);
+    assert.deepEqual(cdn.set(firstOf('a', 8), { answer: 'good' }).run(3).down, ['a0']);
+  });
+}

@@ -1,8 +1,11 @@
 /** Finds the caches that serve far more 5xx than their cachegroup, and ejects them if their profile says so. */
+
 import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
+import { isKnown, isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { errorsText, isActive, isEjection } from '../health/hold.ts';
+import { errorsText, isActive, parseHold, sharesIn } from '../health/hold.ts';
+import { statusText } from '../health/status-text.ts';
 import type { CombinedCache } from './combined-states.ts';
 
 /** Shares are from 0 to 1. */
@@ -18,6 +21,15 @@ interface Suspect extends Outlier {
   readonly isConfirmed: boolean;
 }
 
+/** A cache that is ejected, or has returned and is not measured again yet. Times are on the monotonic clock. */
+interface Ejection {
+  readonly cache: CombinedCache;
+  readonly share: number;
+  /** The last time that it was out, and that this monitor's polls of it had no answer. */
+  readonly outMs: number;
+  readonly silentMs: number;
+}
+
 /** A share is far worse if it exceeds this multiple of the typical one by the margin. */
 const FACTOR = 3;
 const MARGIN_PERCENT = 5;
@@ -28,8 +40,11 @@ const CONFIRM_MS = 10_000;
 /** At most a tenth of a cachegroup is ejected, or one cache, because the errors of a bad object move on. */
 const MAX_EJECTED_SHARE = 0.1;
 
-/** Shares that differ by less than this factor may differ only by chance. */
-const SIMILAR_FACTOR = 1.6;
+/** With 100 responses, the square roots of two shares may differ this much by chance, as for 37 % and 50 %. */
+const CHANCE = 0.1;
+
+/** A cache that returns has this long to get enough responses, before a milder one may take its slot. */
+const RESERVED_MS = 60_000;
 
 /** Call `review` this often. */
 export const REVIEW_MS = 1000;
@@ -39,6 +54,7 @@ type States = Pick<CacheStates, 'eject' | 'endHold' | 'forgetErrors'>;
 export class ErrorOutliers {
   readonly #states: States;
   #suspects: ReadonlyMap<CacheName, Suspect> = new Map();
+  readonly #ejections = new WeakMap<CombinedCache, Ejection>();
   #caches: readonly CombinedCache[] = [];
   #cachegroups: readonly (readonly CombinedCache[])[] = [];
 
@@ -60,12 +76,31 @@ export class ErrorOutliers {
     for (const cachegroup of this.#cachegroups) {
       const suspects = this.#suspectsIn(cachegroup, nowMs);
       for (const suspect of suspects) all.set(suspect.cache.monitored.name, suspect);
-      if (suspects.length > 0) this.#eject(suspects, cachegroup, wallMs);
+      const ejections = this.#ejectionsIn(cachegroup, nowMs, wallMs);
+      if (suspects.length > 0) this.#eject(suspects, ejections, cachegroup.length, wallMs);
       // An ejection needs a better cache to take the traffic.
-      if (!cachegroup.some(({ isAvailable }) => isAvailable))
-        for (const { monitored } of cachegroup) this.#states.endHold(monitored.name, 'errors', wallMs);
+      if (cachegroup.some(({ isAvailable, state }) => isAvailable || !isKnown(state))) continue;
+      // After a start or a network outage, the ejected cache may merely be the first to answer.
+      for (const { cache, silentMs } of ejections)
+        if (nowMs - silentMs >= CONFIRM_MS) this.#states.endHold(cache.monitored.name, 'errors', wallMs);
     }
     this.#suspects = all;
+  }
+
+  #ejectionsIn(cachegroup: readonly CombinedCache[], nowMs: number, wallMs: number): readonly Ejection[] {
+    const ejections: Ejection[] = [];
+    for (const cache of cachegroup) {
+      const { state, isAvailable } = cache;
+      const [known, share] = [this.#ejections.get(cache), ejectedShare(cache, wallMs)];
+      if (share !== null) {
+        const isSilent = isPolledLocally(state) && !state.polls.health.isAnswering;
+        const silentMs = isSilent ? nowMs : (known?.silentMs ?? Number.NEGATIVE_INFINITY);
+        ejections.push({ cache, share, outMs: nowMs, silentMs });
+      } else if (known && isAvailable && state.errorShare === null && nowMs - known.outMs < RESERVED_MS)
+        ejections.push(known);
+    }
+    for (const ejection of ejections) this.#ejections.set(ejection.cache, ejection);
+    return ejections;
   }
 
   #suspectsIn(cachegroup: readonly CombinedCache[], nowMs: number): readonly Suspect[] {
@@ -96,14 +131,20 @@ export class ErrorOutliers {
   }
 
   /** A cache that peers keep available is ejected again, so its hold runs from when it loses its traffic. */
-  #eject(suspects: readonly Suspect[], cachegroup: readonly CombinedCache[], wallMs: number): void {
-    const ejected = cachegroup.filter((cache) => isEjected(cache, wallMs)).length;
-    const room = Math.max(1, Math.floor(MAX_EJECTED_SHARE * cachegroup.length)) - ejected;
+  #eject(suspects: readonly Suspect[], ejections: readonly Ejection[], caches: number, wallMs: number): void {
+    const mildestFirst = worstFirst(ejections.filter(({ cache }) => !cache.isAvailable)).toReversed();
+    const returned = ejections.filter(({ cache }) => cache.isAvailable);
+    const room = Math.max(0, Math.max(1, Math.floor(MAX_EJECTED_SHARE * caches)) - mildestFirst.length);
     const tooHigh = suspects.filter(({ cache, share }) => limitOf(cache) > 0 && 100 * share > limitOf(cache));
-    const chosen = worstFirst(tooHigh).slice(0, Math.max(0, room));
-    for (const { cache, share, typicalShare, isConfirmed } of chosen) {
-      if (isConfirmed)
+    for (const [index, { cache, share, typicalShare, isConfirmed }] of worstFirst(tooHigh).entries()) {
+      if (!isConfirmed) continue;
+      const place = index + returned.filter((one) => stepsWorse(one.share, share) > 0).length;
+      const holder = mildestFirst[place - room];
+      if (place < room)
         this.#states.eject(cache.monitored.name, errorsText(share, limitOf(cache), typicalShare), wallMs);
+      // The milder cache returns first, so that the limit holds at all times.
+      else if (holder !== undefined && stepsWorse(share, holder.share) > 0)
+        this.#states.endHold(holder.cache.monitored.name, 'errors', wallMs);
     }
   }
 }
@@ -112,16 +153,26 @@ const limitOf = ({ monitored }: CombinedCache): number => monitored.protection?.
 
 const marginOf = (cache: CombinedCache): number => Math.min(MARGIN_PERCENT, limitOf(cache) || 100) / 100;
 
-/** Its own hold counts too, because the status of an ejected cache that fails may have only the error. */
-const isEjected = ({ isAvailable, verdict, state: { hold } }: CombinedCache, wallMs: number): boolean =>
-  !isAvailable &&
-  ((verdict !== null && isEjection(verdict)) || (isActive(hold, wallMs) && hold.errors !== null));
+/** Returns the share for which a cache is ejected, or null if it is not. */
+function ejectedShare(
+  { isAvailable, verdict, state: { hold } }: CombinedCache,
+  wallMs: number,
+): number | null {
+  if (isAvailable) return null;
+  // The status of an ejected cache that fails may have only the error.
+  const errors =
+    parseHold(statusText(verdict), wallMs)?.errors ?? (isActive(hold, wallMs) ? hold.errors : null);
+  return errors === null ? null : (sharesIn(errors)?.share ?? 1);
+}
+
+/** Returns a positive number if a share is worse than another by more than chance. */
+const stepsWorse = (share: number, other: number): number =>
+  Math.floor((Math.sqrt(share) - Math.sqrt(other)) / CHANCE);
 
 /** Similar shares are sorted by name, so that monitors with slightly different ones choose the same caches. */
-function worstFirst(suspects: readonly Suspect[]): readonly Suspect[] {
+function worstFirst<One extends Suspect | Ejection>(suspects: readonly One[]): readonly One[] {
   const worst = suspects.reduce((most, { share }) => Math.max(most, share), 0);
-  const rankOf = ({ share }: Suspect): number =>
-    Math.floor(Math.log(worst / share) / Math.log(SIMILAR_FACTOR));
+  const rankOf = ({ share }: One): number => stepsWorse(worst, share);
   return suspects.toSorted(
     (a, b) => rankOf(a) - rankOf(b) || (a.cache.monitored.name < b.cache.monitored.name ? -1 : 1),
   );

@@ -1,6 +1,6 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
 import type { AvailabilityEvent, EventType } from '../health/events.ts';
-import { isOverload } from '../health/overload.ts';
+import { isOverload, isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
 import { NO_ANSWER, type PeerAnswer, type PeerOpinion } from './peer-answer.ts';
 
@@ -250,7 +250,9 @@ const sameOpinion = (a: PeerOpinion, b: PeerOpinion): boolean =>
   a.isAvailable === b.isAvailable &&
   a.ipv4Available === b.ipv4Available &&
   a.ipv6Available === b.ipv6Available &&
-  (a.isAvailable ? isOverload(a.cause) === isOverload(b.cause) : statusText(a) === statusText(b));
+  (a.isAvailable
+    ? isOverload(a.cause) === isOverload(b.cause) && isUnmeasured(a.cause) === isUnmeasured(b.cause)
+    : statusText(a) === statusText(b));
 
 /** Returns the keys whose values differ or that are in only one of the maps. */
 function differing<K, V>(

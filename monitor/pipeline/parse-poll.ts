@@ -1,7 +1,9 @@
 /** Turns a finished poll into a parsed one. */
+
 import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import { finish, oneStep, type Work } from '../../common/work.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
+import { UNMEASURED } from '../health/status-text.ts';
 import type { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
 import { formatNamed, unknownFormatReason } from '../parse/formats.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
@@ -43,6 +45,7 @@ export function toParsedPoll(
   // cannot have arrived before the request was sent.
   const sentMs = outcome.kind === 'answer' ? outcome.sentMs : undefined;
   const ageMs = sentMs === undefined ? stalledMs : Math.min(stalledMs, monotonicMs - sentMs);
+  const isServing = outcome.kind === 'answer' ? probe.service !== undefined : outcome.failure.isServing;
   return {
     cache: target.cache,
     poller,
@@ -51,7 +54,8 @@ export function toParsedPoll(
     monotonicMs: monotonicMs - ageMs,
     durationMs,
     dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
-    outcome: parsed,
+    outcome:
+      parsed.kind === 'error' && isServing ? { ...parsed, reason: UNMEASURED + parsed.reason } : parsed,
   };
 }
 
@@ -59,5 +63,5 @@ export function toParsedPoll(
 export function responseOf({ probe, outcome }: PollResult): Response {
   if (!usesNetwork(probe)) return 'unsent';
   if (outcome.kind === 'answer' || !isNoResponse(outcome.failure)) return 'some';
-  return outcome.failure.hasPayload === true ? 'partial' : 'none';
+  return outcome.failure.hasPayload || outcome.failure.isServing ? 'partial' : 'none';
 }

@@ -3,8 +3,8 @@ import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 
 /**
- * What came back over the network. `none`: a timeout or a refusal. `partial`: the same for the service URL, while
- * the payload came. `unsent`: the poll used no network.
+ * What came back over the network. `none`: a timeout or a refusal. `partial`: the same for only one of the
+ * payload and the service URL. `unsent`: the poll used no network.
  */
 export type Response = 'some' | 'partial' | 'none' | 'unsent';
 

@@ -93,6 +93,30 @@ describe('health.service.url', () => {
     assert.ok(Math.min(...failures()) > 0);
   });
 
+  for (const fault of ['503', 'garbage', 'reset']) {
+    it(`shows that a cache serves while its exporter sends ${fault}`, async (t) => {
+      let status = 204;
+      const { port } = await httpServer(t, ({ url, socket }, response) => {
+        if (url === '/health') response.writeHead(status).end();
+        else if (fault === 'reset') socket.destroy();
+        else response.writeHead(Number(fault) || 200).end('garbage');
+      });
+      const responses = new Set<string>();
+      const { states, apply } = pollingOf(t, () => ({
+        isUndecided: () => false,
+        retried: () => {},
+        polled: (_, response) => responses.add(response),
+      }));
+      const profile = profileWith({ 'health.service.url': 'http://${hostname}/health' });
+      apply({ ...at('127.0.0.1'), port }, { profile });
+      const isServing = () =>
+        statusText(states.get(edge1)?.verdict).startsWith('REPORTED - service URL passes');
+      await until('the status', () => isServing() && responses.has(fault === 'reset' ? 'partial' : 'some'));
+      status = 503;
+      await until('the status of a dead cache', () => !isServing());
+    });
+  }
+
   it('must be an HTTP URL', () => {
     assert.equal(
       pollingProblem(cache, profileWith({ 'health.service.url': '/health' }), 'both'),

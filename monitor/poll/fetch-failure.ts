@@ -62,6 +62,8 @@ export interface FetchFailure {
   readonly url?: string;
   /** True if only the service URL failed, while the cache sent its payload. */
   readonly hasPayload?: boolean;
+  /** Set if only the payload failed, while the service URL passed. */
+  readonly isServing?: true;
 }
 
 /**

@@ -132,7 +132,10 @@ class ServiceCheck implements ProbeConnection, BodyHolder {
   }
 
   #combine(payload: FetchOutcome, service: FetchOutcome, waitedMs: number): FetchOutcome {
-    if (payload.kind === 'failure') return payload;
+    if (payload.kind === 'failure')
+      return service.kind === 'failure'
+        ? payload
+        : { ...payload, failure: { ...payload.failure, isServing: true } };
     if (service.kind === 'answer') return { ...payload, waitedMs };
     const { failure } = service;
     const text = `health.service.url: ${failure.text}`;

@@ -1,11 +1,12 @@
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { UNMEASURED } from '../../health/status-text.ts';
 import { failedPoll, goodPoll, sampleOf } from '../../health/testing/builders.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
 import type { SimulatedCache, World, WorldMonitor } from './world.ts';
 
 export interface SimulatedResult {
-  readonly result: 'healthy' | 'overloaded' | 'full' | 'error';
+  readonly result: 'healthy' | 'overloaded' | 'full' | 'error' | 'unmeasured';
   readonly response: Response;
   readonly durationMs: number;
 }
@@ -21,6 +22,7 @@ export function parsedPoll(
 ): ParsedPoll {
   const poll = { cache, family, endMs, durationMs };
   if (result === 'error') return failedPoll(poll);
+  if (result === 'unmeasured') return failedPoll(poll, `${UNMEASURED}bad HTTP status: 503`);
   return goodPoll(poll, (result === 'healthy' && sample?.()) || SAMPLES[result]);
 }
 
@@ -87,6 +89,8 @@ export class SimulatedConnection {
       return { result: 'error', response: 'none', durationMs: roundTripMs };
     const durationMs = (isOpen ? 1 : 2) * roundTripMs + 1 + Math.round(20 * this.#cdn.random());
     const isUsable = path === 'open' && state !== 'silent' && state !== 'erroring';
+    if (isUsable && this.#cache.lacksPayload?.(this.#monitor, this.#family))
+      return { result: 'unmeasured', response: 'some', durationMs };
     if (isUsable) this.#monitor.answeredMs.set(this.#cache.cachegroup, this.#cdn.clock.nowMs);
     return { result: isUsable ? state : 'error', response: 'some', durationMs };
   }

@@ -18,6 +18,8 @@ export interface SimulatedCache {
   readonly site: string;
   /** `full`: over its bandwidth limit, which only scheduled polls measure. `hanging`: only its service URL is silent. */
   state: 'healthy' | 'overloaded' | 'full' | 'silent' | 'refusing' | 'erroring' | 'hanging';
+  /** Returns true if only its service URL passes for this monitor, while it is `healthy`. */
+  lacksPayload?: (monitor: WorldMonitor, family: Family) => boolean;
   /** What it answers while it is `healthy`. A load above 25 violates its threshold. */
   sample?: () => Sample;
 }

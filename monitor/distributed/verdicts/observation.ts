@@ -1,5 +1,7 @@
 /** What monitors tell each other. All times are on this monitor's monotonic clock, unless stated otherwise. */
+
 import type { GroupName } from '../../../common/ids.ts';
+import { isUnmeasured } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
 
 /** A monitor, as this one knows it. */
@@ -57,3 +59,7 @@ export interface Observation {
 export const NEVER = Number.NEGATIVE_INFINITY;
 
 export const isAnswer = ({ result }: Observation): boolean => result !== 'failed';
+
+/** Returns true for a failed poll whose service URL has passed. */
+export const isServing = ({ result, verdict }: Observation): boolean =>
+  result === 'failed' && isUnmeasured(verdict.cause);

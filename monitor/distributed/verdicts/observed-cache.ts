@@ -4,7 +4,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { levelOver } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
-import { isAnswer, NEVER, type Observation } from './observation.ts';
+import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
 import { pathKey } from './observers.ts';
 import type { Decision } from './rule.ts';
 
@@ -157,6 +157,7 @@ export const isRoutine = ({ result, isScheduled, sinceMs }: Observation): boolea
 
 const differs = (a: Observation, b: Observation): boolean =>
   a.result !== b.result ||
+  isServing(a) !== isServing(b) ||
   a.isConfirmed !== b.isConfirmed ||
   a.isScheduled !== b.isScheduled ||
   hasLatePoll(a) !== hasLatePoll(b) ||

@@ -1,10 +1,14 @@
 /** Turns this monitor's polls and checks into the results that it reports. */
+
 import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
 import { isProtected, protectedVerdict } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
+import { isActive } from '../../health/hold.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
+import { withOverload } from '../../health/overload.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
+import { UNMEASURED } from '../../health/status-text.ts';
 import {
   checkPoll,
   DOWN,
@@ -12,6 +16,7 @@ import {
   judge,
   type PollEvaluation,
   type Verdict,
+  verdictAfter,
 } from '../../health/verdict.ts';
 import type { Observation } from './observation.ts';
 import type { Address } from './observed-cache.ts';
@@ -34,7 +39,7 @@ export function scheduledResult(
   const verdict = verdictInService(state, poll, own?.verdict ?? null, pollingProtocol);
   if (state.decisiveMs !== poll.monotonicMs || verdict === null) return null;
   if (outcome.kind === 'error' && family !== missingFamily) {
-    const failed = failureVerdict(state.monitored, family, outcome.reason, verdict, pollingProtocol);
+    const failed = reportedFailure(state, { ...poll, ...outcome }, verdict, pollingProtocol);
     return { result: 'failed', verdict: failed, lastPollMs: poll.endMs };
   }
   if (!hasOwnVerdict(state)) return null;
@@ -57,13 +62,33 @@ export function checkResult(
   if (evaluation.kind === 'error')
     return {
       result: 'failed',
-      verdict: failureVerdict(inService, family, evaluation.reason, null, protocol),
+      verdict: reportedFailure(
+        { monitored: inService, hold: cache.state.hold },
+        { ...evaluation, family, endMs: wallMs },
+        null,
+        protocol,
+      ),
     };
   const cause = checkPoll(inService, evaluation);
   const verdict = isProtected(inService)
     ? protectedVerdict({ cache: inService, family, cause, before: null }, cache.state.hold, protocol, wallMs)
     : judge(inService, family, evaluation, null, protocol);
   return { result: isUpOver(verdict, family) ? 'healthy' : 'unhealthy', verdict };
+}
+
+/** Like `failureVerdict`, but its text also shows over which families a minimum may keep an unmeasured cache. */
+function reportedFailure(
+  { monitored, hold }: Pick<CacheState, 'monitored' | 'hold'>,
+  { family, reason, endMs }: Pick<ParsedPoll, 'family' | 'endMs'> & { readonly reason: string },
+  previous: Verdict | null,
+  protocol: PollingProtocol,
+): Verdict {
+  const isEjected = isActive(hold, endMs) && hold.errors !== null;
+  const error = isEjected ? reason.replace(UNMEASURED, '') : reason;
+  const failed = failureVerdict(monitored, family, error, previous, protocol);
+  if (!isProtected(monitored) || !error.startsWith(UNMEASURED)) return failed;
+  const serving = verdictAfter(monitored, family, true, failed.cause, null, protocol);
+  return withOverload(failed, failed.cause, serving, monitored);
 }
 
 /** Returns the verdict that a cache would have with the status REPORTED. A reader may have a newer status. */

@@ -33,6 +33,14 @@ function setLoad({ caches }: SimulatedCdn, count: number, load: number): void {
   for (const cache of caches.slice(0, count)) cache.sample = () => sample;
 }
 
+function breakExporters(
+  { caches }: SimulatedCdn,
+  count: number,
+  isBroken: SimulatedCache['lacksPayload'] = () => true,
+): void {
+  for (const cache of caches.slice(0, count)) cache.lacksPayload = isBroken;
+}
+
 /** Runs until every monitor that serves has this verdict on the first cache, and returns the time it took. */
 function msUntil(cdn: SimulatedCdn, isAvailable: boolean): number {
   for (let ms = 0; ms < 600_000; ms += 100) {
@@ -94,6 +102,44 @@ for (const [setup, options] of Object.entries(SETUPS)) {
       setLoad(cdn, 3, 1);
       setLoad(cdn, 1, 30);
       assertDown(cdn.run(10_000), ['lon-0']);
+    });
+
+    scenario('keeps caches whose exporters fail, also after restarts, but not one that dies', (start) => {
+      const cdn = start({ minPercent: 75, fall: 3, rise: 2, maxHoldMs: 300_000 });
+      breakExporters(cdn, 1);
+      assertDown(cdn.run(15_000), ['lon-0']);
+      breakExporters(cdn, 6);
+      forbidDown(cdn.run(15_000));
+      for (const monitor of cdn.run(60_000).alive) {
+        const { ipv4Available, ipv6Available, ...verdict } = monitor.verdictOn(FIRST);
+        assert.match(statusText(verdict), /kept available: only 0 of 4 caches.*service URL passes/);
+        assert.deepEqual([ipv4Available, ipv6Available], [true, cdn.families.length === 2]);
+        monitor.isAlive = false;
+        assertDown(cdn.start().run(20_000), []);
+      }
+      cdn.onVerdict = () => {};
+      first(cdn).state = 'refusing';
+      assertDown(cdn.run(15_000), ['lon-0']);
+    });
+
+    scenario('keeps no ejected cache whose exporter fails', (start) => {
+      const cdn = start({ minPercent: 75, maxErrorPercent: 10 });
+      serveErrors(cdn, ({ name }) => (name === FIRST ? 1 : 0));
+      msUntil(cdn, false);
+      breakExporters(cdn, 4);
+      staysDown(cdn, 20_000);
+      assertDown(cdn, ['lon-0']);
+    });
+
+    scenario("gives a mild cache's slot to a broken one, which keeps it", (start) => {
+      const cdn = start({ maxErrorPercent: 10 });
+      const shares = new Map([['lon-0', 0.15]]);
+      serveErrors(cdn, ({ name }) => shares.get(name) ?? 0);
+      for (const isAvailable of [false, true, false]) msUntil(cdn, isAvailable);
+      shares.set('lon-1', 1);
+      assertDown(cdn.run(40_000), ['lon-1']);
+      cdn.onVerdict = (_, cache, isAvailable) => assert.ok(isAvailable || cache !== FIRST);
+      cdn.run(120_000);
     });
 
     scenario('applies the minimum of the CDN across groups, also with a link that fails one way', (start) => {
@@ -250,6 +296,30 @@ describe('protection while a path fails', () => {
     cutOwnerOff(cdn);
     forbidDown(cdn);
     for (let round = 0; round < 4; round++) during(cdn.run(30_700), 'silent', 8000);
+  });
+
+  it('keeps a cache whose service URL only another group reaches', () => {
+    const cdn = start({ minPercent: 75 });
+    cutOwnerOff(cdn);
+    breakExporters(cdn.run(10_000), 4);
+    assertDown(cdn.run(15_000), []);
+    forbidDown(cdn);
+    cdn.run(60_000);
+  });
+
+  it('takes no cache down whose exporter refuses only its owner', () => {
+    const cdn = start({ minPercent: 75 });
+    forbidDown(cdn);
+    breakExporters(cdn, 1, ({ group }) => group === 'emea');
+    assertDown(cdn.run(30_000), []);
+  });
+
+  it('applies thresholds while exporters listen only on IPv4', () => {
+    const cdn = start({ minPercent: 75 }, { families: BOTH });
+    breakExporters(cdn, 4, (_, family) => family === 'ipv6');
+    setLoad(cdn.run(15_000), 1, 30);
+    staysDown(cdn.run(15_000), 30_000);
+    assertDown(cdn, ['lon-0']);
   });
 
   it('ejects no second cache while the first is dead', () => {

@@ -8,7 +8,7 @@ import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
 import { parseStatusText, statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
-import { isAnswer, type Observation } from './observation.ts';
+import { isAnswer, isServing, type Observation } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 
 /** The result for one address. */
@@ -42,7 +42,9 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   const second = isAnswer(by)
     ? answeredElsewhere(by, failed, address)
     : downFrom(failures, usesSecondOpinions);
-  const reason = statusText((failed[0] ?? by).verdict);
+  const reason = statusText(
+    (failed.find((one) => isAnswer(by) || isServing(one) === isServing(by)) ?? by).verdict,
+  );
   const error = { kind: 'error', reason, ...(second === null ? {} : { second }) } as const;
   const verdict = { ...by.verdict, cause: checkPoll(cache.state.monitored, error) };
   // The failure of one member is no news while another member of the owner answers.
@@ -102,7 +104,7 @@ export function cacheVerdict(parts: readonly AddressVerdict[]): {
 function withProtection(verdict: Verdict, parts: readonly AddressVerdict[], cache: MonitoredCache): Verdict {
   const overloaded = parts.filter(
     ({ by, address }) =>
-      by.result === 'unhealthy' && levelOver(by.verdict, address.family, cache) === OVERLOADED,
+      by.result !== 'healthy' && levelOver(by.verdict, address.family, cache) === OVERLOADED,
   );
   const has = (family: Family): boolean => overloaded.some(({ address }) => address.family === family);
   const usable = { ipv4Available: has('ipv4'), ipv6Available: has('ipv6') };

@@ -2,7 +2,7 @@
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { needsMeasuring } from '../../health/status-text.ts';
-import { isAnswer, type Observation, type Observer } from './observation.ts';
+import { isAnswer, isServing, type Observation, type Observer } from './observation.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
 export interface Facts {
@@ -45,8 +45,19 @@ export interface Decision {
   readonly by: Observation | null;
 }
 
-/** Returns the first rule that applies. */
+/** Returns the first rule that applies. Among failures, the health protocol decides whether the service URL passes. */
 export function decide(facts: Facts): Decision {
+  const decision = firstRule(facts);
+  const { row, by } = decision;
+  if (by === null || isAnswer(by) || !facts.observations.some(isServing)) return decision;
+  const wins = (one: Observation): boolean =>
+    !isAnswer(one) &&
+    (one.isScheduled || facts.usesSecondOpinions) &&
+    isServing(one) === (facts.protocol === 'optimistic');
+  return { row, by: wins(by) ? by : (facts.observations.find(wins) ?? by) };
+}
+
+function firstRule(facts: Facts): Decision {
   const { status, observations, last, protocol, usesSecondOpinions, isOverdue } = facts;
   const answer = bestAnswer(facts);
   if (status !== 'REPORTED') return { row: 'status', by: answer ?? observations[0] ?? last };
@@ -113,7 +124,7 @@ export const isOvertaken = (answer: Observation, facts: Facts): boolean =>
 function failureOverBoth(failures: readonly Observation[], facts: Facts): Observation | undefined {
   const other = failures.length === 0 ? null : facts.otherFamily();
   if (other === null) return undefined;
-  const { row, by } = decide({ ...other, otherFamily: () => null });
+  const { row, by } = firstRule({ ...other, otherFamily: () => null });
   return row === 'down' ? failures.find(({ observer }) => observer === by?.observer) : undefined;
 }
 

@@ -1,8 +1,13 @@
 import { isUtf8 } from 'node:buffer';
-import { Unreadable } from '../unreadable.ts';
 
-/** A line breaks the format's rules. The message is only the cause, without the line. */
-export class Malformed extends Unreadable {}
+/** A line breaks the format's rules. It is no `Error`, because a stack trace for each such line costs too much. */
+export class Malformed {
+  readonly cause: string;
+
+  constructor(cause: string) {
+    this.cause = cause;
+  }
+}
 
 /** Classes of characters, as bits. */
 const [BLANK, NOT_BLANK, LABEL_NAME, METRIC_NAME, DIGIT] = [1, 2, 4, 8, 16];
@@ -85,19 +90,13 @@ export class LineCursor {
     let at = start;
     for (; at < end && bytes[at] !== QUOTE; at++) {
       allBits |= bytes[at] ?? 0;
-      if (bytes[at] === BACKSLASH && !'"\\n'.includes(this.text.charAt(++at)))
-        throw new Malformed('invalid escape sequence in a label value');
+      if (bytes[at] === BACKSLASH) allBits |= bytes[++at] ?? 0;
     }
     if (at >= end) throw new Malformed('a label value has no closing quote');
     this.#at = at + 1;
     if (allBits < 0x80) return this.text.slice(start, at);
     if (!isUtf8(bytes.subarray(start, at))) throw new Malformed('a label value is not valid UTF-8');
     return bytes.toString('utf8', start, at);
-  }
-
-  /** Returns the rest of the line. */
-  rest(): string {
-    return this.text.slice(this.#at, this.#end);
   }
 
   #isAt(wanted: number): boolean {

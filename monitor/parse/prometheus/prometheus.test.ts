@@ -84,24 +84,37 @@ describe('a malformed Prometheus line', () => {
     'a{1="x"} 1': 'invalid label name',
     'a{b=é} 1': 'a label value must be in double quotes',
     'a{b="x} 1': 'a label value has no closing quote',
-    'a{b="\\t"} 1': 'invalid escape sequence in a label value',
     'a{b="x" c="y"} 1': "expected ',' or '}' after a label",
-    'a{b="x",c="y",b="z"} 1': 'duplicate label name',
     'a 1,5': 'the value is not a number',
-    'a 1 ': 'whitespace at the end of the line',
     'a 1 1.5': 'only an integer timestamp may follow the value',
-    '# TYPE a info': 'unknown metric type',
-    '# TYPE node_load1 gauge': 'second TYPE line for this metric, or TYPE after its samples',
   };
   for (const [line, cause] of Object.entries(causes)) {
-    it(`is reported with its number and cause: ${line}`, () => {
-      const reason = reasonFor(prometheus, `${PAGE}${line}\n`, 'text/plain; version=0.0.4');
-      assert.equal(reason, `invalid Prometheus text in line 4: ${cause}: '${line}'`);
+    it(`is skipped, and reported only if a needed series is missing: ${line}`, () => {
+      assert.deepEqual(statsOf(read(`${line}\n`)), statsOf(read('')));
+      const reason = reasonFor(prometheus, `node_load1 1\n${line}\n`, 'text/plain; version=0.0.4');
+      assert.ok(reason.includes(`; invalid Prometheus text in line 2: ${cause}: '${line}'; check`), reason);
     });
   }
 
+  for (const lines of [
+    '# TYPE a gauge\n# TYPE a counter\na 1',
+    '# HELP a x\na 1\n# HELP a C:\\temp\n# TYPE a gauge',
+    '# TYPE a summary\na{quantile="high"} 1',
+    '{"a.b", "c.d"="e"} 2\na 1',
+    'a 1 ',
+    'a 1 1700000000000\t',
+    'a{path="D:\\media"} 1',
+  ]) {
+    it(`loses no value if a Prometheus server accepts it: ${JSON.stringify(lines)}`, () =>
+      assert.equal(read(`${lines}\n`).stats.get('a'), 1));
+  }
+
+  it('gives no value without its line break', () => {
+    assert.deepEqual(statsOf(sampleOf(prometheus, `${PAGE}a 1`)), statsOf(read('')));
+  });
+
   it('is quoted briefly, without control characters', () => {
-    assert.match(reasonFor(prometheus, `\x00\x1b${'x'.repeat(9999)}\n`), /: '\?\?x{198}…'$/);
+    assert.match(reasonFor(prometheus, `\x00\x1b${'x'.repeat(9999)}\n`), /: '\?\?x{198}…'; check/);
   });
 
   it('is the last one if the body is truncated', () => {

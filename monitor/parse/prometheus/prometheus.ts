@@ -5,7 +5,7 @@ import type { Payload, Sample } from '../sample.ts';
 import { quotable, Unreadable } from '../unreadable.ts';
 import { BYTES_IN, BYTES_OUT, LOAD, NodeSeries } from './node-series.ts';
 import { SeriesStats } from './series-stats.ts';
-import { InvalidLine, readSamples } from './text-format.ts';
+import { readSamples } from './text-format.ts';
 
 /** The Prometheus text format, whatever the Content-Type, with node_exporter's names for load and interfaces. */
 export const prometheus = payloadFormat('prometheus', readPrometheus);
@@ -14,28 +14,23 @@ function* readPrometheus({ cache, body, contentType, isHealthPoll }: Payload): W
   const node = new NodeSeries();
   // The names in `HEALTH_STATS` have dots, so no series is among them.
   const stats = isHealthPoll === true ? null : new SeriesStats();
-  try {
-    yield* readSamples(body, (series, value) => {
-      node.add(series, value);
-      stats?.add(series, value);
-    });
-  } catch (error) {
-    if (!(error instanceof InvalidLine) || /^(?:text\/plain|$)/i.test(contentType)) throw error;
-    throw new Unreadable(
-      `${error.message}; the Content-Type is ${quotable(contentType)}, not text/plain: check health.polling.url and http_polling_format`,
+  const problem = yield* readSamples(body, (series, value) => {
+    node.add(series, value);
+    stats?.add(series, value);
+  });
+  const missing = (what: string, collector: string): Unreadable => {
+    const advice =
+      problem === null || /^(?:text\/plain|$)/i.test(contentType)
+        ? `check node_exporter's ${collector} collector`
+        : `the Content-Type is ${quotable(contentType)}, not text/plain: check health.polling.url and http_polling_format`;
+    return new Unreadable(
+      [`cache '${cache}' reports no ${what}`, problem, advice].filter(Boolean).join('; '),
     );
-  }
+  };
   const loadAverages = node.loadAverages();
-  if (Number.isNaN(loadAverages[0]))
-    throw new Unreadable(
-      `cache '${cache}' reports no valid ${LOAD}; check node_exporter's loadavg collector`,
-    );
+  if (Number.isNaN(loadAverages[0])) throw missing(`valid ${LOAD}`, 'loadavg');
   const interfaces = node.interfaces();
-  if (interfaces.size === 0) {
-    throw new Unreadable(
-      `cache '${cache}' reports no device with ${BYTES_IN} and ${BYTES_OUT}; check node_exporter's netdev collector`,
-    );
-  }
+  if (interfaces.size === 0) throw missing(`device with ${BYTES_IN} and ${BYTES_OUT}`, 'netdev');
   return {
     loadAverages,
     interfaces,

@@ -3,7 +3,7 @@ import { type LineCursor, Malformed } from './line-cursor.ts';
 
 export interface Label {
   readonly name: string;
-  /** As written between the quotes. Each value has only one spelling, so the escapes can stay. */
+  /** As written between the quotes, with its escapes. */
   readonly value: string;
 }
 

@@ -1,33 +1,23 @@
 /**
- * Parses the Prometheus text format 0.0.4. It accepts what `promtool check metrics` 2.42 accepts, and
- * also CRLF and a byte order mark. It refuses a type with a backslash or a non-ASCII letter, and what exceeds
- * limits.ts.
+ * Parses the Prometheus text format 0.0.4, also with CRLF and a byte order mark. It ignores comments, including
+ * HELP and TYPE, and skips lines that it cannot read: a flaw in one series must not take a cache down.
  */
 import { PART_BYTES } from '../../../common/json/large-json.ts';
 import type { Work } from '../../../common/work.ts';
 import { MAX_STRING_BYTES, MAX_VALUES } from '../limits.ts';
 import { floatFromText, int64FromText } from '../numbers.ts';
-import { quotable, TooLarge, Unreadable } from '../unreadable.ts';
-import { Families } from './families.ts';
+import { quotable, TooLarge } from '../unreadable.ts';
 import { LineCursor, Malformed } from './line-cursor.ts';
 import { readSeries, type Series } from './series.ts';
 
 /** Receives a sample. The value may be NaN or infinite. */
 export type SampleVisitor = (series: Series, value: number) => void;
 
-/** A body is not in the text format. The message has the line's number, the cause and a quote. */
-export class InvalidLine extends Unreadable {
-  constructor(number: number, cause: string, line: string) {
-    const quote = quotable(line).replace(/\p{Cc}/gu, '?');
-    super(`invalid Prometheus text in line ${number}: ${cause}: '${quote}'`);
-  }
-}
-
 const [LF, CR] = [0x0a, 0x0d];
 const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 
-/** Visits the samples of a body in steps. @throws InvalidLine, TooLarge */
-export function* readSamples(body: Buffer, visit: SampleVisitor): Work {
+/** Visits the samples of a body in steps. Returns the problem of the first skipped line, or null. @throws TooLarge */
+export function* readSamples(body: Buffer, visit: SampleVisitor): Work<string | null> {
   const lines = new LineReader(visit);
   const first = BYTE_ORDER_MARK.equals(body.subarray(0, BYTE_ORDER_MARK.length)) ? BYTE_ORDER_MARK.length : 0;
   for (let start = first; start < body.length; ) {
@@ -38,10 +28,11 @@ export function* readSamples(body: Buffer, visit: SampleVisitor): Work {
     lines.read(body.subarray(start, Math.min(end, start + PART_BYTES + MAX_STRING_BYTES + 1)));
     start = end;
   }
+  return lines.firstProblem;
 }
 
 class LineReader {
-  readonly #families = new Families();
+  firstProblem: string | null = null;
   readonly #visit: SampleVisitor;
   #number = 0;
 
@@ -65,7 +56,11 @@ class LineReader {
         this.#readLine(line, newline >= 0);
       } catch (error) {
         if (!(error instanceof Malformed)) throw error;
-        throw new InvalidLine(this.#number, error.message, part.toString('utf8', start, contentEnd));
+        this.firstProblem ??= problemText(
+          this.#number,
+          error.cause,
+          part.toString('utf8', start, contentEnd),
+        );
       }
       start = end + 1;
     }
@@ -73,23 +68,20 @@ class LineReader {
 
   #readLine(line: LineCursor, hasLineBreak: boolean): void {
     line.skipBlanks();
-    if (line.isAtEnd) return;
+    if (line.isAtEnd || line.skip('#')) return;
     // A counter that has lost its last digits would look valid.
     if (!hasLineBreak) throw new Malformed('no line break at the end; the body may be truncated');
-    if (line.skip('#')) this.#families.readComment(line);
-    else this.#readSample(line);
-  }
-
-  #readSample(line: LineCursor): void {
     const series = readSeries(line);
-    this.#families.checkSample(series);
     const value = floatFromText(line.word());
     if (value === undefined) throw new Malformed('the value is not a number');
-    if (line.skipBlanks()) {
-      if (line.isAtEnd) throw new Malformed('whitespace at the end of the line');
-      if (int64FromText(line.rest()) === undefined)
-        throw new Malformed('only an integer timestamp may follow the value');
-    }
+    line.skipBlanks();
+    const timestamp = line.word();
+    line.skipBlanks();
+    if (!line.isAtEnd || (timestamp !== '' && int64FromText(timestamp) === undefined))
+      throw new Malformed('only an integer timestamp may follow the value');
     this.#visit(series, value);
   }
 }
+
+const problemText = (number: number, cause: string, line: string): string =>
+  `invalid Prometheus text in line ${number}: ${cause}: '${quotable(line).replace(/\p{Cc}/gu, '?')}'`;

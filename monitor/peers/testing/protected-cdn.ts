@@ -7,7 +7,7 @@ import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
-import { parseStatusText, statusText } from '../../health/status-text.ts';
+import { parseStatusText, statusText, UNMEASURED } from '../../health/status-text.ts';
 import {
   configOf,
   failedPoll,
@@ -22,7 +22,7 @@ import { ErrorOutliers } from '../error-outliers.ts';
 import type { PeerAnswer } from '../peer-answer.ts';
 import { PEERS, PeerStates } from '../peer-states.ts';
 
-export type Answer = 'good' | 'overloaded' | 'dead' | 'not-available';
+export type Answer = 'good' | 'overloaded' | 'dead' | 'unmeasured' | 'not-available';
 
 export const LOAD_LIMIT = { stat: 'loadavg', comparator: '<', value: 25 } as const;
 
@@ -47,6 +47,7 @@ export class TestCache {
     const answer = typeof this.answer === 'string' ? this.answer : this.answer(monitor, family);
     const poll = { cache: this.monitored.name, family, endMs };
     if (answer === 'dead') return failedPoll(poll);
+    if (answer === 'unmeasured') return failedPoll(poll, `${UNMEASURED}bad HTTP status: 503`);
     const stats = {
       'proxy.process.http.completed_requests': String(Math.round(this.#counts.all)),
       'proxy.process.http.5xx_responses': String(Math.round(this.#counts.errors)),

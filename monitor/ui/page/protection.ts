@@ -21,10 +21,10 @@ export function keptNotice(caches: readonly Cache[]) {
   if (kept.length === 0) return '';
   const cachegroups = [...new Set(kept.map(({ cachegroup }) => cachegroup))].sort();
   const why = kept.some(({ keptBy }) => keptBy === 'cdn')
-    ? 'Too few edge caches of the whole CDN pass their thresholds: check for a mistyped one.'
+    ? 'Too few edge caches of the whole CDN pass their thresholds: check for a mistyped one, or for broken exporters.'
     : 'Too few caches there pass their thresholds.';
   const are = kept.length === 1 ? 'is' : 'are';
-  return `${plural(kept.length, 'overloaded cache')} ${are} kept available in ${listOf(cachegroups)}. ${why}`;
+  return `${plural(kept.length, 'cache')} ${are} kept available in ${listOf(cachegroups)}. ${why}`;
 }
 
 /** Returns the notice about outliers, or an empty string if there are none. */
@@ -64,7 +64,7 @@ export function protectionNotes(
       : `It will be ejected above ${limit} % of 5xx, unless too many caches of its cachegroup already are.`;
   const pool = keptBy === 'cdn' ? 'edge caches of the CDN' : 'caches of its cachegroup';
   return [
-    ...(keptBy === null ? [] : [`It is overloaded, but routers use it until enough ${pool} pass again.`]),
+    ...(keptBy === null ? [] : [`It is overloaded or cannot be measured, but routers use it until enough ${pool} pass again.`]),
     ...(typicalErrorShare === null ? [] : [ejection]),
   ];
 }

@@ -18,7 +18,9 @@ export interface Reason {
 
 const STATUS = /^([A-Z_]+) - /;
 const PROTECTION = /^(kept available: [^;]+|no longer kept available); /;
-const NOTE = /; (?:last known state, no answer from ([^;]+)|reported by [^;]+|overloaded on [^;]+)$/;
+const UNMEASURED = 'service URL passes, but no usable payload: ';
+const NOTE =
+  /; (?:last known state, no answer from ([^;]+)|reported by [^;]+|(?:overloaded|serving) on [^;]+)$/;
 const SECOND_OPINION =
   /^(?:([a-z ]+ when it last answered); )?down from ([^:]+?)(?:, up from ([^:]+)|, unhealthy from ([^:]+?) \((.+?)\))?: (.*)$/s;
 
@@ -67,6 +69,11 @@ export function readReason(status: string): Reason {
       sightings: sightingsOf(silent, 'no answer'),
     };
   }
+  if (text.startsWith(UNMEASURED))
+    return {
+      text: `no usable payload: ${causeFirst(text.slice(UNMEASURED.length))}; the service URL passes`,
+      sightings: [],
+    };
   const opinion = SECOND_OPINION.exec(text);
   if (opinion !== null) return secondOpinion(opinion);
   return { text: REWORDINGS.reduce((result, [from, to]) => result.replace(from, to), text), sightings: [] };
