@@ -8,10 +8,10 @@ import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { statusText } from '../health/status-text.ts';
 import { passesAllChecks } from '../health/verdict.ts';
-import { someNames } from '../pipeline/cache-plan.ts';
+import { counted, plural, someNames } from '../pipeline/cache-plan.ts';
 import type { Plan } from '../plan.ts';
 import { type CacheFinding, findingLines, kindOf } from './cache-findings.ts';
-import { counted, plural, type Report } from './report.ts';
+import type { Report } from './report.ts';
 import { lacksRate, pollUntilJudged } from './trial-polls.ts';
 import { UncheckedThresholds } from './unchecked-thresholds.ts';
 

@@ -9,6 +9,7 @@ import { type CheckArguments, parseCheckArguments } from '../config/arguments.ts
 import type { Environment } from '../config/read-settings.ts';
 import { type Settings, shortHostname } from '../config/settings.ts';
 import { type AssignmentState, MissingAssignmentError } from '../distributed/group-plan.ts';
+import { plural } from '../pipeline/cache-plan.ts';
 import { familiesOfHost } from '../pipeline/host-families.ts';
 import { type Plan, planMonitoring } from '../plan.ts';
 import { DeliveryServiceLookup, deliveryServiceHosts } from '../stats/delivery-service-lookup.ts';
@@ -18,7 +19,7 @@ import { checkMonitorCertificates, checkOpsCertificates } from './certificates.t
 import { checkListeners } from './listeners.ts';
 import { checkCredentialsDir, checkMonitorLocations } from './locations.ts';
 import { parameterWarnings } from './parameters.ts';
-import { plural, Report } from './report.ts';
+import { Report } from './report.ts';
 import { type CheckedSettings, checkSettingsFiles } from './settings-files.ts';
 import { fallbackSnapshot, storedSnapshots, warnIfHeldBack } from './stored-snapshot.ts';
 import { fetchSnapshot } from './traffic-ops.ts';
@@ -115,7 +116,7 @@ async function checkPlan(
   const taken = new Date((crConfig.stats.date ?? 0) * 1000).toJSON();
   const counts = `${plural(monitoring.caches.size, 'cache')}, ${plural(monitoring.monitors.size, 'monitor')}`;
   report.ok(`snapshot of CDN ${cdn}, taken at ${taken}: ${counts}`);
-  report.warnByProfile(parameterWarnings(monitoring, statPolling));
+  report.warnByProfile(parameterWarnings(monitoring));
   // `checkAssignment` has reported the reason.
   if (assignment?.isConfigured === true && assignment.current === null) return null;
   const crConfigServices = needsCrConfigServices(monitoring) ? await loadCrConfigServices(crConfig) : null;

@@ -1,3 +1,4 @@
+import { planHealth } from '../pipeline/cache-plan.ts';
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { CACHE_PARAMETERS, MONITOR_PARAMETERS } from '../../common/traffic-ops/parameters.ts';
@@ -8,12 +9,13 @@ import {
   monitoringConfig,
   networkInterface,
   profile,
+  snapshotOf,
 } from '../testing/configs.ts';
 import { parameterWarnings } from './parameters.ts';
 import { Report } from './report.ts';
 
 const warningsOf = (parts: ConfigParts): string =>
-  parameterWarnings(monitoringConfig(parts), true).join('\n');
+  [...parameterWarnings(monitoringConfig(parts)), ...planHealth(snapshotOf(parts), { cachePollingProtocol: 'both', statPolling: true }).warnings].join('\n');
 const ofNames = (...parameterNames: string[]): string =>
   warningsOf({ profiles: [profile({ parameterNames })] });
 
@@ -32,6 +34,7 @@ describe('parameters without effect', () => {
     ['health.thresholds.loadavg', /did you mean health.threshold.loadavg\?/],
     ['heartbeat.polling.interval', /belongs in the monitors' profile/],
     ['heartbeat.poling.interval', /did you mean heartbeat.polling.interval, in the monitors' profile/],
+    ['health.service.host', /has no effect without health.service.url/],
     ['health.magic', /unknown and has no effect; correct or remove it/],
   ];
   for (const [name, warning] of names) test(`include "${name}"`, () => assert.match(ofNames(name), warning));

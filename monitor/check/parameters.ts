@@ -1,4 +1,4 @@
-/** Finds the parameters and limits in Traffic Ops that have no effect, as far as that needs no poll. */
+/** Finds the parameters in Traffic Ops that have no effect, as far as that needs no poll. */
 import type { MonitoringConfig, Threshold } from '../../common/traffic-ops/monitoring.ts';
 import {
   CACHE_PARAMETERS,
@@ -7,8 +7,7 @@ import {
   SITE_PREFIX,
   THRESHOLD_PREFIX,
 } from '../../common/traffic-ops/parameters.ts';
-import { COMPUTED_STATS, isComputedStat, isTextualStat, violation } from '../health/thresholds.ts';
-import { counted } from './report.ts';
+import { COMPUTED_STATS, isComputedStat, isTextualStat } from '../health/thresholds.ts';
 import { closestName } from './spelling.ts';
 
 interface ProfileKind {
@@ -39,7 +38,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns a warning for each finding. Those about a profile start with its name. */
-export function parameterWarnings(monitoring: MonitoringConfig, statPolling: boolean): readonly string[] {
+export function parameterWarnings(monitoring: MonitoringConfig): readonly string[] {
   const ofMonitors = Array.from(monitoring.parameters, ([name, value]) => {
     const isSwitch = name.endsWith('.keepalive') && MONITORS.names.includes(name);
     return isSwitch && typeof value !== 'string' && !value
@@ -47,11 +46,11 @@ export function parameterWarnings(monitoring: MonitoringConfig, statPolling: boo
       : nameProblem(name, MONITORS, CACHES);
   });
   const ofCaches = [...monitoring.profiles.values()].flatMap(
-    ({ name, parameterNames = [], thresholds, service }) =>
+    ({ name, parameterNames = [], thresholds }) =>
       [
         ...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)),
         ...thresholds.map(thresholdProblem),
-        !service && parameterNames.includes('health.service.host')
+        !parameterNames.includes('health.service.url') && parameterNames.includes('health.service.host')
           ? 'health.service.host has no effect without health.service.url'
           : null,
       ]
@@ -61,7 +60,6 @@ export function parameterWarnings(monitoring: MonitoringConfig, statPolling: boo
   return [
     ...ofMonitors.filter((problem) => problem !== null).map((problem) => `the monitors' profile: ${problem}`),
     ...ofCaches,
-    ...limitWarnings(monitoring, statPolling),
   ];
 }
 
@@ -102,30 +100,7 @@ function thresholdProblem(threshold: Threshold): string | null {
   if (stat.trim() !== stat || stat === '')
     return `"${name}" has no effect: its name is incomplete or has spaces`;
   if (!isComputedStat(stat)) return null;
-  if (stat.startsWith('system.')) {
-    const effect = violation(threshold, 0) === null ? 'has no effect' : 'takes every cache down';
-    return `${name} ${effect}: this statistic is always 0; remove the parameter`;
-  }
   return stat.startsWith('availableBandwidth') && comparator.startsWith('<') && Number.isFinite(value)
     ? `${name} means "healthy while ${comparator} ${value}", so idle caches are down and full ones up: did you mean >${value}?`
     : null;
-}
-
-function limitWarnings({ caches, deliveryServices }: MonitoringConfig, statPolling: boolean): string[] {
-  const unmonitored = [...caches.values()]
-    .filter(({ interfaces }) => interfaces.some(({ monitor, maxBandwidth }) => !monitor && maxBandwidth))
-    .map(({ name }) => name);
-  const limited = [...deliveryServices.values()]
-    .filter(({ totalTpsThreshold, totalKbpsThreshold }) => totalTpsThreshold > 0 || totalKbpsThreshold > 0)
-    .map(({ xmlId }) => xmlId);
-  const warnings: string[] = [];
-  if (unmonitored.length > 0)
-    warnings.push(
-      `maxBandwidth has no effect on an unmonitored interface of ${counted(unmonitored)}; tick "Monitor this interface" in Traffic Portal`,
-    );
-  if (limited.length > 0 && !statPolling)
-    warnings.push(
-      `globalMaxTps and globalMaxMbps of ${counted(limited, 'delivery service')} have no effect: stat_polling is false`,
-    );
-  return warnings;
 }

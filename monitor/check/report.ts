@@ -1,5 +1,5 @@
 import { type Log, oneLine } from '../../common/log.ts';
-import { someNames } from '../pipeline/cache-plan.ts';
+import { counted, plural } from '../pipeline/cache-plan.ts';
 
 /** The exit code for each kind of failure; see docs/check.md. Code 1 is left for bugs. */
 export const EXIT_CODES = { files: 2, unreachable: 3, login: 4, snapshot: 5, caches: 6 } as const;
@@ -85,10 +85,3 @@ export class Report {
     return true;
   }
 }
-
-/** Returns a text such as `1 cache` or `3 caches`. */
-export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Returns a text such as `1000 caches (a, b, c, d, e and 995 more)`. */
-export const counted = (names: readonly string[], noun = 'cache'): string =>
-  `${plural(names.length, noun)} (${someNames(names)})`;

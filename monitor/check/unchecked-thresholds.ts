@@ -2,11 +2,11 @@ import type { CacheName, ProfileName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { THRESHOLD_PREFIX } from '../../common/traffic-ops/parameters.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
-import { checkedStat, isBandwidthStat, rawStat } from '../health/thresholds.ts';
+import { checkedStat, rawStat, whyUnchecked } from '../health/thresholds.ts';
 import type { Vitals } from '../health/vitals.ts';
 import type { PayloadStats } from '../parse/sample.ts';
+import { counted } from '../pipeline/cache-plan.ts';
 import { meantStatistic } from './parameters.ts';
-import { counted } from './report.ts';
 import { closestName } from './spelling.ts';
 
 /** One threshold of one profile. */
@@ -35,9 +35,7 @@ export class UncheckedThresholds {
   addVitals(cache: MonitoredCache, vitals: Vitals): void {
     for (const { stat } of cache.computedThresholds) {
       this.#add(cache, stat, checkedStat(stat, { vitals, queryTimeMs: 0 }) !== undefined, () =>
-        isBandwidthStat(stat)
-          ? 'the speed of a monitored interface is unknown; use a threshold on kbps, or maxBandwidth'
-          : 'the payload lacks this value; remove the parameter',
+        whyUnchecked(stat),
       );
     }
   }

@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Threshold } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Sample } from '../parse/sample.ts';
 import { ErrorWindow, type ResponseCounts, responseCounts } from './error-window.ts';
+import { LastValues, REMEMBERED_POLLS } from './last-values.ts';
 import { isSameMachine, type MonitoredCache } from './monitored-cache.ts';
 import { FAILED, PASSED } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
@@ -18,6 +20,8 @@ export interface PollResults extends Readonly<Record<PollerName, PollerState>> {
   readonly rawViolation: Violation | null;
   /** The values for the payload thresholds in the last successful stat poll. Null without such thresholds. */
   readonly rawValues: ReadonlyMap<string, number | null> | null;
+  /** True if so many stat polls have failed, while health polls succeed, that payload thresholds are off. */
+  readonly lacksStatPolls: boolean;
   /** The current run of failed health polls over each family, or null if its last poll succeeded. */
   readonly failing: Readonly<Record<Family, FailedPolls | null>>;
   /** The capacity on Go's routes: the speed of the fastest interface in the last successful poll. */
@@ -107,6 +111,14 @@ export class LocalPolls implements PollResults {
   #rawStreak: Streak | null = null;
   /** The stat polls since the last good one that failed while health polls succeeded. */
   #missedStatPolls = 0;
+  /** The health polls in a row without response counters. */
+  #missedCounts = 0;
+  /** Null until a threshold needs a value that payloads may lack. */
+  #lastValues: LastValues | null = null;
+
+  get lacksStatPolls(): boolean {
+    return this.#missedStatPolls >= EXPIRY_POLLS;
+  }
 
   /** Stores a poll, and returns its findings. */
   record(cache: MonitoredCache, poll: ParsedPoll): PollEvaluation {
@@ -119,6 +131,8 @@ export class LocalPolls implements PollResults {
 
   /** Adds the response counters of a poll. Health polls take precedence if they have them. */
   countResponses(poller: PollerName, counts: ResponseCounts | null, monotonicMs: number): void {
+    if (poller === 'health') this.#missedCounts = counts === null ? this.#missedCounts + 1 : 0;
+    if (counts === null && this.#missedCounts <= REMEMBERED_POLLS) return;
     const from = poller === 'health' ? (counts === null ? 'stat' : 'health') : this.#errorsFrom;
     if (from !== this.#errorsFrom) this.errors = null;
     this.#errorsFrom = from;
@@ -134,6 +148,7 @@ export class LocalPolls implements PollResults {
       this.health = { ...this.health, vitals: null, goodPolls: 0 };
       this.stat = { ...this.stat, vitals: null, goodPolls: 0 };
       this.errors = null;
+      this.#lastValues = null;
     }
     // Failing stat polls would never clear a violation of the old thresholds.
     if (this.rawViolation !== null && !isDeepStrictEqual(before.rawThresholds, now.rawThresholds))
@@ -156,7 +171,13 @@ export class LocalPolls implements PollResults {
     const timing = { timeMs, monotonicMs, durationMs, missedPolls: before.failures, dateMs };
     const averaging =
       poller === 'stat' ? STAT_AVERAGING : { polls: cache.historyPolls, error: MAX_HEALTH_RATE_ERROR };
-    const vitals = computeVitals(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);
+    let vitals = computeVitals(sample, timing, cache.monitoredInterfaces, before.vitals, averaging);
+    if (poller === 'health' && cache.computedThresholds.some(needsLongerLoad)) {
+      const [, five, fifteen] = sample.loadAverages;
+      const load = (name: string, value: number): number =>
+        this.#bridge(name, Number.isNaN(value) ? null : value) ?? value;
+      vitals = { ...vitals, loadAverage5: load('loadavg5', five), loadAverage15: load('loadavg15', fifteen) };
+    }
     this[poller] = {
       vitals,
       last: { endMs, durationMs, error: null },
@@ -177,12 +198,17 @@ export class LocalPolls implements PollResults {
     return { kind: 'vitals', vitals, notAvailable, rawViolation: this.rawViolation, queryTimeMs };
   }
 
+  #bridge(stat: string, value: number | null): number | null {
+    this.#lastValues ??= new LastValues();
+    return this.#lastValues.bridge(stat, value);
+  }
+
   /** `fall` and `rise` count stat polls here, because health polls only repeat the result. */
   #checkRawThresholds({ rawThresholds, protection }: MonitoredCache, { stats }: Sample): void {
     this.#missedStatPolls = 0;
-    const found = firstRawViolation(rawThresholds, stats);
-    const values = rawThresholds.map(({ stat }) => [stat, rawStat(stat, stats)] as const);
+    const values = rawThresholds.map(({ stat }) => [stat, this.#bridge(stat, rawStat(stat, stats))] as const);
     this.rawValues = values.length === 0 ? null : new Map(values);
+    const found = this.rawValues && firstRawViolation(rawThresholds, this.rawValues);
     if (protection !== undefined) {
       const [from, to] = [this.rawViolation === null ? PASSED : FAILED, found === null ? PASSED : FAILED];
       const isFirst = this.#rawStreak === null;
@@ -210,6 +236,8 @@ export class LocalPolls implements PollResults {
       this.rawViolation = null;
   }
 }
+
+const needsLongerLoad = ({ stat }: Threshold): boolean => stat === 'loadavg5' || stat === 'loadavg15';
 
 /** The interval is measured between starts, because responses may be slow. */
 const spanMs = ({ last }: PollerState, { endMs, durationMs }: ParsedPoll): number =>

@@ -27,7 +27,10 @@ export const checkedStat = (stat: string, metrics: PollVitals): number | undefin
   SPEED_STATS.has(stat) && isSpeedUnknown(metrics.vitals) ? undefined : computedStat(stat, metrics);
 
 /** Like `firstViolation`, for payload statistics. A missing or non-numeric statistic violates nothing. */
-export function firstRawViolation(thresholds: readonly Threshold[], stats: PayloadStats): Violation | null {
+export function firstRawViolation(
+  thresholds: readonly Threshold[],
+  stats: Pick<PayloadStats, 'get'>,
+): Violation | null {
   for (const threshold of thresholds) {
     const value = rawStat(threshold.stat, stats);
     const found = value === null ? null : violation(threshold, value);
@@ -129,3 +132,9 @@ export const isTextualStat = (stat: string): boolean => TEXTUAL_STATS.has(stat);
 
 /** Returns true if `stat` is measured on monitored interfaces. It is 0 for a cache that has none. */
 export const isBandwidthStat = (stat: string): boolean => BANDWIDTH_STATS.has(stat);
+
+/** Returns why `checkedStat` has no value for a computed stat, and what to do. */
+export const whyUnchecked = (stat: string): string =>
+  isBandwidthStat(stat)
+    ? 'the speed of a monitored interface is unknown; use a threshold on kbps, or maxBandwidth'
+    : 'the payload lacks this value; remove the parameter';

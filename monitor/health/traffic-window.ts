@@ -193,6 +193,12 @@ export class TrafficWindow {
     return this.#count > 1 && this.#growth(BYTES + interfaceIndex) === 0;
   }
 
+  /** Like `isIdle`, for the latest step alone. */
+  hasStopped(interfaceIndex: number): boolean {
+    const [newest, column] = [this.#count - 1, BYTES + interfaceIndex];
+    return newest > 0 && this.#at(newest, column) === this.#at(newest - 1, column);
+  }
+
   get totalKbps(): number {
     return kbps(this.#totalSent, this.#spanMs);
   }

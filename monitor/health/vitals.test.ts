@@ -46,7 +46,7 @@ describe('the vitals of a cache', () => {
       loadAverage15: 3,
       kbpsOut: 0,
       maxKbps: 10_000_000,
-      interfaces: [{ name: 'eth0', kbpsOut: 0, maxKbps: 10_000_000, hasSent: true }],
+      interfaces: [{ name: 'eth0', kbpsOut: 0, maxKbps: 10_000_000, missedSpeeds: 0, hasSent: true }],
     });
   });
 

@@ -1,5 +1,7 @@
 /** Computes the load and bandwidth of a cache from the counters in its responses. Start at `computeVitals`. */
+
 import type { InterfaceCounters, Sample } from '../parse/sample.ts';
+import { REMEMBERED_POLLS } from './last-values.ts';
 import { type Averaging, type Reading, TrafficWindow } from './traffic-window.ts';
 
 /** The values that thresholds apply to. Bandwidths are summed over the monitored interfaces. */
@@ -28,6 +30,8 @@ export interface InterfaceVitals {
   readonly kbpsOut: number;
   /** Negative if the speed is unknown. */
   readonly maxKbps: number;
+  /** The polls since it last reported a speed, or undefined if it never did. */
+  readonly missedSpeeds?: number | undefined;
   /** True if the interface has sent anything since the machine booted. */
   readonly hasSent: boolean;
 }
@@ -70,12 +74,10 @@ export function computeVitals(
     const counters = sample.interfaces.get(name);
     if (counters === undefined || isDuplicate(monitored, index)) continue;
     const before = previous === null ? undefined : interfaceVitals(previous, name);
-    // A link without a cable also has a speed of 0, but sends nothing.
-    const isUnplugged = counters.speedMbps === 0 && counters.bytesOut !== 0n && traffic.isIdle(index);
-    const speedKbps = isUnplugged ? 0 : (speedKbpsOf(counters) ?? before?.maxKbps ?? 0);
+    const { speedKbps, missedSpeeds } = linkSpeed(counters, before, traffic, index);
     maxKbps += speedKbps;
     const hasSent = counters.bytesOut !== 0n || before?.hasSent === true;
-    const found = { name, kbpsOut: traffic.kbps(index), maxKbps: speedKbps, hasSent };
+    const found = { name, kbpsOut: traffic.kbps(index), maxKbps: speedKbps, missedSpeeds, hasSent };
     interfaces = interfaces.length === 0 ? [found] : [...interfaces, found];
   }
   return {
@@ -88,6 +90,27 @@ export function computeVitals(
     interfaces,
     traffic,
   };
+}
+
+/** A link without a speed that sends nothing has no carrier. It adds no capacity, and the other links still count. */
+function linkSpeed(
+  counters: InterfaceCounters,
+  before: InterfaceVitals | undefined,
+  traffic: TrafficWindow,
+  index: number,
+): { readonly speedKbps: number; readonly missedSpeeds: number | undefined } {
+  const [reported, last] = [speedKbpsOf(counters), before?.maxKbps ?? 0];
+  if (reported === null) return { speedKbps: last, missedSpeeds: before?.missedSpeeds };
+  if (reported > 0) return { speedKbps: reported, missedSpeeds: 0 };
+  // A virtual link never has a speed, and may just be quiet, so it must be idle for the whole window.
+  if (before?.missedSpeeds === undefined)
+    return {
+      speedKbps: counters.bytesOut !== 0n && traffic.isIdle(index) ? 0 : reported,
+      missedSpeeds: undefined,
+    };
+  const missedSpeeds = before.missedSpeeds + 1;
+  if (missedSpeeds > 1 && traffic.hasStopped(index)) return { speedKbps: 0, missedSpeeds };
+  return { speedKbps: missedSpeeds <= REMEMBERED_POLLS && last > 0 ? last : reported, missedSpeeds };
 }
 
 /** Returns the vitals of one interface, or undefined if it is not monitored or not in the response. */

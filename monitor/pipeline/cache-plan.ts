@@ -13,7 +13,7 @@ import type { HealthConfig } from '../health/cache-states.ts';
 import { whyErrorsAreUncounted } from '../health/error-window.ts';
 import { type MonitoredCache, planMonitoredCache } from '../health/monitored-cache.ts';
 import { protectionWarnings } from '../health/protection.ts';
-import { isBandwidthStat, isComputedStat, isTextualStat } from '../health/thresholds.ts';
+import { isBandwidthStat, isComputedStat, isTextualStat, violation } from '../health/thresholds.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 
@@ -68,6 +68,7 @@ export function planHealth(
       ...unpollableWarnings(plan.unpollable),
       ...plan.warnings,
       ...uncheckedThresholds(monitoring, statPolling),
+      ...limitWarnings(monitoring, statPolling),
       ...protectionWarnings(monitoring),
       ...uncountedErrors(monitoring, monitoredCaches, statPolling),
       ...uncheckedServices(monitoring, monitoredCaches),
@@ -79,7 +80,14 @@ export function planHealth(
 function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: boolean): string[] {
   const warnings: string[] = [];
   for (const { name, thresholds } of profiles.values()) {
-    for (const { stat } of thresholds) {
+    for (const threshold of thresholds) {
+      const { stat } = threshold;
+      if (isComputedStat(stat) && stat.startsWith('system.')) {
+        const effect = violation(threshold, 0) === null ? 'has no effect' : 'takes every cache down';
+        warnings.push(
+          `profile "${name}": health.threshold.${stat} ${effect}: this statistic is always 0; remove the parameter`,
+        );
+      }
       if (isComputedStat(stat) || (statPolling && !isTextualStat(stat))) continue;
       const why = isTextualStat(stat)
         ? 'this statistic is not a number'
@@ -87,6 +95,25 @@ function uncheckedThresholds({ profiles }: Snapshot['monitoring'], statPolling: 
       warnings.push(`profile "${name}": health.threshold.${stat} is not checked: ${why}`);
     }
   }
+  return warnings;
+}
+
+function limitWarnings({ caches, deliveryServices }: Snapshot['monitoring'], statPolling: boolean): string[] {
+  const unmonitored = [...caches.values()]
+    .filter(({ interfaces }) => interfaces.some(({ monitor, maxBandwidth }) => !monitor && maxBandwidth))
+    .map(({ name }) => name);
+  const limited = [...deliveryServices.values()]
+    .filter(({ totalTpsThreshold, totalKbpsThreshold }) => totalTpsThreshold > 0 || totalKbpsThreshold > 0)
+    .map(({ xmlId }) => xmlId);
+  const warnings: string[] = [];
+  if (unmonitored.length > 0)
+    warnings.push(
+      `maxBandwidth has no effect on an unmonitored interface of ${counted(unmonitored)}; tick "Monitor this interface" in Traffic Portal`,
+    );
+  if (limited.length > 0 && !statPolling)
+    warnings.push(
+      `globalMaxTps and globalMaxMbps of ${counted(limited, 'delivery service')} have no effect: stat_polling is false`,
+    );
   return warnings;
 }
 
@@ -144,8 +171,12 @@ export function someNames(names: readonly string[]): string {
   return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
 
-const counted = (names: readonly CacheName[]): string =>
-  `${names.length} ${names.length === 1 ? 'cache' : 'caches'} (${someNames(names)})`;
+/** Returns a text such as `1 cache` or `3 caches`. */
+export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Returns a text such as `1000 caches (a, b, c, d, e and 995 more)`. */
+export const counted = (names: readonly string[], noun = 'cache'): string =>
+  `${plural(names.length, noun)} (${someNames(names)})`;
 
 /** Returns one warning per reason, because a faulty profile may affect thousands of caches. */
 function unpollableWarnings(unpollable: ReadonlyMap<CacheName, string>): readonly string[] {

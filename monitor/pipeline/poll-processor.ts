@@ -24,6 +24,7 @@ import { CostlyCaches } from './costly-caches.ts';
 import { parsePoll, parseResult, responseOf, toParsedPoll } from './parse-poll.ts';
 import type { PollReview } from './poll-review.ts';
 import { StatRecorder } from './stat-recorder.ts';
+import { ThresholdWarnings } from './threshold-warnings.ts';
 
 export interface PollProcessorOptions {
   readonly userAgent: string;
@@ -70,6 +71,7 @@ export class PollProcessor {
   readonly #shapes = { health: new ShapeMemory(), stat: new ShapeMemory() };
   readonly #throttle = new LogThrottle();
   readonly #stats: StatRecorder;
+  readonly #thresholds: ThresholdWarnings;
   readonly #pollers: Readonly<Record<PollerName, CachePoller>>;
   #intervalsMs: Readonly<Record<PollerName, number>> = { health: 0, stat: 0 };
   #size = 0;
@@ -79,6 +81,7 @@ export class PollProcessor {
     this.#options = options;
     this.costly = new CostlyCaches(options.onWarning);
     this.#stats = new StatRecorder({ ...options, costly: this.costly });
+    this.#thresholds = new ThresholdWarnings(options.onWarning);
     this.#pollers = { health: this.#newPoller('health'), stat: this.#newPoller('stat') };
   }
 
@@ -230,6 +233,7 @@ export class PollProcessor {
     const before = state.verdict;
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
+    this.#thresholds.review(states.polledLocally, result.monotonicMs);
     if (state.undecidedFamily !== null) this.#pollAgain(state, durationMs);
     if (poll.poller === 'stat') {
       // The statistics of a good answer take long, so `#handleQueued` records them in steps.

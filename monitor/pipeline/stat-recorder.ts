@@ -3,7 +3,6 @@ import type { Work } from '../../common/work.ts';
 import { isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import { responseCounts } from '../health/error-window.ts';
-import { MissingStatistics } from '../health/missing-statistics.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import type { Statistics } from '../stats/statistics.ts';
@@ -15,18 +14,15 @@ export interface StatRecorderOptions {
   readonly states: CacheStates;
   readonly statistics: Statistics;
   readonly costly: CostlyCaches;
-  readonly onWarning: (message: string) => void;
 }
 
 /** Passes the results of stat polls to the statistics. */
 export class StatRecorder {
   readonly #options: StatRecorderOptions;
-  readonly #missing: MissingStatistics;
   #caches: readonly MonitoredCache[] = [];
 
   constructor(options: StatRecorderOptions) {
     this.#options = options;
-    this.#missing = new MissingStatistics(options.onWarning);
   }
 
   /** Configures the statistics. Returns warnings about delivery services that they cannot match. */
@@ -53,7 +49,6 @@ export class StatRecorder {
     const { cache, outcome, endMs, monotonicMs: polledMs, durationMs } = parsed;
     const state = states.get(cache);
     if (state === undefined || !isPolledLocally(state)) return;
-    if (outcome.kind === 'sample') this.#missing.check(state.monitored, outcome.sample);
     const vitals = state.polls.stat.isAnswering ? state.polls.stat.vitals : null;
     const poll = { cache, format, outcome, vitals, endMs, polledMs, durationMs };
     const isEnough = yield* statistics.record(poll, (counters) => {

@@ -51,9 +51,12 @@ it('a kept cache is not disputed, although this monitor sees it down', () => {
 it('the notices name the cachegroups and the outliers', () => {
   assert.equal(
     keptNotice(table.all),
-    '1 overloaded cache is kept available in london. Too few caches there pass their thresholds.',
+    '1 cache is kept available in london. Too few caches there pass their thresholds.',
   );
-  assert.match(keptNotice(table.all.map((cache) => ({ ...cache, keptBy: 'cdn' }))), /^5 .* mistyped one\.$/);
+  assert.match(
+    keptNotice(table.all.map((cache) => ({ ...cache, keptBy: 'cdn' }))),
+    /^5 .* mistyped one, .*\.$/,
+  );
   assert.equal(
     outlierNotice(table.all),
     'Far more 5xx than the rest of the cachegroup: out (90 %, ejected), worse (42 %).',

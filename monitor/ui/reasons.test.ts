@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { UNMEASURED } from '../health/status-text.ts';
 import { newCache } from './page/cache-table.ts';
 import { reasonOf } from './page/cache-texts.ts';
 import { asIncident, incidentTexts } from './page/incident-texts.ts';
@@ -37,6 +38,10 @@ describe('a status text is reworded with the cause first', () => {
     [
       'available; last known state, no answer from amer',
       'no answer to polls from amer; last known state: available',
+    ],
+    [
+      `down from emea: ${UNMEASURED}${REFUSED}; serving on IPv4`,
+      'no usable payload: connection refused; the service URL passes, seen by emea; serving on IPv4',
     ],
     ['available; bond0: maximum bandwidth exceeded', 'maximum bandwidth exceeded: interface bond0'],
     ['available; bond0: not found in polled data', 'not found in polled data: interface bond0'],

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import type { CacheServer, Comparator, Profile } from '../../../common/traffic-ops/monitoring.ts';
 import { NO_VALUES } from '../../distributed/values/cache-values.ts';
+import { REMEMBERED_POLLS } from '../../health/last-values.ts';
 import type { Sample } from '../../parse/sample.ts';
 import {
   cacheServer,
@@ -88,7 +89,8 @@ describe('the limits of a cache', () => {
   it('skip what a verdict skips', () => {
     const { poll, results } = polledCache(['loadavg15 < 1', 'maxKbps > 1']);
     const interfaces = new Map([['bond0', { speedMbps: -1, bytesIn: 0n, bytesOut: 10n ** 12n }]]);
-    poll('health', { loadAverages: [0.3, Number.NaN, Number.NaN], interfaces });
+    for (let count = 0; count <= REMEMBERED_POLLS; count++)
+      poll('health', { loadAverages: [0.3, Number.NaN, Number.NaN], interfaces });
     assert.deepEqual(results(), [
       'not-checked: the payload lacks it',
       'not-checked: the speed of an interface is unknown',

@@ -169,6 +169,7 @@ const measuredBy = ({ monitor }: Substitute, value: number | null): Reading =>
 
 function readPayload(stat: string, { polls }: CacheState, profile: Profile | null): Reading {
   const value = polls.rawValues?.get(stat);
+  if (polls.lacksStatPolls) return notChecked('stat polls fail');
   // A violation stays in force for a few failed polls.
   if (polls.stat.last?.error && !polls.stat.isAnswering && polls.rawViolation?.stat !== stat)
     return unknown('the last stat poll failed');

@@ -64,7 +64,9 @@ export function protectionNotes(
       : `It will be ejected above ${limit} % of 5xx, unless too many caches of its cachegroup already are.`;
   const pool = keptBy === 'cdn' ? 'edge caches of the CDN' : 'caches of its cachegroup';
   return [
-    ...(keptBy === null ? [] : [`It is overloaded or cannot be measured, but routers use it until enough ${pool} pass again.`]),
+    ...(keptBy === null
+      ? []
+      : [`It is overloaded or cannot be measured, but routers use it until enough ${pool} pass again.`]),
     ...(typicalErrorShare === null ? [] : [ejection]),
   ];
 }
