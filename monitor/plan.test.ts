@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AssignmentDocument } from '../common/assignment/document.ts';
 import { cachegroupName, cacheName, cdnName, groupName, monitorName } from '../common/ids.ts';
+import { decodeCrConfig } from '../common/traffic-ops/cr-config.ts';
+import { decodeMonitoring } from '../common/traffic-ops/decode-monitoring.ts';
+import { recordedDocument } from '../common/traffic-ops/testing/recorded.ts';
 import { type AssignmentState, MissingAssignmentError } from './distributed/group-plan.ts';
 import { type PlanInput, planMonitoring } from './plan.ts';
 import { cacheServer, profile, settings, snapshotOf } from './testing/configs.ts';
@@ -137,5 +140,33 @@ describe('a threshold on queryTime', () => {
   it("stays on a developer's monitor", () => {
     const { monitor } = settings({}, { developerCaches: [cacheName('far')] });
     assert.deepEqual(thresholdsWith(assigned({ groups: [emea, amer] }), { settings: monitor }), all);
+  });
+});
+
+describe('the documents of Traffic Ops 8.0.2', () => {
+  const document = JSON.parse(String(recordedDocument('monitoring')).replaceAll('http://', 'https://'));
+  const planOf = (changes: object, httpsPort = '30710') => {
+    const text = String(recordedDocument('snapshot')).replaceAll('30710', httpsPort);
+    const crConfig = { ...snapshot.crConfig, ...decodeCrConfig(Buffer.from(text)) };
+    const monitoring = decodeMonitoring({ ...document, ...changes });
+    return planWith(assigned(), { snapshot: { ...snapshot, monitoring, crConfig } });
+  };
+
+  it('give polls and checks the HTTPS port of the CDN snapshot, if it is valid', () => {
+    for (const given of ['30710', '443', 'null', '70000', '"x"']) {
+      const { targets, caches } = planOf({}, given);
+      const [probe] = targets[0]?.probes ?? [];
+      const port = given === '30710' ? given : '';
+      assert.equal(probe?.kind === 'http' && new URL(probe.url).port, port);
+      assert.equal(caches.monitoring.caches.get(cacheName('east-1'))?.httpsPort, Number(port));
+    }
+  });
+
+  it('need neither a record nor a profile of a monitor', () => {
+    for (const trafficMonitors of [[], null]) {
+      const { targets, warnings } = planOf({ trafficMonitors, config: {} });
+      assert.equal(targets.length, planOf({}).targets.length);
+      assert.match(warnings.join(), /heartbeat.polling.interval is missing: caches are polled every 6000 ms/);
+    }
   });
 });

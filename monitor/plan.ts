@@ -1,4 +1,5 @@
 import type { MonitorName } from '../common/ids.ts';
+import { withHttpsPorts } from '../common/traffic-ops/cr-config.ts';
 import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.ts';
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { Family } from '../common/traffic-ops/polling-protocols.ts';
@@ -43,8 +44,8 @@ export interface Plan {
  */
 export function planMonitoring(input: PlanInput): Plan {
   const { snapshot, crConfigServices, settings, self, hostFamilies, assignment } = input;
-  const { monitoring } = snapshot;
-  const { health, targets, warnings } = planHealth(snapshot, settings, crConfigServices);
+  const monitoring = withHttpsPorts(snapshot);
+  const { health, targets, warnings } = planHealth({ ...snapshot, monitoring }, settings, crConfigServices);
   const parameters = pollingParameters(monitoring);
   const caches = { health, monitoring, crConfigServices, parameters, settings };
   const peerOptions = {

@@ -9,7 +9,8 @@ export interface CrConfigDocument {
   readonly deliveryServices: Readonly<Record<string, unknown>>;
   readonly edgeLocations: Readonly<Record<string, unknown>>;
   readonly trafficRouterLocations: Readonly<Record<string, unknown>>;
-  readonly monitors: Readonly<Record<string, unknown>>;
+  /** Absent if there are none. */
+  readonly monitors?: Readonly<Record<string, unknown>>;
   readonly stats: CrConfigStatsRecord;
   readonly topologies: Readonly<Record<string, unknown>>;
 }
@@ -19,7 +20,6 @@ export interface CrConfigStatsRecord {
   /** Unix seconds. */
   readonly date: number;
   readonly tm_host: string;
-  readonly tm_path: string;
   readonly tm_user: string;
   readonly tm_version: string;
 }
@@ -28,6 +28,7 @@ const trafficOpsHost = 'traffic-ops.example.net';
 
 /** TTLs in seconds. Traffic Ops writes them as strings. */
 const ttls = { A: '3600', AAAA: '3600', NS: '3600', SOA: '86400' };
+const soa = { admin: 'traffic_ops', expire: '604800', minimum: '30', refresh: '28800', retry: '7200' };
 
 /** Writes the CRConfig of a world. */
 export function buildCrConfig(
@@ -55,7 +56,7 @@ export function buildCrConfig(
       'coveragezone.polling.url': `https://${trafficOpsHost}/coverage-zone.json`,
       'geolocation.polling.interval': '86400000',
       'geolocation.polling.url': `https://${trafficOpsHost}/GeoLite2-City.mmdb.gz`,
-      soa: { admin: 'traffic_ops', expire: '604800', minimum: '30', refresh: '28800', retry: '7200' },
+      soa,
       ttls,
     },
     contentServers: Object.fromEntries(caches.map((cache) => [cache.name, contentServer(cache)])),
@@ -76,7 +77,15 @@ export function buildCrConfig(
       deliveryServices.map((service) => [
         service.xmlId,
         {
+          ...(service.type === 'HTTP' && {
+            anonymousBlockingEnabled: 'false',
+            dispersion: { limit: 1, shuffled: 'true' },
+            regionalGeoBlocking: 'false',
+          }),
           coverageZoneOnly: 'false',
+          deepCachingType: 'NEVER',
+          ecsEnabled: 'false',
+          ip6RoutingEnabled: 'false',
           domains: [service.domain],
           geolocationProvider: 'maxmindGeolocationService',
           matchsets: [
@@ -86,10 +95,10 @@ export function buildCrConfig(
             },
           ],
           missLocation: { lat: 41.881944, long: -87.627778 },
-          protocol: { acceptHttp: 'true', acceptHttps: 'false', redirectToHttps: 'false' },
+          protocol: { acceptHttps: 'false', redirectToHttps: 'false' },
           routingName: service.routingName,
           sslEnabled: 'false',
-          ttl: 3600,
+          soa,
           ttls,
           ...(service.topology === '' ? {} : { topology: service.topology }),
         },
@@ -97,25 +106,27 @@ export function buildCrConfig(
     ),
     edgeLocations: locations,
     trafficRouterLocations: locations,
-    monitors: Object.fromEntries(
-      monitors.map((monitor) => [
-        monitor.name,
-        {
-          fqdn: monitor.fqdn,
-          ip: monitor.ip,
-          ip6: '',
-          location: monitor.cachegroup,
-          port: monitor.port,
-          profile: 'RASCAL_MONITOR',
-          status: monitor.status,
-        },
-      ]),
-    ),
+    ...(monitors.length > 0 && {
+      monitors: Object.fromEntries(
+        monitors.map((monitor) => [
+          monitor.name,
+          {
+            fqdn: monitor.fqdn,
+            httpsPort: 443,
+            ip: monitor.ip,
+            ip6: '',
+            location: monitor.cachegroup,
+            port: monitor.port,
+            profile: 'RASCAL_MONITOR',
+            status: monitor.status,
+          },
+        ]),
+      ),
+    }),
     stats: {
       CDN_name: cdn,
       date,
       tm_host: trafficOpsHost,
-      tm_path: `/api/5.0/cdns/${cdn}/snapshot`,
       tm_user: 'admin',
       tm_version: '8.1.0',
     },
@@ -129,6 +140,7 @@ function contentServer(cache: WorldCache) {
     fqdn: cache.fqdn,
     hashCount: 999,
     hashId: cache.name,
+    httpsPort: 443,
     interfaceName: cache.interfaceName,
     ip: cache.address,
     ip6: cache.address6,
@@ -138,6 +150,10 @@ function contentServer(cache: WorldCache) {
     status: cache.status,
     type: cache.type,
     routingDisabled: 0,
-    deliveryServices: Object.fromEntries(cache.remapHosts.map((host) => [host.split('.')[1] ?? '', [host]])),
+    ...(cache.remapHosts.length > 0 && {
+      deliveryServices: Object.fromEntries(
+        cache.remapHosts.map((host) => [host.split('.')[1] ?? '', [host]]),
+      ),
+    }),
   };
 }

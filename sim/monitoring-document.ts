@@ -155,7 +155,7 @@ export function buildMonitoring(
       name: cachegroup,
       coordinates: { latitude, longitude },
     })),
-    profiles: [...profiles.values(), { name: monitorProfile, type: 'TM_PROFILE', parameters: null }],
+    profiles: [...profiles.values(), { name: 'CCR_ROUTER', type: 'CCR', parameters: null }],
     deliveryServices: deliveryServices.map((service) => ({
       xmlId: service.xmlId,
       totalTpsThreshold: 0,
@@ -181,7 +181,7 @@ function trafficServer(cache: WorldCache): TrafficServerRecord {
   const addresses = [{ address: cache.address, gateway: null, serviceAddress: true }];
   if (cache.address6 !== '')
     addresses.push({ address: `${cache.address6}/128`, gateway: null, serviceAddress: true });
-  return {
+  const record = {
     profile: cache.profile,
     status: cache.status,
     ip: cache.address,
@@ -195,8 +195,10 @@ function trafficServer(cache: WorldCache): TrafficServerRecord {
     ],
     type: cache.type,
     hashid: cache.name,
-    deliveryServices: cache.assigned.map((xmlId) => ({ xmlId })),
+    ...(cache.assigned.length > 0 && { deliveryServices: cache.assigned.map((xmlId) => ({ xmlId })) }),
   };
+  // Traffic Ops does not send these two, but programs that use the simulator may read them.
+  return Object.defineProperties(record, { ip: { enumerable: false }, ip6: { enumerable: false } });
 }
 
 function profileRecord(cache: WorldCache, settings: Partial<ProfileSettings>): ProfileRecord {

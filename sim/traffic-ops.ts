@@ -42,6 +42,8 @@ export interface TrafficOpsTls {
   readonly key: string;
   /** The roots for the login with a client certificate. Without them, the server asks for no certificate. */
   readonly clientCa?: string;
+  /** As in Traffic Ops 8.0.0 to 8.0.2, a login with a certificate gets a session that is then refused. */
+  readonly hasSessionBug?: boolean;
 }
 
 export interface TrafficOpsOptions {
@@ -264,6 +266,10 @@ export class SimulatedTrafficOps {
     const { u, p } = loginForm(body);
     if (isAllowed && certificate?.user === this.username) {
       this.certificateLogins.push(certificate.serialNumber);
+      if (this.#tls?.hasSessionBug)
+        return alertReply(200, 'Successfully logged in.', {
+          'Set-Cookie': `${cookieOf(0, 'nobody')}; Path=/`,
+        });
     } else if (!isAllowed || u !== this.username || p !== this.password) {
       this.counts.loginDenied++;
       return u === '' || p === ''

@@ -34,8 +34,6 @@ test('the monitoring document has the same keys as in Traffic Ops 8', () => {
   assert.deepEqual(monitoring.trafficServers[0], {
     profile: 'EDGE_ASTATS',
     status: 'REPORTED',
-    ip: '127.1.0.1',
-    ip6: '::1',
     port: 8081,
     cachegroup: 'new-york',
     hostname: 'edge-new-york-01',

@@ -1,8 +1,8 @@
 import { type CdnName, cdnName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
 import { Fields } from '../json/fields.ts';
-import { messageOf } from '../log.ts';
-import { TrafficOpsError } from './errors.ts';
+import { type Log, messageOf } from '../log.ts';
+import { refusesCredentials, TrafficOpsError } from './errors.ts';
 import type { GzippedDocument } from './gzipped-document.ts';
 import { type Connection, TrafficOpsSession } from './session.ts';
 
@@ -17,6 +17,7 @@ export interface TrafficOpsClientOptions {
   /** The response size limit, or undefined for the default. */
   readonly maxBytes?: number | undefined;
   readonly now?: () => number;
+  readonly log?: Pick<Log, 'warning'>;
 }
 
 export type Decode<Value> = (document: GzippedDocument) => Value | Promise<Value>;
@@ -31,38 +32,55 @@ export interface Fetched<Value> {
 
 type Attempt<Result> = (session: TrafficOpsSession, major: 4 | 5) => Promise<Result>;
 
+/** The sessions of one way to log in. */
+interface Login {
+  readonly name: 'client certificate' | 'password';
+  readonly v5: TrafficOpsSession;
+  readonly v4: TrafficOpsSession;
+}
+
 /**
  * The Traffic Ops API client. Every request tries API 5.0 and falls back to API 4.x after an error, the
  * snapshot request included (D9). Methods throw TrafficOpsError, with both reasons if both attempts fail.
  */
 export class TrafficOpsClient {
-  readonly #v5: TrafficOpsSession;
-  readonly #v4: TrafficOpsSession;
+  /** With both a certificate and a password, there are two. The one that worked last comes first. */
+  #logins: readonly [Login, Login?];
+  readonly #sessions: TrafficOpsSession[] = [];
+  readonly #log: TrafficOpsClientOptions['log'];
 
   constructor(options: TrafficOpsClientOptions) {
-    const common = {
-      connection: options.connection,
-      userAgent: options.userAgent,
-      timeoutMs: options.timeoutMs ?? 10_000,
-      maxBytes: options.maxBytes,
-      now: options.now ?? Date.now,
+    const { connection, userAgent, timeoutMs = 10_000, maxBytes, now = Date.now } = options;
+    const loginWith = (clientCertificate: Connection['clientCertificate']): Login => {
+      const common = {
+        connection: { ...connection, clientCertificate },
+        userAgent,
+        timeoutMs,
+        maxBytes,
+        now,
+      };
+      const v5 = new TrafficOpsSession({ ...common, versions: ['5.0'] });
+      const v4 = new TrafficOpsSession({ ...common, versions: ['4.1', '4.0'] });
+      this.#sessions.push(v5, v4);
+      return { name: clientCertificate ? 'client certificate' : 'password', v5, v4 };
     };
-    this.#v5 = new TrafficOpsSession({ ...common, versions: ['5.0'] });
-    this.#v4 = new TrafficOpsSession({ ...common, versions: ['4.1', '4.0'] });
+    const first = loginWith(connection.clientCertificate);
+    // Traffic Ops ignores the password on a connection with a good certificate, so it needs its own connections.
+    this.#logins =
+      connection.clientCertificate && connection.password ? [first, loginWith(undefined)] : [first];
+    this.#log = options.log;
   }
 
   /** Closes idle connections. */
   close(): void {
-    this.#v5.close();
-    this.#v4.close();
+    for (const session of this.#sessions) session.close();
   }
 
   /**
    * Keeps the sessions until they expire but never logs in again. Call it when the credentials are replaced.
    */
   retire(): void {
-    this.#v5.retire();
-    this.#v4.retire();
+    for (const session of this.#sessions) session.retire();
   }
 
   /** Logs in one session. The other logs in on demand. */
@@ -107,25 +125,59 @@ export class TrafficOpsClient {
   }
 
   async #try<Result>(attempt: Attempt<Result>): Promise<Result> {
-    let first: TrafficOpsError;
+    const [current, other] = this.#logins;
     try {
-      return await attempt(this.#v5, 5);
-    } catch (error) {
-      first = asTrafficOpsError(error);
-      // An aborted request needs no fallback, and a wrong URL is wrong for both versions.
-      if (first.kind === 'aborted' || first.kind === 'config') throw first;
-      // Traffic Ops has asked for a pause.
-      if (first.retryAfterMs > 0) throw first;
-      // The other version's response would be just as large.
-      if (first.kind === 'too-large') throw first;
-      // The user lacks the permission in both versions, so a login with 4.x would not help.
-      if (first.kind === 'status' && first.status === 403 && !this.#v4.isLoggedIn) throw first;
+      return await tryVersions(current, attempt);
+    } catch (first) {
+      if (other === undefined || !refusesCredentials(first) || first.retryAfterMs > 0) throw first;
+      const switchLogin = (): void => {
+        this.#logins = [other, current];
+        this.#log?.warning(
+          `the ${current.name} does not work for Traffic Ops: ${first.message}; using the ${other.name} instead`,
+        );
+      };
+      const result = await tryVersions(other, attempt).catch((second: unknown) => {
+        if (refusesCredentials(second)) throw bothRefused(first, other, second);
+        // The login may have worked although the request failed, for example on a bad snapshot.
+        if (other.v5.isLoggedIn || other.v4.isLoggedIn) switchLogin();
+        throw second;
+      });
+      switchLogin();
+      return result;
     }
-    try {
-      return await attempt(this.#v4, 4);
-    } catch (error) {
-      throw bothFailed(first, asTrafficOpsError(error));
-    }
+  }
+}
+
+function bothRefused(first: TrafficOpsError, other: Login, second: TrafficOpsError): TrafficOpsError {
+  const { kind, status, remoteAddress } = first;
+  return new TrafficOpsError(kind, `${first.message}; the ${other.name} fails too: ${second.message}`, {
+    ...(status === undefined ? {} : { status }),
+    remoteAddress,
+    retryAfterMs: second.retryAfterMs,
+  });
+}
+
+async function tryVersions<Result>({ v5, v4 }: Login, attempt: Attempt<Result>): Promise<Result> {
+  let first: TrafficOpsError;
+  try {
+    return await attempt(v5, 5);
+  } catch (error) {
+    first = asTrafficOpsError(error);
+    // An aborted request needs no fallback, and a wrong URL is wrong for both versions.
+    if (first.kind === 'aborted' || first.kind === 'config') throw first;
+    // Both versions have the same login.
+    if (first.kind === 'session') throw first;
+    // Traffic Ops has asked for a pause.
+    if (first.retryAfterMs > 0) throw first;
+    // The other version's response would be just as large.
+    if (first.kind === 'too-large') throw first;
+    // The user lacks the permission in both versions, so a login with 4.x would not help.
+    if (first.kind === 'status' && first.status === 403 && !v4.isLoggedIn) throw first;
+  }
+  try {
+    return await attempt(v4, 4);
+  } catch (error) {
+    throw bothFailed(first, asTrafficOpsError(error));
   }
 }
 

@@ -1,23 +1,45 @@
 import { type CacheName, cacheName } from '../ids.ts';
 import { parseDocument } from '../json/document.ts';
-import { FieldError, Fields, type JsonObject, keysOf } from '../json/fields.ts';
+import { FieldError, Fields, isJsonObject, type JsonObject, keysOf } from '../json/fields.ts';
 import { messageOf } from '../log.ts';
-import type { CrConfig, CrConfigStats } from './monitoring.ts';
+import type { CrConfig, CrConfigStats, MonitoringConfig, Snapshot } from './monitoring.ts';
 
 /** The CDN snapshot cannot be used. */
 export class CrConfigError extends Error {
   override readonly name = 'CrConfigError';
 }
 
-/** Drops everything except `stats` and the cache statuses while the document is parsed. */
+/** Drops everything except `stats` and the caches' statuses and HTTPS ports while the document is parsed. */
 function condense([top, ...below]: readonly string[], value: unknown): unknown {
   if (top === undefined || top.toLowerCase() === 'stats') return value;
   if (top.toLowerCase() !== 'contentservers' || below.length > 1) return null;
-  return below.length === 0 ? { status: statusIn(value) } : value;
+  return below.length === 0 ? { status: statusIn(value), httpsPort: httpsPortIn(value) } : value;
 }
 
 const statusIn = (server: unknown): unknown =>
   typeof server === 'object' && server !== null && 'status' in server ? server.status : '';
+
+/** Returns null for the default port, and for a missing or invalid one. */
+function httpsPortIn(server: unknown): number | null {
+  const port = isJsonObject(server) ? server['httpsPort'] : null;
+  return typeof port === 'number' && Number.isInteger(port) && port > 0 && port < 65_536 && port !== 443
+    ? port
+    : null;
+}
+
+/** Returns the monitoring config with the HTTPS ports, which Traffic Ops puts only into the CDN snapshot. */
+export function withHttpsPorts({
+  monitoring,
+  crConfig,
+}: Pick<Snapshot, 'monitoring' | 'crConfig'>): MonitoringConfig {
+  if (crConfig.httpsPorts === undefined) return monitoring;
+  const caches = new Map(monitoring.caches);
+  for (const [name, httpsPort] of crConfig.httpsPorts) {
+    const server = caches.get(name);
+    if (server?.httpsPort === 0) caches.set(name, { ...server, httpsPort });
+  }
+  return { ...monitoring, caches };
+}
 
 /**
  * Decodes the few fields of a CDN snapshot that a monitor needs.
@@ -29,7 +51,16 @@ export function decodeCrConfig(bytes: Buffer): Omit<CrConfig, 'document'> {
     const value = parseDocument(bytes, condense);
     const fields = new Fields(value, 'CRConfig');
     const stats = decodeStats(fields.object('stats'));
-    return { stats, caches: decodeStatuses(fields.dictionary('contentServers')) };
+    const servers = fields.dictionary('contentServers');
+    const ports = keysOf(servers).flatMap((name) => {
+      const port = httpsPortIn(servers[name]);
+      return port === null ? [] : [[cacheName(name), port] as const];
+    });
+    return {
+      stats,
+      caches: decodeStatuses(servers),
+      ...(ports.length > 0 && { httpsPorts: new Map(ports) }),
+    };
   } catch (error) {
     if (error instanceof FieldError) throw new CrConfigError(`invalid CRConfig: ${error.message}`);
     throw new CrConfigError(`invalid CRConfig: not JSON: ${messageOf(error)}`);

@@ -175,7 +175,6 @@ test('the validation rules, in their order and with their messages', () => {
   const rules = {
     trafficServers: 'MonitorConfig.TrafficServer empty (is the monitoring.json an empty object?)',
     cacheGroups: 'MonitorConfig.CacheGroup empty',
-    trafficMonitors: 'MonitorConfig.TrafficMonitor empty',
     deliveryServices: 'MonitorConfig.DeliveryService empty',
     profiles: 'MonitorConfig.Profile empty',
   };

@@ -118,13 +118,12 @@ function decodeParameters(entries: [string, unknown][]): Map<string, ParameterVa
   return parameters;
 }
 
-/** Returns the first broken rule. These are the Go monitor's checks, plus a minimum for the intervals. */
+/** Returns the first broken rule. These are the Go monitor's checks except for D187, plus a minimum for the intervals. */
 function monitoringProblem(config: MonitoringConfig): string | undefined {
   if (config.caches.size === 0) {
     return 'MonitorConfig.TrafficServer empty (is the monitoring.json an empty object?)';
   }
   if (config.cachegroups.size === 0) return 'MonitorConfig.CacheGroup empty';
-  if (config.monitors.size === 0) return 'MonitorConfig.TrafficMonitor empty';
   if (config.deliveryServices.size === 0) return 'MonitorConfig.DeliveryService empty';
   if (config.profiles.size === 0) return 'MonitorConfig.Profile empty';
   return (
@@ -135,6 +134,8 @@ function monitoringProblem(config: MonitoringConfig): string | undefined {
 function intervalProblem(config: MonitoringConfig, key: MonitorParameter): string | undefined {
   const place = `MonitorConfig.Config[${JSON.stringify(key)}]`;
   const interval = config.parameters.get(key);
+  // A CDN that only pods monitor may have no monitor profile either.
+  if (interval === undefined && config.monitors.size === 0) return undefined;
   if (interval === undefined) return `${place} missing: a Traffic Monitor profile needs this parameter`;
   if (typeof interval !== 'number') return `${place} is ${JSON.stringify(interval)}: must be a number`;
   // Fractions are cut off before use, so a value below 1 would become 0.

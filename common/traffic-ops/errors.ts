@@ -12,6 +12,8 @@ export type TrafficOpsErrorKind =
   | 'status'
   /** Traffic Ops rejected the login. */
   | 'login'
+  /** Traffic Ops accepted a login with a client certificate, but not its session. */
+  | 'session'
   /** The status is a success, but the content is invalid. */
   | 'decode'
   /** Traffic Ops answered, but does not have what was requested. */
@@ -49,6 +51,14 @@ export class TrafficOpsError extends Error {
 /** Returns the pause that Traffic Ops has asked for with this error, or 0. */
 export const retryAfterOf = (error: unknown): number =>
   error instanceof TrafficOpsError ? error.retryAfterMs : 0;
+
+/** Returns true if Traffic Ops or its proxy refuses the password, the client certificate or the session. */
+export function refusesCredentials(error: unknown): error is TrafficOpsError {
+  if (!(error instanceof TrafficOpsError)) return false;
+  const { kind, status, message } = error;
+  if (kind === 'network') return message.includes('TLS alert "');
+  return status === 401 || (kind === 'login' && (status === 400 || status === 403));
+}
 
 /** Returns true if Traffic Ops responded, even if the response is unusable. */
 export function hasResponded(error: unknown): boolean {

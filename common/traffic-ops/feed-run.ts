@@ -8,7 +8,14 @@ import { TrafficOpsClient } from './client.ts';
 import { validityProblem } from './client-certificate.ts';
 import { crConfigProblem, dateMsOf } from './cr-config.ts';
 import { DecodeOnce } from './decode-once.ts';
-import { hasResponded, pauseAfter, retryAfterOf, SnapshotRejected, TrafficOpsError } from './errors.ts';
+import {
+  hasResponded,
+  pauseAfter,
+  refusesCredentials,
+  retryAfterOf,
+  SnapshotRejected,
+  TrafficOpsError,
+} from './errors.ts';
 import type { TrafficOpsFeedOptions } from './feed-options.ts';
 import { FeedReport } from './feed-report.ts';
 import { type Accepted, type FeedState, isSameSnapshot, OWN_COPY } from './feed-state.ts';
@@ -41,8 +48,10 @@ export class FeedRun {
   readonly #configuredCdn: CdnName | undefined;
   readonly #monitoring = new DecodeOnce(loadMonitoring);
   readonly #crConfig = new DecodeOnce(loadCrConfig);
-  /** The pause that the last poll requires, because of `Retry-After` or an oversized response. */
+  /** The pause that the last poll requires, because of `Retry-After`, an oversized response or refusals. */
   #pauseMs = 0;
+  /** The polls in a row whose session was refused. Each of them logs in again. */
+  #refusals = 0;
 
   constructor(options: TrafficOpsFeedOptions, state: FeedState, signal: AbortSignal) {
     const clock = options.clock ?? systemClock;
@@ -59,6 +68,7 @@ export class FeedRun {
       now,
       timeoutMs: requestTimeoutMs,
       maxBytes,
+      log: options.log,
     });
     this.#report = new FeedReport(options.log, now);
     this.#wait = new StartupWait(options.timers ?? systemTimers, (ms) => this.#stopWaiting(ms));
@@ -152,6 +162,7 @@ export class FeedRun {
     this.#pauseMs = 0;
     try {
       await this.#fetchAndApply();
+      this.#refusals = 0;
       this.#state.reachable = true;
       this.#state.lastError = null;
       // Traffic Ops extends a session with each request, so an expired certificate fails only the next login.
@@ -161,7 +172,9 @@ export class FeedRun {
       return undefined;
     } catch (error) {
       if (this.#signal.aborted) return undefined;
-      this.#pauseMs = pauseAfter(error);
+      this.#refusals = refusesCredentials(error) && !this.#isSessionExpired(error) ? this.#refusals + 1 : 0;
+      const backoffMs = Math.min(this.#intervalMs * (2 ** this.#refusals - 1), this.#options.retry.maxMs);
+      this.#pauseMs = Math.max(pauseAfter(error), backoffMs);
       this.#state.reachable = hasResponded(error);
       this.#state.lastError = messageOf(error);
       this.#state.recordFailure(error, this.#clock.now());

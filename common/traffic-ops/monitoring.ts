@@ -141,6 +141,8 @@ export interface CrConfig {
   readonly stats: CrConfigStats;
   /** The status of each cache that routers may use, or an empty string if it has none. */
   readonly caches: ReadonlyMap<CacheName, string>;
+  /** The HTTPS ports of caches, other than 443. Absent if there are none. */
+  readonly httpsPorts?: ReadonlyMap<CacheName, number>;
 }
 
 export interface CrConfigStats {

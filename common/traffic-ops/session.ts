@@ -18,7 +18,7 @@ export interface Connection {
   readonly insecure: boolean;
   /** PEM of the authorities to trust, or undefined for the process defaults. */
   readonly ca?: string | undefined;
-  /** Traffic Ops tries it first, and then the user name and password, which may be empty. */
+  /** With it, the user name and password are only a fallback, and may be empty. */
   readonly clientCertificate?: ClientCertificate | undefined;
 }
 
@@ -53,7 +53,7 @@ interface CachedResponse {
 const LOGGED_IN = 'Successfully logged in.';
 const LACKS_PERMISSION = 'the user lacks a permission: add it to the role of this user in Traffic Ops';
 const SESSION_REFUSED =
-  'Traffic Ops accepted the login but not its session: with a client certificate, it needs the fix apache/trafficcontrol#7984, which 8.0.0 lacks; upgrade it, or use only a password';
+  'Traffic Ops accepted the login but not its session: the login with a client certificate is broken in all releases, 8.0.0 to 8.0.2; use a password, or build Traffic Ops with the fix apache/trafficcontrol#7984';
 const RETRY_HIGHEST_VERSION_MS = 60_000;
 
 /** A session with one major version of the Traffic Ops API, with its own cookies. */
@@ -136,7 +136,7 @@ export class TrafficOpsSession {
         continue;
       }
       if (answer.status === 401 && isRepeated && this.#options.connection.clientCertificate !== undefined)
-        throw this.#failed('GET', url, answer, 'status', SESSION_REFUSED);
+        throw this.#failed('GET', url, answer, 'session', SESSION_REFUSED);
       if (answer.status === 304 && known !== undefined) {
         return { document: known.document, remoteAddress: answer.remoteAddress };
       }

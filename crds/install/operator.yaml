@@ -9,7 +9,7 @@ kind: CustomResourceDefinition
 metadata:
   name: trafficmonitorgroups.trafficcontrol.cdn
   annotations:
-    trafficcontrol.cdn/spec-hash: 8c6ab56ea80d0d2d
+    trafficcontrol.cdn/spec-hash: 9ee4638195c423e0
     helm.sh/resource-policy: keep
 spec:
   group: trafficcontrol.cdn
@@ -255,7 +255,7 @@ spec:
                               message: 'must be the name of a Secret: lower-case letters, digits, - and .'
                       description: >-
                         Like secretRef, but with tls.crt and tls.key. The certificate's UID is the Traffic Ops
-                        user. Renewals need no restart.
+                        user. Renewals need no restart. Broken in Traffic Ops 8.0.0 to 8.0.2.
                       required:
                         - name
                     caConfigMapRef:

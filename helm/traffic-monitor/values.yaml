@@ -10,7 +10,7 @@ trafficOps:
   username: ""
   # -- That user's password.
   password: ""
-  # -- Secret with `tls.crt` and `tls.key`, for the login with a client certificate. Replaces the three values above.
+  # -- Secret with `tls.crt` and `tls.key`, instead of the three values above. No release of Traffic Ops supports this.
   clientCertificateSecret: ""
   # -- Skip certificate verification.
   insecure: false

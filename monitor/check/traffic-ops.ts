@@ -4,7 +4,7 @@ import { withoutCredentials } from '../../common/secrets.ts';
 import { CdnFinder } from '../../common/traffic-ops/cdn-finder.ts';
 import { TrafficOpsClient } from '../../common/traffic-ops/client.ts';
 import { crConfigProblem } from '../../common/traffic-ops/cr-config.ts';
-import { TrafficOpsError } from '../../common/traffic-ops/errors.ts';
+import { refusesCredentials, TrafficOpsError } from '../../common/traffic-ops/errors.ts';
 import type { TrafficOpsFeedOptions } from '../../common/traffic-ops/feed-options.ts';
 import { FeedReport } from '../../common/traffic-ops/feed-report.ts';
 import { FeedState } from '../../common/traffic-ops/feed-state.ts';
@@ -78,8 +78,7 @@ async function fetchDocuments(
 function failureOf(error: unknown): Failure {
   if (!(error instanceof TrafficOpsError)) return 'snapshot';
   const { kind, status = 0 } = error;
-  if (status === 401 || status === 403) return 'login';
-  if (kind === 'network' && error.message.includes('TLS alert "')) return 'login';
-  if (kind === 'login') return status === 400 ? 'login' : 'unreachable';
+  if (status === 403 || refusesCredentials(error)) return 'login';
+  if (kind === 'login') return 'unreachable';
   return kind === 'network' || status === 429 || status >= 500 ? 'unreachable' : 'snapshot';
 }

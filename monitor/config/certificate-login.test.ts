@@ -5,7 +5,6 @@ import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { cdnName } from '../../common/ids.ts';
 import { recordingLog } from '../../common/kube/testing/harness.ts';
 import { type ClientPair, makeChain } from '../../common/testing/certificate-chain.ts';
 import { until } from '../../common/testing/waiting.ts';
@@ -93,16 +92,48 @@ test('the login with a client certificate', async (t) => {
     await assert.rejects(logIn({ url: notAsking.url, ...save(good) }), /did not ask .*ClientAuth to 1/);
   });
 
-  await t.test('names the bug of Traffic Ops 8.0.0, whose session does not work', async () => {
-    const buggy = await serve(asking);
-    buggy.failures.set('snapshot', 401);
-    const connection = await read({ url: buggy.url, ...save(good) });
-    const client = new TrafficOpsClient({ connection, userAgent: 'test', timeoutMs: 120_000 });
-    await assert.rejects(
-      client.fetchSnapshot(cdnName(world.cdn), String, t.signal),
-      /but not its session.*upgrade it/,
+  await t.test('gives way to the password with a released Traffic Ops, and warns once', async (t) => {
+    const released = await serve({ ...asking, hasSessionBug: true });
+    const { log } = follow(
+      t,
+      await read({ url: released.url, cdnName: world.cdn, ...save(good), username, password }),
     );
+    await until('snapshots', () => released.counts.snapshot > 2);
+    released.expireSessions();
+    const { snapshot } = released.counts;
+    await until('more snapshots', () => released.counts.snapshot > snapshot + 2);
+    assert.deepEqual([released.certificateLogins.length, released.counts.login], [2, 4]);
+    assert.equal(log.lines.filter((line) => /^warning: .*using the password instead$/.test(line)).length, 1);
   });
+
+  await t.test('stays with the password while other requests fail', async (t) => {
+    const released = await serve({ ...asking, hasSessionBug: true });
+    released.replace({ ...world, servers: [] });
+    released.failures.set('monitoring', 500);
+    follow(t, await read({ url: released.url, cdnName: world.cdn, ...save(good), username, password }));
+    await until('several polls', () => released.counts.monitoring > 6);
+    assert.equal(released.certificateLogins.length, 2);
+  });
+
+  for (const keys of [{}, { username, password: 'wrong' }]) {
+    await t.test(
+      `names the bug of the releases and backs off, with ${keys.password ?? 'no'} password`,
+      async (t) => {
+        const released = await serve({ ...asking, hasSessionBug: true });
+        const { log, sleepsMs } = follow(
+          t,
+          await read({ url: released.url, cdnName: world.cdn, ...save(good), ...keys }),
+        );
+        await until('five polls', () => sleepsMs.length >= 5);
+        assert.deepEqual(
+          sleepsMs.slice(0, 5).map((ms) => Math.round(ms / 1000)),
+          [5, 15, 34, 60, 60],
+        );
+        assert.match(log.lines.join(), /broken in all releases, 8.0.0 to 8.0.2; use a password/);
+        assert.equal(log.lines.join().includes('the password fails too'), 'password' in keys);
+      },
+    );
+  }
 
   await t.test('is suggested if the server requires it', async () => {
     const server = createServer({ ...chain.server, requestCert: true }).listen(0, '127.0.0.1');
@@ -176,11 +207,16 @@ function follow(t: TestContext, initial: OpsSettings) {
   const log = recordingLog();
   const monitor = parseMonitorSettings('{"short_hostname_override": "tm-01"}', 'traffic_monitor.cfg');
   let ops = initial;
+  const sleepsMs: number[] = [];
+  const sleep = (ms: number, signal: AbortSignal) => {
+    sleepsMs.push(ms);
+    return systemClock.sleep(20, signal);
+  };
   const options = () => ({
     ...buildFeedOptions({ monitor, ops }, { userAgent: 'test', log, onSnapshot: () => {} }),
     backupFiles: undefined,
     requestTimeoutMs: 120_000,
-    clock: { now: Date.now, sleep: (_ms: number, signal: AbortSignal) => systemClock.sleep(20, signal) },
+    clock: { now: Date.now, sleep },
   });
   const feed = new TrafficOpsFeed(options());
   const onChange = (changed: OpsSettings): void => {
@@ -194,5 +230,5 @@ function follow(t: TestContext, initial: OpsSettings) {
     files.stop();
     return feed.stop();
   });
-  return { log, inUse: () => ops };
+  return { log, sleepsMs, inUse: () => ops };
 }

@@ -30,7 +30,7 @@ export const OPS_KEYS = {
     isNew: true,
   }),
   clientCertFile: pemPath(
-    '[Client certificate](traffic-ops.md#client-certificate) for the login, with any intermediate ones. Replaces `username` and `password`.',
+    '[Client certificate](traffic-ops.md#client-certificate) for the login, with any intermediate ones. `username` and `password` are then only a fallback.',
   ),
   clientKeyFile: pemPath('Its unencrypted key. Empty means that the key is in `clientCertFile`.'),
   insecure: boolean(false, {

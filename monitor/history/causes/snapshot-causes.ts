@@ -1,5 +1,5 @@
 import { isJsonObject } from '../../../common/json/fields.ts';
-import { dateMsOf } from '../../../common/traffic-ops/cr-config.ts';
+import { dateMsOf, withHttpsPorts } from '../../../common/traffic-ops/cr-config.ts';
 import type { FeedEvent, RejectedSnapshot } from '../../../common/traffic-ops/feed-setbacks.ts';
 import type { MonitoringConfig, Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import type { ChangeKind, NewChange } from '../change-log.ts';
@@ -128,7 +128,7 @@ export class SnapshotCauses {
   }
 
   #logOwn(before: Documents, after: Snapshot, timeMs: number, notes: readonly string[]): void {
-    const changes = describeChanges(before.monitoring, after.monitoring);
+    const changes = describeChanges(withHttpsPorts(before), withHttpsPorts(after));
     const [dateMs, held, released] = [dateOf(after) ?? 0, this.#held, this.#released];
     this.#released = null;
     const isSameDate = dateOf(before) === dateMs;

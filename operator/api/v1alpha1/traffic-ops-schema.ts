@@ -35,7 +35,7 @@ export const trafficOpsSchema = fields(
         { name: objectName('Secret') },
         {
           description:
-            "Like secretRef, but with tls.crt and tls.key. The certificate's UID is the Traffic Ops user. Renewals need no restart.",
+            "Like secretRef, but with tls.crt and tls.key. The certificate's UID is the Traffic Ops user. Renewals need no restart. Broken in Traffic Ops 8.0.0 to 8.0.2.",
         },
       ),
     ),
