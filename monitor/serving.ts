@@ -80,6 +80,8 @@ export class Serving {
   async listen(settings: Settings, pages: StaticPages): Promise<void> {
     await this.#listeners.apply(settings);
     this.#pages = pages;
+    const { expiryWarning } = this.#listeners;
+    if (expiryWarning !== null) this.#options.logs.for('serve').warning(expiryWarning);
   }
 
   /** Opens the port for other sites. */

@@ -129,6 +129,7 @@ export class TrafficMonitor {
     const key = keyNeedingRestart(this.#settings, settings);
     if (key !== null) throw new Error(`${key} cannot be changed while the monitor runs; restart it`);
     checkReplacement(this.#settings.ops.clientCertificate, settings.ops.clientCertificate, Date.now());
+    if (settings.monitor.site !== null) await this.#siteFiles?.checkReload(settings.monitor.site);
     this.#logs.reopen(settings.monitor.logs, settings.monitor.logFormat);
     await this.#serving.listen(settings, await this.#pages(settings));
     this.#settings = settings;

@@ -67,8 +67,10 @@ it('every monitor explains a cache, also one that another member or group polls'
     JSON.parse((await far.folder.get(`/api/caches${query}`)).text).rows.map(([name]: [string]) => name);
   assert.deepEqual(await names(`?name=${full.name}&cachegroup=${full.cachegroup}`), [full.name]);
   assert.equal((await names('')).length, cdn.world.caches.length);
-  const refused = await far.folder.get('/api/caches?colour=red');
-  assert.match(`${refused.status} ${refused.text}`, /^400 unknown parameter "colour"/);
+  for (const filter of ['', `name=${full.name}`]) {
+    const { rows, ignoredParameters } = JSON.parse((await far.folder.get(`/api/caches?t=1&${filter}`)).text);
+    assert.deepEqual([rows.length, ignoredParameters], [filter ? 1 : cdn.world.caches.length, ['t']]);
+  }
   for (const route of ['cache-statuses', 'overview', 'incidents'])
     assert.equal(await far.folder.statusOf(`/api/${route}?colour=red`), 200, route);
 });

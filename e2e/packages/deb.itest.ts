@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { makeChain } from '../../common/testing/certificate-chain.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { buildDeb } from '../../packages/deb.ts';
 import { withStagedFiles } from '../../packages/staged-files.ts';
@@ -84,6 +85,23 @@ describe('the .deb on a server without a monitor', { skip: whyNoMachine() ?? fal
     fs.writeFileSync(server.file(settingsFile), settingsWith({}));
     await server.systemctl('reload', service);
     assert.ok(fs.existsSync(server.file(log)));
+    fs.writeFileSync(server.file(opsFile), opsCfg);
+  });
+
+  test('reloads with an expired certificate, and warns', async (t) => {
+    const pair = makeChain(t, 'IP:127.0.0.1')?.client({ days: -1 });
+    if (pair === undefined) return;
+    const ops = {
+      ...JSON.parse(opsCfg),
+      url: 'https://127.0.0.1:9',
+      clientCertFile: `${home}/conf/client.pem`,
+    };
+    fs.writeFileSync(server.file(ops.clientCertFile), pair.cert + pair.key);
+    fs.writeFileSync(server.file(opsFile), JSON.stringify(ops));
+    await server.systemctl('reload', service);
+    await until('the warning', async () =>
+      /warning: "clientCertFile" .*expired on/.test(await server.run('journalctl', `--unit=${service}`)),
+    );
     fs.writeFileSync(server.file(opsFile), opsCfg);
   });
 

@@ -78,7 +78,7 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
     ...['PeerStates', 'DistributedPeerStates'].flatMap((name) =>
       filtered(`/publish/${name}`, `peers=tm-02,${site}&stats=edge&wildcard=1&type=edge&hc=1`, 'tm-02'),
     ),
-    ...[`/api/caches?state=down&cachegroup=${site}&name=${cache}&_=1`, '/api/caches?state=wrong'],
+    ...[`/api/caches?state=down&cachegroup=${site}&name=${cache}&_=1&t=1`, '/api/caches?state=wrong'],
     ...[...caches, 'none'].flatMap((name) => [
       ...[`/api/cache?name=${name}`, `/api/cache-history?cache=${name}`],
       `/api/cache-polls?cache=${name}&hops=1`,

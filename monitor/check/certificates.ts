@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { messageOf } from '../../common/log.ts';
 import { certificatesIn } from '../../common/pem.ts';
+import type { CheckArguments } from '../config/arguments.ts';
 import { readClientCertificate } from '../config/credential-files.ts';
 import type { MonitorSettings, OpsSettings, SiteSettings } from '../config/settings.ts';
 import { readText } from '../config/text-file.ts';
@@ -14,21 +15,25 @@ import type { Report } from './report.ts';
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 /** Checks the certificates that `traffic_ops.cfg` names. */
-export async function checkOpsCertificates(ops: OpsSettings, report: Report): Promise<void> {
+export async function checkOpsCertificates(
+  ops: OpsSettings,
+  args: CheckArguments,
+  report: Report,
+): Promise<void> {
   const { httpsListener, certFile, keyFile, credentialsDir, ca } = ops;
   if (httpsListener === '' && certFile + keyFile !== '')
     report.note('"certFile" and "keyFile" are not used, because "httpsListener" is empty');
   if (httpsListener !== '' && certFile !== '' && keyFile !== '') {
     try {
       const { cert } = await readCertificate(certFile, keyFile);
-      checkChain(`"certFile" ${certFile}`, cert.toString(), report);
+      checkChain(`"certFile" ${certFile}`, cert.toString(), args, report);
     } catch (error) {
       report.fail('files', messageOf(error));
     }
   }
   // A pair that cannot be used has been reported with the settings.
   const client = await readClientCertificate(ops, null).catch(() => undefined);
-  if (client !== undefined) checkChain(`"clientCertFile" ${ops.clientCertFile}`, client.cert, report);
+  if (client !== undefined) checkChain(`"clientCertFile" ${ops.clientCertFile}`, client.cert, args, report);
   if (ca === undefined) return;
   const caFile = path.join(credentialsDir, 'ca.crt');
   try {
@@ -43,11 +48,11 @@ export async function checkOpsCertificates(ops: OpsSettings, report: Report): Pr
 /** Checks the certificates that `traffic_monitor.cfg` names. */
 export async function checkMonitorCertificates(
   { cachePollingCaFile: caFile, site }: MonitorSettings,
-  config: string,
+  args: CheckArguments,
   report: Report,
 ): Promise<void> {
   if (site !== null && ![site.certFile, site.keyFile, site.caFile].includes(''))
-    await checkSite(site, report);
+    await checkSite(site, args, report);
   if (caFile === null) return;
   try {
     checkAuthorities(`"cache_polling_ca_file" ${caFile}`, await readText(caFile), report);
@@ -55,19 +60,25 @@ export async function checkMonitorCertificates(
     // A start fails with the same text, so the report has it only once.
     report.fail(
       'files',
-      `${config}: "cache_polling_ca_file": "${caFile}" cannot be used: ${messageOf(error)}`,
+      `${args.config}: "cache_polling_ca_file": "${caFile}" cannot be used: ${messageOf(error)}`,
     );
   }
 }
 
-async function checkSite(site: SiteSettings, report: Report): Promise<void> {
+async function checkSite(site: SiteSettings, args: CheckArguments, report: Report): Promise<void> {
   const files = new CertificateFiles({ settings: () => site, log: report.log, onChange: () => {} });
   const name = `"site_cert_file" ${site.certFile}`;
   try {
     await files.start();
     const { expires, problem } = files.current.status(Date.now());
     if (problem === null) reportExpiry(name, new Date(expires), report);
-    else report.fail('files', `${name}: ${problem}; other sites refuse it; replace it`);
+    else
+      reportProblem(
+        `${name}: ${problem}; other sites refuse it; replace it`,
+        new Date(expires),
+        args,
+        report,
+      );
   } catch (error) {
     report.fail('files', messageOf(error));
   } finally {
@@ -76,12 +87,12 @@ async function checkSite(site: SiteSettings, report: Report): Promise<void> {
 }
 
 /** Clients may find another path than the one through an outdated CA, so only the first certificate can fail. */
-function checkChain(name: string, pem: string, report: Report): void {
+function checkChain(name: string, pem: string, args: CheckArguments, report: Report): void {
   const [own, ...issuers] = certificatesIn(pem);
   if (own === undefined) return;
   const problem = datesProblem(own);
   if (problem === null) reportExpiry(name, own.validToDate, report);
-  else report.fail('files', `${name} ${problem}; replace it`);
+  else reportProblem(`${name} ${problem}; replace it`, own.validToDate, args, report);
   warnOfAuthorities(name, issuers, report);
 }
 
@@ -100,6 +111,11 @@ function warnOfAuthorities(name: string, authorities: readonly X509Certificate[]
     const problem = datesProblem(one) ?? (isSoon(end) ? `expires on ${timeText(end)}` : null);
     if (problem !== null) report.warn(`${name}: the CA ${oneLine(one.subject)} ${problem}; replace it`);
   }
+}
+
+function reportProblem(message: string, end: Date, { isForReload }: CheckArguments, report: Report): void {
+  if (isForReload && end.getTime() < Date.now()) report.warn(message);
+  else report.fail('files', message);
 }
 
 function reportExpiry(name: string, end: Date, report: Report): void {

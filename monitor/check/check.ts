@@ -71,11 +71,11 @@ async function checkFiles(
   const { monitor, ops } = settings;
   if (ops !== null) {
     await checkCredentialsDir(ops, report);
-    await checkOpsCertificates(ops, report);
+    await checkOpsCertificates(ops, args, report);
     checkListeners(ops, monitor?.site ?? null, report);
   }
   if (monitor !== null) {
-    await checkMonitorCertificates(monitor, args.config, report);
+    await checkMonitorCertificates(monitor, args, report);
     await checkMonitorLocations(monitor, report);
   }
   return settings;

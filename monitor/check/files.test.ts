@@ -107,6 +107,10 @@ describe('the check of certificates', { skip: !hasOpenssl() && 'openssl is missi
     assertFindings(await checkWith(good), 0, []);
     assertFindings(await checkWith(soon), 0, [/"certFile" .*expires on/, /"site_cert_file" .*expires on/]);
     assertFindings(await checkWith(expired), 2, [/"certFile" .*expired on/, /"site_cert_file" .*expired on/]);
+    assertFindings(await check(folder, ['--files-only', '--for-reload']), 0, [
+      /^warning: "certFile" .*expired on/,
+      /^warning: "site_cert_file" .*expired on/,
+    ]);
     assertFindings(await checkWith({ ...good, site_key_file: soon.site_key_file }), 2, [
       /HTTPS cannot be served .*mismatch/,
       /site_key_file is not the key of site_cert_file/,

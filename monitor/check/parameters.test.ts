@@ -1,8 +1,8 @@
-import { planHealth } from '../pipeline/cache-plan.ts';
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { CACHE_PARAMETERS, MONITOR_PARAMETERS } from '../../common/traffic-ops/parameters.ts';
 import { parseThreshold } from '../../common/traffic-ops/thresholds.ts';
+import { planHealth } from '../pipeline/cache-plan.ts';
 import {
   type ConfigParts,
   cacheServer,
@@ -15,7 +15,10 @@ import { parameterWarnings } from './parameters.ts';
 import { Report } from './report.ts';
 
 const warningsOf = (parts: ConfigParts): string =>
-  [...parameterWarnings(monitoringConfig(parts)), ...planHealth(snapshotOf(parts), { cachePollingProtocol: 'both', statPolling: true }).warnings].join('\n');
+  [
+    ...parameterWarnings(monitoringConfig(parts)),
+    ...planHealth(snapshotOf(parts), { cachePollingProtocol: 'both', statPolling: true }).warnings,
+  ].join('\n');
 const ofNames = (...parameterNames: string[]): string =>
   warningsOf({ profiles: [profile({ parameterNames })] });
 

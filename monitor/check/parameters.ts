@@ -45,17 +45,16 @@ export function parameterWarnings(monitoring: MonitoringConfig): readonly string
       ? `${name} is ${value}, which has no effect; write the word false`
       : nameProblem(name, MONITORS, CACHES);
   });
-  const ofCaches = [...monitoring.profiles.values()].flatMap(
-    ({ name, parameterNames = [], thresholds }) =>
-      [
-        ...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)),
-        ...thresholds.map(thresholdProblem),
-        !parameterNames.includes('health.service.url') && parameterNames.includes('health.service.host')
-          ? 'health.service.host has no effect without health.service.url'
-          : null,
-      ]
-        .filter((problem) => problem !== null)
-        .map((problem) => `profile "${name}": ${problem}`),
+  const ofCaches = [...monitoring.profiles.values()].flatMap(({ name, parameterNames = [], thresholds }) =>
+    [
+      ...parameterNames.map((one) => nameProblem(one, CACHES, MONITORS)),
+      ...thresholds.map(thresholdProblem),
+      !parameterNames.includes('health.service.url') && parameterNames.includes('health.service.host')
+        ? 'health.service.host has no effect without health.service.url'
+        : null,
+    ]
+      .filter((problem) => problem !== null)
+      .map((problem) => `profile "${name}": ${problem}`),
   );
   return [
     ...ofMonitors.filter((problem) => problem !== null).map((problem) => `the monitors' profile: ${problem}`),

@@ -13,6 +13,8 @@ export interface CheckArguments extends Arguments {
   readonly depth: 'files' | 'snapshot' | 'caches';
   /** Prints a line for each cache, however many there are. */
   readonly showsAll: boolean;
+  /** Makes an expired certificate a warning. The running monitor refuses it unless it already uses it. */
+  readonly isForReload?: true;
 }
 
 const usageOf = (command: string): string => `usage: ${command} --opsCfg FILE --config FILE`;
@@ -29,6 +31,7 @@ Polls the caches of a CDN and serves their availability to Traffic Router, as Ap
   --config FILE   traffic_monitor.cfg: logs, intervals, limits; {} is enough
   --check         check the files, log in to Traffic Ops, read the snapshot and exit; safe beside a running monitor
   --files-only    with --check: check only the files, without using the network
+  --for-reload    with --files-only: only warn of expired certificates, which need not stop a reload
   --poll          with --check: also poll the caches, and print which would be down and why
   --all           with --poll: print a line for each such cache, instead of grouping them by reason
   --help, -h      show this text
@@ -71,7 +74,8 @@ export function parseArguments(argv: readonly string[]): Arguments {
 }
 
 /** Returns the name of a flag of the check, with one dash or two, or undefined for any other argument. */
-const checkFlag = (arg: string): string | undefined => /^--?(check|files-only|poll|all)$/.exec(arg)?.[1];
+const checkFlag = (arg: string): string | undefined =>
+  /^--?(check|files-only|for-reload|poll|all)$/.exec(arg)?.[1];
 
 /** Returns true if there is any flag of the check, so that `--poll` alone never starts a monitor. */
 export const asksForCheck = (argv: readonly string[]): boolean =>
@@ -81,11 +85,18 @@ export const asksForCheck = (argv: readonly string[]): boolean =>
 export function parseCheckArguments(argv: readonly string[]): CheckArguments {
   const flags = new Set(argv.map(checkFlag));
   if (flags.has('all') && !flags.has('poll')) throw new Error('--all needs --check --poll');
+  if (flags.has('for-reload') && !flags.has('files-only'))
+    throw new Error('--for-reload needs --check --files-only');
   if (!flags.has('check')) throw new Error('--poll and --files-only need --check');
   if (flags.has('poll') && flags.has('files-only')) throw new Error('use either --poll or --files-only');
   const files = parseArguments(argv.filter((arg) => checkFlag(arg) === undefined));
   const depth = flags.has('poll') ? 'caches' : flags.has('files-only') ? 'files' : 'snapshot';
-  return { ...files, depth, showsAll: flags.has('all') };
+  return {
+    ...files,
+    depth,
+    showsAll: flags.has('all'),
+    ...(flags.has('for-reload') && { isForReload: true }),
+  };
 }
 
 function fileAfter(name: string, arg: string | undefined): string {

@@ -74,3 +74,20 @@ it('an available cache that is down over one of its families is counted in a met
   states.record({ ...at, outcome: { kind: 'error', reason: 'no route' } });
   assert.deepEqual(counted(), []);
 });
+
+it('a cache without a monitored interface counts with its fastest one', () => {
+  const interfaces = [networkInterface(['192.0.2.1'], { monitor: false })];
+  const { states, readState } = monitorOf([cacheServer(cache, { interfaces })]);
+  recordGood(states, cache, 0);
+  assert.equal([...metricValues(readState()).tm_cachegroup_bandwidth_capacity_kbps][0]?.value, 10_000_000);
+  for (const [statPolling, added] of [
+    [false, ''],
+    [true, ''],
+    [true, ',0'],
+  ] as const) {
+    const traffic = new CacheTraffic();
+    traffic.receive(cache, readReportLine(`["edge-1","tm-2",0,true,0,10000000,{}${added}]`, 0, 0));
+    const served = { states, statistics: { traffic }, settings: () => settings({}, { statPolling }) };
+    assert.equal(sharedValues(served as unknown as Served).capacityKbps(), 10_000_000);
+  }
+});

@@ -9,25 +9,33 @@ export type SharedValues = ReturnType<typeof sharedValues>;
 
 /**
  * On Go's routes, the capacity of a cache is the speed of its fastest interface. Everywhere else it is that of
- * the monitored interfaces, which are also the ones whose traffic is counted.
+ * the monitored interfaces, which are also the ones whose traffic is counted. Totals use the fastest one for a
+ * cache that has none.
  */
 export function sharedValues({ states, combined, statistics, settings }: Served) {
   const hasStatPolling = (): boolean => settings().monitor.statPolling;
   const { traffic } = statistics;
+  // Version 0.1.0 already reports the fastest interface as `monitoredKbps`.
+  const unreportedKbps = ({ monitored: { name } }: CacheState): number =>
+    traffic.of(name).monitoredKbps > 0 ? 0 : traffic.capacityKbps(name);
   return {
     isAvailable: ({ monitored }: CacheState): boolean => combined.get(monitored.name)?.isAvailable ?? false,
     bandwidthKbps: (): string =>
       hasStatPolling() ? traffic.totalKbps.toFixed(6) : bandwidthKbps(states.sorted),
     capacityKbps: (): number =>
-      hasStatPolling() ? traffic.totalMonitoredKbps : sum(states.sorted, ownCapacityKbps),
+      hasStatPolling()
+        ? traffic.totalMonitoredKbps + sum(states.sorted.filter(isUnmonitored), unreportedKbps)
+        : sum(states.sorted, ownCapacityKbps),
     goCapacityKbps: (): string =>
       hasStatPolling() ? String(int64(traffic.totalCapacityKbps)) : capacityKbps(states.sorted),
   };
 }
 
-/** Returns the speed of the monitored interfaces in the last successful health poll, or 0 if it is unknown. */
-export const ownCapacityKbps = ({ polls: { health } }: CacheState): number =>
-  monitoredCapacityKbps(health.vitals);
+const isUnmonitored = ({ monitored }: CacheState): boolean => monitored.monitoredInterfaces.length === 0;
+
+/** Returns a cache's part of a total capacity, from the last successful poll, or 0 if it is unknown. */
+export const ownCapacityKbps = (state: CacheState): number =>
+  isUnmonitored(state) ? state.polls.capacityKbps : monitoredCapacityKbps(state.polls.health.vitals);
 
 /** Returns the outgoing traffic that other monitors report for a cache, or null if they report none. */
 export function reportedKbps({ statistics }: Served, { monitored }: CacheState): number | null {

@@ -62,6 +62,18 @@ export class CertificateFiles {
     }
   }
 
+  /** Checks the files of a reload. @throws Error if they have expired, unless they are already in use */
+  async checkReload(settings: SiteSettings): Promise<void> {
+    const wanted = new CertificateFiles({ ...this.#options, settings: () => settings });
+    // `check` reports unreadable files, and keeps the last good ones.
+    if (!(await wanted.#read().catch(() => false))) return;
+    const { expires, problem } = wanted.current.status(Date.now());
+    if (Date.parse(expires) >= Date.now()) return;
+    const message = `site_cert_file "${settings.certFile}": ${problem}; other sites refuse it; replace it`;
+    if (wanted.#texts !== this.#texts) throw new Error(message);
+    this.#options.log.warning(message);
+  }
+
   async #read(): Promise<boolean> {
     const { certFile, keyFile, caFile } = this.#options.settings();
     try {

@@ -11,13 +11,13 @@ import type { RequestCounters } from './request-counters.ts';
 import type { StaticPages } from './static-pages.ts';
 import {
   cleanPath,
+  ignoredParameters,
   parseQuery,
   parseTarget,
   pathOf,
   type Query,
   queryOf,
   routedPath,
-  unknownParameter,
 } from './url.ts';
 
 /**
@@ -29,7 +29,7 @@ export interface Route {
   readonly isUngated?: true;
   /** Routers and verdicts depend on it, so its requests never wait behind others. It never streams. */
   readonly isUrgent?: true;
-  /** If set, any other query parameter gets 400. */
+  /** If set, the request lists all other query parameters in `ignored`. */
   readonly parameters?: readonly string[];
   answer(request: RouteRequest): Reply | Promise<Reply>;
 }
@@ -38,6 +38,7 @@ export interface RouteRequest {
   readonly query: Query;
   /** The path segment after the route, percent-encoded. */
   readonly argument: string;
+  readonly ignored?: readonly string[];
 }
 
 export interface DataOptions {
@@ -239,10 +240,10 @@ function gateClosedReasonFor(url: string, { gateClosedReason }: DataOptions): st
 function replyOf(route: Route, url: string, options: DataOptions): Reply | Promise<Reply> {
   const fail = (error: unknown): Reply => internalError(error, errorLogger(url, options));
   try {
-    const problem = route.parameters ? unknownParameter(route.path, queryOf(url), route.parameters) : null;
-    if (problem !== null) return textError(400, problem);
+    const ignored = route.parameters ? ignoredParameters(queryOf(url), route.parameters) : [];
+    if (typeof ignored === 'string') return textError(400, ignored);
     const [, argument = ''] = pathOf(url).slice(route.path.length).split('/');
-    const reply = route.answer({ query: parseQuery(queryOf(url)), argument });
+    const reply = route.answer({ query: parseQuery(queryOf(url)), argument, ignored });
     return reply instanceof Promise ? reply.catch(fail) : reply;
   } catch (error) {
     return fail(error);

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
@@ -50,6 +51,9 @@ export class Listeners {
     const { ops } = settings;
     const before = { plain: this.#plain, secure: this.#secure };
     const certificate = ops.httpsListener === '' ? null : await readCertificate(ops.certFile, ops.keyFile);
+    const expiry = expiryProblem(certificate);
+    const isInUse = certificate !== null && this.#certificate?.cert.equals(certificate.cert) === true;
+    if (expiry !== null && before.plain !== null && !isInUse) throw new Error(expiry);
     const secure = certificate === null ? null : await this.#openSecure(ops.httpsListener, certificate);
     try {
       this.#plain = await this.#openPlain(ops.httpListener);
@@ -93,6 +97,11 @@ export class Listeners {
     this.#plain = null;
     this.#secure = null;
     await closeWithin(open, graceMs);
+  }
+
+  /** A warning if the certificate in use has expired, otherwise null. That stops neither a start nor a reload. */
+  get expiryWarning(): string | null {
+    return expiryProblem(this.#certificate);
   }
 
   /** The open ports, HTTP first. */
@@ -151,6 +160,13 @@ export async function readCertificate(certFile: string, keyFile: string): Promis
       `HTTPS cannot be served with certFile "${certFile}" and keyFile "${keyFile}": ${messageOf(error)}; ${advice}`,
     );
   }
+}
+
+function expiryProblem(certificate: Certificate | null): string | null {
+  if (certificate === null) return null;
+  const end = new X509Certificate(certificate.cert).validToDate;
+  if (end.getTime() >= Date.now()) return null;
+  return `certFile "${certificate.certFile}" expired on ${end.toISOString()}, so HTTPS clients refuse it; replace it`;
 }
 
 const isSameCertificate = (a: Certificate, b: Certificate): boolean =>

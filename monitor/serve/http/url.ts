@@ -78,22 +78,15 @@ export function queryProblem(query: Query, allowed: readonly string[], maxParame
 /** jQuery adds this parameter to get past caches. */
 const CACHE_BUSTER = '_';
 
-/**
- * Returns an error message if a query has a parameter that is not `known`, or a pair that `parseQuery` would
- * drop, and otherwise null.
- */
-export function unknownParameter(route: string, text: string, known: readonly string[]): string | null {
+/** Returns the parameters that are not `known`, and the pairs that `parseQuery` drops, or an error message. */
+export function ignoredParameters(text: string, known: readonly string[]): readonly string[] | string {
   const pairs = text.split('&', MAX_PAIRS + 1);
   if (pairs.length > MAX_PAIRS)
-    return `${route} takes at most ${MAX_PAIRS} parameters; use comma-separated lists`;
-  for (const pair of pairs.filter(Boolean)) {
-    const [key] = parseQuery(pair).keys();
-    if (key === undefined)
-      return `cannot read ${quoted(pair)}; separate parameters with "&", and escape "%" and ";"`;
-    if (key !== CACHE_BUSTER && !known.includes(key))
-      return `unknown parameter ${quoted(key)}; ${route} takes ${known.join(', ')}`;
-  }
-  return null;
+    return `this route takes at most ${MAX_PAIRS} parameters; use comma-separated lists`;
+  const names = pairs.filter(Boolean).map((pair) => [...parseQuery(pair).keys()][0] ?? pair);
+  return [...new Set(names)]
+    .filter((name) => name !== CACHE_BUSTER && !known.includes(name))
+    .map((name) => name.slice(0, 100));
 }
 
 /** Quotes the start of a client's text for an error message. */

@@ -4,7 +4,7 @@ import { cachegroupName } from '../../../common/ids.ts';
 import { ownValues } from '../../distributed/values/cache-values.ts';
 import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
 import { isStreamed } from '../http/reply.ts';
-import { parseQuery, unknownParameter } from '../http/url.ts';
+import { ignoredParameters, parseQuery } from '../http/url.ts';
 import { NO_MARKS } from '../protection-marks.ts';
 import { CACHE_FILTERS, hasFilter } from './cache-filter.ts';
 import { type CacheTableSource, cacheTable, filteredCacheTable } from './caches.ts';
@@ -68,17 +68,18 @@ describe('the filters of /api/caches', () => {
     ]);
   });
 
-  for (const [query, problem] of [
-    ['state=down&&name=a&_=123', null],
-    ['status=down', /^unknown parameter "status"; \/api\/caches takes state, cachegroup, name$/],
-    ['State=down', /"State"/],
-    ['%1b[2J', /^unknown parameter "\\u001b\[2J"/],
-    ['state=down;name=a', /^cannot read "state=down;name=a"/],
-    ['name=100%', /^cannot read "name=100%"/],
-    ['name=a&'.repeat(1001), /at most 1000 parameters/],
+  for (const [query, ignored] of [
+    ['state=down&&name=a&_=123', []],
+    ['t=1&t=2&1700000000', ['t', '1700000000']],
+    ['State=down', ['State']],
+    ['state=down;name=a', ['state=down;name=a']],
+    ['name=100%', ['name=100%']],
   ] as const) {
-    it(`${query.slice(0, 30)} is ${problem === null ? 'accepted' : 'refused'}`, () => {
-      assert.match(unknownParameter('/api/caches', query, CACHE_FILTERS) ?? '', problem ?? /^$/);
-    });
+    it(`${query} ignores [${ignored}]`, () =>
+      assert.deepEqual(ignoredParameters(query, CACHE_FILTERS), ignored));
   }
+
+  it('too many parameters are refused', () => {
+    assert.match(String(ignoredParameters('name=a&'.repeat(1001), CACHE_FILTERS)), /at most 1000 parameters/);
+  });
 });

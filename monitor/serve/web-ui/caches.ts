@@ -21,6 +21,7 @@ import {
   soleInterfaceKbps,
 } from '../cache-statuses.ts';
 import { upFromOf } from '../distributed/lost-paths.ts';
+import { type ResponseBody, responseBody } from '../http/cached-response.ts';
 import { arrayParts, coalesced } from '../http/pieces.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
@@ -107,11 +108,25 @@ export function cacheTable(source: CacheTableSource): string {
   });
 }
 
+const tableEnd = (ignored: readonly string[]): string =>
+  ignored.length === 0 ? '}' : `,"ignoredParameters":${JSON.stringify(ignored)}}`;
+
+/** Serves the shared result of `cacheTable`. A parameter that bypasses HTTP caches does not rebuild it. */
+export async function wholeCacheTable(table: ResponseBody, ignored: readonly string[]): Promise<Reply> {
+  if (ignored.length === 0) return json(table);
+  const start = (await table.plain()).subarray(0, -1);
+  return json(responseBody(Buffer.concat([start, Buffer.from(tableEnd(ignored))]), table.etag));
+}
+
 /**
  * Serves `/api/caches` with a query. The rows are those of the whole table, so `cachegroups` stays complete. The
  * response is streamed and never cached, because clients choose the queries.
  */
-export function filteredCacheTable(query: Query, source: CacheTableSource): Reply {
+export function filteredCacheTable(
+  query: Query,
+  source: CacheTableSource,
+  ignored: readonly string[] = [],
+): Reply {
   const passes = cacheFilter(query, (state) => tableState(state, source.isAvailable(state)));
   if (typeof passes === 'string') return textError(400, passes);
   const disputed: string[] = [];
@@ -126,7 +141,7 @@ export function filteredCacheTable(query: Query, source: CacheTableSource): Repl
     const cachegroups = cachegroupIndexes(source.caches);
     yield `{"fields":${JSON.stringify(cacheTableFields)},"cachegroups":${JSON.stringify([...cachegroups.keys()])},"rows":`;
     yield* arrayParts(selected(), (state) => rowOf(state, source, cachegroups));
-    yield `,"disputed":${JSON.stringify(disputed)}}`;
+    yield `,"disputed":${JSON.stringify(disputed)}${tableEnd(ignored)}`;
   }
   return json({ pieces: coalesced(parts()) });
 }

@@ -20,6 +20,7 @@ import {
   cacheIndexParts,
   cacheTable,
   filteredCacheTable,
+  wholeCacheTable,
 } from './caches.ts';
 import { serviceTableParts } from './delivery-services.ts';
 import { historyRoutes } from './history-routes.ts';
@@ -130,8 +131,10 @@ export function webUiRoutes(served: Served, values: SharedValues): readonly Rout
     // Too short to be worth compressing.
     open('/api/overview', () => ({ ...json(overview(sharedCounts())), isPlain: true })),
     {
-      ...open('/api/caches', ({ query }) =>
-        hasFilter(query) ? filteredCacheTable(query, tableSource()) : json(caches.current()),
+      ...open('/api/caches', ({ query, ignored = [] }) =>
+        hasFilter(query)
+          ? filteredCacheTable(query, tableSource(), ignored)
+          : wholeCacheTable(caches.current(), ignored),
       ),
       parameters: CACHE_FILTERS,
     },

@@ -73,15 +73,18 @@ const columns: Readonly<Record<(typeof cacheTableFields)[number], Schema>> = {
   ),
 };
 
-const cacheTable = object({
-  fields: list(
-    string(),
-    'The names of the columns. Columns keep their positions, and new ones are appended.',
-  ),
-  cachegroups: list(string()),
-  rows: list(named('CacheRow', row(columns)), 'One per cache, sorted by name.'),
-  disputed: list(string(), 'The caches on which monitors or groups disagree.'),
-});
+const cacheTable = object(
+  {
+    fields: list(
+      string(),
+      'The names of the columns. Columns keep their positions, and new ones are appended.',
+    ),
+    cachegroups: list(string()),
+    rows: list(named('CacheRow', row(columns)), 'One per cache, sorted by name.'),
+    disputed: list(string(), 'The caches on which monitors or groups disagree.'),
+  },
+  { ignoredParameters: list(string(), 'The unknown or unreadable query parameters, if there are any.') },
+);
 
 const cacheIndex = object({
   caches: list(
@@ -215,7 +218,7 @@ export const cacheRoutes: readonly RouteDescription[] = [
     ],
     body: json(named('CacheTable', cacheTable)),
     hasEtag: true,
-    errors: { 400: textError('A parameter or a state is unknown.') },
+    errors: { 400: textError('A state is unknown, or there are more than 1,000 parameters.') },
     unavailable: [BUSY],
   },
   {
