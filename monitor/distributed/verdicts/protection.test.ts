@@ -379,3 +379,11 @@ describe('protection while a path fails', () => {
     });
   }
 });
+
+it('pessimistic monitors keep no cache that one cannot measure and the other finds notAvailable', () => {
+  const options = { groups: groupsOf(2), protocol: 'pessimistic', protection: { minPercent: 100 } } as const;
+  const cdn = started(new SimulatedCdn(options));
+  first(cdn).sample = () => sampleOf({ notAvailable: true });
+  breakExporters(cdn.run(10_000), 1, ({ name }) => name === 'emea-0');
+  staysDown(cdn, 20_000);
+});

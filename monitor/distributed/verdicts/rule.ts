@@ -1,6 +1,8 @@
 /** The rules that docs/distributed.md summarises in "Which verdict counts". Start at `decide`. */
+
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
+import { isOverload } from '../../health/overload.ts';
 import { needsMeasuring } from '../../health/status-text.ts';
 import { isAnswer, isServing, type Observation, type Observer } from './observation.ts';
 
@@ -45,15 +47,16 @@ export interface Decision {
   readonly by: Observation | null;
 }
 
-/** Returns the first rule that applies. Among failures, the health protocol decides whether the service URL passes. */
+/** Returns the first rule that applies. If only some monitors would let a minimum keep the cache, the protocol decides. */
 export function decide(facts: Facts): Decision {
   const decision = firstRule(facts);
   const { row, by } = decision;
   if (by === null || isAnswer(by) || !facts.observations.some(isServing)) return decision;
+  const isUnusable = ({ result, verdict }: Observation): boolean =>
+    result !== 'healthy' && !isOverload(verdict.cause);
   const wins = (one: Observation): boolean =>
-    !isAnswer(one) &&
     (one.isScheduled || facts.usesSecondOpinions) &&
-    isServing(one) === (facts.protocol === 'optimistic');
+    (facts.protocol === 'optimistic' ? isServing(one) : isUnusable(one));
   return { row, by: wins(by) ? by : (facts.observations.find(wins) ?? by) };
 }
 
