@@ -134,7 +134,7 @@ function monitoringProblem(config: MonitoringConfig): string | undefined {
 function intervalProblem(config: MonitoringConfig, key: MonitorParameter): string | undefined {
   const place = `MonitorConfig.Config[${JSON.stringify(key)}]`;
   const interval = config.parameters.get(key);
-  // A CDN that only pods monitor may have no monitor profile either.
+  // A CDN without monitor records may have no monitor profile either.
   if (interval === undefined && config.monitors.size === 0) return undefined;
   if (interval === undefined) return `${place} missing: a Traffic Monitor profile needs this parameter`;
   if (typeof interval !== 'number') return `${place} is ${JSON.stringify(interval)}: must be a number`;

@@ -29,6 +29,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$/,
+  // Traffic Ops 8 does not send it.
+  /^SnapshotFetch.stats.tm_path$/,
   // Holds, relapses of a minimum, and outliers.
   /^(CacheDetail.hold|CacheRow.heldFor|Stay\.)|\.(stays|typicalErrorShare)/,
   // More peers or groups, other paths to the caches, or an expired certificate.

@@ -65,7 +65,8 @@ export class ResponseChecker {
     if (status !== 200) return;
     for (const name of new URLSearchParams(url.split('?')[1]).keys()) {
       assert.ok(
-        parameters.some((parameter) => parameter.name === name),
+        parameters.some((parameter) => parameter.name === name) ||
+          JSON.parse(text).ignoredParameters?.includes(name),
         `${url}: the parameter ${name} is not described`,
       );
       this.unseen.delete(`${path}?${name}`);
