@@ -39,6 +39,14 @@ describe('the settings of a cache', () => {
     assert.deepEqual(planMonitoredCache(serverOf(), monitoring, []).computedThresholds, thresholds);
   });
 
+  it('say if the profile has a service URL', () => {
+    const monitoring = monitoringOf({
+      profiles: [profileOf({ service: { url: 'http://127.0.0.1/health' } })],
+    });
+    assert.equal(planMonitoredCache(serverOf(), monitoring, []).hasServiceUrl, true);
+    assert.equal(monitoredFrom({}).hasServiceUrl, undefined);
+  });
+
   it('have no URL and no thresholds if the profile is missing', () => {
     const { pollingUrl, computedThresholds } = monitoredFrom({ profile: profileName('GONE') });
     assert.deepEqual({ pollingUrl, computedThresholds }, { pollingUrl: null, computedThresholds: [] });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { until } from '../../common/testing/waiting.ts';
+import { check, smallCdn } from '../check/testing/checking.ts';
 import { ExtraPolls } from '../distributed/extra-polls.ts';
 import { GzipGuard } from '../poll/gzip-guard.ts';
 import { cacheServer, profile, settings, snapshotOf, statesOf } from '../testing/configs.ts';
@@ -9,11 +10,11 @@ import { at, edge1, pollingOf } from './testing/polling.ts';
 
 const statsOverHttp = profile({ pollingFormat: 'stats_over_http', connectionTimeoutMs: 60_000 });
 
-/** A cache whose statistics grow by 60 kB with each request. `gzip` says which requests asked for it. */
-async function growingCache(t: TestContext) {
+/** A cache whose statistics grow with each request. `gzip` says which requests asked for it. */
+async function growingCache(t: TestContext, stepBytes = 60_000) {
   const gzip: boolean[] = [];
   const { port } = await httpServer(t, ({ headers }, response) => {
-    const padding = ' '.repeat(60_000 * gzip.push(headers['accept-encoding'] === 'gzip'));
+    const padding = ' '.repeat(stepBytes * gzip.push(headers['accept-encoding'] === 'gzip'));
     const global = { 'plugin.system_stats.loadavg.one': 1, 'plugin.system_stats.net.bond0.tx_bytes': 1 };
     response.writeHead(200, { 'Content-Type': 'text/json' }).end(JSON.stringify({ global }) + padding);
   });
@@ -39,4 +40,20 @@ it('probes and checks share what they know of the size', async (t) => {
   for (const isProbe of [true, false, true, false, true, false])
     await new Promise((resolve) => polls.send({ cache: edge1, family: 'ipv4', isProbe }, resolve));
   assert.deepEqual(gzip, [false, true, true, true, false, false]);
+});
+
+it('--check --poll asks for gzip only after a small payload', async (t) => {
+  for (const [bytes, isAsked] of [
+    [150_000, true],
+    [250_000, false],
+  ] as const) {
+    const { gzip, server } = await growingCache(t, bytes);
+    const parameters = {
+      'health.polling.format': 'stats_over_http',
+      'health.polling.url': `http://127.0.0.1:${server.port}/_stats`,
+    };
+    const { folder } = await smallCdn(t, { world: { edges: 1, cachegroups: 1, profile: { parameters } } });
+    await check(folder, ['--poll']);
+    assert.deepEqual(gzip, [false, isAsked]);
+  }
 });

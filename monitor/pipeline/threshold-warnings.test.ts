@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { until } from '../../common/testing/waiting.ts';
 import {
   configOf,
   failedPoll,
@@ -9,6 +10,9 @@ import {
   sampleOf,
 } from '../health/testing/builders.ts';
 import { WatchedStates } from '../health/testing/watched-states.ts';
+import { profile } from '../testing/configs.ts';
+import { httpServer } from '../testing/servers.ts';
+import { at, pollingOf } from './testing/polling.ts';
 import { ThresholdWarnings } from './threshold-warnings.ts';
 
 const RULES = {
@@ -128,4 +132,17 @@ describe('a threshold whose value goes missing', () => {
       [true, true],
     );
   });
+});
+
+it('a monitor that polls a cache logs the threshold that its payload cannot check', async (t) => {
+  const global = { 'plugin.system_stats.loadavg.one': 1, 'plugin.system_stats.net.bond0.tx_bytes': 1 };
+  const { port } = await httpServer(t, (_, response) => {
+    response.writeHead(200, { 'Content-Type': 'text/json' }).end(JSON.stringify({ global }));
+  });
+  const thresholds = [{ stat: 'disks', comparator: '<', value: 1 }] as const;
+  const used = profile({ pollingFormat: 'stats_over_http', connectionTimeoutMs: 60_000, thresholds });
+  const { apply, warnings } = pollingOf(t);
+  apply({ ...at('127.0.0.1'), port }, { profile: used, intervalMs: 200 });
+  await until('a warning', () => warnings.some((line) => line.includes('health.threshold.disks')));
+  assert.match(warnings.join('\n'), /disks is not checked: its caches do not report .*edge-1/);
 });

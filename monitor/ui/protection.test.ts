@@ -55,7 +55,7 @@ it('the notices name the cachegroups and the outliers', () => {
   );
   assert.match(
     keptNotice(table.all.map((cache) => ({ ...cache, keptBy: 'cdn' }))),
-    /^5 .* mistyped one, .*\.$/,
+    /^5 .* mistyped one, or for broken exporters\.$/,
   );
   assert.equal(
     outlierNotice(table.all),

@@ -51,6 +51,7 @@ export function pollingOf(
   const events: AvailabilityEvent[] = [];
   const states = new CacheStates((event) => events.push(event), ignore);
   const errors: string[] = [];
+  const warnings: string[] = [];
   const polling = new PollProcessor({
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
@@ -58,7 +59,7 @@ export function pollingOf(
     review: newReview(states),
     statistics,
     notifyPeers: ignore,
-    onWarning: ignore,
+    onWarning: (message) => warnings.push(message),
     onError: (message) => errors.push(message),
     onFault: (error) => errors.push(String(error)),
   });
@@ -88,5 +89,5 @@ export function pollingOf(
     polling.apply(plan, isOwn ? { own: targets, others: [] } : { own: [], others: targets });
     statistics.services.apply(deliveryServices, health.monitoredCaches, 0);
   };
-  return { polling, states, statistics, errors, events, apply };
+  return { polling, states, statistics, errors, warnings, events, apply };
 }

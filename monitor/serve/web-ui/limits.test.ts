@@ -4,6 +4,7 @@ import { cacheName } from '../../../common/ids.ts';
 import type { CacheServer, Comparator, Profile } from '../../../common/traffic-ops/monitoring.ts';
 import { NO_VALUES } from '../../distributed/values/cache-values.ts';
 import { REMEMBERED_POLLS } from '../../health/last-values.ts';
+import { failedPoll } from '../../health/testing/builders.ts';
 import type { Sample } from '../../parse/sample.ts';
 import {
   cacheServer,
@@ -58,6 +59,16 @@ function polledCache(
 }
 
 describe('the limits of a cache', () => {
+  it('are not checked on the payload after three failed stat polls', () => {
+    const { states, poll, results } = polledCache(['disks < 1']);
+    poll('stat', { stats: new Map([['disks', 9]]) });
+    const found = [4000, 5000, 6000].flatMap((ms) => {
+      states.record(failedPoll({ cache: name, poller: 'stat', endMs: T + ms }));
+      return results();
+    });
+    assert.equal(found.indexOf('not-checked: stat polls fail'), 2);
+  });
+
   for (const [rule, result] of [
     ['loadavg < 1.3', 'passes: 0.3, margin 1'],
     ['kbps < 8000', 'violated: 8000, margin 0'],
