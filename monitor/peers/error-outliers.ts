@@ -76,6 +76,7 @@ export class ErrorOutliers {
     for (const cachegroup of this.#cachegroups) {
       const suspects = this.#suspectsIn(cachegroup, nowMs);
       for (const suspect of suspects) all.set(suspect.cache.monitored.name, suspect);
+      if (cachegroup.every((cache) => limitOf(cache) === 0)) continue;
       const ejections = this.#ejectionsIn(cachegroup, nowMs, wallMs);
       if (suspects.length > 0) this.#eject(suspects, ejections, cachegroup.length, wallMs);
       // An ejection needs a better cache to take the traffic.
