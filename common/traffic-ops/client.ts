@@ -46,7 +46,6 @@ interface Login {
 export class TrafficOpsClient {
   /** With both a certificate and a password, there are two. The one that worked last comes first. */
   #logins: readonly [Login, Login?];
-  readonly #sessions: TrafficOpsSession[] = [];
   readonly #log: TrafficOpsClientOptions['log'];
 
   constructor(options: TrafficOpsClientOptions) {
@@ -61,7 +60,6 @@ export class TrafficOpsClient {
       };
       const v5 = new TrafficOpsSession({ ...common, versions: ['5.0'] });
       const v4 = new TrafficOpsSession({ ...common, versions: ['4.1', '4.0'] });
-      this.#sessions.push(v5, v4);
       return { name: clientCertificate ? 'client certificate' : 'password', v5, v4 };
     };
     const first = loginWith(connection.clientCertificate);
@@ -69,6 +67,10 @@ export class TrafficOpsClient {
     this.#logins =
       connection.clientCertificate && connection.password ? [first, loginWith(undefined)] : [first];
     this.#log = options.log;
+  }
+
+  get #sessions(): readonly TrafficOpsSession[] {
+    return this.#logins.flatMap((login) => (login ? [login.v5, login.v4] : []));
   }
 
   /** Closes idle connections. */

@@ -1,6 +1,6 @@
 import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Cause, PollCause } from './cause.ts';
-import { type Hold, holdText, isActive, nextHold, remainingHold } from './hold.ts';
+import { type Hold, holdText, isActive, isEjected, nextHold, remainingHold } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import {
   despiteOverload,
@@ -94,9 +94,8 @@ export class Damping {
     this.hold &&= remainingHold(this.hold, cache.protection, nowMs);
     // A slow poll says more about one network path than about the cache.
     const isSlow = cause.kind === 'threshold' && cause.violation.stat === 'queryTime';
-    const isEjected = isActive(this.hold, nowMs) && this.hold.errors !== null;
     const isFull = level === OVERLOADED && !isSlow && !isUnmeasured(cause);
-    if (isFull && cache.protection.maxHoldMs > 0 && !isEjected)
+    if (isFull && cache.protection.maxHoldMs > 0 && !isEjected(this.hold, nowMs))
       this.hold = nextHold(this.hold, null, cache, nowMs);
     return protectedVerdict(finding, this.hold, protocol, nowMs);
   }

@@ -31,6 +31,9 @@ const MAX_ERROR_HOLD_MS = 300_000;
 export const isActive = (hold: Hold | null, nowMs: number): hold is Hold =>
   hold !== null && nowMs < hold.untilMs;
 
+export const isEjected = (hold: Hold | null, nowMs: number): boolean =>
+  isActive(hold, nowMs) && hold.errors !== null;
+
 /** Returns the longest hold of this kind, or 0 if the profile has none. */
 function limitMs(errors: Hold['errors'], { maxHoldMs, maxErrorPercent }: Protection): number {
   if (errors === null) return maxHoldMs;

@@ -39,9 +39,12 @@ const ALL_FAMILIES = new RegExp(FAMILIES, 'g');
 export const isUnmeasured = (cause: Cause): boolean =>
   cause !== HEALTHY && NO_PAYLOAD.test(statusText({ cause }));
 
-/** Returns true if a cache answers, and only thresholds, `maxBandwidth`, their hold or its exporter speak against it. */
-export const isOverload = (cause: Cause): boolean =>
-  cause !== HEALTHY && (OVERLOAD.test(statusText({ cause })) || isUnmeasured(cause));
+/** Returns true if a cache answers, and fails only because of thresholds, `maxBandwidth`, their hold or its exporter. */
+export function isOverload(cause: Cause): boolean {
+  if (cause === HEALTHY) return false;
+  const text = statusText({ cause });
+  return OVERLOAD.test(text) || NO_PAYLOAD.test(text);
+}
 
 /**
  * Returns a verdict in which the overloaded families are up, or `verdict` itself if there are none. Go monitors

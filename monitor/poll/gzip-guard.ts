@@ -1,4 +1,5 @@
 import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { FetchOutcome } from './exchange.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
@@ -21,15 +22,16 @@ export const mayCrashOnGzip = ({ format }: PollTarget, url: string): boolean =>
 
 /** Decides which `stats_over_http` caches may be asked for gzip. All polls of a monitor share it. */
 export class GzipGuard {
-  /** The last payload of each cache, if it was small. */
-  readonly #small = new Map<CacheName, { readonly url: string; readonly monotonicMs: number }>();
-  /** A cache stays here even if it shrinks: after a restart, its statistics can grow back between two polls. */
-  readonly #large = new Set<CacheName>();
+  /**
+   * The last small payload of each cache. A large cache stays large even if it shrinks: after a restart, its
+   * statistics can grow back between two polls.
+   */
+  readonly #payloads = new Map<CacheName, { readonly url: string; readonly monotonicMs: number } | 'large'>();
 
   /** @param nowMs on the monotonic clock */
   allows({ cache, probes }: PollTarget, nowMs: number): boolean {
-    const last = this.#small.get(cache);
-    if (last === undefined || this.#large.has(cache) || nowMs - last.monotonicMs > MAX_AGE_MS) return false;
+    const last = this.#payloads.get(cache);
+    if (last === undefined || last === 'large' || nowMs - last.monotonicMs > MAX_AGE_MS) return false;
     return probes.some((probe) => probe.kind === 'http' && probe.url === last.url);
   }
 
@@ -37,14 +39,15 @@ export class GzipGuard {
   record({ target, probe, outcome, monotonicMs }: FinishedPoll, isReadable: boolean): void {
     if (probe.kind !== 'http' || !mayCrashOnGzip(target, probe.url)) return;
     const { cache } = target;
-    if (outcome.kind === 'answer' && outcome.body.length > MAX_GZIP_BYTES) this.#large.add(cache);
-    else if (isReadable) this.#small.set(cache, { url: probe.url, monotonicMs });
+    const last = this.#payloads.get(cache);
+    if (last === 'large') return;
+    if (outcome.kind === 'answer' && outcome.body.length > MAX_GZIP_BYTES) this.#payloads.set(cache, 'large');
+    else if (isReadable) this.#payloads.set(cache, { url: probe.url, monotonicMs });
     // A failure over one IP family does not cancel what the other has measured.
-    else if (this.#small.get(cache)?.url === probe.url) this.#small.delete(cache);
+    else if (last?.url === probe.url) this.#payloads.delete(cache);
   }
 
   keepOnly(caches: Pick<ReadonlySet<CacheName>, 'has'>): void {
-    for (const known of [this.#small, this.#large])
-      for (const cache of known.keys()) if (!caches.has(cache)) known.delete(cache);
+    keepOnly(this.#payloads, caches);
   }
 }

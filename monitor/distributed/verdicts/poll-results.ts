@@ -4,7 +4,7 @@ import type { Family, PollingProtocol } from '../../../common/traffic-ops/pollin
 import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
 import { isProtected, protectedVerdict } from '../../health/damping.ts';
 import { isUpOver } from '../../health/family-events.ts';
-import { isActive } from '../../health/hold.ts';
+import { isEjected } from '../../health/hold.ts';
 import { lastEvaluation } from '../../health/local-polls.ts';
 import { withOverload } from '../../health/overload.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
@@ -83,8 +83,7 @@ function reportedFailure(
   previous: Verdict | null,
   protocol: PollingProtocol,
 ): Verdict {
-  const isEjected = isActive(hold, endMs) && hold.errors !== null;
-  const error = isEjected ? reason.replace(UNMEASURED, '') : reason;
+  const error = isEjected(hold, endMs) ? reason.replace(UNMEASURED, '') : reason;
   const failed = failureVerdict(monitored, family, error, previous, protocol);
   if (!isProtected(monitored) || !error.startsWith(UNMEASURED)) return failed;
   const serving = verdictAfter(monitored, family, true, failed.cause, null, protocol);
