@@ -268,7 +268,7 @@ export class SimulatedTrafficOps {
       this.certificateLogins.push(certificate.serialNumber);
       if (this.#tls?.hasSessionBug)
         return alertReply(200, 'Successfully logged in.', {
-          'Set-Cookie': `${cookieOf(0, 'nobody')}; Path=/`,
+          'Set-Cookie': `${cookieOf(0, 'no-user')}; Path=/`,
         });
     } else if (!isAllowed || u !== this.username || p !== this.password) {
       this.counts.loginDenied++;

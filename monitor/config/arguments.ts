@@ -13,7 +13,7 @@ export interface CheckArguments extends Arguments {
   readonly depth: 'files' | 'snapshot' | 'caches';
   /** Prints a line for each cache, however many there are. */
   readonly showsAll: boolean;
-  /** Makes an expired certificate a warning. The running monitor refuses it unless it already uses it. */
+  /** Makes an expired certificate a warning, because only the running monitor knows if it is already in use. */
   readonly isForReload?: true;
 }
 

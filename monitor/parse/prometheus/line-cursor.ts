@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 
-/** A line breaks the format's rules. It is no `Error`, because a stack trace for each such line costs too much. */
+/** A line breaks the format's rules. It is not an `Error`, because a stack trace for each such line costs too much. */
 export class Malformed {
   readonly cause: string;
 
