@@ -74,7 +74,11 @@ const selections = {
     documents: ['docs/machine.md'],
     programs: /^dpkg /,
   },
-  'e2e/cluster/faults.itest.ts': { form: 'inline', documents: null, programs: /^(kubectl|helm|curl) / },
+  'e2e/cluster/faults.itest.ts': {
+    form: 'inline',
+    documents: null,
+    programs: /^(?!kubectl describe certificate$)(kubectl|helm|curl) /,
+  },
 } as const satisfies Readonly<Record<string, Selection>>;
 
 export type Runner = keyof typeof selections;
@@ -108,4 +112,5 @@ export const notRun: Readonly<Record<string, string>> = {
   'docker build --tag': 'needs a registry for its base images; e2e/cluster builds the same Dockerfile',
   'docker push': 'needs a registry',
   'docker buildx': 'needs a registry, and other CPU architectures',
+  'kubectl describe certificate': 'needs cert-manager, which the test cluster does not have',
 };
