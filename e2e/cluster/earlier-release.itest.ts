@@ -86,6 +86,9 @@ describe('an upgrade from an earlier release', { skip: missing ?? false, timeout
     await run(earlierImage, 'install', 'tm', earlier.chart);
     const ask = await cluster.reachService(routerServiceName(cdnName(cdn.world.cdn)), 80);
     assert.ok(ask !== null);
+    // kube-proxy learns of ready pods a moment later than this test.
+    const isServed = async (): Promise<boolean> => (await ask('/publish/CrStates', 2000)).status === 200;
+    await cluster.until('the first answer through the Service', isServed, timeoutMs);
     failing = watchFailingCaches(cdn, ask, faultEveryMs);
   });
 
