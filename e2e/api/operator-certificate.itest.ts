@@ -33,6 +33,8 @@ describeOnGround('a group with a client certificate for Traffic Ops', (at) => {
       const set = await ground.object('apps/v1', 'statefulsets', 'tm-emea');
       return (set?.['spec'] as V1StatefulSetSpec | undefined)?.template;
     };
+    // Simulated members need no pods, so the group can be settled before it has a StatefulSet.
+    await plane.until('the StatefulSet', async () => (await template()) !== undefined);
     const before = await template();
     const cfg = JSON.parse(before?.metadata?.annotations?.['trafficcontrol.cdn/traffic-ops-cfg'] ?? '');
     const mount = before?.spec?.containers[0]?.volumeMounts?.find(({ name }) => name === 'traffic-ops');
