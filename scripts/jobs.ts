@@ -7,6 +7,8 @@ import { type ProgramOptions, runProgram } from './run-program.ts';
 /** One process of tests. */
 export interface Job {
   readonly name: string;
+  /** The test files that it runs. */
+  readonly files: readonly string[];
   run(options: ProgramOptions): Promise<{ readonly results: readonly TestResult[]; readonly output: string }>;
 }
 
@@ -24,6 +26,7 @@ export function testFiles(
 ): Job {
   return {
     name,
+    files,
     async run(options) {
       using scratch = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'tm-tests-'));
       const [report, ended] = [path.join(scratch.path, 'results'), path.join(scratch.path, 'ended')];
@@ -58,10 +61,20 @@ export function testFiles(
   };
 }
 
+/** Returns the job with these environment variables, which also appear in its name. */
+export function withVariables(variables: Readonly<Record<string, string>>, job: Job): Job {
+  return {
+    ...job,
+    name: [...Object.entries(variables).map((pair) => pair.join('=')), job.name].join(' '),
+    run: (options) => job.run({ ...options, environment: { ...options.environment, ...variables } }),
+  };
+}
+
 /** Runs a program. It counts as one test, unless it ends with `N passed, N failed, N skipped`. */
 export function program(name: string, file: string, args: readonly string[]): Job {
   return {
     name,
+    files: [],
     async run(options) {
       const { succeeded, output } = await runProgram(file, args, options);
       const [, passed = succeeded ? 1 : 0, failed = 0, skipped = 0] =

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { type FileOptions, type Job, program, testFiles } from './jobs.ts';
+import { type FileOptions, type Job, program, testFiles, withVariables } from './jobs.ts';
 import { projectRoot, readProjectFile } from './project-files.ts';
 import { slowFiles, slowTitles } from './slow-tests.ts';
 
@@ -9,13 +9,23 @@ export interface Phase {
   readonly name: string;
   readonly about: string;
   readonly jobs: (withSlow: boolean) => readonly Job[];
-  /** Runs only when it is named, and one job after the other. */
+  /** `npm test` runs it only when it is named, and one job after the other. */
   readonly isOnRequest?: true;
 }
 
 const bin = (name: string): string => path.join(projectRoot, 'node_modules', '.bin', name);
 
-/** The longest come first, so that no processor is idle at the end. */
+/** The Git revisions of the releases that the upgrade test starts from. */
+const earlierReleases = ['b073774', '686c391'];
+const upgradeTest = 'e2e/cluster/earlier-release.itest.ts';
+
+/** Longer than the timeout of any test. */
+const LONG_LIMIT_MS = 6_000_000;
+
+/**
+ * Of those in CI, the longest come first, so that no processor is idle at the end. Add a new one to
+ * `.github/workflows/all-tests.yml` too.
+ */
 export const phases: readonly Phase[] = [
   {
     name: 'check',
@@ -72,10 +82,50 @@ export const phases: readonly Phase[] = [
     name: 'cluster',
     about: 'operator and monitors on three local nodes (needs root), or on the cluster in KUBECONFIG',
     isOnRequest: true,
-    jobs: eachFile('e2e/cluster/**/*.itest.ts', [], { limitMs: 3_600_000 }),
+    jobs: eachFile('e2e/cluster/**/*.itest.ts', process.env['EARLIER_RELEASE'] ? [] : [upgradeTest], {
+      limitMs: 3_600_000,
+    }),
+  },
+  {
+    name: 'upgrade',
+    about: 'upgrades from the earlier releases, on three local nodes (needs root and the Git history)',
+    isOnRequest: true,
+    jobs: longRuns(upgradeTest, ...earlierReleases.map((revision) => ({ EARLIER_RELEASE: revision }))),
+  },
+  {
+    name: 'faults',
+    about: 'the long variant of the fault test on the cluster',
+    isOnRequest: true,
+    jobs: longRuns('e2e/cluster/faults.itest.ts', { FAULTS: 'full', FAULTS_WRITE: 'no' }),
+  },
+  {
+    name: 'continents',
+    about: 'groups, and then sites, over slow links with packet loss (needs root)',
+    isOnRequest: true,
+    jobs: () =>
+      [{ SITES: 'no' }, { SITES: 'yes' }].map((variables) =>
+        withVariables(variables, program('continents', process.execPath, ['e2e/continents/main.ts'])),
+      ),
+  },
+  {
+    name: 'hand-over',
+    about: 'six monitors through five minutes of handovers and crashes',
+    isOnRequest: true,
+    jobs: longRuns('e2e/distributed/six-monitors.itest.ts', { HAND_OVER_SECONDS: '300' }),
+  },
+  {
+    name: 'neighbours',
+    about: 'the poll times of healthy caches beside costly caches and clients',
+    isOnRequest: true,
+    jobs: longRuns('e2e/monitor/neighbours.itest.ts', { NEIGHBOURS: 'measure' }),
   },
   { name: 'packages', about: 'deprecated: installs the Debian packages; use npm run setup', jobs: () => [] },
 ];
+
+/** The names of the phases that have tests. `npm run test:all` runs them. */
+export const allParts: readonly string[] = phases
+  .map(({ name }) => name)
+  .filter((name) => name !== 'packages');
 
 function findFiles(glob: string, withSlow: boolean, except: readonly string[] = []): string[] {
   const excluded = [...except, ...(withSlow ? [] : slowFiles)];
@@ -91,6 +141,12 @@ function eachFile(glob: string, except: readonly string[] = [], options: FileOpt
     findFiles(glob, withSlow, except).map((file) =>
       testFiles(file, [file], { ...options, without: withSlow ? [] : (slowTitles[file] ?? []) }),
     );
+}
+
+/** Runs each file once with each set of environment variables. */
+function longRuns(glob: string, ...sets: readonly Readonly<Record<string, string>>[]): Phase['jobs'] {
+  const jobs = eachFile(glob, [], { limitMs: LONG_LIMIT_MS });
+  return () => sets.flatMap((variables) => jobs(true).map((job) => withVariables(variables, job)));
 }
 
 /** Distributed mode has half of the monitor's test time, so it runs, and is repeated, on its own. */

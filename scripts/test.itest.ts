@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
 import { until } from '../common/testing/waiting.ts';
-import { program, testFiles } from './jobs.ts';
+import { program, testFiles, withVariables } from './jobs.ts';
 
 const runner = path.join(import.meta.dirname, 'test.ts');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tm-runner-'));
@@ -140,6 +140,26 @@ for (const [script, outcomes] of [
     assert.equal(results.map(({ outcome }) => outcome).join(), outcomes);
   });
 }
+
+test('a job gets its variables in addition to those of the run', async () => {
+  const job = withVariables({ A: 'job' }, program('shell', 'sh', ['-c', 'echo $A $B']));
+  const { output } = await job.run({ environment: { ...environment, A: 'run', B: 'run' } });
+  assert.deepEqual([job.name, output], ['A=job shell', 'job run\n']);
+});
+
+test('test:all continues after a part that fails or is unknown, and ends with a summary', () => {
+  const runAll = (...parts: readonly string[]) =>
+    spawnSync(process.execPath, [path.join(import.meta.dirname, 'test-all.ts'), ...parts], {
+      env: environment,
+      encoding: 'utf8',
+    });
+  const passing = fixture(`test('a', () => {});`);
+  assert.equal(runAll(passing).status, 0);
+  const { status, stdout } = runAll(fixture(`test('b', fail);`), 'typo', passing);
+  assert.equal(status, 1);
+  assert.match(stdout, /=== summary, SEED=1\n✖ .*: 0 passed, 1 failed\n.*\n +FAILED TWICE: .*: b\n/);
+  assert.match(stdout, /\n✖ .* typo: no result\n✔ .*: 1 passed, 0 failed\n$/);
+});
 
 test('Ctrl-C ends the running tests', async (t) => {
   const file = fixture(

@@ -6,18 +6,23 @@ on:
     branches: ["**"]
   pull_request:
   workflow_call:
+    inputs:
+      part:
+        description: A part of "npm run test:all" to run instead of "npm test"
+        type: string
+        default: ""
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.ref }}-${{ inputs.part }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: ${{ inputs.part && 240 || 40 }}
     container:
       # Debian 12 as root, with Git and npm. "npm run setup" installs Debian 12 packages.
       image: node:24-bookworm
@@ -31,6 +36,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The upgrade test builds earlier releases.
+          fetch-depth: 0
       - name: Let root use the runner's clone
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v3
@@ -39,3 +46,5 @@ jobs:
           generate-run-shell: false
           post-cleanup: none
       - run: .ci/run
+        env:
+          TEST_PART: ${{ inputs.part }}

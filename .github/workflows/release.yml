@@ -18,6 +18,9 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  all-tests:
+    uses: ./.github/workflows/all-tests.yml
+
   build:
     needs: ci
     strategy:
@@ -67,7 +70,7 @@ jobs:
 
   # Only this job may write, so it installs no npm package. The runner has buildah, Helm and gh.
   publish:
-    needs: build
+    needs: [build, all-tests]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -28,8 +28,9 @@ if (missing !== null) console.log(`SKIPPED: fault tests: ${missing}`);
 const length: Length = process.env['FAULTS'] === 'full' ? 'full' : 'short';
 /** Selects only the faults whose names contain this string. */
 const only = process.env['FAULTS_ONLY'];
+const write = process.env['FAULTS_WRITE'];
 const mayWrite =
-  (length === 'full' || process.env['FAULTS_WRITE'] === 'yes') && only === undefined && foundCluster === null;
+  (length === 'full' ? write !== 'no' : write === 'yes') && only === undefined && foundCluster === null;
 const reportFile = path.join(import.meta.dirname, 'FAULTS.md');
 
 const clusterFaults = [...nodeFaults, ...podFaults, ...controlPlaneFaults];

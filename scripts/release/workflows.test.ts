@@ -6,14 +6,21 @@ import { test } from 'node:test';
 import { load } from 'js-yaml';
 import { linterFolder } from '../../e2e/tools/tool-cache.ts';
 import { basePackages } from '../image-base.ts';
+import { allParts } from '../phases.ts';
 import { projectRoot, readProjectFile } from '../project-files.ts';
 import { architectures } from './assets.ts';
 
 interface Job {
   readonly uses?: string;
-  readonly 'timeout-minutes'?: number;
+  readonly needs?: string | readonly string[];
+  readonly 'timeout-minutes'?: number | string;
   readonly permissions?: object;
-  readonly strategy?: { readonly matrix: { readonly include: readonly { readonly architecture: string }[] } };
+  readonly strategy?: {
+    readonly matrix: {
+      readonly include?: readonly { readonly architecture: string }[];
+      readonly part?: readonly string[];
+    };
+  };
   readonly steps?: readonly { readonly run?: string }[];
 }
 
@@ -46,10 +53,18 @@ test('only the job that publishes may write', () => {
   assert.deepEqual(raised, ['publish']);
 });
 
+test('every part of the tests runs weekly, and before a release is published', () => {
+  const file = '.github/workflows/all-tests.yml';
+  assert.deepEqual(jobs.get('part')?.strategy?.matrix.part?.toSorted(), allParts.toSorted(), file);
+  assert.match(readProjectFile(file), /cron: "\d+ \d+ \* \* \d"/);
+  assert.equal(jobs.get('all-tests')?.uses, `./${file}`);
+  assert.ok(jobs.get('publish')?.needs?.includes('all-tests'));
+});
+
 test('a release is built for every architecture, with updated C libraries', () => {
   const build = jobs.get('build');
   assert.deepEqual(
-    build?.strategy?.matrix.include.map(({ architecture }) => architecture),
+    build?.strategy?.matrix.include?.map(({ architecture }) => architecture),
     architectures,
   );
   assert.ok(scriptsOf(build).includes(basePackages.join(' ')));
