@@ -141,6 +141,20 @@ for (const [script, outcomes] of [
   });
 }
 
+test('a file that runs alone ends before the others start', () => {
+  const alone = fixture(
+    `test('a', () => new Promise((end) => setTimeout(end, 2000))); after(() => note('ended'));`,
+  );
+  fs.writeFileSync(alone, `// Runs alone: it is a test.\n${fs.readFileSync(alone, 'utf8')}`);
+  const other = fixture(`note('saw ' + fs.readFileSync('${alone}.notes')); test('b', () => {});`);
+  const { stdout } = spawnSync(process.execPath, [runner, other, alone], {
+    env: environment,
+    encoding: 'utf8',
+  });
+  assert.equal(notes(other), 'saw ended');
+  assert.doesNotMatch(stdout, /SECOND RUN/);
+});
+
 test('a job gets its variables in addition to those of the run', async () => {
   const job = withVariables({ A: 'job' }, program('shell', 'sh', ['-c', 'echo $A $B']));
   const { output } = await job.run({ environment: { ...environment, A: 'run', B: 'run' } });

@@ -26,6 +26,9 @@ interface JobRun {
 const having = (results: readonly TestResult[], wanted: TestResult['outcome']): readonly TestResult[] =>
   results.filter(({ outcome }) => outcome === wanted);
 
+const runsAlone = ({ files }: Job): boolean =>
+  files.some((file) => fs.readFileSync(file, 'utf8').startsWith('// Runs alone: '));
+
 /** The last line of a run: `3 passed, 1 failed, 2 skipped`. CI reads it. */
 function closingLine(results: readonly TestResult[]): string {
   const line = `${having(results, 'passed').length} passed, ${having(results, 'failed').length} failed`;
@@ -150,7 +153,11 @@ async function main(names: readonly string[]): Promise<number> {
   try {
     const isOnRequest = chosen.some((phase) => phase.isOnRequest);
     const concurrency = isOnRequest ? 1 : os.availableParallelism() * JOBS_PER_PROCESSOR;
-    const runs = await runJobs(jobs, concurrency, { environment, isShown: isOnRequest });
+    const options = { environment, isShown: isOnRequest };
+    const { alone = [], together = [] } = Object.groupBy(jobs, (job) =>
+      runsAlone(job) ? 'alone' : 'together',
+    );
+    const runs = [...(await runJobs(alone, 1, options)), ...(await runJobs(together, concurrency, options))];
     if (files.length === 0 && !isInterrupted()) writeTimings(runs, timings);
     return await retryAndReport(runs, { environment });
   } finally {

@@ -1,3 +1,4 @@
+// Runs alone: on a share of one core, its seven monitors hit their write timeout and close the connection.
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { Redundancy } from '../../common/assignment/document.ts';
