@@ -101,7 +101,10 @@ function dataRouter(options: DataOptions): express.Router {
     router.use(route.path, (request, response) => answer(request, response, request.originalUrl));
   }
   for (const [path, stream] of options.streams) {
-    router.use(path, (request, response) => stream(request, response));
+    router.use(path, (request, response) => {
+      options.requestCounters.peers.count(path, request, response);
+      stream(request, response);
+    });
   }
   return router;
 }
@@ -146,6 +149,7 @@ function dataHandler(route: Route, options: DataOptions): DataHandler {
   return (request, response, url) => {
     setWriteTimeout(response, options.writeTimeoutMs());
     logAccess(request, response, url, options);
+    options.requestCounters.peers.count(route.path, request, response);
     const closed = route.isUngated === true ? null : gateClosedReasonFor(url, options);
     if (closed !== null) {
       logError(url, closed);

@@ -1,5 +1,8 @@
+import { PeerTraffic } from './peer-traffic.ts';
+
 /** Counts the responses of data routes since the process started. */
 export class RequestCounters {
+  readonly peers = new PeerTraffic();
   readonly #byRoute = new Map<string, Map<number, number>>();
 
   /**

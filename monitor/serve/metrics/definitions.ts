@@ -132,6 +132,12 @@ export const METRICS = {
     'route',
     'code',
   ),
+  tm_peer_requests_total: counter('Requests from other monitors, of any group or site.', 'route'),
+  tm_peer_bytes_total: counter(
+    'Bytes `received` in requests from other monitors and `sent` in response, with headers and after compression.',
+    'route',
+    'direction',
+  ),
 
   tm_poll_duration_seconds: histogram('Poll duration, including failed polls.', 'cachegroup', 'poller'),
   tm_poll_failures_total: counter('Failed polls.', 'cachegroup', 'poller', 'reason'),

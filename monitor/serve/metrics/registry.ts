@@ -134,6 +134,7 @@ export function monitorState(
     bandwidthKbps: monitor.statPolling ? traffic.totalKbps : Number(bandwidthKbps(states.sorted)),
     capacityKbps: sharedValues(served).capacityKbps(),
     answers: requestCounters.routes,
+    peerTraffic: requestCounters.peers.collect(),
     polls: new Map(pollers.map((poller) => [poller, pollCounters[poller]])),
     pollsForOthers: served.secondOpinions.total,
     throttled: served.throttled,

@@ -13,6 +13,7 @@ import type { Histogram } from '../../poll/histogram.ts';
 import { type CachegroupCounters, POLL_FAILURES, type PollCounters } from '../../poll/poll-counters.ts';
 import { currentVitals } from '../cache-statuses.ts';
 import { findLostPaths } from '../distributed/lost-paths.ts';
+import type { Traffic } from '../http/peer-traffic.ts';
 import type { RequestCounters } from '../http/request-counters.ts';
 import type { Identity } from '../identity.ts';
 import { type MarksOf, roundedShare } from '../protection-marks.ts';
@@ -87,6 +88,8 @@ export interface MonitorState {
   readonly capacityKbps: number;
   /** Route path → status → count. */
   readonly answers: RequestCounters['routes'];
+  /** Keyed by route. */
+  readonly peerTraffic: ReadonlyMap<string, Traffic>;
   /** The pollers that are in use. */
   readonly polls: ReadonlyMap<PollerName, PollCounters>;
   /** The number of second opinions given to other groups. */
@@ -234,6 +237,13 @@ export function metricValues(monitor: MonitorState): MetricValues {
     tm_requests_total: [...monitor.answers].flatMap(([route, codes]) =>
       [...codes].flatMap(([code, count]) => one(count, { route, code: String(code) })),
     ),
+    tm_peer_requests_total: [...monitor.peerTraffic].flatMap(([route, { requests }]) =>
+      one(requests, { route }),
+    ),
+    tm_peer_bytes_total: [...monitor.peerTraffic].flatMap(([route, { receivedBytes, sentBytes }]) => [
+      ...one(receivedBytes, { route, direction: 'received' }),
+      ...one(sentBytes, { route, direction: 'sent' }),
+    ]),
 
     tm_poll_duration_seconds: pollValues(polls, isPolledHere, ({ durations }, labels) =>
       histogramValues(durations, labels),

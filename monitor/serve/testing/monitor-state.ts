@@ -45,6 +45,7 @@ export function monitorOf(
     bandwidthKbps: 0,
     capacityKbps: 0,
     answers: new Map([['/publish/CrStates', new Map([[200, 7]])]]),
+    peerTraffic: new Map([['/publish/CrStates', { requests: 2, receivedBytes: 300, sentBytes: 900 }]]),
     polls: new Map([['health', health]]),
     pollsForOthers: 0,
     pollIntervalMs: 2000,
