@@ -24,8 +24,8 @@ const HISTORY_HEAP_SHARE = 0.4;
 
 /** One Traffic Monitor. Creates, starts and stops its three parts: `Snapshots` → `Monitoring` → `Serving`. */
 export class TrafficMonitor {
+  readonly monitoring: Monitoring;
   readonly #snapshots: Snapshots;
-  readonly #monitoring: Monitoring;
   readonly #serving: Serving;
   readonly #logs: MonitorLogs;
   readonly #events: EventRing;
@@ -62,7 +62,7 @@ export class TrafficMonitor {
       onEvent,
       getHeapStatistics().heap_size_limit * HISTORY_HEAP_SHARE,
     );
-    this.#monitoring = new Monitoring({
+    this.monitoring = new Monitoring({
       identity,
       settings: () => this.#settings,
       secureContext: () => this.#authorities.context,
@@ -84,8 +84,8 @@ export class TrafficMonitor {
       settings: () => this.#settings,
       userAgent: formatUserAgent(identity),
       log: logs.for('traffic-ops'),
-      onSnapshot: (received) => this.#monitoring.receive(received),
-      onFeedEvent: (event) => this.#monitoring.causes.feedEvent(event),
+      onSnapshot: (received) => this.monitoring.receive(received),
+      onFeedEvent: (event) => this.monitoring.causes.feedEvent(event),
     });
     this.#credentials = new CredentialFiles({
       inUse: () => this.#settings.ops,
@@ -102,9 +102,9 @@ export class TrafficMonitor {
       events: this.#eventStream,
       notifications,
       siteNotifications,
-      counters: this.#monitoring.polling.counters,
+      counters: this.monitoring.polling.counters,
       logs,
-      gateClosedReason: (scope) => this.#monitoring.gateClosedReason(scope),
+      gateClosedReason: (scope) => this.monitoring.gateClosedReason(scope),
       notReadyReason: () => this.notReadyReason(),
       onError: (message) => onError('serve', message),
     });
@@ -119,7 +119,7 @@ export class TrafficMonitor {
       await this.#serving.listenToSites(site.listener, this.#siteFiles.current.pem);
     this.#serving.sendMetrics(this.#settings);
     await this.#authorities.follow(this.#settings.monitor.cachePollingCaFile);
-    await this.#monitoring.start();
+    await this.monitoring.start();
     this.#snapshots.feed.start();
     this.#credentials.start();
   }
@@ -136,9 +136,9 @@ export class TrafficMonitor {
     this.#events.setLimit(settings.monitor.maxEvents);
     this.#serving.sendMetrics(settings);
     await this.#authorities.follow(settings.monitor.cachePollingCaFile);
-    await this.#monitoring.distributed?.sources.watch();
+    await this.monitoring.distributed?.sources.watch();
     this.#snapshots.reconfigure();
-    this.#monitoring.applyLatest();
+    this.monitoring.applyLatest();
   }
 
   /** Reopens the logs. Log rotation sends SIGHUP too, and needs this even if the new settings are refused. */
@@ -153,11 +153,11 @@ export class TrafficMonitor {
   /** Reports not ready but keeps serving for `drainMs`, so that clients can move to another monitor. */
   async stop(drainMs: number): Promise<void> {
     this.#isDraining = true;
-    this.#monitoring.recordStop();
-    this.#monitoring.distributed?.sources.reportNow();
+    this.monitoring.recordStop();
+    this.monitoring.distributed?.sources.reportNow();
     await new Promise((resolve) => setTimeout(resolve, drainMs));
     await this.#serving.stop();
-    await this.#monitoring.stop();
+    await this.monitoring.stop();
     this.#credentials.stop();
     this.#authorities.stop();
     this.#siteFiles?.stop();
@@ -177,14 +177,14 @@ export class TrafficMonitor {
   /** Returns the reason why routers should use other monitors, or null if this one is ready. */
   notReadyReason(): string | null {
     if (this.#isDraining) return 'it is shutting down';
-    return this.#monitoring.gateClosedReason() ?? this.#monitoring.peering.notReadyReason();
+    return this.monitoring.gateClosedReason() ?? this.monitoring.peering.notReadyReason();
   }
 
   /** The number of caches in the CDN, and of those that are available. */
   get cacheCounts(): { readonly cdn: string; readonly available: number; readonly all: number } {
-    const caches = this.#monitoring.combined.sorted;
+    const caches = this.monitoring.combined.sorted;
     const available = caches.filter(({ isAvailable }) => isAvailable).length;
-    return { cdn: this.#monitoring.applied?.snapshot.cdn ?? '', available, all: caches.length };
+    return { cdn: this.monitoring.applied?.snapshot.cdn ?? '', available, all: caches.length };
   }
 
   /** The time to keep serving after SIGTERM. */
@@ -197,7 +197,7 @@ export class TrafficMonitor {
   }
 
   #served(identity: Identity, statistics: Statistics): Served {
-    const monitoring = this.#monitoring;
+    const monitoring = this.monitoring;
     const { feed } = this.#snapshots;
     return {
       identity,
@@ -228,7 +228,7 @@ export class TrafficMonitor {
 
   #publish(event: AvailabilityEvent): void {
     this.#eventStream.publish(this.#events.add(event));
-    this.#monitoring.history.recordEvent(event);
+    this.monitoring.history.recordEvent(event);
     if (this.#logs.eventEnabled) this.#logs.event(this.#logs.lines.event(event));
   }
 

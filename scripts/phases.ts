@@ -19,6 +19,17 @@ const bin = (name: string): string => path.join(projectRoot, 'node_modules', '.b
 const earlierReleases = ['b073774', '686c391'];
 const upgradeTest = 'e2e/cluster/earlier-release.itest.ts';
 
+const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
+
+/** The other tests of the simulation. Each line shares a process, because the monitor's code takes long to warm up. */
+const simulatedScenarios = [
+  'monitor/distributed/verdicts/{outages,protection,scenarios}.test.ts',
+  'monitor/distributed/{ownership/cut-off,ownership/make-before-break,sites/scenarios,testing/simulation}.test.ts',
+];
+
+/** Simulated time has no timeouts, and the full run takes hours on a slow machine. */
+const SIMULATION_LIMIT_MS = 5 * 3_600_000;
+
 /** Longer than the timeout of any test. */
 const LONG_LIMIT_MS = 6_000_000;
 
@@ -36,6 +47,7 @@ export const phases: readonly Phase[] = [
       program('style', bin('biome'), ['check', '.']),
     ],
   },
+  { name: 'simulation', about: 'real monitors in simulated time', jobs: simulationJobs },
   { name: 'quick', about: '*.test.ts: functions, and servers within the process', jobs: quickJobs },
   {
     name: 'smoke',
@@ -149,13 +161,23 @@ function longRuns(glob: string, ...sets: readonly Readonly<Record<string, string
   return () => sets.flatMap((variables) => jobs(true).map((job) => withVariables(variables, job)));
 }
 
-/** Distributed mode has half of the monitor's test time, so it runs, and is repeated, on its own. */
+function simulationJobs(): readonly Job[] {
+  const job = (glob: string): Job => testFiles(glob, findFiles(glob, true), { limitMs: SIMULATION_LIMIT_MS });
+  return [
+    ...['1/2', '2/2'].map((SHARE) => withVariables({ SHARE }, job(randomCdns))),
+    ...simulatedScenarios.map(job),
+  ];
+}
+
+/** Distributed mode has many tests, so it runs, and is repeated, on its own. */
 const folderOf = (file: string): string => /^(monitor\/distributed|[^/]+)/.exec(file)?.[0] ?? file;
 
 /** One process for each top-level folder, because starting Node takes longer than most tests. */
 function quickJobs(withSlow: boolean): readonly Job[] {
-  const groups = Map.groupBy(findFiles('**/*.test.ts', withSlow), (file) =>
-    readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${folderOf(file)}`,
+  const groups = Map.groupBy(
+    findFiles('**/*.test.ts', withSlow, [randomCdns, ...simulatedScenarios]),
+    (file) =>
+      readProjectFile(file).startsWith('// Own process: ') ? file : `quick tests of ${folderOf(file)}`,
   );
   return [...groups].map(([name, files]) => testFiles(name, files));
 }

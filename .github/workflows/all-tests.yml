@@ -18,6 +18,7 @@ jobs:
         # The parts of scripts/phases.ts, each on its own runner.
         part:
           - check
+          - simulation
           - quick
           - smoke
           - api

@@ -22,7 +22,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.part && 240 || 40 }}
+    timeout-minutes: ${{ inputs.part && 330 || 60 }}
     container:
       # Debian 12 as root, with Git and npm. "npm run setup" installs Debian 12 packages.
       image: node:24-bookworm

@@ -1,10 +1,11 @@
+import { HttpClient } from '../../common/http/client.ts';
 import type { MonitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
-import { changeListeners } from '../poll/change-listener.ts';
+import { changeListeners, LISTENER_TIMEOUTS } from '../poll/change-listener.ts';
 import { PeerPoller, type PeerPollOptions, type PeerResult } from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
@@ -61,10 +62,11 @@ export class Peering {
     this.#onChange = onChange;
     this.#onResult = onResult;
     this.#onCaches = onCaches;
+    const client = new HttpClient(LISTENER_TIMEOUTS);
     this.#poller = new PeerPoller({
       userAgent,
       seed,
-      listen: changeListeners(userAgent),
+      listen: changeListeners(userAgent, () => client),
       onResult: (result) => {
         try {
           const { target, outcome, endMs } = result;

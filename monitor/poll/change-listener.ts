@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HttpClient } from '../../common/http/client.ts';
+import type { HttpClient } from '../../common/http/client.ts';
 import { secureUrl } from './redirect.ts';
 
 /** The other monitor sends something every 15 s, so a connection that is silent for this long is dead. */
@@ -18,14 +18,12 @@ export const LISTENER_TIMEOUTS = {
   bodyTimeoutMs: IDLE_TIMEOUT_MS,
 };
 
-const sharedClient = new HttpClient(LISTENER_TIMEOUTS);
-
 /** Starts listening for change notifications of the monitor that is polled at `url`. */
 export type Listen = (url: string, onChange: () => void) => { close(): void };
 
 /** Returns a `Listen` that connects to the `/api/verdict-news` route of each monitor. */
 export const changeListeners =
-  (userAgent: string, clientFor = (_url: string): Pick<HttpClient, 'get'> => sharedClient): Listen =>
+  (userAgent: string, clientFor: (url: string) => Pick<HttpClient, 'get'>): Listen =>
   (url, onChange) =>
     new ChangeListener({
       url: new URL('/api/verdict-news', url).href,
@@ -40,7 +38,7 @@ export interface ChangeListenerOptions {
   readonly userAgent: string;
   /** Called when the verdicts of the other monitor may have changed. */
   readonly onChange: () => void;
-  readonly client?: Pick<HttpClient, 'get'>;
+  readonly client: Pick<HttpClient, 'get'>;
 }
 
 /** Listens for another monitor's change notifications. It only saves time: the next poll finds them too. */
@@ -67,7 +65,7 @@ export class ChangeListener {
 
   /** Resolves when the connection ends. Returns false if there was no event stream, as with a Go monitor. */
   async #listen(url: string): Promise<boolean> {
-    const { userAgent, onChange, client = sharedClient } = this.#options;
+    const { userAgent, onChange, client } = this.#options;
     let isStream = false;
     try {
       const { statusCode, headers, body } = await client.get(url, {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { HttpClient } from '../../common/http/client.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { ChangeListener } from '../poll/change-listener.ts';
 import { ask } from '../testing/asking.ts';
@@ -21,6 +22,7 @@ function listener(t: TestContext, { port }: RunningServer): { seen: number; line
   const listening = {
     seen: 0,
     line: new ChangeListener({
+      client: new HttpClient(),
       url: `http://127.0.0.1:${port}/api/verdict-news`,
       userAgent: 'traffic_monitor/1.2.3',
       onChange: () => listening.seen++,

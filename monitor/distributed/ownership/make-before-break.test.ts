@@ -13,7 +13,6 @@ import {
   Simulation,
   START,
   STEP_MS,
-  snapshotWithout,
   started,
 } from './testing/simulation.ts';
 
@@ -31,13 +30,13 @@ const turn = fc.record({ kind: fc.constant('turn' as const), cache: fc.nat(11) }
 const wait = fc.record({ kind: fc.constant('wait' as const), steps: fc.integer({ min: 1, max: 60 }) });
 const kill = fc.record({ kind: fc.constant('kill' as const), monitor: fc.nat(5) });
 
-function happen(simulation: Simulation, happening: Happening, redundancy: Redundancy): void {
+async function happen(simulation: Simulation, happening: Happening, redundancy: Redundancy): Promise<void> {
   switch (happening.kind) {
     case 'assign':
       simulation.assign(documentOf(happening.owners, redundancy));
       break;
     case 'wait':
-      simulation.run(happening.steps * STEP_MS);
+      await simulation.run(happening.steps * STEP_MS);
       break;
     case 'turn': {
       const cache = simulation.caches[happening.cache];
@@ -47,7 +46,7 @@ function happen(simulation: Simulation, happening: Happening, redundancy: Redund
     case 'kill':
       // One at a time, and not before the last one knows its caches.
       simulation.restart();
-      simulation.run(4000);
+      await simulation.run(4000);
       simulation.kill(happening.monitor);
   }
 }
@@ -66,10 +65,10 @@ describe('monitors whose assignment changes at any moment, while caches fail and
     it(`report no healthy cache as down and no failed one as up for long: redundancy ${redundancy}, ${what}`, async () => {
       let samples = 0;
       await fc.assert(
-        fc.property(fc.array(fc.oneof(...kinds), { maxLength: 25 }), (happenings) => {
-          const simulation = started(redundancy);
-          for (const happening of happenings) happen(simulation, happening, redundancy);
-          simulation.run(4000);
+        fc.asyncProperty(fc.array(fc.oneof(...kinds), { maxLength: 25 }), async (happenings) => {
+          const simulation = await started(redundancy);
+          for (const happening of happenings) await happen(simulation, happening, redundancy);
+          await simulation.run(4000);
           samples += simulation.samples;
         }),
         { numRuns: 20 },
@@ -78,20 +77,20 @@ describe('monitors whose assignment changes at any moment, while caches fail and
     });
   }
 
-  it('keep polling a cache that returns to its former group, until that group knows it again', () => {
-    const simulation = started(1);
+  it('keep polling a cache that returns to its former group, until that group knows it again', async () => {
+    const simulation = await started(1);
     simulation.assign(documentOf([1, 0, 0, 0, 0, 0], 1));
-    simulation.run(1250);
+    await simulation.run(1250);
     simulation.assign(documentOf([0, 0, 0, 0, 0, 0], 1));
-    simulation.run(4000);
+    await simulation.run(4000);
   });
 
   it('end a handover: each cache is polled by its new group only', async () => {
     await fc.assert(
-      fc.property(assign, ({ owners }) => {
-        const simulation = started('All');
+      fc.asyncProperty(assign, async ({ owners }) => {
+        const simulation = await started('All');
         simulation.assign(documentOf(owners, 'All'));
-        simulation.run(5000);
+        await simulation.run(5000);
         for (const cache of simulation.caches) {
           const group = GROUPS[owners[CACHEGROUPS.indexOf(cache.cachegroup)] ?? 0];
           assert.deepEqual(simulation.pollersOf(cache), [`${group}-0`, `${group}-1`]);
@@ -103,21 +102,23 @@ describe('monitors whose assignment changes at any moment, while caches fail and
 });
 
 describe('a handover to a group that does not know of it', () => {
-  it('does not end: the old group still polls the caches, and names each once', () => {
-    const simulation = started('All');
+  it('does not end: the old group still polls the caches, and names each once', async () => {
+    const simulation = await started('All');
     const [first, second] = simulation.caches;
     assert.ok(first !== undefined && second !== undefined);
     for (const monitor of simulation.monitors) {
-      if (monitor.group !== 'emea') monitor.apply(documentOf([2, 0, 1, 1, 2, 2], 'All'), snapshotWithout([]));
+      if (monitor.group !== 'emea') monitor.assign(documentOf([2, 0, 1, 1, 2, 2], 'All'));
     }
-    simulation.run(100_000);
+    await simulation.run(100_000);
     assert.deepEqual(simulation.pollersOf(first), ['amer-0', 'amer-1']);
     assert.deepEqual(
-      simulation.monitors.map(({ overdue }) => overdue),
+      simulation.monitors.map(({ log }) =>
+        log.flatMap((line) => /does not report them: (.*);/.exec(line)?.[1]?.split(', ') ?? []),
+      ),
       [[first.name, second.name], [first.name, second.name], [], [], [], []],
     );
     simulation.turn(first);
-    simulation.run(10_000);
+    await simulation.run(10_000);
   });
 });
 
@@ -130,7 +131,7 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
 
   it('all open in the end, and know the state of each cache of their snapshot', async () => {
     await fc.assert(
-      fc.property(ages, fc.constantFrom<Redundancy>('All', 1), (monitors, redundancy) => {
+      fc.asyncProperty(ages, fc.constantFrom<Redundancy>('All', 1), async (monitors, redundancy) => {
         const simulation = new Simulation(documentOf(START, redundancy));
         // A monitor reports a cache that it does not know as down.
         simulation.extraDelayMs = Number.POSITIVE_INFINITY;
@@ -140,10 +141,7 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
         for (const [number, { owners }] of monitors.entries()) {
           simulation.kill(number);
           simulation.restart(missing[number]);
-          simulation.monitors[number]?.apply(
-            documentOf(owners, redundancy),
-            snapshotWithout(missing[number] ?? []),
-          );
+          simulation.monitors[number]?.assign(documentOf(owners, redundancy));
         }
         const check = (): void => {
           for (const [number, monitor] of simulation.monitors.entries()) {
@@ -156,18 +154,18 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
               );
           }
         };
-        simulation.run(60_000);
+        await simulation.run(60_000);
         check();
         const [failing] = simulation.caches;
         if (failing !== undefined) simulation.turn(failing);
-        simulation.run(5000);
+        await simulation.run(5000);
         check();
       }),
       { numRuns: 10 },
     );
   });
 
-  it('check a cache that its group does not know, and leave it to the group once it does', () => {
+  it('check a cache that its group does not know, and leave it to the group once it does', async () => {
     const simulation = new Simulation(documentOf(START, 'All'));
     const added = simulation.caches.at(-1);
     assert.ok(added !== undefined);
@@ -178,78 +176,80 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
       simulation.restart(missing);
     };
     restartItsGroup([added]);
-    simulation.run(30_000);
+    await simulation.run(30_000);
     assert.deepEqual(simulation.pollersOf(added), []);
     const reported = (): boolean[] =>
       simulation.monitors.slice(0, 4).map((one) => one.isAvailable(added.name));
     assert.deepEqual(reported(), [true, true, true, true]);
     simulation.turn(added);
-    simulation.run(5000);
+    await simulation.run(5000);
     assert.deepEqual(reported(), [false, false, false, false]);
     simulation.turn(added);
     restartItsGroup();
-    simulation.run(5000);
+    await simulation.run(5000);
     assert.deepEqual(simulation.pollersOf(added), ['emea-0', 'emea-1']);
     assert.deepEqual(reported(), [true, true, true, true]);
   });
 });
 
 describe('when a member of a group that shares its caches dies', () => {
-  it('the others take its caches over, and give them back when it has returned', () => {
-    const simulation = started(1);
+  it('the others take its caches over, and give them back when it has returned', async () => {
+    const simulation = await started(1);
     const [dead, member] = simulation.monitors;
     assert.ok(dead !== undefined && member !== undefined);
     const its = simulation.caches.filter((cache) => simulation.pollersOf(cache).includes(dead.name));
     assert.ok(its.length > 0);
     simulation.isCovered = false;
     simulation.kill(0);
-    simulation.run(3 * PEER_MS + PEER_MS);
+    await simulation.run(3 * PEER_MS + PEER_MS);
     for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), [member.name]);
-    simulation.run(2 * POLL_MS + 2 * PEER_MS);
+    await simulation.run(2 * POLL_MS + 2 * PEER_MS);
     simulation.isCovered = true;
     simulation.restart();
-    simulation.run(10_000);
+    await simulation.run(10_000);
     for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), [dead.name]);
   });
 });
 
 describe('when a whole group is out of reach', () => {
-  it('its caches keep their last states, are polled by the others after a while, and given back', () => {
-    const simulation = started('All');
+  it('its caches keep their last states, are polled by the others after a while, and given back', async () => {
+    const simulation = await started('All');
     const its = simulation.caches.filter(({ cachegroup }) => ['lima', 'lyon'].includes(cachegroup));
     simulation.isCovered = false;
     simulation.kill(0);
     simulation.kill(1);
-    simulation.run(14_000);
+    await simulation.run(14_000);
     for (const cache of its)
       assert.deepEqual(simulation.pollersOf(cache), ['apac-0', 'apac-1', 'emea-0', 'emea-1']);
     const [failing] = its;
     assert.ok(failing !== undefined);
     simulation.turn(failing);
-    simulation.run(5000);
+    await simulation.run(5000);
     simulation.restart();
-    simulation.run(5000);
+    await simulation.run(5000);
     for (const cache of its) assert.deepEqual(simulation.pollersOf(cache), ['amer-0', 'amer-1']);
   });
 
-  it('a clock that is set back does not make a group silent that answers just after it', () => {
-    const simulation = started('All');
+  it('a clock that is set back does not make a group silent that answers just after it', async () => {
+    const simulation = await started('All');
     const [monitor] = simulation.monitors;
     assert.ok(monitor !== undefined);
-    const setMs = simulation.nowMs - 3_600_000;
-    monitor.ownership.recordReport({ kind: 'group', name: groupName('emea') }, [], setMs + 700);
-    monitor.ownership.tick(setMs + 1000);
-    assert.deepEqual([...monitor.ownership.silentGroups], []);
+    const setMs = monitor.machine.nowMs - 3_600_000;
+    monitor.read(({ ownership }) => {
+      ownership.recordReport({ kind: 'group', name: groupName('emea') }, [], setMs + 700);
+      ownership.tick(setMs + 1000);
+      assert.deepEqual([...ownership.silentGroups], []);
+    });
   });
 
-  it("a monitor that starts meanwhile opens before the failover, once it has checked that group's caches", () => {
+  it("a monitor that starts meanwhile opens before the failover, once it has checked that group's caches", async () => {
     const simulation = new Simulation(documentOf(START, 'All'));
     simulation.kill(0);
     simulation.kill(1);
-    simulation.run(9000);
-    assert.ok(simulation.monitors.every(({ ownership }) => ownership.silentGroups.size === 0));
+    await simulation.run(9000);
+    assert.ok(simulation.monitors.every((one) => one.read(({ silentGroups }) => silentGroups.size === 0)));
     assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));
-    simulation.run(5000);
+    await simulation.run(5000);
     assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));
   });
 });

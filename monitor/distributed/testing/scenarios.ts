@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 
 /** Starts all monitors, and runs until they serve. */
-export function started(cdn: SimulatedCdn): SimulatedCdn {
-  assertDown(cdn.start().run(20_000), []);
+export async function started(cdn: SimulatedCdn): Promise<SimulatedCdn> {
+  assertDown(await cdn.start().run(20_000), []);
   return cdn;
 }
 
@@ -25,5 +25,5 @@ export function forbidDown(cdn: SimulatedCdn): void {
 
 /** Kills all monitors of a group or a site. */
 export function kill(cdn: SimulatedCdn, group: string): void {
-  for (const monitor of cdn.monitors) if (monitor.group === group) monitor.isAlive = false;
+  for (const monitor of cdn.monitors) if (monitor.group === group) monitor.kill();
 }

@@ -1,73 +1,70 @@
 /** What the parts of the simulation know of each other. */
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { GroupName, MonitorName } from '../../../common/ids.ts';
+import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { Random } from '../../../sim/seeded-random.ts';
 import type { Protection } from '../../health/protection.ts';
-import type { Sample } from '../../parse/sample.ts';
-import type { PeerAnswer } from '../../peers/peer-answer.ts';
-import type { CdnVerdicts } from '../verdicts/cdn-verdicts.ts';
-import type { Report } from '../verdicts/report-format.ts';
 import type { VerdictRules } from '../verdicts/timing.ts';
-import type { SimulatedClock } from './simulated-clock.ts';
+import type { SimulatedClock } from './machine/clock.ts';
 
-export interface SimulatedCache {
-  readonly name: CacheName;
-  readonly cachegroup: string;
-  /** The group that is near it. */
-  readonly site: string;
-  /** `full`: over its bandwidth limit, which only scheduled polls measure. `hanging`: only its service URL is silent. */
-  state: 'healthy' | 'overloaded' | 'full' | 'silent' | 'refusing' | 'erroring' | 'hanging';
-  /** Returns true if only its service URL passes for this monitor, while it is `healthy`. */
-  lacksPayload?: (monitor: WorldMonitor, family: Family) => boolean;
-  /** What it answers while it is `healthy`. A load above 25 violates its threshold. */
-  sample?: () => Sample;
+/** The settings of a CDN, in Traffic Ops and in the monitors' files. */
+export interface Rules extends VerdictRules {
+  readonly timeoutMs: number;
+  readonly snapshotIntervalMs: number;
+  readonly families: readonly Family[];
+  readonly protection: Partial<Protection>;
+  readonly format: 'astats' | 'stats_over_http';
+  readonly interfaceName: string;
+  readonly hasServiceUrl: boolean;
+  readonly hasStatPolls: boolean;
+  /** False saves a third of the time: monitors get no values and no history from each other. */
+  readonly hasUiRoutes: boolean;
+  /** The threshold on `queryTime`, or 0 for none. */
+  readonly queryTimeMs: number;
+  /** Above 0, each group is a site with up to this many groups. */
+  readonly groupsPerSite: number;
+  /** Keyed by group. The others poll over both IP families. */
+  readonly pollingProtocols: Readonly<Record<string, PollingProtocol>>;
+  /** Keyed by monitor. The others are `distributed`. */
+  readonly modes: Readonly<Record<string, Mode>>;
+  /** Each monitor's clock is wrong by up to this much. */
+  readonly clockErrorMs: number;
 }
 
+/** A `go` monitor serves and uses only Go's routes. The `reference` is in legacy mode, without peers. */
+export type Mode = 'distributed' | 'legacy' | 'go' | 'reference';
+
+/** `forbidden`: the cache answers with 403. */
 export type PathState = 'open' | 'silent' | 'refused' | 'forbidden';
 
-/** The statuses that differ from REPORTED. A cache with the status `missing` is not in the snapshot. */
 export interface SimulatedSnapshot {
   readonly date: number;
+  /** The statuses that differ from REPORTED. A cache with the status `missing` is not in the snapshot. */
   readonly statuses: ReadonlyMap<string, 'ADMIN_DOWN' | 'ONLINE' | 'missing'>;
+  /** The new cachegroups of the caches that have moved. */
+  readonly moves?: ReadonlyMap<string, string>;
 }
 
 export interface World {
   readonly clock: SimulatedClock;
   readonly random: Random;
-  readonly rules: VerdictRules;
-  readonly timeoutMs: number;
-  readonly families: readonly Family[];
-  readonly protection: Protection | undefined;
-  readonly caches: readonly SimulatedCache[];
-  readonly monitors: readonly WorldMonitor[];
+  readonly rules: Rules;
   readonly document: AssignmentDocument;
-  /** Above 0, each group of `document` is a site with up to this many groups. */
-  readonly groupsPerSite: number;
-  /** True if connections to a dead monitor are refused, false if they time out. */
-  readonly deadMonitorsRefuse: boolean;
-  snapshotOf(group: string): SimulatedSnapshot;
-  roundTripMs(site: string, other: string): number;
-  canConnect(from: WorldMonitor, to: WorldMonitor): boolean;
-  pathOf(from: WorldMonitor, to: SimulatedCache, family: Family): PathState;
-  onVerdict(monitor: WorldMonitor, cache: CacheName, isAvailable: boolean): void;
 }
 
 export interface WorldMonitor {
   readonly name: MonitorName;
   /** Its place in the world: its group, or its site. */
   readonly group: GroupName;
-  /** Its group in its own assignment. */
-  readonly ownGroup: GroupName;
-  readonly isAlive: boolean;
-  readonly answeredMs: Map<string, number>;
-  readonly verdicts: CdnVerdicts;
-  after(ms: number, action: () => void): void;
-  every(ms: number, action: () => void): void;
-  unheardGroups(): readonly string[];
-  pollMonitors(): void;
-  hasChanged(member: MonitorName): void;
-  raw(): PeerAnswer | null;
-  receive(group: GroupName, report: Report, sentMs: number): void;
-  memberPolled(member: string, raw: PeerAnswer | 'starting' | 'failed'): void;
+  readonly mode: Mode;
 }
+
+export const CDN = 'cdn-1';
+
+export const PORTS = { http: 80, service: 8080, site: 8443 } as const;
+
+const NETWORKS = { cache: 1, monitor: 2, site: 3, trafficOps: 4 } as const;
+
+/** Returns the IPv4 address of a server. No packet leaves the process. */
+export const addressOf = (kind: keyof typeof NETWORKS, index = 0): string =>
+  `10.${NETWORKS[kind]}.${index >> 8}.${index & 255}`;

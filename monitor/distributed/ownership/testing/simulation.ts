@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import type { AssignmentDocument, Redundancy } from '../../../../common/assignment/document.ts';
 import { cachegroupName, cdnName, groupName, monitorName } from '../../../../common/ids.ts';
+import type { SimulatedCache } from '../../testing/simulated-cache.ts';
 import { SimulatedCdn } from '../../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../../testing/simulated-monitor.ts';
-import type { SimulatedCache, SimulatedSnapshot } from '../../testing/world.ts';
+import { addressOf, type SimulatedSnapshot } from '../../testing/world.ts';
 
 export const POLL_MS = 1000;
 export const PEER_MS = 500;
@@ -26,14 +27,18 @@ export const documentOf = (owners: readonly number[], redundancy: Redundancy): A
   groups: GROUPS.map((name, group) => ({
     name: groupName(name),
     cachegroups: CACHEGROUPS.filter((_, index) => owners[index] === group).map(cachegroupName),
-    members: [0, 1].map((ordinal) => ({ name: monitorName(`${name}-${ordinal}`), host: name, port: 80 })),
+    members: [0, 1].map((ordinal) => ({
+      name: monitorName(`${name}-${ordinal}`),
+      host: addressOf('monitor', 256 * group + ordinal),
+      port: 80,
+    })),
   })),
   handovers: [],
   failovers: [],
 });
 
 /** Returns a snapshot that lacks these caches. All have the same date, so none overrides another. */
-export const snapshotWithout = (missing: readonly SimulatedCache[]): SimulatedSnapshot => ({
+const snapshotWithout = (missing: readonly SimulatedCache[]): SimulatedSnapshot => ({
   date: 1_700_000_000,
   statuses: new Map(missing.map(({ name }) => [name, 'missing'])),
 });
@@ -84,19 +89,18 @@ export class Simulation {
 
   kill(number: number): void {
     const monitor = this.monitors[number];
-    if (monitor !== undefined) monitor.isAlive = false;
+    if (monitor !== undefined) monitor.kill();
   }
 
   /** Restarts dead monitors without any state, with a snapshot that lacks these caches. */
   restart(missing: readonly SimulatedCache[] = []): void {
-    for (const group of GROUPS) this.cdn.snapshots.set(group, snapshotWithout(missing));
+    for (const { name, isAlive } of this.monitors)
+      if (!isAlive) this.cdn.snapshots.set(name, snapshotWithout(missing));
     this.cdn.start();
-    this.cdn.snapshots.clear();
   }
 
   assign(document: AssignmentDocument): void {
-    this.cdn.document = document;
-    this.cdn.apply();
+    this.cdn.assign(document);
   }
 
   cutOff(number: number): void {
@@ -112,9 +116,9 @@ export class Simulation {
     this.#changedMs.set(cache, this.nowMs);
   }
 
-  run(ms: number): void {
+  async run(ms: number): Promise<void> {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
-      this.cdn.run(STEP_MS);
+      await this.cdn.run(STEP_MS);
       this.#sample();
       this.#checkKnown();
     }
@@ -125,7 +129,9 @@ export class Simulation {
     if (!this.isCovered) return;
     for (const { name } of this.caches) {
       assert.ok(
-        this.monitors.some((monitor) => monitor.polls(name) && monitor.states.get(name)?.phase === 'local'),
+        this.monitors.some(
+          (monitor) => monitor.polls(name) && monitor.monitoring.states.get(name)?.phase === 'local',
+        ),
         `no monitor knows ${name} at ${this.nowMs}`,
       );
     }
@@ -172,9 +178,9 @@ export class Simulation {
 export const START = [0, 0, 1, 1, 2, 2];
 
 /** Returns a simulation in which all readiness gates are open. */
-export function started(redundancy: Redundancy, cachesEach = 2): Simulation {
+export async function started(redundancy: Redundancy, cachesEach = 2): Promise<Simulation> {
   const simulation = new Simulation(documentOf(START, redundancy), cachesEach);
-  simulation.run(5000);
+  await simulation.run(5000);
   assert.ok(
     simulation.monitors.every(({ answers }) => answers),
     'all gates open',

@@ -1,0 +1,136 @@
+/** The only cases in which a monitor may differ from the reference. */
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { SimulatedCache } from './simulated-cache.ts';
+import type { SimulatedCdn } from './simulated-cdn.ts';
+import type { SimulatedMonitor } from './simulated-monitor.ts';
+import type { Truth } from './truth.ts';
+
+/** A cache in `/publish/CrStates`. */
+export interface ServedCache {
+  readonly isAvailable: boolean;
+  readonly ipv4Available: boolean;
+  readonly ipv6Available: boolean;
+  readonly status: string;
+}
+
+/** A monitor's answer beside that of the reference. */
+export interface Situation {
+  readonly cdn: SimulatedCdn;
+  readonly truth: Truth;
+  readonly monitor: SimulatedMonitor;
+  readonly reference: SimulatedMonitor;
+  /** The monitors that it hears, including itself. */
+  readonly heard: readonly SimulatedMonitor[];
+}
+
+/** Their verdicts on one cache over one IP family. */
+export interface Comparison extends Situation {
+  readonly cache: SimulatedCache;
+  readonly family: Family;
+  readonly served: ServedCache;
+  readonly expected: ServedCache;
+}
+
+interface Exception {
+  readonly reason: string;
+  applies(comparison: Comparison): boolean;
+}
+
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    reason: 'The monitor hears none that can measure the cache, so it keeps the last state.',
+    applies: (one) =>
+      one.expected.status.startsWith('REPORTED') && !one.heard.some((other) => canMeasure(other, one)),
+  },
+  {
+    reason:
+      'The monitor has missed a snapshot. Others pass on only its statuses, and only in distributed mode.',
+    applies: ({ cdn, monitor, reference, heard, cache }) => {
+      const isCurrent = (one: SimulatedMonitor): boolean => cdn.snapshotOf(one) === cdn.snapshotOf(reference);
+      if (isCurrent(monitor) || recordOf(monitor, cache) === recordOf(reference, cache)) return false;
+      const isTold = heard.some((one) => one.mode === 'distributed' && isCurrent(one));
+      return !isTold || monitor.mode !== 'distributed' || cache.cachegroup !== cache.firstCachegroup;
+    },
+  },
+  {
+    reason: 'A flaky cache gives each poll another result.',
+    applies: ({ cache }) => cache.state === 'flaky',
+  },
+  {
+    reason:
+      'A value is near its threshold: the average bandwidth of stats_over_http takes a minute to follow a change.',
+    applies: ({ cdn, cache }) =>
+      cdn.rules.format === 'stats_over_http' && cdn.clock.nowMs - cache.bandwidthChangedMs < 60_000,
+  },
+  {
+    reason: 'A poll from far away may lose its packets, and those of its retry.',
+    applies: (one) =>
+      one.cdn.packetLoss > 0 &&
+      !one.served[`${one.family}Available`] &&
+      !one.heard.some(
+        (near) => near.group === one.cache.site && near.polls(one.cache.name) && canMeasure(near, one),
+      ),
+  },
+  {
+    reason: 'Holds, ejections and the stay of a minimum depend on the moments of earlier polls.',
+    applies: ({ cdn, cache, served, expected }) =>
+      (cache.errorShare > 0 && cdn.rules.protection.maxErrorPercent !== undefined) ||
+      /- held until|share of 5xx|too few did/.test(served.status + expected.status),
+  },
+  {
+    reason: 'With ipv4only, IPv6 is unavailable. With ipv4forboth, it has the state of IPv4.',
+    applies: ({ cdn, monitor, heard, cache, family, served }) =>
+      family === 'ipv6' &&
+      heard.some((one) => {
+        const protocol = cdn.rules.pollingProtocols[one.group];
+        const configured = protocol === 'ipv4forboth' && served.ipv4Available;
+        return protocol && (one === monitor || one.polls(cache.name)) && served.ipv6Available === configured;
+      }),
+  },
+  {
+    reason: 'A minimum counts the other caches, and the monitor sees one of them differently.',
+    applies: ({ cdn, monitor, reference, cache, served, expected }) =>
+      (served.status + expected.status).includes('kept available') &&
+      cdn.caches.some(
+        (other) =>
+          (other.cachegroup === cache.cachegroup || cdn.rules.protection.cdnMinPercent !== undefined) &&
+          other !== cache &&
+          shareOf(monitor, other) !== shareOf(reference, other),
+      ),
+  },
+];
+
+/** Returns the status and the cachegroup that a monitor has for a cache. */
+function recordOf({ monitoring }: SimulatedMonitor, { name }: SimulatedCache): string {
+  const monitored = monitoring.states.get(name)?.monitored;
+  return `${monitored?.status} ${monitored?.server.cachegroup}`;
+}
+
+/** Returns what a cache adds to a minimum. */
+function shareOf(monitor: SimulatedMonitor, cache: SimulatedCache): string {
+  const verdict = monitor.monitoring.combined.get(cache.name)?.agreed;
+  return `${recordOf(monitor, cache)} ${verdict?.ipv4Available} ${verdict?.ipv6Available}`;
+}
+
+/** Returns true if a monitor gets the cache's payload, or can tell that its failure is not the network's. */
+export function canMeasure(poller: SimulatedMonitor, comparison: Comparison): boolean {
+  const { cdn, truth, monitor, reference, cache, family } = comparison;
+  const protocol = cdn.rules.pollingProtocols[poller.group];
+  if (!truth.isOpen(poller, cache) || recordOf(poller, cache) !== recordOf(reference, cache)) return false;
+  if (family === 'ipv6' && protocol !== undefined && (protocol === 'ipv4only' || cache.silentFamily !== null))
+    return false;
+  // Go's routes carry only the results of scheduled polls.
+  if ((poller.mode !== 'distributed' || monitor.mode !== 'distributed') && !poller.polls(cache.name))
+    return false;
+  const responding = new Set(truth.responding(poller, family).map(({ cachegroup }) => cachegroup));
+  if (responding.has(cache.cachegroup)) return true;
+  // The whole cachegroup fails, which is also what a firewall or a broken uplink looks like.
+  const hasNetwork =
+    2 * responding.size > new Set(cdn.caches.map(({ cachegroup }) => cachegroup)).size ||
+    (responding.size > 0 && truth.heardBy(poller).some(({ group }) => group !== poller.group));
+  const isNew = cdn.monitors.every(({ answeredMs }) => !answeredMs.has(cache.cachegroup));
+  return (
+    hasNetwork &&
+    (truth.hasReached(poller, cache.cachegroup) || (isNew && cache.cachegroup !== cache.firstCachegroup))
+  );
+}

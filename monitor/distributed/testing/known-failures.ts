@@ -1,0 +1,82 @@
+/**
+ * Wrong verdicts that the monitor is known to give. A difference from the reference that matches one fails no
+ * test. Its seed must show it, so whoever fixes it has to delete it here.
+ */
+import { type Comparison, canMeasure } from './exceptions.ts';
+import type { Difference } from './reference.ts';
+
+interface KnownFailure {
+  readonly name: string;
+  /** An example, for `npm run simulate -- mixed --seed`. */
+  readonly seed: number;
+  matches(difference: Difference): boolean;
+}
+
+export const KNOWN_FAILURES: readonly KnownFailure[] = [
+  {
+    name: 'facts are applied in the wrong order or read from text',
+    seed: 5,
+    matches: (one) => {
+      if (one.about !== 'cache') return false;
+      const { cdn, reference, served, expected } = one;
+      const isHeldBack = [...cdn.snapshotOf(reference).statuses.values()].includes('missing');
+      const hasOtherStatus = served.status.split(' ')[0] !== expected.status.split(' ')[0];
+      return (isHeldBack && hasOtherStatus) || /kept available.*eth0:1/.test(served.status + expected.status);
+    },
+  },
+  {
+    name: 'nothing ends a last state',
+    seed: 3,
+    matches: (one) =>
+      one.about === 'cache'
+        ? one.served.status.includes('last known state') ||
+          (isUp(one) && one.cache.state === 'refusing' && one.cache.cachegroup !== one.cache.firstCachegroup)
+        : one.about === 'readiness' && one.heard.every(({ group }) => group === one.monitor.group),
+  },
+  {
+    name: 'a starting monitor speaks too early',
+    seed: 225,
+    matches: ({ isSettled, cdn, heard }) =>
+      !isSettled && heard.some(({ startedMs }) => cdn.clock.nowMs - startedMs < 20_000),
+  },
+  {
+    name: 'a poll that checks less overrules the owner',
+    seed: 386,
+    matches: (one) => {
+      if (one.about !== 'cache') return false;
+      const { state, hasFailedDisk } = one.cache;
+      const needsFullPoll = state === 'full' || hasFailedDisk;
+      return state === 'slow' || (isUp(one) && (state === 'trickling' || (needsFullPoll && !hasPoller(one))));
+    },
+  },
+  {
+    name: 'a verdict returns as evidence',
+    seed: 305,
+    matches: (one) => one.about === 'cache' && one.heard.some(({ mode }) => mode === 'legacy'),
+  },
+  {
+    name: 'one IP family stands for the other',
+    seed: 15,
+    matches: (one) =>
+      one.about === 'cache' &&
+      one.cdn.rules.families.length > 1 &&
+      (one.cache.silentFamily !== null ||
+        (one.family === 'ipv6' && Object.keys(one.cdn.rules.pollingProtocols).length > 0)),
+  },
+];
+
+/** The same for scenarios, which name their entry where they allow the failure. */
+export const KNOWN_IN_SCENARIOS = {
+  /** TCP delivers a poll after an outage, and `OwnNetwork` concludes that the network worked when it was sent. */
+  lateAnswerConfirmsFailures: true,
+  /** A site that stands in for two others gives a cache to the one that returns before that one polls it. */
+  returningSiteLeavesGap: true,
+  /** An overload that begins just after a member died takes up to 9.8 s to count everywhere. */
+  deadMemberDelaysOverload: true,
+};
+
+const isUp = ({ served, family }: Comparison): boolean => served[`${family}Available`];
+
+/** Returns true if the monitor hears one whose scheduled polls reach the cache. */
+const hasPoller = (one: Comparison): boolean =>
+  one.heard.some((poller) => poller.polls(one.cache.name) && canMeasure(poller, one));

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { countCosts } from './costs.ts';
+import { KNOWN_FAILURES } from './known-failures.ts';
+import { runSeed } from './random-run.ts';
+import { askAll } from './router.ts';
+import { started } from './scenarios.ts';
+import { SimulatedCdn } from './simulated-cdn.ts';
+
+it('a seed repeats exactly, whatever ran before it', async () => {
+  const first = await runSeed('mixed', 7);
+  assert.notEqual((await runSeed('sites', 7)).timeline, first.timeline);
+  assert.deepEqual(await runSeed('mixed', 7), first);
+});
+
+for (const { name, seed } of KNOWN_FAILURES) {
+  it(`seed ${seed} shows the known failure: ${name}`, async () => {
+    const failure = (await runSeed('mixed', seed)).failures.find(({ known }) => known === name);
+    assert.ok(failure, 'it is gone: delete it from known-failures.ts, or give it another seed');
+    assert.match(failure.message, new RegExp(`^npm run simulate -- mixed --seed ${seed}\n.* WRONG: `, 's'));
+  });
+}
+
+it('the metrics count the requests and bytes that the network carries between monitors', async () => {
+  const groups = { a: { members: 2, cachegroups: { a1: 3 } }, b: { members: 1, cachegroups: { b1: 2 } } };
+  const options = { groups, groupsPerSite: 1, hasStatPolls: true, hasUiRoutes: true, roundTripMs: 2 };
+  const cdn = await started(new SimulatedCdn(options));
+  await askAll(cdn, cdn.monitors, '/publish/CrStates');
+  const answers = await askAll(cdn, cdn.monitors, '/metrics');
+  for (const [index, { name }] of cdn.monitors.entries()) {
+    const carried = [...(cdn.network.traffic.get(name) ?? [])].flatMap(([route, traffic]) => [
+      `tm_peer_requests_total{route="${route}"} ${traffic.requests}`,
+      `tm_peer_bytes_total{route="${route}",direction="received"} ${traffic.receivedBytes}`,
+      `tm_peer_bytes_total{route="${route}",direction="sent"} ${traffic.sentBytes}`,
+    ]);
+    assert.ok(carried.length >= 15);
+    assert.deepEqual(
+      answers[index]?.body.match(/^tm_peer_(requests|bytes)_total.*/gm)?.sort(),
+      carried.sort(),
+    );
+  }
+});
+
+it('the costs have one poll per member and interval, and more for a dead cache', async () => {
+  for await (const costs of countCosts({ groups: 2, members: 2, caches: 80, deadPercent: 10 })) {
+    assert.equal(Math.round(costs.pollsPerLive), 2);
+    assert.equal(costs.pollsPerDead > 2, costs.phase === 'outage');
+    assert.equal(costs.wrongVerdicts, 0);
+    assert.ok((costs.routes.get('/api/observations')?.bytes ?? 0) > 0);
+  }
+});
