@@ -27,3 +27,9 @@ export function forbidDown(cdn: SimulatedCdn): void {
 export function kill(cdn: SimulatedCdn, group: string): void {
   for (const monitor of cdn.monitors) if (monitor.group === group) monitor.kill();
 }
+
+/** Lets each group reach only its own caches. */
+export function behindFirewalls(cdn: SimulatedCdn): SimulatedCdn {
+  cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
+  return cdn;
+}

@@ -4,7 +4,7 @@ import { cacheName, groupName } from '../../../common/ids.ts';
 import { statusText } from '../../health/status-text.ts';
 import { KNOWN_IN_SCENARIOS } from '../testing/known-failures.ts';
 import { askAll } from '../testing/router.ts';
-import { assertDown, forbidDown, kill, started } from '../testing/scenarios.ts';
+import { assertDown, behindFirewalls, forbidDown, kill, started } from '../testing/scenarios.ts';
 import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
 import { FLAGS } from './report-format.ts';
@@ -32,11 +32,6 @@ const GROUPS = {
 
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
   new SimulatedCdn({ groups: GROUPS, ...options });
-
-function behindFirewalls(cdn: SimulatedCdn): SimulatedCdn {
-  cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
-  return cdn;
-}
 
 function cutOwnersPath(cdn: SimulatedCdn): void {
   cdn.pathOf = ({ group }, { cachegroup }) => (group === 'a' && cachegroup === 'a1' ? 'silent' : 'open');
