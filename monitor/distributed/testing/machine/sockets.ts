@@ -17,8 +17,22 @@ type Done = (error?: Error | null) => void;
 const systemError = (syscall: string, code: string): Error =>
   Object.assign(new Error(`${syscall} ${code}`), { syscall, code });
 
+/** The open sockets of the latest simulation. */
+let latest = { clock: {}, sockets: new Set<SimulatedSocket>() };
+
+/** Node.js keeps the HTTP parser of an open socket in memory, and with it a whole simulation that has ended. */
+function remember(socket: SimulatedSocket, clock: object): void {
+  if (clock !== latest.clock) {
+    for (const { parser } of latest.sockets) parser?.close();
+    latest = { clock, sockets: new Set() };
+  }
+  latest.sockets.add(socket);
+}
+
 /** A `net.Socket` or `tls.TLSSocket`. TLS costs a round trip, encrypts nothing and trusts every client. */
 class SimulatedSocket extends Duplex {
+  /** Node's HTTP server and client set it. */
+  parser: { close(): void } | null = null;
   readonly authorized = true;
   remoteAddress = '';
   bytesRead = 0;
@@ -34,6 +48,7 @@ class SimulatedSocket extends Duplex {
   constructor(side: Side) {
     super({ allowHalfOpen: side === 'server' });
     this.#side = side;
+    remember(this, this.#machine.options.clock);
   }
 
   get connecting(): boolean {
@@ -92,6 +107,7 @@ class SimulatedSocket extends Duplex {
 
   override _destroy(error: Error | null, done: Done): void {
     this.#idle?.close();
+    latest.sockets.delete(this);
     this.#connection?.close(this.#side);
     if (this.#connection !== null) this.#machine.connections.delete(this.#connection);
     done(error);
