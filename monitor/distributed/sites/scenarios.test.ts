@@ -123,7 +123,7 @@ describe('in a partition', () => {
     const cdn = await started(cdnOf());
     cdn.canConnect = (from, to) => !['ab', 'ba'].includes(from.group + to.group);
     assert.deepEqual(pollersOf(await cdn.run(60_000), 'a1-0'), ['a']);
-    setCaches(cdn, 'a1-0', 'full');
+    setCaches(cdn, 'a1-0', 'withdrawn');
     assertDown(await cdn.run(9000), ['a1-0']);
   });
 
