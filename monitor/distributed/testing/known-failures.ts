@@ -1,6 +1,6 @@
 /**
  * Wrong verdicts that the monitor is known to give. A difference from the reference that matches one fails no
- * test. Its seed must show it, so whoever fixes it has to delete it here.
+ * test. A test checks that each seed still fails, so delete an entry when you fix its bug.
  */
 import { type Comparison, canMeasure } from './exceptions.ts';
 import type { Difference } from './reference.ts';
@@ -69,7 +69,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
 export const KNOWN_IN_SCENARIOS = {
   /** TCP delivers a poll after an outage, and `OwnNetwork` concludes that the network worked when it was sent. */
   lateAnswerConfirmsFailures: true,
-  /** A site that stands in for two others gives a cache to the one that returns before that one polls it. */
+  /** When one of two dead sites returns, a cache briefly has no poller. */
   returningSiteLeavesGap: true,
   /** An overload that begins just after a member died takes up to 9.8 s to count everywhere. */
   deadMemberDelaysOverload: true,

@@ -75,7 +75,7 @@ export class Reference {
   async #read(isSettled: boolean): Promise<void> {
     const [truth, reference] = [this.#truth, this.#monitor];
     const { cdn } = truth;
-    // A `go` monitor only stands in for another program.
+    // A `go` monitor imitates another program, so its verdicts are not checked.
     const monitors = cdn.monitors.filter(({ mode }) => mode !== 'go');
     const [wanted, ...answers] = await askAll(cdn, [reference, ...monitors], '/publish/CrStates');
     assert.equal(wanted?.status, 200, 'the reference serves');
