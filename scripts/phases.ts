@@ -16,7 +16,7 @@ export interface Phase {
 const bin = (name: string): string => path.join(projectRoot, 'node_modules', '.bin', name);
 
 /** The Git revisions of the releases that the upgrade test starts from. */
-const earlierReleases = ['b073774', '686c391'];
+const earlierReleases = ['b073774', '686c391', 'b1db5f38'];
 const upgradeTest = 'e2e/cluster/earlier-release.itest.ts';
 
 const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
