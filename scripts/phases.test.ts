@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { commandsOf, runners } from '../e2e/documents/runners.ts';
 import { allParts, phases } from './phases.ts';
 import { listProjectFiles, readProjectFile } from './project-files.ts';
 import { slowFiles, slowTitles } from './slow-tests.ts';
@@ -30,6 +31,17 @@ test('every test file belongs to a part', () => {
   const found = jobs.flatMap((job) => job.files);
   assert.deepEqual(
     files.filter((file) => /\.i?test\.\w+$/.test(file) && !found.includes(file)),
+    [],
+  );
+});
+
+test('CI runs every test of a command block in the docs', () => {
+  const inCi = phases
+    .flatMap((phase) => (phase.isOnRequest ? [] : phase.jobs(false)))
+    .flatMap((job) => job.files);
+  const ofBlocks = runners.filter((file) => commandsOf(file).some(({ form }) => form === 'block'));
+  assert.deepEqual(
+    ofBlocks.filter((file) => !inCi.includes(file)),
     [],
   );
 });

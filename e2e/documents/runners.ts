@@ -11,7 +11,7 @@ interface Selection {
   readonly titles?: (title: string) => boolean;
 }
 
-/** These sections of docs/install.md replace all monitors, which takes too long for CI. */
+/** These sections of docs/install.md replace all monitors, so they get a release of their own. */
 const isAboutSites = (title: string): boolean =>
   ['Issue certificates', 'Make the first cluster a site'].includes(title);
 
