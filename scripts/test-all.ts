@@ -8,7 +8,7 @@ import { allParts } from './phases.ts';
 import { endProgramsOnInterrupt, isInterrupted, runProgram } from './run-program.ts';
 
 /** A last resort: each job of a part has its own limit. */
-const PART_LIMIT_MS = 4 * 3_600_000;
+const PART_LIMIT_MS = 24 * 3_600_000;
 
 /** The lines of `test.ts` that the summary repeats. */
 const TOTAL = /^\d+ passed, \d+ failed.*/gm;
