@@ -23,8 +23,12 @@ test('the history survives restarts', { skip: missingBrowser ?? false }, async (
     return changes.map(({ name, kind }: Record<string, string>) => `${name} ${kind}`).join();
   };
   const untilBoth = async (expected: string): Promise<void> => {
-    for (const monitor of [emea, amer])
-      await until(`${monitor.name} lists ${expected}`, async () => (await outages(monitor)) === expected);
+    for (const monitor of [emea, amer]) {
+      const isListed = async (): Promise<boolean> => (await outages(monitor)) === expected;
+      await until(`${monitor.name} lists ${expected}`, isListed).catch(async (cause) => {
+        throw new Error((await monitor.folder.get('/api/changes?q=edge')).text, { cause });
+      });
+    }
   };
   const fileOf = ({ folder }: FleetMonitor): string => join(folder.path, 'tmconfig.backup.history');
   const sinceOf = async (monitor: FleetMonitor) =>
