@@ -58,7 +58,7 @@ export class SimulatedCdn implements NetworkWorld {
   /** The snapshot that a monitor or a group gets from Traffic Ops, if it is not the first one. */
   readonly snapshots = new Map<string, SimulatedSnapshot>();
   deadMonitorsRefuse = false;
-  /** True if a restarted monitor finds its backups, holds and history. */
+  /** True if a restarted monitor finds its backups, holds and history, and has the same clock. */
   keepsDisks = false;
   packetLoss = 0;
   roundTripMs: NetworkWorld['roundTripMs'];
@@ -94,11 +94,10 @@ export class SimulatedCdn implements NetworkWorld {
         const before = this.monitors[index];
         if (before?.isAlive === true || !isWanted(name, group)) continue;
         const mode = this.rules.modes[name] ?? 'distributed';
-        const files = this.keepsDisks ? before?.machine.options.files : undefined;
         this.monitors[index < 0 ? this.monitors.length : index] = new SimulatedMonitor(
           this,
           { name, group, mode },
-          files,
+          this.keepsDisks ? before?.machine : undefined,
         );
       }
     }

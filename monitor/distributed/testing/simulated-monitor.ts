@@ -46,17 +46,21 @@ export class SimulatedMonitor implements WorldMonitor {
   readonly #told = { revision: 0, isAvailable: new Map<CacheName, boolean>() };
   #revision = 0;
 
-  /** @param files its disk, which may be that of an earlier run */
-  constructor(world: MonitorWorld, { name, group, mode }: WorldMonitor, files = new Map<string, DiskFile>()) {
+  /** @param earlier the machine of an earlier run, whose disk and clock it keeps */
+  constructor(world: MonitorWorld, { name, group, mode }: WorldMonitor, earlier?: Machine) {
     const { clock, random, rules } = world;
     this.#world = world;
     this.name = name;
     this.group = group;
     this.mode = mode;
     this.startedMs = clock.nowMs;
-    const machine = new Machine({
-      ...{ clock, random, files },
+    const fresh = {
+      files: new Map<string, DiskFile>(),
       offsetMs: Math.round((2 * random() - 1) * rules.clockErrorMs),
+    };
+    const { files, offsetMs } = earlier?.options ?? fresh;
+    const machine = new Machine({
+      ...{ clock, random, files, offsetMs },
       hasIpv6: rules.pollingProtocols[group] !== 'ipv4forboth',
       connect: (host, port, client) => world.connect(this, host, port, client),
       onIdle: () => this.#tellVerdicts(),

@@ -3,9 +3,12 @@ import { it } from 'node:test';
 import { countCosts } from './costs.ts';
 import { KNOWN_FAILURES } from './known-failures.ts';
 import { runSeed } from './random-run.ts';
+import { Reference, SETTLING_MS } from './reference.ts';
 import { askAll } from './router.ts';
-import { started } from './scenarios.ts';
-import { SimulatedCdn } from './simulated-cdn.ts';
+import { assertDown, kill, started } from './scenarios.ts';
+import { FIRST_SNAPSHOT, SimulatedCdn } from './simulated-cdn.ts';
+import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
+import { Truth } from './truth.ts';
 
 it('a seed repeats exactly, whatever ran before it', async () => {
   const first = await runSeed('mixed', 7);
@@ -20,6 +23,32 @@ for (const { name, seed } of KNOWN_FAILURES) {
     assert.match(failure.message, new RegExp(`^npm run simulate -- mixed --seed ${seed}\n.* WRONG: `, 's'));
   });
 }
+
+it('a monitor that restarts on its disk keeps its clock, so its backups are still recent', async () => {
+  const groups = { a: { members: 1, cachegroups: { a1: 20 } } };
+  const cdn = await started(new SimulatedCdn({ groups, clockErrorMs: 86_400_000 }));
+  cdn.keepsDisks = true;
+  const statuses = new Map(cdn.caches.slice(8).map(({ name }) => [name, 'missing' as const]));
+  cdn.snapshots.set('a', { date: FIRST_SNAPSHOT.date + 1, statuses });
+  for (let restarts = 0; restarts < 5; restarts++) {
+    kill(cdn, 'a');
+    assertDown(await cdn.start().run(9000), []);
+  }
+});
+
+it('a delivery service over its limit is down on the fleet and on the reference', async () => {
+  const groups = { a: { members: 1, cachegroups: { a1: 2 } }, b: { members: 1, cachegroups: { b1: 2 } } };
+  const cdn = new SimulatedCdn({ groups, hasStatPolls: true }).start();
+  const reference = new Reference(new Truth(cdn), ({ text }) => assert.fail(text));
+  for (const cache of cdn.caches) cache.videoKbps = SERVICE_LIMIT_KBPS / 3;
+  reference.changed();
+  await reference.watch(SETTLING_MS);
+  assert.deepEqual(Object.fromEntries(reference.counts), {
+    'cache up': 8,
+    'service up': 2,
+    'service down': 2,
+  });
+});
 
 it('the metrics count the requests and bytes that the network carries between monitors', async () => {
   const groups = { a: { members: 2, cachegroups: { a1: 3 } }, b: { members: 1, cachegroups: { b1: 2 } } };
