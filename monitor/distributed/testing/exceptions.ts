@@ -100,6 +100,21 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
 ];
 
+/** Delivery services are compared once all caches agree without an exception. */
+export const SERVICE_EXCEPTION = {
+  reason:
+    "The monitor hears none that can measure a cache's traffic and pass it on. Go's routes carry no sums.",
+  applies: ({ truth, monitor, heard }: Situation): boolean => {
+    const sources =
+      monitor.mode === 'distributed' ? heard.filter(({ mode }) => mode === monitor.mode) : [monitor];
+    return truth.overLimit.some((cache) => {
+      const pollers = heard.filter((one) => one.mode !== 'legacy' && one.polls(cache.name));
+      const isOfGo = pollers.length > 0 && pollers.every(({ mode }) => mode === 'go');
+      return isOfGo || !sources.some((one) => truth.isOpen(one, cache));
+    });
+  },
+};
+
 /** Returns the status and the cachegroup that a monitor has for a cache. */
 function recordOf({ monitoring }: SimulatedMonitor, { name }: SimulatedCache): string {
   const monitored = monitoring.states.get(name)?.monitored;

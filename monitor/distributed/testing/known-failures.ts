@@ -2,7 +2,7 @@
  * Wrong verdicts that the monitor is known to give. A difference from the reference that matches one fails no
  * test. A test checks that each seed still fails, so delete an entry when you fix its bug.
  */
-import { type Comparison, canMeasure } from './exceptions.ts';
+import { type Comparison, canMeasure, type Situation } from './exceptions.ts';
 import type { Difference } from './reference.ts';
 
 interface KnownFailure {
@@ -20,7 +20,8 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
       if (one.about !== 'cache') return false;
       const { cdn, reference, served, expected } = one;
       const isHeldBack = [...cdn.snapshotOf(reference).statuses.values()].includes('missing');
-      const hasOtherStatus = served.status.split(' ')[0] !== expected.status.split(' ')[0];
+      const hasOtherStatus =
+        served.status !== 'absent' && served.status.split(' ')[0] !== expected.status.split(' ')[0];
       return (isHeldBack && hasOtherStatus) || /kept available.*eth0:1/.test(served.status + expected.status);
     },
   },
@@ -43,7 +44,9 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
     name: 'a poll that checks less overrules the owner',
     seed: 386,
     matches: (one) => {
-      if (one.about !== 'cache') return false;
+      if (one.about === 'service') return one.isUp && lacksSums(one);
+      if (one.about === 'readiness')
+        return one.truth.responding(one.monitor).every(({ state }) => state === 'slow');
       const { state, hasFailedDisk } = one.cache;
       const needsFullPoll = state === 'full' || hasFailedDisk;
       return state === 'slow' || (isUp(one) && (state === 'trickling' || (needsFullPoll && !hasPoller(one))));
@@ -52,7 +55,18 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   {
     name: 'a verdict returns as evidence',
     seed: 305,
-    matches: (one) => one.about === 'cache' && one.heard.some(({ mode }) => mode === 'legacy'),
+    matches: (one) => {
+      const older = one.heard.filter(({ mode }) => mode !== 'distributed');
+      const hasLegacy = older.some(({ mode }) => mode === 'legacy');
+      // Such a monitor calls a delivery service available although it knows only a part of its traffic.
+      if (one.about === 'service')
+        return one.isUp && (hasLegacy || older.some(({ group }) => group === one.monitor.group));
+      if (one.about !== 'cache') return false;
+      // Its verdict also overrules the checks of other groups when it has lost its path.
+      return isUp(one)
+        ? hasLegacy
+        : older.some((poller) => poller.polls(one.cache.name) && !one.truth.isOpen(poller, one.cache));
+    },
   },
   {
     name: 'one IP family stands for the other',
@@ -80,3 +94,16 @@ const isUp = ({ served, family }: Comparison): boolean => served[`${family}Avail
 /** Returns true if the monitor hears one whose scheduled polls reach the cache. */
 const hasPoller = (one: Comparison): boolean =>
   one.heard.some((poller) => poller.polls(one.cache.name) && canMeasure(poller, one));
+
+/** Returns true if the monitor connects to none whose stat polls reach a busy cache. No third group relays sums. */
+const lacksSums = ({ cdn, truth, monitor, heard }: Situation): boolean =>
+  truth.overLimit.some(
+    (cache) =>
+      !heard.some(
+        (one) =>
+          one.mode === 'distributed' &&
+          cdn.canConnect(monitor, one) &&
+          one.polls(cache.name) &&
+          truth.isOpen(one, cache),
+      ),
+  );

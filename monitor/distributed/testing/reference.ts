@@ -1,7 +1,13 @@
 /** Compares what the fleet serves to routers with what one legacy monitor on a perfect network serves. */
 import assert from 'node:assert/strict';
 import { groupName, monitorName } from '../../../common/ids.ts';
-import { type Comparison, EXCEPTIONS, type ServedCache, type Situation } from './exceptions.ts';
+import {
+  type Comparison,
+  EXCEPTIONS,
+  SERVICE_EXCEPTION,
+  type ServedCache,
+  type Situation,
+} from './exceptions.ts';
 import { askAll } from './router.ts';
 import { SERVICES } from './simulated-cache.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
@@ -32,7 +38,11 @@ export type Difference = {
   readonly text: string;
   /** False if the monitor had the right verdict, and has lost it after a fault that changed no cache. */
   readonly isSettled: boolean;
-} & (({ readonly about: 'cache' } & Comparison) | ({ readonly about: 'service' | 'readiness' } & Situation));
+} & (
+  | ({ readonly about: 'cache' } & Comparison)
+  | ({ readonly about: 'service'; readonly isUp: boolean } & Situation)
+  | ({ readonly about: 'readiness' } & Situation)
+);
 
 export class Reference {
   /** The number of verdicts that were equal, and that each exception has covered. */
@@ -106,7 +116,8 @@ export class Reference {
       const [served, expected] = [states, wanted].map((one) => one.deliveryServices[service]?.isAvailable);
       const text = `${monitor.name} has delivery service ${service} ${upOrDown(served)}, unlike the reference`;
       if (served === expected) this.#count(`service ${upOrDown(served)}`);
-      else this.#onDifference({ ...situation, about: 'service', text, isSettled });
+      else if (served && SERVICE_EXCEPTION.applies(situation)) this.#count(SERVICE_EXCEPTION.reason);
+      else this.#onDifference({ ...situation, about: 'service', isUp: served === true, text, isSettled });
     }
   }
 

@@ -2,6 +2,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
+import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
 
 /** What a monitor is able to know, by the state of the simulated network. It shares no code with the monitor. */
 export class Truth {
@@ -34,6 +35,11 @@ export class Truth {
     if (monitor.mode !== 'distributed') return direct;
     const relays = direct.filter(({ mode }) => mode === 'distributed');
     return running.filter((other) => relays.some((third) => canConnect(third, other)));
+  }
+
+  /** The caches whose traffic exceeds the limit of a delivery service. */
+  get overLimit(): readonly SimulatedCache[] {
+    return this.cdn.caches.filter(({ videoKbps }) => videoKbps > SERVICE_LIMIT_KBPS);
   }
 
   isOpen(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
