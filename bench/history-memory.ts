@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { finish } from '../common/work.ts';
-import { parseStatusText } from '../monitor/health/status-text.ts';
+import { parseStatusText } from '../monitor/compat/status-texts.ts';
 import { HOUR_MS } from '../monitor/history/availability.ts';
 import { CdnHistory } from '../monitor/history/cdn-history.ts';
 import { historyLines } from '../monitor/history/history-format.ts';

@@ -66,7 +66,7 @@ export class CauseRecorder implements ReportCauses {
       const input = {
         ...{ config, responsibility, ownSite: own.site, uptimeMs: nowMs - own.startedMs },
         cachegroups: new Set(config.monitoredCaches.map(({ server }) => server.cachegroup)),
-        silentGroups: distributed.ownership.silentGroups,
+        takeovers: distributed.ownership.takeovers.current,
       };
       this.#pollings = whoPolls(
         { ...input, silenceMs: (group) => distributed.verdicts.silenceMs(group) },

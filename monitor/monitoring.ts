@@ -3,7 +3,7 @@ import { CauseRecorder } from './cause-recorder.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode, type DistributedOptions } from './distributed/distributed-mode.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
-import { MissingAssignmentError } from './distributed/group-plan.ts';
+import { MissingAssignmentError, markFarTargets } from './distributed/group-plan.ts';
 import { scheduleGc } from './garbage-collection.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
@@ -101,7 +101,7 @@ export class Monitoring {
         this.distributed?.memberPolled(polled);
       },
       onCaches: (peer, caches, timeMs) => {
-        this.states.adoptHoldsOf(caches, timeMs);
+        this.states.adoptHoldsOf(caches);
         this.distributed?.memberReported(peer, caches, timeMs);
       },
       onEtag: (peer, etag, timeMs) => {
@@ -164,6 +164,7 @@ export class Monitoring {
       gzip: this.polling.gzip,
       onFault,
       cutOffReason: () => this.distributed?.cutOffReason ?? null,
+      pathTo: (cache) => this.distributed?.review?.pathTo(cache),
       cacheNamed: (cache) => this.states.get(cache)?.monitored,
     });
     this.#gate = new ReadinessGate(
@@ -284,7 +285,8 @@ export class Monitoring {
     this.#applied = { snapshot, caches };
     if (groups !== null) this.distributed?.ownership.configure(groups.ownership, nowMs);
     this.causes.reviewOwnership(nowMs);
-    this.states.apply({ ...health, polledElsewhere: this.#polledElsewhere }, nowMs);
+    const isShared = this.distributed?.review != null;
+    this.states.apply({ ...health, isShared, polledElsewhere: this.#polledElsewhere }, nowMs);
     this.peering.apply(peers);
     if (groups !== null) this.distributed?.apply(groups, groups.verdicts);
     const warnings = this.#applyPolls(caches, targets);
@@ -319,6 +321,7 @@ export class Monitoring {
     this.#gate.update();
     this.states.setPolledElsewhere(this.#polledElsewhere);
     this.#gate.update();
-    this.#applyPolls(caches, planTargets(caches.monitoring, caches.settings.cachePollingProtocol).targets);
+    const { targets } = planTargets(caches.monitoring, caches.settings.cachePollingProtocol);
+    this.#applyPolls(caches, markFarTargets(targets, caches.health.monitoredCaches));
   }
 }

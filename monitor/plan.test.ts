@@ -7,7 +7,7 @@ import { decodeMonitoring } from '../common/traffic-ops/decode-monitoring.ts';
 import { recordedDocument } from '../common/traffic-ops/testing/recorded.ts';
 import { type AssignmentState, MissingAssignmentError } from './distributed/group-plan.ts';
 import { type PlanInput, planMonitoring } from './plan.ts';
-import { cacheServer, profile, settings, snapshotOf } from './testing/configs.ts';
+import { cacheServer, settings, snapshotOf } from './testing/configs.ts';
 
 const snapshot = snapshotOf({
   caches: [cacheServer(cacheName('edge-1')), cacheServer(cacheName('edge-2'), { status: 'OFFLINE' })],
@@ -84,62 +84,48 @@ describe('the plan of a snapshot', () => {
   }
 });
 
-describe('a threshold on queryTime', () => {
+describe('the time of the path', () => {
   const [near, far, unassigned] = [
     cachegroupName('near'),
     cachegroupName('far'),
     cachegroupName('unassigned'),
   ];
-  const thresholds = ['loadavg', 'queryTime'].map((stat) => ({ stat, comparator: '<', value: 25 }) as const);
   const limited = snapshotOf({
     caches: [near, far, unassigned].map((cachegroup) => cacheServer(cachegroup, { cachegroup })),
-    profiles: [profile({ thresholds })],
   });
   const emea = { name: groupName('emea'), cachegroups: [near], members: [member('tm-1')] };
   const amer = { name: groupName('amer'), cachegroups: [far], members: [member('tm-3')] };
-  const thresholdsWith = (assignment: AssignmentState | null, changes: Partial<PlanInput> = {}) =>
-    Object.fromEntries(
-      planWith(assignment, { snapshot: limited, ...changes }).caches.health.monitoredCaches.map(
-        ({ name, computedThresholds }) => [name, computedThresholds.map(({ stat }) => stat).join()],
-      ),
+  function farCaches(assignment: AssignmentState | null, changes: Partial<PlanInput> = {}): string[] {
+    const { targets, caches } = planWith(assignment, { snapshot: limited, ...changes });
+    const names = caches.health.monitoredCaches.flatMap(({ name, isFar }) => (isFar ? name : []));
+    assert.deepEqual(
+      targets.flatMap(({ cache, isFar }) => (isFar ? cache : [])),
+      names,
     );
-  const all = { near: 'loadavg,queryTime', far: 'loadavg,queryTime', unassigned: 'loadavg,queryTime' };
+    return names;
+  }
 
-  it('is dropped only for the caches of other groups', () => {
-    assert.deepEqual(thresholdsWith(assigned({ groups: [emea, amer] })), { ...all, far: 'loadavg' });
-  });
+  it('is allowed only for the caches of other groups', () =>
+    assert.deepEqual(farCaches(assigned({ groups: [emea, amer] })), ['far']));
 
-  it('is dropped for caches that this group has taken over', () => {
+  it('is allowed for caches that this group has taken over', () => {
     const groups = [
       { ...emea, cachegroups: [near, far] },
       { ...amer, cachegroups: [] },
     ];
     const failovers = [{ cachegroup: far, home: amer.name, standIn: emea.name }];
-    assert.deepEqual(thresholdsWith(assigned({ groups, failovers })), { ...all, far: 'loadavg' });
+    assert.deepEqual(farCaches(assigned({ groups, failovers })), ['far']);
   });
 
-  it('stays for a cachegroup that this group shares with another', () => {
+  it('is not allowed for a cachegroup that this group shares with another', () => {
     const groups = [emea, { ...amer, cachegroups: [near, far] }];
-    assert.deepEqual(thresholdsWith(assigned({ groups })), { ...all, far: 'loadavg' });
+    assert.deepEqual(farCaches(assigned({ groups })), ['far']);
   });
 
-  it('is dropped for the caches whose polls count as far', () => {
-    const { targets, caches } = planWith(assigned({ groups: [emea, amer] }), { snapshot: limited });
-    assert.deepEqual(
-      targets.filter(({ isFar }) => isFar).map(({ cache }) => cache),
-      ['far'],
-    );
-    assert.deepEqual(
-      caches.health.monitoredCaches.filter(({ isFar }) => isFar).map(({ name }) => name),
-      ['far'],
-    );
-  });
-
-  it('stays in legacy mode', () => assert.deepEqual(thresholdsWith(null), all));
-
-  it("stays on a developer's monitor", () => {
+  it("is not allowed in legacy mode or on a developer's monitor", () => {
     const { monitor } = settings({}, { developerCaches: [cacheName('far')] });
-    assert.deepEqual(thresholdsWith(assigned({ groups: [emea, amer] }), { settings: monitor }), all);
+    assert.deepEqual(farCaches(null), []);
+    assert.deepEqual(farCaches(assigned({ groups: [emea, amer] }), { settings: monitor }), []);
   });
 });
 

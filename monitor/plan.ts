@@ -4,7 +4,13 @@ import type { CrConfigServices } from '../common/traffic-ops/cr-config-services.
 import type { Snapshot } from '../common/traffic-ops/monitoring.ts';
 import type { Family } from '../common/traffic-ops/polling-protocols.ts';
 import type { MonitorSettings } from './config/settings.ts';
-import { type AssignmentState, type GroupPlan, markFarCaches, planGroups } from './distributed/group-plan.ts';
+import {
+  type AssignmentState,
+  type GroupPlan,
+  markFarCaches,
+  markFarTargets,
+  planGroups,
+} from './distributed/group-plan.ts';
 import { planVerdicts, type VerdictsPlan } from './distributed/verdicts-plan.ts';
 import { type CachePlan, missingFamilyWarnings, planHealth } from './pipeline/cache-plan.ts';
 import type { PeeringConfig } from './pipeline/peering.ts';
@@ -61,11 +67,10 @@ export function planMonitoring(input: PlanInput): Plan {
   const monitoredCaches = isDistributed
     ? markFarCaches(health.monitoredCaches, groups.assignment.document)
     : health.monitoredCaches;
-  const far = new Set(monitoredCaches.filter(({ isFar }) => isFar).map(({ name }) => name));
   return {
     snapshot,
     caches: { ...caches, health: { ...health, monitoredCaches } },
-    targets: targets.map((target) => (far.has(target.cache) ? { ...target, isFar: true } : target)),
+    targets: markFarTargets(targets, monitoredCaches),
     peers: {
       targets: peers,
       options: peerOptions,

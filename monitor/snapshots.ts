@@ -80,6 +80,7 @@ export function buildFeedOptions(
     shrinkHoldMs: monitor.snapshotShrinkHoldMs,
     maxBytes: monitor.trafficOpsMaxBytes,
     pollingProtocol: monitor.cachePollingProtocol,
+    needsHeldDates: monitor.distributedPolling,
     historyCount: monitor.crConfigHistoryCount,
   };
 }

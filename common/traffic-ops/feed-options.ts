@@ -41,6 +41,8 @@ export interface TrafficOpsFeedOptions {
   readonly shrinkHoldMs: number;
   /** Decides which caches monitors can poll; default: `both`. */
   readonly pollingProtocol?: PollingProtocol;
+  /** True delivers the snapshot in force again for each one that is held back, even if no status changes. */
+  readonly needsHeldDates?: boolean;
   /** The number of entries in `history()`, at least 1. */
   readonly historyCount: number;
   readonly log: Log;

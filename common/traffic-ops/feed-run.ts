@@ -29,6 +29,7 @@ import {
   lostPolls,
   RECENT_BACKUP_MS,
   ShrinkGuard,
+  whileHeldBack,
 } from './shrink-guard.ts';
 import { StartupWait } from './startup-wait.ts';
 
@@ -290,14 +291,14 @@ export class FeedRun {
   async #applyStatuses(fresh: FreshDocuments): Promise<void> {
     const { accepted } = this.#state;
     if (accepted === undefined) return;
-    const { snapshot, acceptedAt } = accepted;
-    let { monitoringDocument } = accepted;
+    let { snapshot, monitoringDocument } = accepted;
     const statuses = changedStatuses(snapshot.monitoring, fresh, this.#pollingProtocol);
-    if (statuses.size > 0) {
-      monitoringDocument = await withStatuses(monitoringDocument, statuses);
-      const monitoring = await loadMonitoring(monitoringDocument);
-      this.#state.accepted = { snapshot: { ...snapshot, monitoring }, monitoringDocument, acceptedAt };
-      this.#report.statusesChanged(snapshot.cdn, statuses);
+    const hasNewDate = snapshot.heldBack?.date !== (fresh.crConfig.stats.date ?? 0);
+    if (statuses.size > 0 || (hasNewDate && this.#options.needsHeldDates)) {
+      if (statuses.size > 0) monitoringDocument = await withStatuses(monitoringDocument, statuses);
+      snapshot = whileHeldBack({ ...snapshot, monitoring: await loadMonitoring(monitoringDocument) }, fresh);
+      this.#state.accepted = { ...accepted, snapshot, monitoringDocument };
+      if (statuses.size > 0) this.#report.statusesChanged(snapshot.cdn, statuses);
       await this.#deliver(this.#state.accepted);
     }
     await this.#saveBackups(snapshot.crConfig.document, monitoringDocument);

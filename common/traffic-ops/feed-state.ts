@@ -139,6 +139,7 @@ export function isSameSnapshot(old: Snapshot | undefined, fresh: Snapshot): bool
     old !== undefined &&
     old.cdn === fresh.cdn &&
     old.source === fresh.source &&
+    old.heldBack === fresh.heldBack &&
     old.monitoring === fresh.monitoring &&
     old.crConfig === fresh.crConfig
   );

@@ -161,6 +161,8 @@ export interface Snapshot {
   readonly monitoring: MonitoringConfig;
   readonly crConfig: CrConfig;
   readonly source: 'traffic-ops' | 'backup';
+  /** Set while a newer snapshot is held back: its date, and the caches that have their status from it. */
+  readonly heldBack?: { readonly date: number; readonly caches: readonly CacheName[] };
 }
 
 /** Normalizes a status as the Go monitor does: case-insensitive, and `admindown` means ADMIN_DOWN. */

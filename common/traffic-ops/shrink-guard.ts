@@ -1,5 +1,6 @@
 import type { CacheName } from '../ids.ts';
 import { pollingProblem } from './cache-probes.ts';
+import type { Snapshot } from './monitoring.ts';
 import { type CacheServer, type CrConfig, type MonitoringConfig, parseServerStatus } from './monitoring.ts';
 import type { PollingProtocol } from './polling-protocols.ts';
 
@@ -242,4 +243,12 @@ export function changedStatuses(
     if (isPollable || parseServerStatus(status) !== 'REPORTED') changed.set(server.name, status);
   }
   return changed;
+}
+
+/** Notes in the snapshot in force which of its statuses are those of the one that is held back. */
+export function whileHeldBack(inForce: Snapshot, fresh: Pick<Snapshot, 'monitoring' | 'crConfig'>): Snapshot {
+  const caches = [...inForce.monitoring.caches.values()].flatMap(({ name, status }) =>
+    newStatusOf({ name, status: '' }, fresh) === status ? name : [],
+  );
+  return { ...inForce, heldBack: { date: fresh.crConfig.stats.date ?? 0, caches } };
 }

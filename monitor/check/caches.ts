@@ -64,7 +64,7 @@ function ownCaches({ caches, groups }: Plan, self: MonitorName): readonly Monito
   const all = caches.health.monitoredCaches;
   if (groups === null) return all;
   const { assignment, onlyCaches } = groups.ownership;
-  const alone = { liveMembers: new Set<never>(), silentGroups: new Set<never>() };
+  const alone = { liveMembers: new Set<never>() };
   const responsibility = new Responsibility(assignment, self, alone, onlyCaches);
   return all.filter(({ name, server }) => responsibility.isMine(name, server.cachegroup));
 }

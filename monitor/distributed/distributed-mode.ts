@@ -1,8 +1,9 @@
 import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
+import { OpinionClient } from '../compat/opinion-client.ts';
 import type { Settings } from '../config/settings.ts';
-import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import type { MonitorLogs } from '../log/logs.ts';
@@ -22,14 +23,16 @@ import { CacheOwnership } from './ownership/cache-ownership.ts';
 import { PollProgress } from './ownership/handover.ts';
 import type { MemberPollOutcome } from './ownership/member-liveness.ts';
 import { membersOf } from './ownership/responsibility.ts';
-import { OpinionClient } from './second-opinions/opinion-client.ts';
+import type { GroupNews } from './ownership/takeovers.ts';
+import { takeoverText } from './ownership/who-polls.ts';
 import type { CertificateFiles } from './sites/certificate-files.ts';
 import { Sites } from './sites/sites.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { RemoteDetails } from './values/remote-details.ts';
 import { ValuesExchange, type ValuesExchangeOptions } from './values/values-exchange.ts';
-import { CdnVerdicts, type CdnVerdictsOptions, TICK_MS } from './verdicts/cdn-verdicts.ts';
+import { CdnVerdicts, TICK_MS } from './verdicts/cdn-verdicts.ts';
 import type { Report, ReportRequest } from './verdicts/report-format.ts';
+import type { CdnVerdictsOptions } from './verdicts/verdicts-config.ts';
 import type { VerdictsPlan } from './verdicts-plan.ts';
 
 export interface DistributedOptions
@@ -100,15 +103,8 @@ export class DistributedMode {
       isOlder: (name) => this.#groups.isOlder(name) && this.#groups.isAnswering(name),
     });
     this.verdicts = new CdnVerdicts({
-      ...{
-        self,
-        states,
-        minimums: options.minimums,
-        sendPoll: options.sendPoll,
-        pollSoon: options.pollSoon,
-        notifyPeers: options.notifyPeers,
-      },
-      ownersOf: (cachegroup) => this.ownership.responsibility?.groupsOf(cachegroup) ?? [],
+      ...options,
+      ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
       now: monotonicNow,
       wallNow: Date.now,
       pollMonitors: () => this.#groups.pollEarly(),
@@ -129,25 +125,22 @@ export class DistributedMode {
     this.#groups = new GroupPeering({
       ...{ userAgent, self, sitePem, isDeveloperMonitor, log, onEvent, onFault },
       verdicts: this.verdicts,
-      verdictOf: (cache) => {
-        const { verdict = null, lastPollMs = null } = states.get(cache) ?? {};
-        return verdict && { ...verdict, lastPollMs };
-      },
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
       },
       onProgress: options.onProgress,
     });
-    this.#sites = siteFiles
-      ? new Sites({ siteFiles, log, groups: this.#groups, news: this.verdicts.sites })
-      : null;
-    this.ownership = new CacheOwnership({
-      sites: this.#sites?.takeover,
-      self,
-      states,
-      members,
+    const news: GroupNews = {
+      knowledge: () => this.verdicts.knowledge,
       silenceMs: (group) => this.verdicts.silenceMs(group),
-    });
+      hasAsked: (site) => this.hasAskedGroups && this.states.get(site)?.lastMs != null,
+      splitOf: (site) => this.verdicts.sites.splitOf(site, monotonicNow()),
+    };
+    this.ownership = new CacheOwnership({ self, states, members, news });
+    const { takeovers } = this.ownership;
+    this.#sites = siteFiles
+      ? new Sites({ siteFiles, log, takeovers, groups: this.#groups, news: this.verdicts.sites })
+      : null;
     this.sources = new AssignmentSources({
       self,
       userAgent,
@@ -170,6 +163,7 @@ export class DistributedMode {
             log: logs.for('statistics'),
             hasGroupVerdict: (cache) => this.hasGroupVerdict(cache),
             groupOf: (cache) => this.groupOf(cache) ?? 'unknown',
+            observed: this.verdicts.knowledge.caches,
           })
         : null;
     const client = { userAgent, sitePem, now: monotonicNow };
@@ -181,7 +175,7 @@ export class DistributedMode {
       ...client,
       wallNow: Date.now,
       cdn: () => this.verdicts.cdn,
-      pathsTo: (cache) => this.values.pathsTo(cache, this.#ownersOf(cache)),
+      pathsTo: (cache) => this.values.pathsTo(cache, this.#pollersOf(cache)),
     });
   }
 
@@ -251,7 +245,7 @@ export class DistributedMode {
   /** Records the caches that a member of this monitor's group reports. */
   memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number): void {
     const group = this.#assignment?.document.group;
-    if (group !== undefined && this.#groups.isOlder(name)) this.verdicts.receiveOlder(group, name, caches);
+    if (group !== undefined && this.#groups.isOlder(name)) this.verdicts.older.receive(group, name, caches);
     if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
       this.#ownershipChanged();
   }
@@ -275,7 +269,7 @@ export class DistributedMode {
   }
 
   get silentGroups(): ReadonlySet<GroupName> {
-    return this.ownership.silentGroups;
+    return this.ownership.takeovers.silentGroups;
   }
 
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */
@@ -301,12 +295,16 @@ export class DistributedMode {
   /** Returns true if this monitor reports a cache in `?raw`. A mere last state must not override a member's poll. */
   hasOwnVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
-    return state !== undefined && hasOwnVerdict(state) && !this.isUnknown(cache);
+    return state !== undefined && hasOwnVerdict(state) && isKnown(state) && !this.isUnknown(cache);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
   hasGroupVerdict(cache: CacheName): boolean {
-    return this.ownership.hasGroupVerdict(cache);
+    // A stand-in's last state would overwrite the owner's verdict on a Go monitor.
+    return (
+      this.ownership.hasGroupVerdict(cache) &&
+      (!this.isUnknown(cache) || this.groupOf(cache) === this.#assignment?.document.group)
+    );
   }
 
   /** Returns which group polls what, or null if no assignment is applied yet. */
@@ -334,12 +332,15 @@ export class DistributedMode {
     };
   }
 
-  /** Returns the group that has to poll a cache, or null if the cache is unknown. */
+  /** Returns the group that owns a cache, or the stand-in of another site. Null if the cache is unknown. */
   groupOf(cache: CacheName): GroupName | null {
-    return this.#ownersOf(cache)[0] ?? null;
+    const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
+    const [owner = null] =
+      cachegroup === undefined ? [] : (this.ownership.responsibility?.ownersOf(cachegroup) ?? []);
+    return owner !== null && this.verdicts.sites.has(owner) ? (this.#pollersOf(cache)[0] ?? null) : owner;
   }
 
-  #ownersOf(cache: CacheName): readonly GroupName[] {
+  #pollersOf(cache: CacheName): readonly GroupName[] {
     const cachegroup = this.#options.states.get(cache)?.monitored.server.cachegroup;
     return cachegroup === undefined ? [] : (this.ownership.responsibility?.groupsOf(cachegroup) ?? []);
   }
@@ -373,7 +374,7 @@ export class DistributedMode {
     this.#sites?.logChanges(nowMs);
     this.values.tick().catch(this.#options.onFault);
     if (this.isCutOff) return;
-    const before = this.ownership.silentGroups;
+    const before = this.ownership.takeovers.current;
     const { hasChanged, overdue } = this.ownership.tick(nowMs);
     if (overdue.length > 0) {
       this.#log.warning(
@@ -381,11 +382,17 @@ export class DistributedMode {
       );
     }
     if (!hasChanged) return;
-    for (const name of this.ownership.silentGroups) {
-      if (!before.has(name))
-        this.#log.warning(
-          `no monitor of group ${name} answers: this monitor polls its caches until one does`,
-        );
+    for (const [cachegroup, takeover] of this.ownership.takeovers.current) {
+      const { standIn } = takeover;
+      if (standIn !== this.#assignment?.document.group || before.get(cachegroup)?.standIn === standIn)
+        continue;
+      const cause = takeoverText(
+        takeover,
+        `group ${this.ownership.responsibility?.ownersOf(cachegroup).join(', ')}`,
+      );
+      this.#log.warning(
+        `this group takes over cachegroup ${cachegroup}: ${cause}; check that group's monitors and network`,
+      );
     }
     this.#ownershipChanged();
   }

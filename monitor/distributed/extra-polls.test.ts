@@ -6,6 +6,7 @@ import { CacheFarm } from '../../sim/cache-farm.ts';
 import type { CacheState } from '../../sim/simulated-cache.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { CacheConnection } from '../poll/cache-connection.ts';
+import { PathTime } from '../poll/path-time.ts';
 import { secondOpinionReply } from '../serve/distributed/second-opinion.ts';
 import { parseQuery } from '../serve/http/url.ts';
 import {
@@ -55,6 +56,7 @@ function extraPollsAt(t: TestContext, port: number, connectionTimeoutMs = LONG_M
     userAgent: 'traffic_monitor/1.2.3',
     cutOffReason: () => network.cutOffReason,
     onFault: (error) => assert.fail(String(error)),
+    pathTo: () => new PathTime(),
     cacheNamed: (cache) => {
       const monitored = states.get(cache)?.monitored;
       return monitored && isFar ? { ...monitored, isFar } : monitored;
@@ -230,7 +232,7 @@ describe('the longer timeout for large answers', () => {
       await send({ isProbe: true });
       await extraPolls.poll(edge1, 'ipv4', LONG_MS);
       assert.deepEqual(
-        fetch.mock.calls.map((call) => (call.this as CacheConnection).isFar),
+        fetch.mock.calls.map((call) => (call.this as CacheConnection).path !== undefined),
         expected,
       );
     });

@@ -4,6 +4,7 @@ import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { oneStep } from '../../common/work.ts';
+import type { RemotePollResult } from '../compat/opinion-format.ts';
 import type { MonitorSettings } from '../config/settings.ts';
 import { LocalPolls, type PollResults } from '../health/local-polls.ts';
 import { isSameMachine, type MonitoredCache } from '../health/monitored-cache.ts';
@@ -17,9 +18,9 @@ import type { PollResult } from '../poll/cache-poller.ts';
 import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
 import { isNetworkFailure } from '../poll/fetch-failure.ts';
 import type { GzipGuard } from '../poll/gzip-guard.ts';
+import type { PathTime } from '../poll/path-time.ts';
 import { type PollTarget, type Probe, planTarget } from '../poll/poll-targets.ts';
 import { connectProbe, type ProbeConnection } from '../poll/probe-connection.ts';
-import type { RemotePollResult } from './second-opinions/opinion-format.ts';
 import type { ExtraPoll, ExtraPollResult } from './verdicts/probes.ts';
 
 export interface ExtraPollsOptions {
@@ -30,6 +31,8 @@ export interface ExtraPollsOptions {
   readonly cutOffReason: () => string | null;
   /** Returns a cache of the snapshot, or undefined if there is none with this name. */
   readonly cacheNamed: (cache: CacheName) => MonitoredCache | undefined;
+  /** Returns the path to a far cache. */
+  readonly pathTo?: (cache: CacheName) => PathTime | undefined;
   /** Called with internal errors. */
   readonly onFault: (error: unknown) => void;
 }
@@ -172,7 +175,7 @@ export class ExtraPolls {
       gzip,
       accept: settings.httpPollingFormat,
       // An older monitor does not wait longer for its opinion.
-      isFar: purpose !== 'opinion' && monitored.isFar,
+      path: purpose !== 'opinion' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
       maxBodyBytes: settings.maxBodyBytes,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,

@@ -3,7 +3,10 @@ import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import { type Log, LogThrottle } from '../../common/log.ts';
 import { keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
+import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { described } from '../health/findings.ts';
+import { statusText } from '../health/status-text.ts';
 import { reasonOf } from '../parse/unreadable.ts';
 import { NO_ANSWER, type PeerOpinion } from '../peers/peer-answer.ts';
 import {
@@ -24,6 +27,7 @@ import type { SitePem } from './sites/certificate.ts';
 import { MonitorClients } from './sites/site-client.ts';
 import { isSiteUrl } from './sites/site-plan.ts';
 import type { CdnVerdicts } from './verdicts/cdn-verdicts.ts';
+import type { Observation } from './verdicts/observation.ts';
 import { siteOfGroup } from './verdicts/other-sites.ts';
 import { OBSERVATIONS_ROUTE, type ReportRequest } from './verdicts/report-format.ts';
 
@@ -31,9 +35,9 @@ export interface GroupPeeringOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
   readonly sitePem?: (() => SitePem) | undefined;
-  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'request' | 'receive' | 'receiveOlder'>;
-  /** Returns this monitor's verdict on a cache. It stands for that of a group that sends observations. */
-  readonly verdictOf: (cache: CacheName) => PeerOpinion | null;
+  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'request' | 'receive'> & {
+    readonly older: Pick<OlderMonitors, 'receive' | 'coversCdn'>;
+  };
   /**
    * A developer's monitor requests the whole CDN, because the others may run in legacy mode. It does not
    * listen for change notifications, to keep their load low.
@@ -261,11 +265,11 @@ export class GroupPeering {
   }
 
   /** Passes a response on to the verdicts. Returns it as a peer's answer, with the caches whose state it knows. */
-  #read({ group, url, endMs, durationMs, outcome }: GroupResult): {
+  #read({ group, member, url, endMs, durationMs, outcome }: GroupResult): {
     polled: PolledPeer<GroupName>;
     known: Iterable<CacheName>;
   } {
-    const { verdicts, verdictOf } = this.#options;
+    const { verdicts, isDeveloperMonitor } = this.#options;
     const times = { endMs, monotonicMs: monotonicNow() };
     if (outcome.kind !== 'report') {
       const shownUrl = 'isUnknownRoute' in outcome ? new URL(OBSERVATIONS_ROUTE, url).href : url;
@@ -273,15 +277,17 @@ export class GroupPeering {
       if (polled.outcome.kind === 'error') return { polled, known: [] };
       const { caches } = polled.outcome.answer;
       verdicts.network.groupResponded(group, times.monotonicMs - durationMs, times.monotonicMs);
-      verdicts.receiveOlder(group, '', caches);
+      // In legacy mode, `?local` includes what the monitor has read from its peers, and so from this one.
+      const isLegacy = isDeveloperMonitor !== true && verdicts.older.coversCdn(caches);
+      verdicts.older.receive(group, isLegacy ? member : '', caches);
+      this.#poller.asksForRaw(member, isLegacy);
       return { polled, known: caches.keys() };
     }
     const reported = verdicts.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
     const caches = new Map<CacheName, PeerOpinion>();
     const known: CacheName[] = [];
-    for (const [cache, isKnown] of reported) {
-      const opinion = outcome.isWhole ? verdictOf(cache) : null;
-      if (opinion !== null) caches.set(cache, opinion);
+    for (const [cache, { isKnown, best }] of reported) {
+      if (outcome.isWhole) caches.set(cache, opinionOf(best));
       if (isKnown) known.push(cache);
     }
     const answer = { ...NO_ANSWER, caches };
@@ -301,4 +307,10 @@ export class GroupPeering {
       `monitor ${member} does not report the caches that are not in developer_caches: ${reason}; their last verdicts stay in use; set developer_monitor to a monitor that this machine can reach, or correct the network`,
     );
   }
+}
+
+/** Returns a poll as `/publish/DistributedPeerStates` shows it. */
+function opinionOf({ result, verdict, lastPollMs }: Observation): PeerOpinion {
+  const cause = result === 'failed' ? described(`REPORTED - ${statusText(verdict)}`) : verdict.cause;
+  return { ...verdict, cause, lastPollMs };
 }

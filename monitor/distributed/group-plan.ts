@@ -1,12 +1,12 @@
 import type { AssignedGroup, AssignmentDocument } from '../../common/assignment/document.ts';
 import type { CacheName, MonitorName } from '../../common/ids.ts';
-import { getOrCreate } from '../../common/maps.ts';
 import { type Split, splitAmongSites } from '../../common/sites/split.ts';
-import type { Snapshot, Threshold } from '../../common/traffic-ops/monitoring.ts';
+import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import type { CachePlan } from '../pipeline/cache-plan.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
 import { crStatesUrl, type PeerPlan } from '../poll/peer-targets.ts';
+import type { PollTarget } from '../poll/poll-targets.ts';
 import { developerAssignment } from './assignment/developer.ts';
 import { computeAssignment, NotInSnapshotError, siteAssignment } from './assignment/from-snapshot.ts';
 import type { Assignment } from './assignment/offers.ts';
@@ -142,7 +142,6 @@ function assignmentWarnings(
   }
   const responsibility = new Responsibility(document, self, {
     liveMembers: new Set(),
-    silentGroups: new Set(),
   });
   for (const cachegroup of new Set(caches.map(({ server }) => server.cachegroup))) {
     if (responsibility.isClaimed(cachegroup)) continue;
@@ -154,10 +153,7 @@ function assignmentWarnings(
   return warnings;
 }
 
-/**
- * Marks the caches of other groups as far, including those that this group has only taken over. They lose their
- * thresholds on `queryTime`, because the duration of a poll shows the distance and not the cache's health.
- */
+/** Marks the caches of other groups as far, including those that this group has only taken over. */
 export function markFarCaches(
   caches: readonly MonitoredCache[],
   { group, groups, failovers }: AssignmentDocument,
@@ -165,10 +161,13 @@ export function markFarCaches(
   const own = new Set(groups.find(({ name }) => name === group)?.cachegroups);
   const far = new Set(groups.flatMap(({ cachegroups }) => cachegroups).filter((name) => !own.has(name)));
   for (const { cachegroup } of failovers) far.add(cachegroup);
-  const shared = new Map<readonly Threshold[], readonly Threshold[]>();
-  return caches.map((cache) => {
-    const { server, computedThresholds: all } = cache;
-    const kept = getOrCreate(shared, all, () => all.filter(({ stat }) => stat !== 'queryTime'));
-    return far.has(server.cachegroup) ? { ...cache, computedThresholds: kept, isFar: true } : cache;
-  });
+  return caches.map((cache) => (far.has(cache.server.cachegroup) ? { ...cache, isFar: true } : cache));
+}
+
+export function markFarTargets(
+  targets: readonly PollTarget[],
+  caches: readonly MonitoredCache[],
+): readonly PollTarget[] {
+  const far = new Set(caches.filter(({ isFar }) => isFar).map(({ name }) => name));
+  return targets.map((target) => (far.has(target.cache) ? { ...target, isFar: true } : target));
 }

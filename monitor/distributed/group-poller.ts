@@ -73,6 +73,7 @@ export class GroupPoller {
   readonly #options: GroupPollerOptions;
   /** True for the members that send reports. For the others, the time at which they last refused one. */
   readonly #olderMs = new Map<string, number | true>();
+  readonly #rawMembers = new Set<string>();
   readonly #loop = new PollLoop<GroupTarget, PeerPollOptions, PolledGroup>({
     nameOf: ({ name, isOwn, members }) => (isOwn === true ? `${name} ${members[0]?.name}` : name),
     isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
@@ -115,6 +116,16 @@ export class GroupPoller {
   /** Returns true if this member responded to the last request, or has not been polled yet. */
   isAnswering(member: MonitorName): boolean {
     return [...this.#loop.states.values()].some(({ rotation }) => rotation.isAnswering(member));
+  }
+
+  /** Sets whether an older member is asked only for its own polls, instead of the verdicts of its group. */
+  asksForRaw(member: MonitorName, isRaw: boolean): void {
+    if (isRaw === this.#rawMembers.has(member)) return;
+    this.#rawMembers[isRaw ? 'add' : 'delete'](member);
+    for (const { connections } of this.#loop.states.values()) {
+      connections.get(member)?.close();
+      connections.delete(member);
+    }
   }
 
   /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
@@ -203,7 +214,8 @@ export class GroupPoller {
   ): void {
     const { target, options, connections } = polled;
     const { fetchReport, userAgent } = this.#options;
-    const { name, url } = member;
+    const { name } = member;
+    const url = this.#rawMembers.has(name) ? new URL('?raw', member.url).href : member.url;
     const known = this.#olderMs.get(name);
     const fetchVerdicts = (): void => {
       if (target.isOwn === true || polled.isClosed) done(null);

@@ -102,6 +102,7 @@ async function exchangeWith(
     userAgent: 'test',
     statistics,
     log: { debug() {}, info() {}, warning: (text: string) => warnings.push(text), error() {} },
+    observed: { get: () => undefined, polledBy: () => [], hasLostPath: () => false },
     hasGroupVerdict: () => true,
     groupOf: () => 'own',
     onFault: (error) => assert.fail(String(error)),

@@ -18,12 +18,14 @@ import { LineSource } from './monitor-client.ts';
 import type { SitePem } from './sites/certificate.ts';
 import { isSiteUrl } from './sites/site-plan.ts';
 import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
+import type { ObservedCaches } from './verdicts/observed-caches.ts';
 
 export interface StatisticsExchangeOptions {
   readonly self: MonitorName;
   readonly userAgent: string;
   readonly sitePem?: (() => SitePem) | undefined;
   readonly statistics: Statistics;
+  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'hasLostPath'>;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
@@ -33,6 +35,9 @@ export interface StatisticsExchangeOptions {
 
 /** Asks a member for its whole group. Monitors that do not know `sums` send one report per cache. */
 const OF_GROUP = '?local&sums';
+
+/** More cachegroups would not fit into the request line that proxies allow. */
+const MAX_RELAYED = 200;
 
 /** The size limit of an answer after decompression. Each delivery service of a line takes 150 bytes. */
 const MAX_ANSWER_BYTES = 256 * 2 ** 20;
@@ -58,6 +63,8 @@ interface Source {
   /** The time from the start of the last complete transfer to the earliest start of the next one. */
   periodMs: number;
   nextMs: number;
+  /** The start of the first request since the last data, or null if there was none. */
+  waitingSinceMs: number | null;
 }
 
 /** At most this many groups are named in a log line. */
@@ -76,7 +83,16 @@ export class StatisticsExchange implements OtherMonitors {
       const names = target.members.map(({ name }) => name);
       const rotation = new MemberRotation(names, stableHash(`${this.#options.self} ${target.name}`));
       const closed = new AbortController();
-      return { target, options, rotation, closed, transfers: new Set(), periodMs: 0, nextMs: 0 };
+      return {
+        target,
+        options,
+        rotation,
+        closed,
+        transfers: new Set(),
+        periodMs: 0,
+        nextMs: 0,
+        waitingSinceMs: null,
+      };
     },
     close: ({ closed }) => closed.abort(),
     onTick: (source) => this.#tick(source),
@@ -132,6 +148,10 @@ export class StatisticsExchange implements OtherMonitors {
 
   groupOf(cache: CacheName): string {
     return this.#options.groupOf(cache);
+  }
+
+  cachegroupOf(cache: CacheName): string | undefined {
+    return this.#options.observed.get(cache)?.cachegroup;
   }
 
   urlOf(monitor: MonitorName): string | null {
@@ -203,13 +223,15 @@ export class StatisticsExchange implements OtherMonitors {
    * @param isTrusted false closes the connection afterwards, because it may lead to the wrong server
    */
   async #transfer(source: Source, url: string, isTrusted: boolean): Promise<void> {
-    const { statistics } = this.#options;
+    const { statistics, observed } = this.#options;
     const { options, transfers, closed } = source;
     const transfer = { startMs: monotonicNow(), dataMs: 0 };
+    source.waitingSinceMs ??= transfer.startMs;
     let bytes = 0;
     let receivedMs = 0;
     const onChunk = (length: number): void => {
       transfer.dataMs = monotonicNow();
+      source.waitingSinceMs = null;
       transfers.add(transfer);
       receivedMs ||= transfer.dataMs;
       bytes += length;
@@ -224,12 +246,16 @@ export class StatisticsExchange implements OtherMonitors {
     const record = (line: string): void => {
       const entry = reader.read(line, receivedMs);
       if (entry === null) return;
+      // An older monitor reports its failed polls even if it has only lost its path.
+      const isLost = ({ cache, isReporting }: CacheReport): boolean =>
+        !isReporting && observed.hasLostPath(source.target.name, cache);
+      if ('sum' in entry ? entry.reports.every(isLost) : isLost(entry)) return;
       const dueMs = receivedMs - this.#renewalMs(options);
       if ('sum' in entry)
         statistics.receiveSum({ ...entry, reports: entry.reports.map(named) }, dueMs, Date.now());
       else statistics.receive(named(entry), Date.now());
     };
-    const lines = this.#polls.lines(url, closed.signal, {
+    const lines = this.#polls.lines(url.endsWith(OF_GROUP) ? url + this.#relayQuery() : url, closed.signal, {
       keepAlive: options.keepAlive && isTrusted,
       onChunk,
     });
@@ -244,6 +270,19 @@ export class StatisticsExchange implements OtherMonitors {
     const pauseMs = isPaced ? this.#statIntervalMs - options.intervalMs / 2 : 0;
     source.periodMs = Math.max(pauseMs, monotonicNow() - transfer.startMs);
     source.nextMs = transfer.startMs + pauseMs;
+  }
+
+  /** Asks for the cachegroups of the groups that this monitor hears only through others. Normally it is empty. */
+  #relayQuery(): string {
+    const failing = [...this.#loop.states.values()].filter(
+      ({ waitingSinceMs, options }) =>
+        waitingSinceMs !== null && monotonicNow() - waitingSinceMs > options.timeoutMs,
+    );
+    const cachegroups =
+      failing.length === 0 ? [] : this.#options.observed.polledBy(failing.map(({ target }) => target.name));
+    return cachegroups.length === 0
+      ? ''
+      : `&relay=${encodeURIComponent(cachegroups.slice(0, MAX_RELAYED).join())}`;
   }
 
   #logProblem(member: string, problem: string): void {

@@ -19,6 +19,7 @@ export interface OtherMonitors {
   hasGroupVerdict(cache: CacheName): boolean;
   /** Returns the name of the group that should poll a cache, for messages. */
   groupOf(cache: CacheName): string;
+  cachegroupOf(cache: CacheName): string | undefined;
   /** Returns a monitor's base URL without a trailing slash, or null if it is not in the CDN. */
   urlOf(monitor: MonitorName): string | null;
   lines(url: string, signal: AbortSignal): AsyncIterable<string>;

@@ -4,8 +4,8 @@ import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { type CachePlan, missingFamily } from '../pipeline/cache-plan.ts';
 import { type PollTarget, planTargets } from '../poll/poll-targets.ts';
 import type { GroupPlan } from './group-plan.ts';
-import type { VerdictsConfig } from './verdicts/cdn-verdicts.ts';
 import type { CachePolling } from './verdicts/observed-cache.ts';
+import type { VerdictsConfig } from './verdicts/verdicts-config.ts';
 
 export interface VerdictsPlan {
   readonly config: VerdictsConfig;
@@ -43,6 +43,14 @@ export function planVerdicts(
       : [];
   });
   const isDeveloperMonitor = settings.developerCaches.length > 0;
+  const inService = health.monitoredCaches.flatMap(({ status, server }) =>
+    status === 'REPORTED' ? server.cachegroup : [],
+  );
+  // The groups of one site share its uplink.
+  const otherSites = otherGroups.filter(({ isSite }) => isSite);
+  const outside = new Set(
+    (otherSites.length > 0 ? otherSites : otherGroups).flatMap(({ cachegroups }) => cachegroups),
+  );
   const config: VerdictsConfig = {
     cdn: document.cdn,
     group: document.group,
@@ -58,6 +66,8 @@ export function planVerdicts(
     ),
     intervalMs: parameters.healthIntervalMs,
     peerIntervalMs: parameters.peerIntervalMs,
+    hasStatPolls: settings.statPolling,
+    cachegroups: new Map(inService.map((one) => [one, outside.has(one)])),
     missingFamily: missingFamily(hostFamilies),
     unpollable: health.unpollable,
     usesNetwork: !isDeveloperMonitor && targets.some(({ probes }) => probes.some(usesNetwork)),

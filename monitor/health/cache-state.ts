@@ -1,7 +1,8 @@
 /** The state of a cache, as readers see it. Only `TrackedCache` writes it. */
+
 import type { GroupName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
-import { reachedFrom } from './cause.ts';
+import { reachedFrom } from './findings.ts';
 import type { Hold } from './hold.ts';
 import type { PollResults } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
@@ -12,8 +13,12 @@ export interface CacheState {
   /** The cache's config. */
   readonly monitored: MonitoredCache;
   readonly phase: Phase;
-  /** The local verdict, or null if there is none yet. */
+  /** The local verdict, which peers and the event log get, or null if there is none yet. */
   readonly verdict: Verdict | null;
+  /** In distributed mode, what this monitor's own polls alone say of a REPORTED cache. Otherwise null. */
+  readonly firstHand: Verdict | null;
+  /** In distributed mode, what the polls of all monitors say of a REPORTED cache. Otherwise null. */
+  readonly decided: Verdict | null;
   /** The origin of the verdict, or null if there is none yet. */
   readonly source: VerdictSource | null;
   /** The time of the poll behind the verdict, in ms since the epoch, or null if never polled or ONLINE. */
@@ -82,14 +87,15 @@ type InPhase = Pick<CacheState, 'phase'>;
 export const needsMorePolls = ({ phase }: InPhase): boolean =>
   phase === 'starting' || phase === 'taking-over';
 
-/** Returns true if this monitor is responsible for the cache, and ignores what others report about it. */
+/** Returns true if this monitor is responsible for the cache, and has polled it often enough. */
 export const hasOwnVerdict = ({ phase }: InPhase): boolean => phase === 'local' || phase === 'unpollable';
 
 /** Returns true if this monitor is responsible for the cache. */
 export const isPolledLocally = (state: InPhase): boolean => hasOwnVerdict(state) || needsMorePolls(state);
 
 /** Returns true once there is a verdict to serve. The readiness gate waits for this. */
-export const isKnown = ({ phase }: InPhase): boolean => phase !== 'unreported' && phase !== 'starting';
+export const isKnown = ({ phase, verdict }: Pick<CacheState, 'phase' | 'verdict'>): boolean =>
+  phase === 'unpollable' || (verdict !== null && phase !== 'unreported' && phase !== 'starting');
 
 /** Returns the poller behind the verdict, or null if it does not come from a local poll. */
 export const judgedBy = ({ source }: CacheState): PollerName | null =>

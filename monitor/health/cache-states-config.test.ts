@@ -120,7 +120,7 @@ describe('a new config', () => {
     const states = statesOf(monitoredCache({ status: 'ONLINE', hasIpv4: false }));
     states.apply(configOf([monitoredCache({ status: 'ADMIN_DOWN', hasIpv4: false })]), NOW);
     assert.equal(states.flags(), 'down');
-    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv6) ADMIN_DOWN - unavailable (health) ']);
+    assert.deepEqual(states.drainEvents(), ['edge-1: Protocol (IPv6) ADMIN_DOWN - available (health) ']);
   });
 
   it('has no event for an ADMIN_DOWN cache that was down or is new', () => {

@@ -1,18 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { parseStatusText } from '../compat/status-texts.ts';
 import { hasOwnVerdict, isPolledLocally } from './cache-state.ts';
 import type { HealthConfig } from './cache-states.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
-import { parseStatusText, statusText } from './status-text.ts';
-import {
-  configOf,
-  failedPoll,
-  goodPoll,
-  monitoredCache,
-  networkInterface,
-  sampleOf,
-} from './testing/builders.ts';
+import { statusText } from './status-text.ts';
+import { configOf, failedPoll, goodPoll, monitoredCache } from './testing/builders.ts';
 import { WatchedStates } from './testing/watched-states.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -31,8 +25,10 @@ const full: Verdict = {
   cause: parseStatusText('REPORTED - available; eth0: maximum bandwidth exceeded'),
 };
 
-const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig =>
-  configOf([monitoredCache(changes)], { polledElsewhere: new Set([edge1]) });
+const elsewhere = (changes: Partial<Omit<MonitoredCache, 'name'>> = {}): HealthConfig => ({
+  ...configOf([monitoredCache(changes)], { polledElsewhere: new Set([edge1]) }),
+  isShared: true,
+});
 
 function states(config: HealthConfig): WatchedStates {
   const watched = new WatchedStates();
@@ -40,7 +36,7 @@ function states(config: HealthConfig): WatchedStates {
   return watched;
 }
 
-const receive = (watched: WatchedStates, verdict = up, receivedMs = 9000): void =>
+const receive = (watched: WatchedStates, verdict = up, receivedMs = 9000): boolean =>
   watched.receive(edge1, { verdict, lastPollMs: 8000, from: 'tm-far', receivedMs });
 
 describe('a cache that another monitor polls', () => {
@@ -92,132 +88,64 @@ describe('a cache that another monitor polls', () => {
 });
 
 describe('a cache in a handover', () => {
-  it('keeps the received verdict until this monitor has polled it', () => {
-    const watched = states(elsewhere());
+  /** Returns the states of a monitor that has just begun to poll the cache. */
+  function takingOver(gatedBy: HealthConfig['gatedBy'] = 'health'): WatchedStates {
+    const watched = states({ ...elsewhere(), gatedBy });
     receive(watched);
-    watched.apply(configOf([monitoredCache()]), 0);
+    watched.setPolledElsewhere(new Set());
+    return watched;
+  }
+
+  it('keeps its verdict and does not close the gate', () => {
+    const watched = takingOver();
     assert.deepEqual(
       [watched.flags(), isPolledLocally(watched.of()), watched.isComplete],
       ['up 4', true, true],
     );
-    receive(watched, { ...up, ipv6Available: true });
-    assert.equal(watched.flags(), 'up 4 6', 'the previous owner still decides');
-    for (let polls = 0; polls < 2; polls++) watched.record(failedPoll());
-    assert.equal(watched.of().source?.kind, 'poll');
-    receive(watched);
-    assert.equal(watched.of().verdict?.ipv4Available, false, 'now this monitor decides');
   });
 
-  it('is not taken down by a failed first poll while others see it up: the network path is new', () => {
-    const watched = states(elsewhere());
-    receive(watched);
-    watched.setPolledElsewhere(new Set());
-    watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', false]);
-    watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['down', true]);
-  });
-
-  it('also survives a failed first poll if this monitor owned it earlier while the others were unreachable', () => {
-    const watched = states(configOf([monitoredCache()]));
-    watched.setPolledElsewhere(new Set([edge1]));
-    receive(watched);
-    watched.setPolledElsewhere(new Set());
-    watched.record(failedPoll());
-    assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', false]);
-  });
-
-  it('is not taken down by a failed first poll before others have answered: this monitor may be busy starting', () => {
-    const watched = states(
-      configOf([monitoredCache(), monitoredCache({ name: cacheName('edge-2') })], {
-        polledElsewhere: new Set([cacheName('edge-2')]),
-      }),
-    );
-    watched.record(failedPoll());
-    assert.equal(hasOwnVerdict(watched.of()), false);
-    receive(watched);
-    assert.equal(watched.flags(), 'up 4');
-  });
-
-  it('counts as polled after a failed first poll if others see it down as well', () => {
-    const watched = states(elsewhere());
-    receive(watched, { ...up, isAvailable: false, ipv4Available: false });
-    watched.setPolledElsewhere(new Set());
-    watched.record(failedPoll());
-    assert.equal(hasOwnVerdict(watched.of()), true);
-  });
-
-  for (const [gatedBy, everyMs] of [
-    ['health', 2000],
-    ['health', 6000],
-    ['stat', 6000],
+  for (const [gatedBy, poll] of [
+    ['health', goodPoll],
+    ['health', failedPoll],
+    ['stat', failedPoll],
   ] as const) {
-    it(`stays down if it is overloaded, even while there is no rate yet: ${gatedBy} polls every ${everyMs} ms`, () => {
-      const eth0 = networkInterface({ maxBandwidth: 8_250_000 });
-      const watched = states({ ...elsewhere({ monitoredInterfaces: [eth0] }), gatedBy });
-      receive(watched, full);
-      watched.setPolledElsewhere(new Set());
-      for (let ms = 0; ms < 120_000; ms += everyMs) {
-        // 9.5 Gbit/s, counted every 5 s.
-        const sent = { eth0: 10n ** 12n + BigInt(Math.floor(ms / 5000) * 5000 * 1_187_500) };
-        const sample = sampleOf({ sent, refreshMs: 5000 });
-        watched.record(goodPoll({ poller: 'health', endMs: ms }, sample));
-        if (gatedBy === 'stat') watched.record(goodPoll({ poller: 'stat', endMs: ms + 10 }, sample));
-        if (gatedBy === 'stat' && ms > 10_000) watched.markPolled(edge1);
-        assert.equal(watched.of().verdict?.isAvailable, false, `after ${ms} ms`);
+    it(`counts as polled here after the second ${poll.name} if ${gatedBy} polls open the gate`, () => {
+      const watched = takingOver(gatedBy);
+      for (const isEnough of [false, true]) {
+        watched.record(poll());
+        assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', isEnough]);
       }
-      assert.equal(watched.of().source?.kind, 'poll');
+      assert.equal(watched.of().firstHand?.isAvailable, poll === goodPoll);
     });
   }
 
-  it('is up after two good polls if others saw it down for another reason, although there is no rate yet', () => {
-    const watched = states(elsewhere({ monitoredInterfaces: [networkInterface()] }));
-    receive(watched, {
-      ...full,
-      cause: parseStatusText(
-        'REPORTED - id edge-100gbps-1 url http://bandwidth.test/ fetch error: timed out',
-      ),
-    });
-    watched.setPolledElsewhere(new Set());
-    for (const endMs of [6000, 12_000])
-      watched.record(goodPoll({ endMs }, sampleOf({ sent: { eth0: 10n ** 12n }, refreshMs: 5000 })));
-    assert.equal(watched.of().verdict?.isAvailable, true);
-  });
-
-  it('keeps the last verdict of this monitor until the new owner has one', () => {
-    const watched = states(configOf([monitoredCache()]));
+  it('then has its own polls as the local verdict, beside the decision', () => {
+    const watched = takingOver();
     watched.record(goodPoll());
-    watched.apply(elsewhere(), 0);
-    assert.equal(watched.flags(), 'up 4');
-    receive(watched, { ...up, isAvailable: false, ipv4Available: false });
-    assert.equal(watched.flags(), 'down');
-  });
-
-  it('keeps the verdict of the old owner until this monitor has polled it often enough for the gate', () => {
-    const watched = states(elsewhere());
-    receive(watched);
-    watched.setPolledElsewhere(new Set());
+    receive(watched, full);
+    assert.deepEqual([watched.flags(), watched.of().source?.kind], ['down', 'received']);
     watched.record(goodPoll());
-    assert.deepEqual([watched.of().source?.kind, hasOwnVerdict(watched.of())], ['received', false]);
-    receive(watched, { ...up, isAvailable: false });
-    assert.equal(watched.flags(), 'down 4', 'the old owner sees it fail meanwhile');
-    watched.record(goodPoll());
-    assert.deepEqual([watched.of().source?.kind, hasOwnVerdict(watched.of())], ['poll', true]);
-    assert.equal(watched.flags(), 'up 4');
-  });
-
-  it('does not close the gate, and has to be polled again when it comes back', () => {
-    const watched = states(configOf([monitoredCache()]));
-    watched.record(goodPoll());
-    watched.record(goodPoll());
-    watched.setPolledElsewhere(new Set([edge1]));
+    receive(watched, full);
     assert.deepEqual(
-      [watched.isComplete, isPolledLocally(watched.of()), hasOwnVerdict(watched.of())],
-      [true, false, false],
+      [watched.flags(), watched.of().source?.kind, watched.of().decided],
+      ['up 4', 'poll', full],
     );
-    watched.record(failedPoll());
-    assert.equal(watched.flags(), 'up 4', 'a poll that was in flight is ignored');
+  });
+
+  it('keeps the gate closed until there is a decision', () => {
+    const watched = states({ ...configOf([monitoredCache()]), isShared: true });
+    for (let polls = 0; polls < 2; polls++) watched.record(failedPoll());
+    assert.deepEqual([watched.isLocalComplete, watched.isComplete], [true, false]);
     receive(watched);
+    assert.equal(watched.isComplete, true);
+  });
+
+  it('ignores a poll in flight when it leaves, and has to be polled again when it comes back', () => {
+    const watched = takingOver();
+    for (let polls = 0; polls < 2; polls++) watched.record(goodPoll());
+    watched.setPolledElsewhere(new Set([edge1]));
+    watched.record(failedPoll());
+    assert.deepEqual([watched.flags(), watched.of().firstHand, watched.isComplete], ['up 4', null, true]);
     watched.setPolledElsewhere(new Set());
     watched.record(goodPoll());
     assert.equal(hasOwnVerdict(watched.of()), false);
@@ -238,14 +166,6 @@ describe('a cache in a handover', () => {
     assert.equal(watched.flags(), 'up 6');
   });
 
-  it('is not taken down by a failed first poll after the last other group is gone', () => {
-    const watched = states(elsewhere());
-    receive(watched);
-    watched.apply(configOf([monitoredCache()]), 0);
-    watched.record(failedPoll());
-    assert.equal(watched.flags(), 'up 4');
-  });
-
   for (const [what, before] of [
     ['was ONLINE', elsewhere({ status: 'ONLINE' })],
     ['could not be polled', { ...elsewhere(), unpollable: new Map([[edge1, 'no address']]) }],
@@ -260,25 +180,4 @@ describe('a cache in a handover', () => {
       assert.equal(watched.flags(), 'up 4');
     });
   }
-
-  it('is down as soon as health polls fail, even if stat polls open the gate', () => {
-    const watched = states({ ...elsewhere(), gatedBy: 'stat' });
-    receive(watched);
-    watched.setPolledElsewhere(new Set());
-    for (let n = 1; n <= 5; n++) watched.record(failedPoll({ endMs: n * 1000 }));
-    assert.equal(watched.flags(), 'down');
-  });
-
-  it('stays down if it is overloaded, even while its stat polls fail', () => {
-    const eth0 = networkInterface({ maxBandwidth: 8_250_000 });
-    const watched = states({ ...elsewhere({ monitoredInterfaces: [eth0] }), gatedBy: 'stat' });
-    receive(watched, full);
-    watched.setPolledElsewhere(new Set());
-    for (let ms = 0; ms < 120_000; ms += 2000) {
-      const sent = { eth0: 10n ** 12n + BigInt(Math.floor(ms / 5000) * 5000 * 1_187_500) };
-      watched.record(goodPoll({ endMs: ms }, sampleOf({ sent, refreshMs: 5000 })));
-      if (ms % 6000 === 0) watched.record(failedPoll({ poller: 'stat', endMs: ms }));
-      assert.equal(watched.of().verdict?.isAvailable, false, `after ${ms} ms`);
-    }
-  });
 });

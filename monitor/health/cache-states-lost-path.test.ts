@@ -1,22 +1,36 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../common/ids.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { planHealth } from '../pipeline/cache-plan.ts';
-import { cacheServer, networkInterface, profile, sample, snapshotOf, statesOf } from '../testing/configs.ts';
+import {
+  cacheServer,
+  networkInterface,
+  profile,
+  StatesWithoutPeers,
+  sample,
+  snapshotOf,
+} from '../testing/configs.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
 import { statusText } from './status-text.ts';
-import { judge } from './verdict.ts';
+import { DOWN, judge } from './verdict.ts';
 
 const edge1 = cacheName('edge-1');
 const both = cacheServer('edge-1', { interfaces: [networkInterface(['192.0.2.1', '2001:db8::1'])] });
 const onlyIpv6 = cacheServer('edge-1', { interfaces: [networkInterface(['2001:db8::1'])] });
 const second = { upFrom: groupName('amer'), text: 'down from emea, up from amer' };
 
+const FROM_AMER = { from: 'amer', lastPollMs: 7, receivedMs: 9 };
 const refused = { kind: 'error', reason: 'refused' } as const;
 
 /** Sets up a cache that is available over both families. */
-function availableCache() {
-  const states = statesOf({ caches: [both] });
+function availableCache(profiles = [profile()]) {
+  const states = new StatesWithoutPeers();
+  const { health } = planHealth(snapshotOf({ caches: [both], profiles }), {
+    cachePollingProtocol: 'both',
+    statPolling: false,
+  });
+  states.apply({ ...health, isShared: true }, 0);
   const poll = (changes: Partial<ParsedPoll>): boolean =>
     states.record({
       ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 5 },
@@ -26,11 +40,12 @@ function availableCache() {
   poll({});
   poll({ family: 'ipv6' });
   const state = states.get(edge1) ?? assert.fail();
+  states.receive(edge1, { ...FROM_AMER, verdict: state.firstHand ?? DOWN });
   const settle = (): boolean =>
-    states.settle(edge1, {
+    states.receive(edge1, {
       verdict: judge(state.monitored, 'ipv4', { ...refused, second }, state.verdict, 'both'),
-      upFrom: { ipv4: second.upFrom, ipv6: null },
-      ...{ family: 'ipv4', lastPollMs: 7, timeMs: 9 },
+      replacesOwn: { family: 'ipv4', upFrom: { ipv4: second.upFrom, ipv6: null } },
+      ...FROM_AMER,
     });
   return { states, state, poll, settle };
 }
@@ -38,14 +53,14 @@ function availableCache() {
 /** Sets up a cache whose IPv4 path is lost. */
 function lostOverIpv4() {
   const { states, poll, settle } = availableCache();
-  poll({ outcome: refused, isUndecided: true });
+  poll({ outcome: refused });
   return { states, poll, settle, hasChanged: settle(), upFrom: () => states.get(edge1)?.upFrom };
 }
 
-it('an undecided poll leaves the verdict as it is', () => {
+it('in distributed mode, a poll alone leaves the verdict as it is', () => {
   const { state, poll } = availableCache();
   const { verdict } = state;
-  assert.equal(poll({ outcome: refused, isUndecided: true }), false);
+  assert.equal(poll({ outcome: refused }), false);
   assert.equal(state.verdict, verdict);
 });
 
@@ -59,11 +74,14 @@ describe('a cache whose path over IPv4 is lost', () => {
 
   it('is reported as a change only once', () => assert.equal(lostOverIpv4().settle(), false));
 
-  it('recovers with a good poll over IPv4, but not over IPv6', () => {
-    const { poll, upFrom } = lostOverIpv4();
-    assert.equal(poll({ family: 'ipv6' }), false);
+  it('recovers when the own polls count again', () => {
+    const { states, poll, upFrom } = lostOverIpv4();
+    poll({});
     assert.deepEqual(upFrom(), { ipv4: 'amer', ipv6: null });
-    assert.equal(poll({}), true);
+    assert.equal(
+      states.receive(edge1, { ...FROM_AMER, verdict: states.get(edge1)?.firstHand ?? DOWN }),
+      true,
+    );
     assert.deepEqual(upFrom(), { ipv4: null, ipv6: null });
   });
 
@@ -80,18 +98,26 @@ describe('a cache whose path over IPv4 is lost', () => {
   }
 });
 
-it('the first answer after an undecided failure is not judged by its duration, but the next one is', () => {
-  const thresholds = [{ stat: 'queryTime', comparator: '<', value: 1000 }] as const;
-  const states = statesOf({ caches: [cacheServer('edge-1')], profiles: [profile({ thresholds })] });
-  const poll = (changes: Partial<ParsedPoll>): boolean | undefined => {
-    states.record({
-      ...{ cache: edge1, poller: 'health', family: 'ipv4', endMs: 0, monotonicMs: 0, durationMs: 1010 },
-      outcome: { kind: 'sample', sample: sample() },
-      ...changes,
-    });
-    return states.get(edge1)?.verdict?.isAvailable;
-  };
-  poll({ durationMs: 5 });
-  poll({ outcome: { kind: 'error', reason: 'timed out' }, isUndecided: true });
-  assert.deepEqual([poll({}), poll({})], [true, false]);
+describe('a slow answer', () => {
+  /** Each poll is a duration, or null if it fails. Returns whether the last one passes. */
+  function passes(isUp: boolean, ...polls: (readonly [Family, number | null])[]): boolean | undefined {
+    const thresholds = [{ stat: 'queryTime', comparator: '<', value: 1000 }] as const;
+    const { states, state, poll } = availableCache([profile({ thresholds })]);
+    if (!isUp) states.receive(edge1, { ...FROM_AMER, verdict: DOWN });
+    for (const [family, durationMs] of polls)
+      poll(durationMs === null ? { family, outcome: refused } : { family, durationMs });
+    return state.firstHand?.ipv4Available;
+  }
+  const [fails, slow] = [
+    ['ipv4', null],
+    ['ipv4', 1010],
+  ] as const;
+
+  it('passes once after a failure, because it may have waited for the network', () =>
+    assert.deepEqual([passes(true, fails, slow), passes(true, fails, slow, slow)], [true, false]));
+  it('counts if failures and slow answers alternate', () =>
+    assert.equal(passes(true, fails, slow, fails, slow), false));
+  it('counts after a failure over the other family', () =>
+    assert.equal(passes(true, ['ipv6', null], slow), false));
+  it('brings no cache back', () => assert.equal(passes(false, fails, slow), false));
 });

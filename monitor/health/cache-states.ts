@@ -1,31 +1,26 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import type { Ownership, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
 import {
   type CacheState,
   hasOwnVerdict,
   isKnown,
   isPolledLocally,
   needsMorePolls,
-  type Phase,
   type VerdictSource,
 } from './cache-state.ts';
 import type { ResponseCounts } from './error-window.ts';
 import type { AvailabilityEvent } from './events.ts';
-import { type Hold, type HoldReason, parseHold } from './hold.ts';
+import { findingsOf } from './findings.ts';
+import type { ErrorShares, Hold, HoldReason } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import type { ParsedPoll } from './parsed-poll.ts';
-import { statusText } from './status-text.ts';
-import {
-  type Ownership,
-  type PollEffect,
-  type PollingRules,
-  type ReceivedVerdict,
-  type SettledVerdict,
-  TrackedCache,
-} from './tracked-cache.ts';
+import { type PollEffect, TrackedCache } from './tracked-cache.ts';
 import type { Verdict } from './verdict.ts';
 
 /** The part of a snapshot that the health protocol needs. */
-export interface HealthConfig extends Omit<PollingRules, 'hasSharedPolling' | 'hasAskedPeers'> {
+export interface HealthConfig extends Pick<PollingRules, 'protocol' | 'gatedBy'> {
+  /** See `PollingRules`. Defaults to false. */
+  readonly isShared?: boolean;
   readonly monitoredCaches: readonly MonitoredCache[];
   readonly deliveryServices: readonly DeliveryServiceId[];
   /** Caches that should be polled but cannot be, each with the reason. */
@@ -36,7 +31,7 @@ export interface HealthConfig extends Omit<PollingRules, 'hasSharedPolling' | 'h
 
 /**
  * Holds the local verdict on every cache, before it is combined with those of peers. A verdict has one of
- * three sources: a poll (`record`), the monitor that polls the cache in distributed mode (`receive`), or the
+ * three sources: a poll (`record`), the rule of distributed mode (`receive`), or the
  * config (`apply`). A poll only touches the state of its own cache.
  */
 export class CacheStates {
@@ -69,7 +64,7 @@ export class CacheStates {
     onProgress: () => void = () => {},
     hasAskedPeers: () => boolean = () => true,
   ) {
-    this.#rules = { protocol: 'both', gatedBy: 'health', hasSharedPolling: false, hasAskedPeers };
+    this.#rules = { protocol: 'both', gatedBy: 'health', isShared: false, hasAskedPeers };
     this.#onEvent = onEvent;
     this.#onVerdict = onVerdict;
     this.#onProgress = onProgress;
@@ -84,26 +79,16 @@ export class CacheStates {
     const cache = this.#states.get(poll.cache);
     if (cache?.acceptsPolls !== true) return false;
     this.#polls++;
-    const { phase, verdict } = cache;
-    return this.#applyEffect(cache, cache.record(poll, this.#rules), phase, verdict, poll.endMs);
+    return this.#change(cache, poll.endMs, () => cache.record(poll, this.#rules));
   }
 
-  /** Sets the verdict on a cache after an undecided poll. Returns the same as `record`. */
-  settle(name: CacheName, settled: SettledVerdict): boolean {
+  /** Takes the verdict from the polls of all monitors. Returns the same as `record`. */
+  receive(name: CacheName, received: ReceivedVerdict): boolean {
     const cache = this.#states.get(name);
-    if (cache?.acceptsPolls !== true) return false;
-    const { phase, verdict } = cache;
-    return this.#applyEffect(cache, cache.settle(settled), phase, verdict, settled.timeMs);
-  }
-
-  /** Adopts another monitor's verdict, unless local polls or the config already decide. */
-  receive(name: CacheName, received: ReceivedVerdict): void {
-    const cache = this.#states.get(name);
-    if (cache?.acceptsReports !== true) return;
-    const { phase, verdict } = cache;
-    cache.receive(received, this.#receivedSource(received));
-    this.#verdictChanged(cache, verdict, received.receivedMs);
-    this.#phaseChanged(cache, phase);
+    if (cache === undefined || cache.phase === 'online') return false;
+    return this.#change(cache, received.receivedMs, () =>
+      cache.receive(received, this.#receivedSource(received), this.#rules),
+    );
   }
 
   /**
@@ -116,10 +101,10 @@ export class CacheStates {
    * - handed to another monitor keeps its verdict until that monitor reports one.
    */
   apply(config: HealthConfig, nowMs: number): void {
-    const { protocol, gatedBy, polledElsewhere } = config;
+    const { protocol, gatedBy, polledElsewhere, isShared = false } = config;
     const states = new Map<CacheName, TrackedCache>();
     const offline: CacheState[] = [];
-    this.#rules = { ...this.#rules, protocol, gatedBy };
+    this.#rules = { ...this.#rules, protocol, gatedBy, isShared };
     this.#unpollable = config.unpollable;
     for (const monitored of config.monitoredCaches) {
       const { name, status } = monitored;
@@ -136,22 +121,22 @@ export class CacheStates {
     this.#sorted = [...states.values()].sort(byName);
     this.#configured = offline.length === 0 ? this.#sorted : [...this.#sorted, ...offline].sort(byName);
     this.#isConfigured = true;
-    this.#pollersChanged(polledElsewhere);
+    this.#pollersChanged();
   }
 
   /** Changes which caches other monitors poll, under the same config. Verdicts stay until new ones arrive. */
   setPolledElsewhere(polledElsewhere: ReadonlySet<CacheName>): void {
     for (const cache of this.#sorted) cache.assign(this.#ownership(cache.monitored.name, polledElsewhere));
-    this.#pollersChanged(polledElsewhere);
+    this.#pollersChanged();
   }
 
   /** Notes that a cache has had enough successful stat polls for a local verdict. */
   markPolled(name: CacheName): void {
     const cache = this.#states.get(name);
     if (cache === undefined) return;
-    const { phase } = cache;
+    const { phase, verdict } = cache;
     cache.markPolled(this.#rules);
-    this.#phaseChanged(cache, phase);
+    this.#countProgress(cache, { phase, verdict });
   }
 
   /** Continues a hold from before this monitor's start, if it has no verdict of its own on the cache yet. */
@@ -161,10 +146,10 @@ export class CacheStates {
   }
 
   /** Like `adoptHold`, for the holds in another monitor's verdicts. */
-  adoptHoldsOf(verdicts: Iterable<readonly [CacheName, Verdict]>, nowMs: number): void {
+  adoptHoldsOf(verdicts: Iterable<readonly [CacheName, Verdict]>): void {
     if (this.isLocalComplete) return;
     for (const [name, verdict] of verdicts)
-      if (!verdict.isAvailable) this.adoptHold(name, parseHold(statusText(verdict), nowMs));
+      if (!verdict.isAvailable) this.adoptHold(name, findingsOf(verdict.cause).hold ?? null);
   }
 
   /** Adds the response counters that a stat poll has summed over the delivery services. */
@@ -181,7 +166,7 @@ export class CacheStates {
   }
 
   /** Holds a cache for the finding `errors`, if this monitor's polls decide on it. */
-  eject(name: CacheName, errors: string, nowMs: number): void {
+  eject(name: CacheName, errors: ErrorShares, nowMs: number): void {
     const cache = this.#states.get(name);
     if (cache !== undefined && hasOwnVerdict(cache)) cache.eject(errors, nowMs);
   }
@@ -258,8 +243,7 @@ export class CacheStates {
     return { isPolledHere: !polledElsewhere.has(name), problem: this.#unpollable.get(name) ?? null };
   }
 
-  #pollersChanged(polledElsewhere: ReadonlySet<CacheName>): void {
-    if (polledElsewhere.size > 0) this.#rules = { ...this.#rules, hasSharedPolling: true };
+  #pollersChanged(): void {
     this.#polledLocally = this.#sorted.filter(isPolledLocally);
     this.#unknownCount = this.#sorted.filter((cache) => !isKnown(cache)).length;
     this.#unpolledCount = this.#polledLocally.filter(needsMorePolls).length;
@@ -268,32 +252,25 @@ export class CacheStates {
     this.#pollersRevision++;
   }
 
-  /** `phase` and `verdict` are those before the poll. */
-  #applyEffect(
-    cache: CacheState,
-    effect: PollEffect,
-    phase: Phase,
-    verdict: Verdict | null,
-    timeMs: number,
-  ): boolean {
-    if (effect.event !== null) this.#onEvent(effect.event);
-    this.#verdictChanged(cache, verdict, timeMs);
-    this.#phaseChanged(cache, phase);
-    return effect.hasChanged;
-  }
-
-  #verdictChanged(cache: CacheState, before: Verdict | null, timeMs: number): void {
+  #change(cache: CacheState, timeMs: number, apply: () => PollEffect): boolean {
+    const { phase, verdict, decided } = cache;
+    const { event, hasChanged } = apply();
+    if (event !== null) this.#onEvent(event);
     this.#revision++;
-    if (cache.verdict === before) return;
-    this.#verdictRevision++;
-    this.#onVerdict(cache, timeMs);
+    if (cache.verdict !== verdict || cache.decided !== decided) {
+      this.#verdictRevision++;
+      this.#onVerdict(cache, timeMs);
+    }
+    this.#countProgress(cache, { phase, verdict });
+    return hasChanged;
   }
 
   /** Polls and reports only ever make a cache known, or end its need for polls. */
-  #phaseChanged(cache: CacheState, phase: Phase): void {
-    if (cache.phase === phase) return;
-    if (isKnown(cache) !== isKnown({ phase })) this.#unknownCount--;
-    if (needsMorePolls(cache) !== needsMorePolls({ phase })) this.#unpolledCount--;
+  #countProgress(cache: CacheState, before: Pick<CacheState, 'phase' | 'verdict'>): void {
+    const isNewlyKnown = isKnown(cache) !== isKnown(before);
+    if (cache.phase === before.phase && !isNewlyKnown) return;
+    if (isNewlyKnown) this.#unknownCount--;
+    if (needsMorePolls(cache) !== needsMorePolls(before)) this.#unpolledCount--;
     this.#onProgress();
   }
 

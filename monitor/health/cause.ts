@@ -1,19 +1,17 @@
 /** The reason for a verdict, as data. `status-text.ts` turns it into the published text. */
+
 import type { GroupName } from '../../common/ids.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
-import { isBandwidthStat, type Violation } from './thresholds.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Hold } from './hold.ts';
+import type { Violation } from './thresholds.ts';
 
 export type Cause =
   /** The cache has not been polled: it is new, or ONLINE. */
   | { readonly kind: 'none' }
   | PollCause
-  /** Another monitor's status text, with the facts that were read from it. */
-  | {
-      readonly kind: 'reported';
-      readonly text: string;
-      readonly isBandwidthOverload: boolean;
-      readonly upFrom: string | null;
-    }
+  /** A finished text: that of another monitor, or one that a protection or the rule has put together. */
+  | { readonly kind: 'described'; readonly text: string; readonly findings: Findings }
   /** The cache is healthy here, but the pessimistic protocol follows a peer. `by` is null if it is unknown. */
   | { readonly kind: 'overruled'; readonly by: string | null; readonly cause: Cause };
 
@@ -25,8 +23,17 @@ export type ServerFinding =
   /** `online`: up by its status. `not-available`: the cache asked not to be used. */
   | { readonly kind: 'passed' | 'online' | 'profile-missing' | 'not-available' }
   | { readonly kind: 'out-of-service'; readonly status: ServerStatus; readonly isAnswering: boolean }
-  | { readonly kind: 'poll-failed'; readonly reason: string; readonly second: SecondOpinion | null }
+  | ({ readonly kind: 'poll-failed'; readonly second: SecondOpinion | null } & PollError)
   | { readonly kind: 'threshold'; readonly violation: Violation };
+
+/** Why a poll has no usable payload. */
+export interface PollError {
+  readonly reason: string;
+  /** True if the service URL has passed. */
+  readonly isServing?: boolean;
+  /** True if the response began, but did not end within the timeout. */
+  readonly isTooSlow?: boolean;
+}
 
 export interface InterfaceProblem {
   readonly name: string;
@@ -41,22 +48,32 @@ export interface SecondOpinion {
   readonly text: string;
 }
 
+/** What a single health poll does not show. */
+export type Measurement = 'rates' | 'statistics';
+
+/** Reports carry this object as it is, so its members are part of the wire format. */
+export interface Findings {
+  /**
+   * Set if the cache serves clients, so that a minimum may keep it:
+   * - `limit`: it violates a threshold or `maxBandwidth`.
+   * - `held`: it passes them again, but its hold has not ended.
+   * - `unmeasured`: its service URL passes without a usable payload.
+   */
+  readonly overload?: 'limit' | 'held' | 'unmeasured' | undefined;
+  /** The IP families that are down only because of the overload. Absent if the cache has only one. */
+  readonly overloadedOn?: readonly Family[] | undefined;
+  /** What a poller must measure before it can lift this finding. */
+  readonly needs?: Measurement | undefined;
+  readonly hold?: Hold | undefined;
+  /** As in `PollError`. */
+  readonly isTooSlow?: boolean | undefined;
+  /** The group that reaches the cache while its poller does not. */
+  readonly upFrom?: string | undefined;
+  /** True if no monitor can confirm the verdict now. */
+  readonly isLastState?: boolean | undefined;
+}
+
 export const NO_CAUSE: Cause = Object.freeze({ kind: 'none' });
 
 /** The cause of every healthy cache. It is a single object, so it can be compared with `===`. */
 export const HEALTHY: PollCause = Object.freeze({ kind: 'passed', interfaces: [] });
-
-/** Returns true if the cache sends more than a threshold or `maxBandwidth` allows. */
-export function isBandwidthOverload(cause: Cause): boolean {
-  if (cause.kind === 'none') return false;
-  if (cause.kind === 'reported') return cause.isBandwidthOverload;
-  if (cause.kind === 'overruled') return isBandwidthOverload(cause.cause);
-  if (cause.kind === 'threshold' && isBandwidthStat(cause.violation.stat)) return true;
-  return cause.interfaces.some(({ kind }) => kind === 'max-bandwidth');
-}
-
-/** Returns the group that reaches the cache while the monitor that polled it does not, or null. */
-export function reachedFrom(cause: Cause): string | null {
-  if (cause.kind === 'reported') return cause.upFrom;
-  return cause.kind === 'poll-failed' ? (cause.second?.upFrom ?? null) : null;
-}

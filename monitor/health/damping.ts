@@ -1,6 +1,7 @@
 import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import type { Cause, PollCause } from './cause.ts';
-import { type Hold, holdText, isActive, isEjected, nextHold, remainingHold } from './hold.ts';
+import { described, findingsOf } from './findings.ts';
+import { errorsText, type Hold, holdText, isActive, isEjected, nextHold, remainingHold } from './hold.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import {
   despiteOverload,
@@ -15,7 +16,7 @@ import {
   withOverload,
 } from './overload.ts';
 import type { Protection } from './protection.ts';
-import { parseStatusText, reasonText } from './status-text.ts';
+import { reasonText } from './status-text.ts';
 import { Streak } from './streak.ts';
 import { isGood, type Verdict, verdictAfter } from './verdict.ts';
 
@@ -129,9 +130,11 @@ export function protectedVerdict(
     return verdictAt(level, finding, cause, protocol);
   const [held, reason] = [holdText(hold, nowMs), level === PASSED ? null : reasonText(cause)];
   // An ejection comes first in any case, so that a failing IP family does not hide it.
-  const parts = hold.errors === null ? [reason, held] : [hold.errors, held, reason];
+  const parts = hold.errors === null ? [reason, held] : [errorsText(hold.errors), held, reason];
   const text = `REPORTED - ${parts.filter((part) => part !== null).join('; ')}`;
-  return verdictAt(hold.errors === null ? OVERLOADED : FAILED, finding, parseStatusText(text), protocol);
+  if (hold.errors !== null) return verdictAt(FAILED, finding, described(text, { hold }), protocol);
+  const { overload = 'held', needs } = findingsOf(cause);
+  return verdictAt(OVERLOADED, finding, described(text, { overload, needs, hold }), protocol);
 }
 
 function verdictAt(

@@ -11,11 +11,14 @@ import { hasLostFamily, type Verdict } from './verdict.ts';
  * With protection, this includes a cache that is kept available, is ejected, or asks not to be used.
  */
 export function needsOtherFamily(
-  { outcome, isUndecided }: ParsedPoll,
+  { outcome }: ParsedPoll,
   before: Verdict | null,
-  { monitored, verdict }: CacheState,
+  state: CacheState,
 ): boolean {
-  if (isUndecided === true || verdict === before) return false;
+  const { monitored, firstHand } = state;
+  const verdict = firstHand ?? state.verdict;
+  // In distributed mode, `OwnPolls` chooses the next poll after a failure.
+  if (verdict === before || (firstHand !== null && outcome.kind === 'error')) return false;
   if (!isProtected(monitored)) return outcome.kind === 'error' && hasLostFamily(before, verdict);
   return hasLostFamily(
     before && despiteOverload(before, monitored),

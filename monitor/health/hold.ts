@@ -2,17 +2,23 @@
 import type { CacheName } from '../../common/ids.ts';
 import { stableHash } from '../../common/strings.ts';
 import type { Protection } from './protection.ts';
-import { statusText } from './status-text.ts';
-import type { Verdict } from './verdict.ts';
 
 /** The latest of a series of holds. Times are in ms since the epoch. */
 export interface Hold {
   /** The finding about 5xx responses, or null if the cache is held for overload. */
-  readonly errors: string | null;
+  readonly errors: ErrorShares | null;
   /** The number of holds in the series, and the start of the first. */
   readonly count: number;
   readonly firstMs: number;
   readonly untilMs: number;
+}
+
+/** The shares of 5xx at an ejection, from 0 to 1. An ejected cache has no traffic to measure them again. */
+export interface ErrorShares {
+  readonly share: number;
+  /** The median of the other caches in its cachegroup. */
+  readonly typicalShare: number;
+  readonly limitPercent: number;
 }
 
 export type HoldReason = 'overload' | 'errors';
@@ -68,56 +74,22 @@ export function remainingHold(hold: Hold, protection: Protection, nowMs: number)
   return hold.untilMs > nowMs + limit ? { ...hold, untilMs: nowMs + limit } : hold;
 }
 
-const ORDINALS = 'first second third fourth fifth sixth seventh eighth ninth tenth'.split(' ');
+export const ORDINALS = 'first second third fourth fifth sixth seventh eighth ninth tenth'.split(' ');
 
 /** Returns a text such as `held until 03:12:45 UTC, third overload in 10 min`. */
 export function holdText({ errors, count, firstMs, untilMs }: Hold, nowMs: number): string {
   const noun = errors === null ? 'overload' : 'ejection';
   const nth = count <= ORDINALS.length ? `${ORDINALS[count - 1]} ${noun}` : `${noun} ${count}`;
   const span = count === 1 ? '' : ` in ${Math.max(1, Math.ceil((nowMs - firstMs) / 60_000))} min`;
-  const time = new Date(Math.round(untilMs / 1000) * 1000).toISOString().slice(11, 19);
-  return `held until ${time} UTC, ${nth}${span}`;
+  return `${heldUntilText(untilMs)}${nth}${span}`;
 }
+
+/** Returns the start of `holdText`. A cache that is available all the same has the text without it. */
+export const heldUntilText = (untilMs: number): string =>
+  `held until ${new Date(Math.round(untilMs / 1000) * 1000).toISOString().slice(11, 19)} UTC, `;
 
 const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
 
 /** Returns a text such as `share of 5xx too high (42 % > 10 %, cachegroup 0.1 %)`. */
-export const errorsText = (share: number, limitPercent: number, typicalShare: number): string =>
+export const errorsText = ({ share, limitPercent, typicalShare }: ErrorShares): string =>
   `share of 5xx too high (${percent(share)} > ${limitPercent} %, cachegroup ${percent(typicalShare)})`;
-
-const SHARES = /\((\d+(?:\.\d+)?) % > .*, cachegroup (\d+(?:\.\d+)?) %\)/;
-
-/** Reads `errorsText`. An ejected cache has no traffic to measure, so only its status still has the shares. */
-export function sharesIn(errors: string): { share: number; typicalShare: number } | null {
-  const [, share, typical] = SHARES.exec(errors) ?? [];
-  return share === undefined ? null : { share: Number(share) / 100, typicalShare: Number(typical) / 100 };
-}
-
-const HOLD =
-  /^REPORTED - (?:(share of 5xx too high \([^()]{1,80}\)); |(?:[^;]+; )*?)held until (\d\d):(\d\d):(\d\d) UTC, (?:([a-z]+) )?(?:overload|ejection)(?: (\d{1,9}))?(?: in (\d{1,9}) min)?/;
-
-const DAY_MS = 86_400_000;
-
-/** Reads the hold in a status text, or returns null if there is none. Monitors pass holds on in this way. */
-export function parseHold(status: string, nowMs: number): Hold | null {
-  const found = HOLD.exec(status);
-  if (found === null) return null;
-  const [, errors = null, hours, minutes, seconds, ordinal = '', number, spanMinutes = 0] = found;
-  const timeOfDayMs = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
-  return {
-    errors,
-    count: Math.max(1, Number(number ?? ORDINALS.indexOf(ordinal) + 1)),
-    firstMs: nowMs - Number(spanMinutes) * 60_000,
-    untilMs: timeOfDayMs + Math.round((nowMs - timeOfDayMs) / DAY_MS) * DAY_MS,
-  };
-}
-
-/** Returns true if a verdict says that the cache is held for its errors. */
-export const isEjection = (verdict: Verdict): boolean => parseHold(statusText(verdict), 0)?.errors != null;
-
-/** Returns true if a verdict says that the cache passes its thresholds, and is only held. */
-export const isOnlyHeld = (verdict: Verdict): boolean =>
-  statusText(verdict).startsWith('REPORTED - held until ');
-
-/** Removes the end of a hold from a status text, for a cache that is available all the same. */
-export const withoutHoldTime = (status: string): string => status.replace(/held until \S+ UTC, /, '');

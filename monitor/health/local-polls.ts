@@ -51,6 +51,8 @@ export interface PollerState {
   readonly spanMs: number;
   /** The duration of the last successful poll, or 0 if there was none. */
   readonly goodDurationMs: number;
+  /** The same without the time of the path to a far cache, in whole ms. */
+  readonly queryTimeMs: number;
   readonly goodPolls: number;
   /** Failed polls since the last successful one. */
   readonly failures: number;
@@ -89,6 +91,7 @@ const NEVER_POLLED: PollerState = Object.freeze({
   last: null,
   spanMs: 0,
   goodDurationMs: 0,
+  queryTimeMs: 0,
   goodPolls: 0,
   failures: 0,
   answeredOver: null,
@@ -178,8 +181,10 @@ export class LocalPolls implements PollResults {
         this.#bridge(name, Number.isNaN(value) ? null : value) ?? value;
       vitals = { ...vitals, loadAverage5: load('loadavg5', five), loadAverage15: load('loadavg15', fifteen) };
     }
+    const queryTimeMs = Math.max(0, Math.trunc(durationMs - (poll.pathMs ?? 0)));
     this[poller] = {
       vitals,
+      queryTimeMs,
       last: { endMs, durationMs, error: null },
       spanMs: spanMs(before, poll),
       goodDurationMs: durationMs,
@@ -194,7 +199,6 @@ export class LocalPolls implements PollResults {
     this.capacityKbps = fastestInterfaceKbps(sample) ?? this.capacityKbps;
     this.connections = clientConnections(sample) ?? this.connections;
     const { notAvailable } = sample;
-    const queryTimeMs = Math.trunc(durationMs);
     return { kind: 'vitals', vitals, notAvailable, rawViolation: this.rawViolation, queryTimeMs };
   }
 
@@ -244,10 +248,9 @@ const spanMs = ({ last }: PollerState, { endMs, durationMs }: ParsedPoll): numbe
   last === null ? 0 : endMs - durationMs - (last.endMs - last.durationMs);
 
 /** Rebuilds the findings of the last health poll. */
-export function lastEvaluation({ health: { vitals, last } }: PollResults): PollEvaluation {
+export function lastEvaluation({ health: { vitals, last, queryTimeMs } }: PollResults): PollEvaluation {
   if (vitals === null || last === null || last.error !== null)
     return { kind: 'error', reason: last?.error ?? 'not polled yet' };
-  const queryTimeMs = Math.trunc(last.durationMs);
   return { kind: 'vitals', vitals, notAvailable: false, rawViolation: null, queryTimeMs };
 }
 

@@ -1,12 +1,13 @@
 /**
- * Tells caches that are merely overloaded from those that are down. The status text carries the difference, so
- * it reaches all monitors, and the texts of Go monitors count too. A cache whose service URL passes without a usable
- * payload is unmeasured. It may be overloaded, so it counts as such, but is never held.
+ * Tells caches that are merely overloaded from those that are down. A cache whose service URL passes without a
+ * usable payload is unmeasured. It may be overloaded, so it counts as such, but is never held.
  */
+
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
-import { type Cause, HEALTHY } from './cause.ts';
+import type { Cause, Findings } from './cause.ts';
 import { isUpOver } from './family-events.ts';
-import { parseStatusText, statusText, UNMEASURED } from './status-text.ts';
+import { described, findingsOf } from './findings.ts';
+import { statusText } from './status-text.ts';
 import type { HealthRules, Verdict } from './verdict.ts';
 
 type Addresses = Pick<HealthRules, 'hasIpv4' | 'hasIpv6'>;
@@ -15,36 +16,11 @@ type Addresses = Pick<HealthRules, 'hasIpv4' | 'hasIpv6'>;
 export const [FAILED, OVERLOADED, PASSED] = [0, 1, 2] as const;
 export type Level = typeof FAILED | typeof OVERLOADED | typeof PASSED;
 
-/** The labels of a Prometheus series may have spaces. */
-const THRESHOLD = String.raw`(?:[\w:]+ ?\{[^{}]*\}|\S+) (?:too high|too low|not equal) \([^()]*\)`;
-const FULL_INTERFACE = '; [^;:]+: maximum bandwidth exceeded';
-const HOLD = 'held until [^;()]*overload[^;()]*';
-const FINDING = `(?:${THRESHOLD}|available${FULL_INTERFACE}|${HOLD})(?:${FULL_INTERFACE})*(?:; ${HOLD})?`;
-const NOTES = '(?:$|; overloaded on |; last known state|; reported by )';
-const SECOND_OPINION = String.raw`down from [^:;()]+, unhealthy from [^:;()]+ \(${FINDING}(?:\)|; overloaded on )`;
-
-/** It is anchored, because the error of a failed poll may quote the cache's response. */
-const OVERLOAD = new RegExp(
-  `^REPORTED - (?:${FINDING}${NOTES}|${SECOND_OPINION}|overloaded when it last answered;)`,
-);
-
-const NO_PAYLOAD = new RegExp(
-  String.raw`^(?:REPORTED - )?(?:down from (?![^:]*, up from )[^:;()]+(?:: |\())?${UNMEASURED}`,
-);
-
-const FAMILIES = /; (?:overloaded|serving) on (IPv4 and IPv6|IPv4|IPv6)/;
-const ALL_FAMILIES = new RegExp(FAMILIES, 'g');
-
-/** Returns true if a status, or the error of a poll, says that the service URL passes without a usable payload. */
-export const isUnmeasured = (cause: Cause): boolean =>
-  cause !== HEALTHY && NO_PAYLOAD.test(statusText({ cause }));
+/** Returns true if the service URL passes without a usable payload. */
+export const isUnmeasured = (cause: Cause): boolean => findingsOf(cause).overload === 'unmeasured';
 
 /** Returns true if a cache answers, and fails only because of thresholds, `maxBandwidth`, their hold or its exporter. */
-export function isOverload(cause: Cause): boolean {
-  if (cause === HEALTHY) return false;
-  const text = statusText({ cause });
-  return OVERLOAD.test(text) || NO_PAYLOAD.test(text);
-}
+export const isOverload = (cause: Cause): boolean => findingsOf(cause).overload !== undefined;
 
 /**
  * Returns a verdict in which the overloaded families are up, or `verdict` itself if there are none. Go monitors
@@ -52,9 +28,9 @@ export function isOverload(cause: Cause): boolean {
  */
 export function despiteOverload<Some extends Verdict>(verdict: Some, { hasIpv4, hasIpv6 }: Addresses): Some {
   if (!isOverload(verdict.cause)) return verdict;
-  const named = FAMILIES.exec(statusText(verdict))?.[1] ?? (hasIpv4 ? 'IPv4' : 'IPv6');
-  const ipv4Available = verdict.ipv4Available || (hasIpv4 && named.includes('IPv4'));
-  const ipv6Available = verdict.ipv6Available || (hasIpv6 && named.includes('IPv6'));
+  const named = findingsOf(verdict.cause).overloadedOn ?? [hasIpv4 ? 'ipv4' : 'ipv6'];
+  const ipv4Available = verdict.ipv4Available || (hasIpv4 && named.includes('ipv4'));
+  const ipv6Available = verdict.ipv6Available || (hasIpv6 && named.includes('ipv6'));
   if (hasSameFamilies(verdict, { ipv4Available, ipv6Available })) return verdict;
   return { ...verdict, isAvailable: true, ipv4Available, ipv6Available };
 }
@@ -78,11 +54,17 @@ export const hasSameFamilies = (a: Families, b: Families): boolean =>
  */
 export function withOverload(verdict: Verdict, overload: Cause, usable: Families, cache: Addresses): Verdict {
   if (!cache.hasIpv4 || !cache.hasIpv6) return { ...verdict, cause: overload };
-  const names = [
-    ...(usable.ipv4Available && !verdict.ipv4Available ? ['IPv4'] : []),
-    ...(usable.ipv6Available && !verdict.ipv6Available ? ['IPv6'] : []),
-  ];
-  const text = statusText({ cause: overload }).replace(ALL_FAMILIES, '');
-  const state = isUnmeasured(overload) ? 'serving' : 'overloaded';
-  return { ...verdict, cause: parseStatusText(`${text}; ${state} on ${names.join(' and ')}`) };
+  const before = findingsOf(overload);
+  const overloadedOn = (['ipv4', 'ipv6'] as const).filter(
+    (family) => usable[`${family}Available`] && !isUpOver(verdict, family),
+  );
+  const findings = { ...before, overloadedOn };
+  const text = statusText({ cause: overload }).replace(familiesText(before), '') + familiesText(findings);
+  return { ...verdict, cause: described(text, findings) };
+}
+
+/** Returns a text such as `; overloaded on IPv4 and IPv6`. */
+function familiesText({ overload, overloadedOn = [] }: Findings): string {
+  const names = overloadedOn.map((family) => (family === 'ipv4' ? 'IPv4' : 'IPv6')).join(' and ');
+  return names && `; ${overload === 'unmeasured' ? 'serving' : 'overloaded'} on ${names}`;
 }

@@ -1,6 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { ParseOutcome } from '../parse/sample.ts';
+import type { PollError } from './cause.ts';
 
 /** Health polls are small and frequent; stat polls fetch all statistics. Each poller has its own rates. */
 export type PollerName = 'health' | 'stat';
@@ -19,7 +20,7 @@ export interface ParsedPoll {
   readonly durationMs: number;
   /** The `Date` header in ms since the epoch, if the response has one. */
   readonly dateMs?: number | undefined;
-  readonly outcome: ParseOutcome;
-  /** The poll failed in distributed mode, where the polls of all monitors decide together. */
-  readonly isUndecided?: true;
+  readonly outcome: Extract<ParseOutcome, { kind: 'sample' }> | ({ readonly kind: 'error' } & PollError);
+  /** The part of the duration that the path to a far cache has cost. */
+  readonly pathMs?: number | undefined;
 }

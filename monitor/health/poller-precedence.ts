@@ -16,10 +16,10 @@ export function withHealthVitals(
   poller: PollerName,
   evaluation: PollEvaluation,
 ): PollEvaluation {
-  const { isAnswering, vitals, goodDurationMs } = polls.health;
+  const { isAnswering, vitals, queryTimeMs } = polls.health;
   if (poller === 'health' || evaluation.kind === 'error' || vitals === null) return evaluation;
   if (!isAnswering || isHealthPollStale(polls)) return evaluation;
-  return { ...evaluation, vitals, queryTimeMs: Math.trunc(goodDurationMs) };
+  return { ...evaluation, vitals, queryTimeMs };
 }
 
 /**

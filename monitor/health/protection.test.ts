@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Fields } from '../../common/json/fields.ts';
 import { decodeProfile } from '../../common/traffic-ops/decode-servers.ts';
+import { parseHold, parseStatusText } from '../compat/status-texts.ts';
 import { monitoringConfig } from '../testing/configs.ts';
 import { ErrorWindow, responseCounts } from './error-window.ts';
-import { errorsText, holdText, parseHold } from './hold.ts';
+import { errorsText, holdText } from './hold.ts';
 import { isOverload } from './overload.ts';
 import { NO_PROTECTION, protectionOf, protectionWarnings } from './protection.ts';
-import { parseStatusText } from './status-text.ts';
 
 function read(parameters: object, ofMonitors = {}) {
   const profile = decodeProfile(new Fields({ name: 'EDGE1', parameters }, 'profiles[0]'));
@@ -77,22 +77,27 @@ describe('a status text', () => {
     ],
     ['REPORTED - overloaded when it last answered; down from emea: timeout', true],
     ['REPORTED - free{dev="a", mount="/"} too low (1.00 < 2.00)', true],
+    ['REPORTED - available; eth0:1: maximum bandwidth exceeded', true],
+    [`REPORTED - down from emea (site), unhealthy from amer (site) (${high}): timeout`, true],
     ['REPORTED - available', false],
     ['REPORTED - system.notAvailable == true; eth0: maximum bandwidth exceeded', false],
     [`REPORTED - ${high}; eth1: not found in polled data`, false],
     [`REPORTED - could not parse 'x'; ${high}`, false],
     ['ADMIN_DOWN - available; eth0: maximum bandwidth exceeded', false],
-    [`REPORTED - ${errorsText(0.4, 10, 0)}; held until 03:12:45 UTC, first ejection; ${high}`, false],
+    [
+      `REPORTED - ${errorsText({ share: 0.4, limitPercent: 10, typicalShare: 0 })}; held until 03:12:45 UTC, first ejection; ${high}`,
+      false,
+    ],
   ] as const)
     it(`is ${expected ? 'an' : 'no'} overload: ${text}`, () =>
       assert.equal(isOverload(parseStatusText(text)), expected));
 
   it('passes a hold on, also across midnight and after many repeats', () => {
     const nowMs = Date.UTC(2026, 0, 1, 23, 59);
-    for (const errors of [null, errorsText(0.421, 2.5, 0.001)]) {
+    for (const errors of [null, { share: 0.425, limitPercent: 2.5, typicalShare: 0.001 }]) {
       for (const count of [2, 10, 11, 250]) {
         const hold = { errors, count, firstMs: nowMs - 600_000, untilMs: nowMs + 300_000 };
-        const text = `REPORTED - ${errors ?? high}; ${holdText(hold, nowMs)}; overloaded on IPv4`;
+        const text = `REPORTED - ${errors ? errorsText(errors) : high}; ${holdText(hold, nowMs)}; overloaded on IPv4`;
         assert.deepEqual(parseHold(text, nowMs), hold);
       }
     }

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { groupName } from '../../common/ids.ts';
-import { type Cause, HEALTHY, isBandwidthOverload, NO_CAUSE, type PollCause, reachedFrom } from './cause.ts';
-import { needsMeasuring, parseStatusText, statusText } from './status-text.ts';
+import { parseStatusText } from '../compat/status-texts.ts';
+import { type Cause, HEALTHY, NO_CAUSE, type PollCause } from './cause.ts';
+import { findingsOf, reachedFrom } from './findings.ts';
+import { statusText } from './status-text.ts';
 
 const tooHigh = (stat: string): PollCause => ({
   kind: 'threshold',
@@ -57,7 +59,7 @@ describe('a cause means the same here and at a peer that reads its text', () => 
   for (const [cause, text, isOverload, upFrom = null] of cases) {
     it(`"${text}"`, () => {
       for (const each of [cause, parseStatusText(text)]) {
-        const facts = [statusText({ cause: each }), isBandwidthOverload(each), reachedFrom(each)];
+        const facts = [statusText({ cause: each }), findingsOf(each).needs === 'rates', reachedFrom(each)];
         assert.deepEqual(facts, [text, isOverload, upFrom]);
       }
     });
@@ -66,11 +68,10 @@ describe('a cause means the same here and at a peer that reads its text', () => 
 
 it('an overload that only a second opinion found is read from its text', () => {
   const text = 'REPORTED - down from emea, unhealthy from amer (kbps too high (12.50 > 10.00)): refused';
-  assert.equal(isBandwidthOverload(parseStatusText(text)), true);
+  assert.equal(findingsOf(parseStatusText(text)).needs, 'rates');
 });
 
 it('a threshold on a Prometheus series needs more than one health poll', () => {
-  for (const stat of ['free{mount="/ kbps"}', 'job:kbps'])
-    assert.ok(needsMeasuring({ cause: tooHigh(stat) }), stat);
-  assert.equal(needsMeasuring({ cause: tooHigh('loadavg') }), false);
+  for (const stat of ['free{mount="/ kbps"}', 'job:kbps']) assert.ok(findingsOf(tooHigh(stat)).needs, stat);
+  assert.equal(findingsOf(tooHigh('loadavg')).needs, undefined);
 });

@@ -1,18 +1,17 @@
-/** Writes and reads the status texts of the wire format. They are the Go monitor's. */
+/** Writes the status texts of the wire format. They are the Go monitor's. */
 import type { Comparator } from '../../common/traffic-ops/monitoring.ts';
 import {
   type Cause,
   HEALTHY,
   type InterfaceProblem,
-  isBandwidthOverload,
   NO_CAUSE,
   type PollCause,
   type ServerFinding,
 } from './cause.ts';
 import { twoDecimals } from './go-numbers.ts';
-import { isBandwidthStat, isComputedStat, type Violation } from './thresholds.ts';
+import type { Violation } from './thresholds.ts';
 
-const AVAILABLE = 'REPORTED - available';
+export const AVAILABLE = 'REPORTED - available';
 
 /** Starts the reason of a cache that serves clients but cannot be measured. A minimum keeps such a cache. */
 export const UNMEASURED = 'service URL passes, but no usable payload: ';
@@ -24,7 +23,7 @@ export const statusText = (verdict: { readonly cause: Cause } | null | undefined
 function causeText(cause: Cause): string {
   if (cause === HEALTHY) return AVAILABLE;
   if (cause.kind === 'none') return '';
-  if (cause.kind === 'reported') return cause.text;
+  if (cause.kind === 'described') return cause.text;
   if (cause.kind !== 'overruled') return `${statusWord(cause)} - ${reasonText(cause)}`;
   // A Go monitor may give no reason, or report a healthy cache as down after its first poll.
   const hasReason = cause.cause !== NO_CAUSE && cause.cause !== HEALTHY;
@@ -81,25 +80,4 @@ const COMPARATORS: Readonly<Record<Comparator, { readonly text: string; readonly
 export function violationText({ stat, comparator, value: limit, actual }: Violation): string {
   const { text, sign } = COMPARATORS[comparator];
   return `${stat} ${text} (${twoDecimals(actual)} ${sign} ${twoDecimals(limit)})`;
-}
-
-const UP_FROM = /^REPORTED - down from [^:]+?, up from ([^:]{1,253}): /;
-
-/** A second opinion puts the reason of each group in parentheses. A series with labels ends in a brace. */
-const VIOLATED_STAT = /(?:[ (]([\w.:]+)|\}) (?:too high|too low|not equal) \(/g;
-
-/** Reads the status text of another monitor. Call it only where a peer's response enters. */
-export function parseStatusText(text: string): Cause {
-  if (text === '') return NO_CAUSE;
-  if (text === AVAILABLE) return HEALTHY;
-  const isOverload =
-    text.includes(`: ${INTERFACE_TEXTS['max-bandwidth']}`) ||
-    [...text.matchAll(VIOLATED_STAT)].some(([, stat = '']) => isBandwidthStat(stat));
-  return { kind: 'reported', text, isBandwidthOverload: isOverload, upFrom: UP_FROM.exec(text)?.[1] ?? null };
-}
-
-/** Returns true if a verdict rests on rates or on statistics, which a single health poll does not show. */
-export function needsMeasuring(verdict: { readonly cause: Cause }): boolean {
-  const stats = [...statusText(verdict).matchAll(VIOLATED_STAT)].map(([, stat = '']) => stat);
-  return isBandwidthOverload(verdict.cause) || stats.some((stat) => !isComputedStat(stat));
 }

@@ -3,6 +3,7 @@ import {
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/traffic-ops/polling-protocols.ts';
+import type { Ownership, PollingRules, ReceivedVerdict } from './cache-inputs.ts';
 import {
   type CacheState,
   hasOwnVerdict,
@@ -13,19 +14,20 @@ import {
   type Phase,
   type VerdictSource,
 } from './cache-state.ts';
-import { isBandwidthOverload } from './cause.ts';
 import { Damping, isProtected } from './damping.ts';
 import { type AvailabilityEvent, pollEvent } from './events.ts';
-import { type FamilyLoss, familyChange } from './family-events.ts';
-import { type Hold, type HoldReason, isActive, nextHold, parseHold, reasonOf } from './hold.ts';
+import { type FamilyLoss, familyChange, isUpOver } from './family-events.ts';
+import { findingsOf } from './findings.ts';
+import type { ErrorShares } from './hold.ts';
+import { type Hold, type HoldReason, isActive, nextHold, reasonOf } from './hold.ts';
 import { LocalPolls, lastEvaluation } from './local-polls.ts';
 import type { MonitoredCache } from './monitored-cache.ts';
 import { despiteOverload } from './overload.ts';
 import type { ParsedPoll, PollerName } from './parsed-poll.ts';
 import { defersToHealthPolls, withHealthVitals } from './poller-precedence.ts';
-import { statusText } from './status-text.ts';
 import {
   checkPoll,
+  DOWN,
   judge,
   onlineVerdict,
   outOfService,
@@ -34,43 +36,6 @@ import {
   sharedVerdict,
   type Verdict,
 } from './verdict.ts';
-
-/** The rules that are the same for all caches. */
-export interface PollingRules {
-  readonly protocol: PollingProtocol;
-  /** The poller that the readiness gate waits for: `stat` if stat polling is on. */
-  readonly gatedBy: PollerName;
-  /** True once other monitors have polled any cache. A takeover of all caches does not reset it. */
-  readonly hasSharedPolling: boolean;
-  /** Returns false until all other monitors have had the chance to pass on their holds. */
-  readonly hasAskedPeers: () => boolean;
-}
-
-/** Another monitor's verdict on a cache. Times are in ms since the epoch. */
-export interface ReceivedVerdict {
-  readonly verdict: Verdict;
-  readonly lastPollMs: number | null;
-  /** The name of the monitor or group, or null if the cache's status alone decides. */
-  readonly from: string | null;
-  readonly receivedMs: number;
-  readonly errorShare?: number | undefined;
-}
-
-/** Whose job it is to poll a cache. */
-export interface Ownership {
-  readonly isPolledHere: boolean;
-  /** The reason why the cache cannot be polled, or null if it can. */
-  readonly problem: string | null;
-}
-
-/** The verdict on a cache that this monitor fails to poll, from the polls of all monitors. */
-export interface SettledVerdict extends Pick<CacheState, 'upFrom' | 'lastPollMs'> {
-  readonly verdict: Verdict;
-  /** The family of the latest poll. */
-  readonly family: Family;
-  /** The time for events, in ms since the epoch. */
-  readonly timeMs: number;
-}
 
 export interface PollEffect {
   /** True if the cache went up or down, was overloaded and died or vice versa, or its path was lost or restored. */
@@ -82,6 +47,7 @@ export interface PollEffect {
 const NO_EFFECT: PollEffect = { hasChanged: false, event: null };
 const NO_POLLS = Object.freeze(new LocalPolls()) as LocalPolls;
 const NO_LOST_PATH: CacheState['upFrom'] = { ipv4: null, ipv6: null };
+const NONE_FAILED: Readonly<Record<Family, boolean>> = { ipv4: false, ipv6: false };
 const FROM_CONFIG: VerdictSource = { kind: 'config' };
 const FROM_POLL: Readonly<Record<PollerName, VerdictSource>> = {
   health: { kind: 'poll', poller: 'health' },
@@ -94,6 +60,8 @@ export class TrackedCache implements CacheState {
   phase: Phase = 'unreported';
   /** Stays the same object while it is published alike, so that JSON rendered from it can be reused. */
   verdict: Verdict | null = null;
+  firstHand: Verdict | null = null;
+  decided: Verdict | null = null;
   source: VerdictSource | null = null;
   lastPollMs: number | null = null;
   upFrom = NO_LOST_PATH;
@@ -105,8 +73,9 @@ export class TrackedCache implements CacheState {
   readonly #judgedStartMs: Record<Family, number> = { ipv4: -Infinity, ipv6: -Infinity };
   /** True if the last health poll was ignored because a newer stat poll had already finished. */
   #wasOutdated = false;
-  /** True if the last health poll was an undecided failure. */
-  #wasUndecided = false;
+  /** The poll behind `firstHand`, and the families over which that has failed. */
+  #lastPoll: Pick<ParsedPoll, 'family' | 'poller'> = { family: 'ipv4', poller: 'health' };
+  #hasFailed = NONE_FAILED;
   /** Null unless a protected cache is polled here or held. */
   #damping: Damping | null = null;
   #reportedErrorShare: number | null = null;
@@ -125,8 +94,9 @@ export class TrackedCache implements CacheState {
     if (this.polls !== NO_POLLS) this.polls.reconfigure(this.monitored, monitored);
     // A change of status applies immediately, and so lifts a hold.
     if (!isProtected(monitored)) this.#damping = null;
+    if (monitored.status !== 'REPORTED') this.firstHand = this.decided = null;
     this.monitored = monitored;
-    const last = lastEvaluation(this.polls);
+    const last = this.polls.health.last === null ? null : lastEvaluation(this.polls);
     this.assign(ownership);
     this.#forgetUnpolledFamilies(protocol);
     const problem = this.phase === 'unpollable' ? ownership.problem : null;
@@ -148,13 +118,14 @@ export class TrackedCache implements CacheState {
     else this.phase = nextPhase(this.phase, isPolledHere ? 'poll-here' : 'poll-elsewhere');
     if (this.acceptsPolls) return;
     this.polls = NO_POLLS;
+    this.firstHand = null;
     this.upFrom = NO_LOST_PATH;
     this.#familyLoss = null;
     this.#damping = this.hold && new Damping(this.hold);
   }
 
   get errorShare(): number | null {
-    return hasOwnVerdict(this) ? (this.polls.errors?.share ?? null) : this.#reportedErrorShare;
+    return (hasOwnVerdict(this) ? this.polls.errors?.share : null) ?? this.#reportedErrorShare;
   }
 
   get hold(): Hold | null {
@@ -167,17 +138,17 @@ export class TrackedCache implements CacheState {
 
   toleratesFailure(family: Family): boolean {
     const { monitored } = this;
-    return isProtected(monitored) && this.#damped.toleratesFailure(monitored, family, this.verdict);
+    return isProtected(monitored) && this.#damped.toleratesFailure(monitored, family, this.#baseline(family));
   }
 
-  /** Continues a hold from before a restart or a handover, unless this monitor's own polls decide already. */
+  /** Continues a hold from before a restart or a handover. */
   adoptHold(hold: Hold | null): void {
-    if (hold === null || !this.acceptsReports || !isProtected(this.monitored)) return;
+    if (hold === null || !isProtected(this.monitored)) return;
     if (hold.untilMs > (this.hold?.untilMs ?? 0)) this.#damped.hold = hold;
   }
 
   /** Holds the cache for its errors, from its next poll on. */
-  eject(errors: string, nowMs: number): void {
+  eject(errors: ErrorShares, nowMs: number): void {
     const { monitored } = this;
     if (isProtected(monitored)) this.#damped.hold = nextHold(this.hold, errors, monitored, nowMs);
   }
@@ -186,84 +157,98 @@ export class TrackedCache implements CacheState {
     return isPolledLocally(this) && this.phase !== 'unpollable';
   }
 
-  get acceptsReports(): boolean {
-    return !hasOwnVerdict(this) && this.phase !== 'online';
-  }
-
   endHold(reason: HoldReason, nowMs: number): void {
     const { hold } = this;
     if (isActive(hold, nowMs) && reasonOf(hold) === reason) this.#damped.hold = { ...hold, untilMs: nowMs };
   }
 
-  /** Stores a poll, and updates the verdict unless there is a better source. Needs `acceptsPolls`. */
+  /** Stores a poll, and judges the cache by it unless a better poll outweighs it. Needs `acceptsPolls`. */
   record(poll: ParsedPoll, rules: PollingRules): PollEffect {
     const { poller, family } = poll;
     const cache = this.monitored;
+    const isShared = rules.isShared && cache.status === 'REPORTED';
     if (this.polls === NO_POLLS) this.polls = new LocalPolls();
-    const isFirst = this.polls[poller].last === null;
-    const measured = this.polls.record(cache, poll);
-    // The first answer after an outage may have waited for the network, so its duration says nothing.
-    const evaluation =
-      this.#wasUndecided && measured.kind === 'vitals' ? { ...measured, queryTimeMs: 0 } : measured;
-    if (poller === 'health') this.#wasUndecided = poll.isUndecided === true;
-    const isUndecided = poll.isUndecided === true;
+    const before = this.polls[poller];
+    const mayHaveWaited = isShared && this.#mayHaveWaited(family);
+    let evaluation = this.polls.record(cache, poll);
+    if (mayHaveWaited && evaluation.kind === 'vitals')
+      evaluation = { ...evaluation, queryTimeMs: Math.min(evaluation.queryTimeMs, before.queryTimeMs) };
     const isOutdated = this.#isOutdated(poll);
     if (poller === 'health') this.#wasOutdated = isOutdated;
     const effective = withHealthVitals(this.polls, poller, evaluation);
+    const previous = this.firstHand ?? this.verdict;
     const finding = isProtected(cache)
-      ? { cache, family, cause: checkPoll(cache, effective), before: this.verdict }
+      ? { cache, family, cause: checkPoll(cache, effective), before: previous }
       : null;
     const decides =
       !isOutdated &&
       !defersToHealthPolls(this, poller, effective) &&
-      (finding === null || this.#damped.decides(finding, this.phase === 'starting'));
+      (finding === null ||
+        this.#damped.decides({ ...finding, before: this.#baseline(family) }, this.phase === 'starting'));
 
-    const hasVerdict = !isUndecided || this.verdict !== null;
-    if (needsMorePolls(this) && hasVerdict && this.#hasEnoughPolls(poller, evaluation, isFirst, rules))
+    if (needsMorePolls(this) && this.#hasEnoughPolls(poller, evaluation, before.last === null, rules))
       this.#endWait(rules);
-    const keepsReport = this.phase === 'taking-over' && this.source?.kind === 'received' && !isUndecided;
-    if (!decides || keepsReport) return NO_EFFECT;
+    if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
-    if (isUndecided) return NO_EFFECT;
-
     this.lastPollMs = evaluation.kind === 'vitals' ? evaluation.vitals.timeMs : poll.endMs;
     this.#judgedStartMs[family] = startMs(poll);
-    const upFrom = this.upFrom[family] === null ? this.upFrom : { ...this.upFrom, [family]: null };
     const verdict =
       finding === null
-        ? judge(cache, family, effective, this.verdict, rules.protocol)
+        ? judge(cache, family, effective, previous, rules.protocol)
         : this.#damped.judge(finding, rules.protocol, poll.endMs);
-    return this.#publish(poll, verdict, upFrom);
-  }
-
-  /** Takes the verdict that all monitors' polls give after an undecided poll. Needs `acceptsPolls`. */
-  settle({ verdict, upFrom, family, lastPollMs, timeMs }: SettledVerdict): PollEffect {
-    this.phase = nextPhase(this.phase, 'enough-polls');
-    this.lastPollMs = lastPollMs;
-    const isInService = this.monitored.status === 'REPORTED';
-    const served = isInService ? verdict : outOfService(this.monitored, verdict);
-    return this.#publish({ family, poller: 'health', endMs: timeMs }, served, upFrom);
+    if (!isShared) return this.#publish(poll, verdict, NO_LOST_PATH);
+    this.firstHand = verdict;
+    this.#lastPoll = { family, poller };
+    this.#hasFailed = { ...this.#hasFailed, [family]: evaluation.kind === 'error' };
+    return NO_EFFECT;
   }
 
   /** Notes that the statistics have had enough successful stat polls. */
   markPolled(rules: PollingRules): void {
-    if (needsMorePolls(this) && !this.#isWaitingForRates) this.#endWait(rules);
+    if (needsMorePolls(this)) this.#endWait(rules);
   }
 
-  /**
-   * Adopts another monitor's verdict. A cache that Traffic Ops has taken out of service stays down, even if the
-   * other monitor has not seen that change yet. Needs `acceptsReports`.
-   */
-  receive({ verdict, lastPollMs, receivedMs, errorShare }: ReceivedVerdict, source: VerdictSource): void {
+  /** Takes the verdict from the polls of all monitors. A cache that Traffic Ops has taken out of service stays down. */
+  receive(received: ReceivedVerdict, source: VerdictSource, { isShared }: PollingRules): PollEffect {
+    const { replacesOwn, receivedMs: endMs } = received;
+    const isInService = this.monitored.status === 'REPORTED';
+    const verdict = isInService
+      ? sharedVerdict(received.verdict)
+      : outOfService(this.monitored, received.verdict);
+    if (isShared && isInService) this.decided = kept(this.decided, verdict);
+    const isOwn = hasOwnVerdict(this);
+    if (isOwn && !(isInService && this.acceptsPolls)) return NO_EFFECT;
+    if (isOwn && replacesOwn === undefined) {
+      this.#reportedErrorShare = null;
+      if (!isShared) return NO_EFFECT;
+      return this.#publish({ ...this.#lastPoll, endMs }, this.firstHand ?? verdict, NO_LOST_PATH);
+    }
     if (verdict.isAvailable && !this.acceptsPolls) this.#damping = null;
-    else if (isProtected(this.monitored)) this.adoptHold(parseHold(statusText(verdict), receivedMs));
-    this.#reportedErrorShare = errorShare ?? null;
+    else this.adoptHold(findingsOf(verdict.cause).hold ?? null);
+    this.#reportedErrorShare = received.errorShare ?? null;
+    this.lastPollMs = received.lastPollMs;
+    if (isOwn && replacesOwn !== undefined)
+      return this.#publish(
+        { family: replacesOwn.family, poller: 'health', endMs },
+        verdict,
+        replacesOwn.upFrom,
+      );
     this.phase = nextPhase(this.phase, 'report');
     this.source = source;
-    this.lastPollMs = lastPollMs;
-    const isInService = this.monitored.status === 'REPORTED';
-    this.#setVerdict(isInService ? sharedVerdict(verdict) : outOfService(this.monitored, verdict));
+    this.#setVerdict(verdict);
+    return NO_EFFECT;
+  }
+
+  /** Returns true if the network or a busy start may have delayed an answer. It then takes two slow ones in a row. */
+  #mayHaveWaited(family: Family): boolean {
+    const isDoubtful = this.monitored.isFar || needsMorePolls(this) || this.polls.failing[family] !== null;
+    return isDoubtful && isUpOver(this.decided ?? DOWN, family);
+  }
+
+  /** Returns the verdict that `fall` and `rise` count from. A failure that did not take the cache down needs no `rise`. */
+  #baseline(family: Family): Verdict | null {
+    return (this.#hasFailed[family] ? this.decided : this.firstHand) ?? this.verdict;
   }
 
   /** Makes this monitor's polls decide, unless that would cut `health.fall` or another monitor's hold short. */
@@ -290,25 +275,10 @@ export class TrackedCache implements CacheState {
   ): boolean {
     const hasFailed = evaluation.kind === 'error';
     // A new network path or a monitor that is busy starting may be at fault, so a second poll decides.
-    if (hasFailed && isFirst && rules.hasSharedPolling && this.#reportedDown === null) return false;
-    const isBad = hasFailed || evaluation.notAvailable;
-    // A bad health poll always overrides a report.
-    if (poller !== rules.gatedBy) return poller === 'health' && isBad && this.source?.kind === 'received';
-    if (poller === 'stat') return isBad && !this.#isWaitingForRates;
-    return isBad || (this.polls.health.goodPolls >= 2 && !this.#isWaitingForRates);
-  }
-
-  /** True if another monitor reports a bandwidth overload, and local rates cannot confirm it yet. */
-  get #isWaitingForRates(): boolean {
-    const reported = this.#reportedDown;
-    const { health, stat } = this.polls;
-    const isSettled = (health.vitals ?? stat.vitals)?.traffic.isSettled ?? true;
-    return reported !== null && isBandwidthOverload(reported.cause) && !isSettled;
-  }
-
-  /** The verdict if it is another monitor's and says down, otherwise null. */
-  get #reportedDown(): Verdict | null {
-    return this.source?.kind === 'received' && !this.#isAvailable ? this.verdict : null;
+    if (hasFailed && isFirst && rules.isShared) return false;
+    if (hasFailed || evaluation.notAvailable)
+      return poller === rules.gatedBy || (rules.isShared && poller === 'health');
+    return poller === 'health' && rules.gatedBy === 'health' && this.polls.health.goodPolls >= 2;
   }
 
   get #isAvailable(): boolean {
@@ -362,10 +332,17 @@ export class TrackedCache implements CacheState {
   }
 
   /** Takes the cache down because of its config. Returns the event if it was up. */
-  #takeDown(evaluation: PollEvaluation, protocol: PollingProtocol, nowMs: number): AvailabilityEvent | null {
+  #takeDown(
+    evaluation: PollEvaluation | null,
+    protocol: PollingProtocol,
+    nowMs: number,
+  ): AvailabilityEvent | null {
     const { monitored } = this;
     const family = monitored.hasIpv4 ? 'ipv4' : 'ipv6';
-    const verdict = judge(monitored, family, evaluation, null, protocol);
+    const verdict =
+      evaluation === null
+        ? outOfService(monitored, this.verdict ?? DOWN)
+        : judge(monitored, family, evaluation, null, protocol);
     const event = this.#isAvailable
       ? pollEvent(monitored, { family, poller: 'health', endMs: nowMs }, verdict)
       : null;
@@ -374,9 +351,13 @@ export class TrackedCache implements CacheState {
   }
 
   #setVerdict(verdict: Verdict): void {
-    if (this.verdict === null || !sameVerdict(this.verdict, verdict)) this.verdict = verdict;
+    this.verdict = kept(this.verdict, verdict);
   }
 }
 
 /** Returns the start of a poll on the monotonic clock. */
 const startMs = ({ monotonicMs, durationMs }: ParsedPoll): number => monotonicMs - durationMs;
+
+/** Returns the old object if it is published alike. */
+const kept = (old: Verdict | null, verdict: Verdict): Verdict =>
+  old !== null && sameVerdict(old, verdict) ? old : verdict;

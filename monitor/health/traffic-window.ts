@@ -226,6 +226,12 @@ export class TrafficWindow {
     return this.#growth(TIME) * this.#averaging.error >= errorMs;
   }
 
+  /** The true rates may be this many times higher. It is infinite without a rate, and 1 once they have settled. */
+  get uncertainty(): number {
+    const shortestMs = this.#growth(TIME) - this.#at(0, ERROR) - this.#at(this.#count - 1, ERROR);
+    return this.#count > 1 && this.isSettled ? 1 : shortestMs > 0 ? this.#spanMs / shortestMs : Infinity;
+  }
+
   /** The length of the window, plus any timing error above the allowed one. 0 means no rate yet. */
   get #spanMs(): number {
     const elapsedMs = this.#growth(TIME);

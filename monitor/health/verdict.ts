@@ -6,16 +6,17 @@ import {
   POLLING_PROTOCOLS,
   type PollingProtocol,
 } from '../../common/traffic-ops/polling-protocols.ts';
+import type { PollError } from './cause.ts';
 import {
   type Cause,
   HEALTHY,
   type InterfaceProblem,
   NO_CAUSE,
   type PollCause,
-  reachedFrom,
   type SecondOpinion,
   type ServerFinding,
 } from './cause.ts';
+import { reachedFrom } from './findings.ts';
 import { statusText, UNMEASURED } from './status-text.ts';
 import { firstViolation, type Violation } from './thresholds.ts';
 import { interfaceVitals, type Vitals } from './vitals.ts';
@@ -55,7 +56,7 @@ export type PollEvaluation =
       readonly queryTimeMs: number;
     }
   /** The poll failed, or its response could not be parsed. */
-  | { readonly kind: 'error'; readonly reason: string; readonly second?: SecondOpinion };
+  | ({ readonly kind: 'error'; readonly second?: SecondOpinion } & PollError);
 
 /** The verdict on a cache that has not been polled yet. */
 export const DOWN: Verdict = {
@@ -106,18 +107,6 @@ export function verdictAfter(
   });
 }
 
-/** Returns the flags after a failed poll, with only the error as its text, for other monitors to decide on. */
-export const failureVerdict = (
-  cache: HealthRules,
-  family: Family,
-  reason: string,
-  previous: Verdict | null,
-  protocol: PollingProtocol,
-): Verdict => ({
-  ...judge(cache, family, { kind: 'error', reason }, previous, protocol),
-  cause: { kind: 'reported', text: reason, isBandwidthOverload: false, upFrom: null },
-});
-
 /** Returns true if a poll found no problem with the cache. */
 export const passesAllChecks = (cache: HealthRules, evaluation: PollEvaluation): boolean =>
   isGood(checkPoll(cache, evaluation));
@@ -132,6 +121,7 @@ export function checkPoll(cache: HealthRules, evaluation: PollEvaluation): PollC
     return {
       kind: 'poll-failed',
       reason: `${UNMEASURED}it lacks interface ${names}`,
+      isServing: true,
       second: null,
       interfaces,
     };
@@ -152,7 +142,7 @@ function checkServer(cache: HealthRules, evaluation: PollEvaluation): ServerFind
   if (status !== 'REPORTED')
     return { kind: 'out-of-service', status, isAnswering: evaluation.kind === 'vitals' };
   if (evaluation.kind === 'error')
-    return { kind: 'poll-failed', reason: evaluation.reason, second: evaluation.second ?? null };
+    return { ...evaluation, kind: 'poll-failed', second: evaluation.second ?? null };
   if (evaluation.notAvailable) return { kind: 'not-available' };
   const violation = firstViolation(cache.computedThresholds, evaluation) ?? evaluation.rawViolation;
   return violation === null ? HEALTHY : { kind: 'threshold', violation };

@@ -3,6 +3,7 @@ import { keepOnly } from '../../common/maps.ts';
 import type { Work } from '../../common/work.ts';
 import { upFromOf } from '../health/cache-state.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import { findingsOf } from '../health/findings.ts';
 import { statusText } from '../health/status-text.ts';
 import type { CombinedCache } from '../peers/combined-states.ts';
 import { type PeerState, type Since, sinceAfter } from '../peers/peer-states.ts';
@@ -277,15 +278,15 @@ const namesOf = (caches: Caches) => ({ has: (name: string) => caches.get(cacheNa
 
 const uptimeOf = (kind: ChangeKind): Uptime => (kind === 'down' || kind === 'out' ? kind : 'up');
 
-const isLastKnown = ({ verdict }: CombinedCache): boolean =>
-  statusText(verdict).includes('; last known state');
+const isLastKnown = ({ verdict }: CombinedCache): boolean => findingsOf(verdict?.cause).isLastState === true;
 
 /** Returns null if the cache has no verdict. */
 function kindOf({ verdict, monitored, state, kept }: CombinedCache): ChangeKind | null {
   if (verdict === null) return null;
   if (kept !== null) return 'kept';
   if (verdict.isAvailable) return upFromOf(state) === null ? 'up' : 'path-lost';
-  return monitored.status === 'REPORTED' ? 'down' : 'out';
+  // A cache that returns to service keeps its old verdict until the next poll.
+  return monitored.status === 'REPORTED' && verdict.cause.kind !== 'out-of-service' ? 'down' : 'out';
 }
 
 /** A verdict that peers have overridden still carries the local reason, so that text is replaced. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { parseStatusText } from '../compat/status-texts.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import { parseStatusText, statusText } from '../health/status-text.ts';
+import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
 import type { PeerOpinion } from './peer-answer.ts';

@@ -1,9 +1,10 @@
 import type { CacheName, DeliveryServiceId } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import type { HealthProtocol } from '../config/settings.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { DeliveryServiceAvailability } from '../health/delivery-service-states.ts';
 import { type AvailabilityEvent, eventTypeOf } from '../health/events.ts';
-import { isOnlyHeld } from '../health/hold.ts';
+import { findingsOf } from '../health/findings.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
@@ -19,6 +20,9 @@ export type { Since } from './peer-states.ts';
 /** The window and the upper limit of `recentChanges`. */
 const RECENT_MS = 15 * 60_000;
 const MAX_RECENT_CHANGES = 16;
+
+/** The time that the pollers of a cache get to end its hold. They may not have seen the same minimum. */
+const MAX_RELEASE_MS = 20_000;
 
 const NO_TIMES: readonly number[] = [];
 
@@ -108,6 +112,9 @@ export class CombinedStates {
   #minimums = new Minimums<CombinedCache>([], null);
   #protocol: HealthProtocol = 'optimistic';
   #revision = 0;
+  #batch: Set<CacheName> | null = null;
+  /** The held caches that stay available after their minimum has ended, each with the end of that wait. */
+  readonly #releasing = new Map<CacheName, number>();
 
   constructor({ peers, deliveryServices, isDistributed, onEvent, onChange, endHold }: CombinedOptions) {
     this.#peers = peers;
@@ -132,6 +139,7 @@ export class CombinedStates {
       return known?.state === state ? known : new CombinedCache(state);
     });
     this.#caches = new Map(this.#sorted.map((cache) => [cache.monitored.name, cache]));
+    keepOnly(this.#releasing, this.#caches);
     this.#minimums = new Minimums(this.#sorted, this.#minimums);
     this.#update(this.#sorted, nowMs);
     const available = this.#sorted.filter(({ isAvailable }) => isAvailable).map(({ monitored }) => monitored);
@@ -141,7 +149,20 @@ export class CombinedStates {
 
   /** Recombines a cache whose local verdict has changed. */
   localChanged({ monitored: { name } }: CacheState, timeMs: number): void {
-    this.#recombine([name], timeMs);
+    if (this.#batch === null) this.#recombine([name], timeMs);
+    else this.#batch.add(name);
+  }
+
+  /** Applies the minimums once to all verdicts that `change` sets, so that they see no state in between. */
+  inBatch(change: () => void, timeMs: number): void {
+    const names = new Set<CacheName>();
+    this.#batch = names;
+    try {
+      change();
+    } finally {
+      this.#batch = null;
+      if (names.size > 0) this.#recombine([...names], timeMs);
+    }
   }
 
   /** Recombines the caches on which a peer's opinion has changed. */
@@ -153,10 +174,7 @@ export class CombinedStates {
   /** Ends the minimums whose time is up, and adopts those that stay in force on another monitor. */
   reviewMinimums(nowMs: number, stays: readonly Stay[] = []): void {
     const caches = this.#minimums.review(stays, nowMs);
-    this.#recombine(
-      caches.map(({ monitored }) => monitored.name),
-      nowMs,
-    );
+    this.#recombine([...caches.map(({ monitored }) => monitored.name), ...this.#releasing.keys()], nowMs);
   }
 
   /** Returns the minimums that stay in force after relapses. Normally there are none. */
@@ -205,10 +223,18 @@ export class CombinedStates {
     const { ifKept, kept: before } = cache;
     let keeper = this.#minimums.keeperOf(cache);
     // It has passed with its traffic, so it stays until the monitors that poll it have ended their holds.
-    if (keeper === null && before !== null && ifKept !== null && isOnlyHeld(ifKept)) {
+    const { name } = cache.monitored;
+    const untilMs = this.#releasing.get(name) ?? timeMs + MAX_RELEASE_MS;
+    if (
+      keeper === null &&
+      before !== null &&
+      findingsOf(ifKept?.cause).overload === 'held' &&
+      timeMs < untilMs
+    ) {
       keeper = before;
-      this.#endHold?.(cache.monitored.name, timeMs);
-    }
+      this.#releasing.set(name, untilMs);
+      this.#endHold?.(name, timeMs);
+    } else this.#releasing.delete(name);
     cache.kept = keeper && ifKept && new KeptVerdict(keeper, ifKept);
     if (cache.kept === before) return false;
     this.#revision++;
@@ -226,10 +252,10 @@ export class CombinedStates {
     const isInService = state.monitored.status === 'REPORTED';
     const { name } = state.monitored;
     const opinions = isInService ? this.#peers.opinions(name) : [];
-    const agreed = combine(local, opinions, this.#protocol, (opinion) =>
-      this.#peers.reporterOf(name, opinion),
-    );
-    const ifKept = verdictIfKept({ monitored: state.monitored, agreed }, local, opinions, this.#protocol);
+    // In distributed mode, the rule has counted the polls of the peers already.
+    const [base, counted] = state.decided === null ? [local, opinions] : [state.decided, []];
+    const agreed = combine(base, counted, this.#protocol, (opinion) => this.#peers.reporterOf(name, opinion));
+    const ifKept = verdictIfKept({ monitored: state.monitored, agreed }, base, counted, this.#protocol);
     // A good payload over one IP family measures the whole cache. Otherwise exporters that listen only on IPv4
     // would keep a minimum in force for ever.
     const isMeasured = ifKept !== null && agreed?.isAvailable === true && isUnmeasured(ifKept.cause);
@@ -273,8 +299,8 @@ export class CombinedStates {
 
 /**
  * Combines the availability of delivery services. Optimistic: up here or at any available peer. Pessimistic:
- * up here and at every available peer that knows the delivery service. In distributed mode, pessimistic
- * ignores peers, because this monitor knows the whole CDN and a member that has just started does not.
+ * up here and at every available peer that knows the delivery service. Distributed mode ignores peers,
+ * because this monitor knows the traffic of the whole CDN, and a starting or older member does not.
  */
 class CombinedServices {
   readonly #local: Pick<DeliveryServiceAvailability, 'sorted' | 'isAvailable'>;
@@ -300,9 +326,10 @@ class CombinedServices {
   isAvailable(id: DeliveryServiceId): boolean {
     const local = this.#local.isAvailable(id);
     const { available } = this.#peers;
+    if (this.#isDistributed) return local;
     if (this.#protocol === 'optimistic')
       return local || available.some(({ answer }) => answer.deliveryServices.get(id) ?? false);
-    if (!local || this.#isDistributed) return local;
+    if (!local) return false;
     return available.every(
       ({ answer }) => !this.#reportsServices(answer) || (answer.deliveryServices.get(id) ?? true),
     );

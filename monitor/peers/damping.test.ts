@@ -187,7 +187,7 @@ describe('health.hold.max.ms', () => {
     for (const index of [0, 1]) {
       const monitor = cdn.restart(index);
       monitor.hearsPeers = false;
-      cdn.run(5, () => assert.deepEqual([monitor.raw, cdn.down], [null, ['a0']]));
+      cdn.run(5, () => assert.deepEqual([monitor.raw(cdn.nowMs), cdn.down], [null, ['a0']]));
       monitor.hearsPeers = true;
       cdn.run(5, () => assert.deepEqual(cdn.down, ['a0']));
       assert.match(cdn.status('a0', monitor), /fourth overload/);

@@ -4,8 +4,8 @@ import type { CachegroupName, CacheName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import { isKnown, isPolledLocally } from '../health/cache-state.ts';
 import type { CacheStates } from '../health/cache-states.ts';
-import { errorsText, isActive, parseHold, sharesIn } from '../health/hold.ts';
-import { statusText } from '../health/status-text.ts';
+import { findingsOf } from '../health/findings.ts';
+import { isActive } from '../health/hold.ts';
 import type { CombinedCache } from './combined-states.ts';
 
 /** Shares are from 0 to 1. */
@@ -142,7 +142,11 @@ export class ErrorOutliers {
       const place = index + returned.filter((one) => stepsWorse(one.share, share) > 0).length;
       const holder = mildestFirst[place - room];
       if (place < room)
-        this.#states.eject(cache.monitored.name, errorsText(share, limitOf(cache), typicalShare), wallMs);
+        this.#states.eject(
+          cache.monitored.name,
+          { share, typicalShare, limitPercent: limitOf(cache) },
+          wallMs,
+        );
       // The milder cache returns first, so that the limit holds at all times.
       else if (holder !== undefined && stepsWorse(share, holder.share) > 0)
         this.#states.endHold(holder.cache.monitored.name, 'errors', wallMs);
@@ -161,9 +165,8 @@ function ejectedShare(
 ): number | null {
   if (isAvailable) return null;
   // The status of an ejected cache that fails may have only the error.
-  const errors =
-    parseHold(statusText(verdict), wallMs)?.errors ?? (isActive(hold, wallMs) ? hold.errors : null);
-  return errors === null ? null : (sharesIn(errors)?.share ?? 1);
+  const errors = findingsOf(verdict?.cause).hold?.errors ?? (isActive(hold, wallMs) ? hold.errors : null);
+  return errors?.share ?? null;
 }
 
 /** Returns a positive number if a share is worse than another by more than chance. */

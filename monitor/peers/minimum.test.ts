@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { parseStatusText } from '../compat/status-texts.ts';
 import { NO_PROTECTION } from '../health/protection.ts';
-import { parseStatusText, statusText } from '../health/status-text.ts';
+import { statusText } from '../health/status-text.ts';
 import { DOWN } from '../health/verdict.ts';
 import { firstOf, ProtectedCdn } from './testing/protected-cdn.ts';
 
@@ -24,7 +25,7 @@ for (const [monitors, protocol] of [
       for (const monitor of cdn.monitors) {
         const kept = `REPORTED - kept available: only 4 of 8 caches pass their thresholds; ${TOO_HIGH}`;
         assert.equal(cdn.status('a0', monitor), kept);
-        const raw = monitor.raw?.caches.get(cacheName('a0'));
+        const raw = monitor.raw(cdn.nowMs)?.caches.get(cacheName('a0'));
         assert.deepEqual([raw?.isAvailable, statusText(raw)], [false, `REPORTED - ${TOO_HIGH}`]);
       }
       cdn.set(['a1', 'a2', 'a3'], { answer: 'good' }).run(1);

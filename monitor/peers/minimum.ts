@@ -1,11 +1,13 @@
 /** The rule of `health.min.available.percent`. */
+
 import { type CachegroupName, cachegroupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { HealthProtocol } from '../config/settings.ts';
-import { withoutHoldTime } from '../health/hold.ts';
+import { described, findingsOf } from '../health/findings.ts';
+import { heldUntilText } from '../health/hold.ts';
 import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { despiteOverload, hasSameFamilies, isOverload } from '../health/overload.ts';
-import { parseStatusText, statusText } from '../health/status-text.ts';
+import { statusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { combine } from './combine.ts';
 import { MinimumState, type Stay } from './minimum-state.ts';
@@ -102,11 +104,11 @@ export class KeptVerdict implements Keeper {
   get verdict(): Verdict {
     if (this.#passing !== this.pool.passing) {
       this.#passing = this.pool.passing;
-      const text = withoutHoldTime(statusText(this.#ifKept)).replace(
-        'REPORTED - ',
-        `REPORTED - ${this.#text}; `,
-      );
-      this.#verdict = { ...this.#ifKept, cause: parseStatusText(text) };
+      const { hold } = findingsOf(this.#ifKept.cause);
+      const text = statusText(this.#ifKept)
+        .replace(hold ? heldUntilText(hold.untilMs) : '', '')
+        .replace('REPORTED - ', `REPORTED - ${this.#text}; `);
+      this.#verdict = { ...this.#ifKept, cause: described(text) };
     }
     return this.#verdict;
   }

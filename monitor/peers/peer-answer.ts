@@ -2,8 +2,8 @@ import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } 
 import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
 import { finish } from '../../common/work.ts';
+import { parseStatusText } from '../compat/status-texts.ts';
 import type { Cause } from '../health/cause.ts';
-import { parseStatusText } from '../health/status-text.ts';
 import type { Verdict } from '../health/verdict.ts';
 import { readJsonObject, readLargeJsonObject } from '../parse/json-value.ts';
 import { PayloadFields } from '../parse/payload-fields.ts';

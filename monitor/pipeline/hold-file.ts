@@ -3,8 +3,10 @@ import { type CacheName, cacheName } from '../../common/ids.ts';
 import { Fields } from '../../common/json/fields.ts';
 import { type Log, messageOf } from '../../common/log.ts';
 import { replaceFile } from '../../common/traffic-ops/backup-files.ts';
+import { sharesIn } from '../compat/status-texts.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { Hold } from '../health/hold.ts';
+import { errorsText } from '../health/hold.ts';
 
 export type Holds = ReadonlyMap<CacheName, Hold>;
 
@@ -54,8 +56,13 @@ export class HoldFile {
 
   async #write(caches: readonly CacheState[]): Promise<void> {
     const file = this.#path;
-    const held = caches.filter(({ hold }) => hold !== null);
-    const text = documentOf(held.map(({ monitored, hold }) => ({ cache: monitored.name, ...hold })));
+    const text = documentOf(
+      caches.flatMap(({ monitored, hold }) =>
+        hold === null
+          ? []
+          : { cache: monitored.name, ...hold, errors: hold.errors && errorsText(hold.errors) },
+      ),
+    );
     if (file === null || text === this.#saved) return;
     this.#saved = text;
     try {
@@ -79,7 +86,7 @@ export class HoldFile {
 const readHold = (fields: Fields): [CacheName, Hold] => [
   cacheName(fields.string('cache')),
   {
-    errors: fields.string('errors') || null,
+    errors: fields.string('errors') === '' ? null : sharesIn(fields.string('errors')),
     count: Math.max(1, fields.integer('count')),
     firstMs: fields.number('firstMs'),
     untilMs: fields.number('untilMs'),

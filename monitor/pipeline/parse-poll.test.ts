@@ -64,6 +64,7 @@ describe('the result of a finished poll', () => {
       monotonicMs: 1_700_000_000_100,
       durationMs: 4.5,
       dateMs: undefined,
+      pathMs: undefined,
     });
   });
 

@@ -2,6 +2,7 @@
 
 import { usesNetwork } from '../../common/traffic-ops/cache-probes.ts';
 import { finish, oneStep, type Work } from '../../common/work.ts';
+import type { PollError } from '../health/cause.ts';
 import type { ParsedPoll, PollerName } from '../health/parsed-poll.ts';
 import { UNMEASURED } from '../health/status-text.ts';
 import type { ShapeMemory } from '../parse/fast-json/shape-memory.ts';
@@ -45,7 +46,6 @@ export function toParsedPoll(
   // cannot have arrived before the request was sent.
   const sentMs = outcome.kind === 'answer' ? outcome.sentMs : undefined;
   const ageMs = sentMs === undefined ? stalledMs : Math.min(stalledMs, monotonicMs - sentMs);
-  const isServing = outcome.kind === 'answer' ? probe.service !== undefined : outcome.failure.isServing;
   return {
     cache: target.cache,
     poller,
@@ -54,8 +54,18 @@ export function toParsedPoll(
     monotonicMs: monotonicMs - ageMs,
     durationMs,
     dateMs: outcome.kind === 'answer' ? outcome.dateMs : undefined,
-    outcome:
-      parsed.kind === 'error' && isServing ? { ...parsed, reason: UNMEASURED + parsed.reason } : parsed,
+    pathMs: outcome.kind === 'answer' ? outcome.pathMs : undefined,
+    outcome: parsed.kind === 'error' ? { kind: 'error', ...errorOf(parsed.reason, probe, outcome) } : parsed,
+  };
+}
+
+function errorOf(reason: string, probe: PollResult['probe'], outcome: PollResult['outcome']): PollError {
+  const failure = outcome.kind === 'failure' ? outcome.failure : null;
+  const isServing = failure === null ? probe.service !== undefined : failure.isServing;
+  const isTooSlow = failure?.class === 'timeout' && failure.status !== undefined;
+  return {
+    ...(isServing ? { reason: UNMEASURED + reason, isServing } : { reason }),
+    ...(isTooSlow && { isTooSlow }),
   };
 }
 

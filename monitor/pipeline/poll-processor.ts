@@ -141,6 +141,7 @@ export class PollProcessor {
       onResult: (result) =>
         isCheap(result, poller) ? this.#parseNow(result, poller) : this.#parseLater(result, poller, queue),
       ticks: this.counters[poller],
+      pathTo: (cache) => review?.pathTo(cache),
       retriesRefusals: (cache, family) =>
         review !== null && states.get(cache)?.toleratesFailure(family) !== true,
       onRetry:
@@ -193,7 +194,7 @@ export class PollProcessor {
   }
 
   #handle(parsed: ParsedPoll, result: PollResult): void {
-    const { states, review, onError } = this.#options;
+    const { states, onError } = this.#options;
     const { cache, poller } = parsed;
     const { outcome } = result;
     const state = states.get(cache);
@@ -222,15 +223,14 @@ export class PollProcessor {
         return;
       poll = { ...poll, isUnsent: true };
     }
-    if (state === undefined) return;
-    this.#record(state, review?.isUndecided(poll) === true ? { ...poll, isUndecided: true } : poll, result);
+    if (state !== undefined) this.#record(state, poll, result);
   }
 
   /** Updates the verdict of a cache with a poll. */
   #record(state: CacheState, poll: ParsedPoll, result: PollResult): void {
     const { states, review, notifyPeers } = this.#options;
     const { cache, outcome, endMs, durationMs } = poll;
-    const before = state.verdict;
+    const before = state.firstHand ?? state.verdict;
     if (states.record(poll)) notifyPeers();
     review?.polled(poll, responseOf(result));
     this.#thresholds.review(states.polledLocally, result.monotonicMs);

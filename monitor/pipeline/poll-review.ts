@@ -1,6 +1,7 @@
 import type { CacheName } from '../../common/ids.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
+import type { PathTime } from '../poll/path-time.ts';
 
 /**
  * What came back over the network. `none`: a timeout or a refusal. `partial`: the same for only one of the
@@ -14,12 +15,16 @@ export const reachedCache = (response: Response): boolean => response === 'some'
 /** Returns true if a request got no response, which may be the fault of the network. */
 export const lacksResponse = (response: Response): boolean => response === 'none' || response === 'partial';
 
-/** In distributed mode, the polls of all monitors decide together whether a failed cache is down. */
+/** In distributed mode, the polls of all monitors decide together whether a cache is down. */
 export interface PollReview {
-  /** Returns true if a poll is a failure that must not change the verdict by itself. */
-  isUndecided(poll: ParsedPoll): boolean;
+  /** Returns the path to a far cache. */
+  pathTo(cache: CacheName): PathTime | undefined;
+  /** Returns true if the verdict on a cache is that it fails, rather than the path to it. */
+  isDead(cache: CacheName): boolean;
   /** Called when a health poll has had no response for half its timeout, and is sent again. */
   retried(cache: CacheName, family: Family): void;
   /** Called with each poll after `CacheStates` has recorded it. */
   polled(poll: ParsedPoll, response: Response): void;
+  /** Called when the statistics have recorded a stat poll, which may complete the first polls of a cache. */
+  measured(cache: CacheName): void;
 }

@@ -103,7 +103,9 @@ describe('health.service.url', () => {
       });
       const responses = new Set<string>();
       const { states, apply } = pollingOf(t, () => ({
-        isUndecided: () => false,
+        pathTo: () => undefined,
+        isDead: () => true,
+        measured: () => {},
         retried: () => {},
         polled: (_, response) => responses.add(response),
       }));

@@ -15,6 +15,7 @@ import { systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
 import { Exchange, type ExchangeConnection, type FetchOutcome } from './exchange.ts';
 import { ResponseError } from './fetch-failure.ts';
+import type { PathTime } from './path-time.ts';
 import { type RequestTarget, redirectedTo } from './redirect.ts';
 import { ResponseParser } from './response-parser.ts';
 
@@ -30,8 +31,8 @@ export interface ConnectionOptions {
   readonly userAgent: string;
   /** Covers connecting, headers and body together. */
   readonly timeoutMs: number;
-  /** True if the timeout grows with the round trip and the size of the body. */
-  readonly isFar?: boolean | undefined;
+  /** The path to a far cache, whose time is added to the timeout. */
+  readonly path?: PathTime | undefined;
   /** True if any 2xx or 3xx is a good answer. Its body must arrive, and is dropped. */
   readonly isStatusOnly?: boolean;
   /** Applies before and after decompression. */
@@ -76,7 +77,7 @@ const GZIP_HEADER = 'accept-encoding: gzip';
 export class CacheConnection implements ExchangeConnection {
   readonly url: string;
   readonly maxBodyBytes: number;
-  readonly isFar: boolean;
+  readonly path: PathTime | undefined;
   readonly isStatusOnly: boolean;
   readonly timers: Timers;
   readonly budget: BodyBudget;
@@ -106,7 +107,7 @@ export class CacheConnection implements ExchangeConnection {
     this.url = options.url;
     this.#options = options;
     this.maxBodyBytes = options.maxBodyBytes;
-    this.isFar = options.isFar ?? false;
+    this.path = options.path;
     this.isStatusOnly = options.isStatusOnly ?? false;
     this.timers = options.timers ?? systemTimers;
     this.budget = options.budget ?? cacheBodies;
@@ -208,6 +209,7 @@ export class CacheConnection implements ExchangeConnection {
     socket.setNoDelay(true);
     if (this.#options.keepAlive) socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
     return socket
+      .once('connect', () => socket === this.#socket && this.#awaiting?.exchange.onConnected())
       .once(isSecure ? 'secureConnect' : 'connect', () => this.#write(socket))
       .on('error', (error) => this.#onSocketLost(socket, error))
       .on('end', () => this.#onSocketLost(socket, null));

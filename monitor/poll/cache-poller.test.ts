@@ -9,6 +9,7 @@ import { systemTimers, type Timers } from '../../common/time.ts';
 import { httpServer, onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
 import { CacheConnection } from './cache-connection.ts';
 import { CachePoller, type PollOptions, type PollResult } from './cache-poller.ts';
+import { PathTime } from './path-time.ts';
 import { PollCounters } from './poll-counters.ts';
 import type { PollTarget, Probe } from './poll-targets.ts';
 
@@ -39,6 +40,7 @@ const target = (name: string, probes: readonly Probe[], changes: Partial<PollTar
 function pollerOf(t: TestContext, { ticks = new PollCounters(), timers = systemTimers as Timers } = {}) {
   const results: PollResult[] = [];
   const poller = new CachePoller({
+    pathTo: () => new PathTime(),
     userAgent: 'traffic_monitor/1.2.3',
     seed: 'tm-1',
     maxEarlyPolls: 5,
@@ -345,7 +347,7 @@ describe('the longer timeout for large answers', () => {
     for (const changes of [{}, { isFar: true } as const, {}]) {
       poller.apply([target('edge-1', probes, changes)], pollOptions());
       await more(1);
-      used.push(((fetch.mock.calls.at(-1) ?? assert.fail()).this as CacheConnection).isFar);
+      used.push(((fetch.mock.calls.at(-1) ?? assert.fail()).this as CacheConnection).path !== undefined);
     }
     assert.deepEqual(used, [false, true, false]);
   });

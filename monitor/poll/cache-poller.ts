@@ -7,6 +7,7 @@ import type { ConnectionOptions } from './cache-connection.ts';
 import { EventLoopStalls } from './event-loop-stalls.ts';
 import { attemptStartMs, type FetchOutcome, waitedMs } from './exchange.ts';
 import type { GzipGuard } from './gzip-guard.ts';
+import type { PathTime } from './path-time.ts';
 import type { MissReason, TickObserver } from './poll-counters.ts';
 import { PollLoop } from './poll-loop.ts';
 import { type PollTarget, type Probe, sameTarget } from './poll-targets.ts';
@@ -43,6 +44,8 @@ export interface PollerOptions {
   readonly retriesRefusals?: (cache: CacheName, family: Family) => boolean;
   /** Called when a poll has had no response for half its timeout, and is sent again. */
   readonly onRetry?: ((cache: CacheName, family: Family) => void) | undefined;
+  /** Returns the path to a far cache. */
+  readonly pathTo?: (cache: CacheName) => PathTime | undefined;
   readonly secureContext?: ConnectionOptions['secureContext'];
   readonly gzip?: GzipGuard;
   /** Drives ticks, timeouts and durations. Defaults to the system timers. */
@@ -215,7 +218,7 @@ export class CachePoller {
     return connectProbe(target, probe, {
       accept: options.accept,
       userAgent: this.#options.userAgent,
-      isFar: target.isFar,
+      path: target.isFar && this.#options.pathTo?.(target.cache),
       maxBodyBytes: options.maxBodyBytes,
       keepAlive: keepsConnections(target, options),
       idleMs: Math.max(60_000, options.intervalMs * target.probes.length * 2),

@@ -20,6 +20,7 @@ import { freePort, httpServer, onRequest, tcpServer } from '../testing/servers.t
 import { BodyBudget } from './body-budget.ts';
 import { Exchange, type FetchOutcome } from './exchange.ts';
 import type { FailureClass } from './fetch-failure.ts';
+import { PathTime } from './path-time.ts';
 
 describe('a poll succeeds', () => {
   const body = JSON.stringify({ ats: {}, text: 'é'.repeat(100) });
@@ -308,13 +309,15 @@ describe('a deadline that expires during an event loop stall', () => {
 
 describe('the deadline of a poll that has got a part of its body', () => {
   const rows = [
-    ['stays for a near cache', false, 300, 40_960, 2000],
-    ['grows by a round trip per 4 KB for a far cache', true, 300, 40_960, 5000],
-    ['hardly grows if the round trip is short', true, 2, 40_960, 2020],
-    ['grows by one round trip for a few bytes', true, 300, 10, 2300],
-    ['grows to at most five timeouts', true, 1000, 40_960, 10_000],
+    ['stays for a near cache', null, 300, 40_960, 2000],
+    ['grows by a round trip for the request and for each 4 KB of a far cache', 300, 300, 40_960, 5300],
+    ['hardly grows if the cache responds quickly', 300, 2, 40_960, 2022],
+    ['hardly grows for a slow cache on a short path', 2, 650, 40_960, 2022],
+    ['grows by two round trips for a few bytes', 300, 300, 10, 2600],
+    ['grows to at most five timeouts', 1000, 1000, 40_960, 10_000],
   ] as const;
-  for (const [name, isFar, roundTripMs, bytes, deadlineMs] of rows) {
+  for (const [name, toOwnerMs, roundTripMs, bytes, deadlineMs] of rows) {
+    const path = toOwnerMs === null ? undefined : new PathTime(() => toOwnerMs);
     it(name, async (t) => {
       const timers = new ManualTimers();
       const onBody = t.mock.method(Exchange.prototype, 'onBody');
@@ -325,7 +328,7 @@ describe('the deadline of a poll that has got a part of its body', () => {
           socket.write(head(LIMIT) + 'x'.repeat(bytes));
         }),
       );
-      connectTo(t, `http://127.0.0.1:${port}/`, { timeoutMs: 2000, isFar, timers }).fetch((outcome) =>
+      connectTo(t, `http://127.0.0.1:${port}/`, { timeoutMs: 2000, path, timers }).fetch((outcome) =>
         outcomes.push(outcome),
       );
       const received = (): number =>

@@ -9,6 +9,7 @@ import {
   fetchFailure,
   ResponseError,
 } from './fetch-failure.ts';
+import type { PathTime } from './path-time.ts';
 import { MAX_FAR_TIMEOUTS } from './poll-targets.ts';
 import { ReceivedBody } from './received-body.ts';
 import type { ResponseHandler, ResponseHead } from './response-parser.ts';
@@ -28,6 +29,8 @@ export type FetchOutcome =
       readonly etag?: string;
       /** The time from its arrival until the service URL had responded too. */
       readonly waitedMs?: number;
+      /** The part of its duration that the path to a far cache has cost. */
+      readonly pathMs?: number | undefined;
     }
   | {
       readonly kind: 'failure';
@@ -55,8 +58,8 @@ export interface ExchangeConnection {
   readonly url: string;
   /** Applies before and after decompression. */
   readonly maxBodyBytes: number;
-  /** True if the timeout grows while the body arrives. */
-  readonly isFar: boolean;
+  /** The path to a far cache, whose time is added to the timeout. */
+  readonly path: PathTime | undefined;
   /** True if any 2xx or 3xx is a good answer, whatever its body contains. */
   readonly isStatusOnly: boolean;
   readonly timers: Timers;
@@ -79,6 +82,9 @@ const MAX_ERROR_PAGE_BYTES = 65_536;
 /** A far cache gets one more round trip for this many bytes of its body. At 3 % loss, TCP carries twice as many. */
 const BYTES_PER_ROUND_TRIP = 4096;
 
+/** Those of TCP and of TLS 1.2. */
+const HANDSHAKE_ROUND_TRIPS = 3;
+
 /**
  * One request and its response, including redirects. Whatever the server does, an exchange ends by its
  * deadline, holds at most `maxBodyBytes`, and calls `done` once; later events are ignored.
@@ -93,9 +99,9 @@ export class Exchange implements ResponseHandler, BodyHolder {
   readonly #startMs: number;
   #dueMs: number;
   #hasStalled = false;
-  /** The time of the request on the same clock, and the time from then until the response headers. */
-  #requestMs = 0;
-  #roundTripMs = 0;
+  /** The time of the request on the same clock, or -1 until it is sent, and the time from then until the headers. */
+  #requestMs = -1;
+  #responseMs = 0;
   #done: ((outcome: FetchOutcome) => void) | null;
   #sentMs = 0;
   #retriedMs: number | undefined;
@@ -141,6 +147,11 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#connection.send(this);
   }
 
+  /** Called after the handshake of TCP. */
+  onConnected(): void {
+    this.#first.path?.handshakes.add(this.#first.timers.now() - (this.#retriedMs ?? this.#startMs));
+  }
+
   onSent(): void {
     this.#sentMs = monotonicNow();
     this.#requestMs = this.#first.timers.now();
@@ -155,7 +166,8 @@ export class Exchange implements ResponseHandler, BodyHolder {
     date,
     etag,
   }: Readonly<ResponseHead>): void {
-    this.#roundTripMs = this.#first.timers.now() - this.#requestMs;
+    this.#responseMs = this.#first.timers.now() - this.#requestMs;
+    this.#first.path?.responses.add(this.#responseMs);
     this.#dateMs = dateMsOf(date);
     this.#etag = etag;
     this.#status = status;
@@ -230,7 +242,10 @@ export class Exchange implements ResponseHandler, BodyHolder {
     const { timers } = this.#connection;
     const nowMs = timers.now();
     const lateMs = nowMs - this.#dueMs;
-    const allowedMs = this.#allowedMs();
+    const allowedMs = Math.min(
+      this.#timeoutMs + this.#pathMs(Number.POSITIVE_INFINITY),
+      MAX_FAR_TIMEOUTS * this.#timeoutMs,
+    );
     let moreMs = allowedMs > this.#timeoutMs ? this.#startMs + allowedMs - nowMs : 0;
     if (moreMs <= 0 && lateMs > MIN_STALL_MS && !this.#hasStalled) {
       this.#hasStalled = true;
@@ -245,12 +260,16 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.onError(new DeadlineError(`no complete answer within ${allowedMs} ms`));
   }
 
-  /** A body from far away takes several round trips, and more if packets are lost. */
-  #allowedMs(): number {
-    if (!this.#first.isFar) return this.#timeoutMs;
+  /** Returns what the path may cost the handshake, the request, and a body that has taken `bodyMs`. */
+  #pathMs(bodyMs: number): number {
+    if (this.#first.path === undefined || this.#requestMs < 0) return 0;
+    const { roundTripMs } = this.#first.path;
     const roundTrips = Math.ceil((this.#body.bytes.length + this.#skippedBytes) / BYTES_PER_ROUND_TRIP);
-    const transferMs = Math.round(roundTrips * this.#roundTripMs);
-    return Math.min(this.#timeoutMs + transferMs, MAX_FAR_TIMEOUTS * this.#timeoutMs);
+    const handshakeMs = Math.min(
+      this.#requestMs - (this.#retriedMs ?? this.#startMs),
+      HANDSHAKE_ROUND_TRIPS * roundTripMs,
+    );
+    return Math.round(handshakeMs + roundTripMs + Math.min(bodyMs, roundTrips * roundTripMs));
   }
 
   #succeed(): void {
@@ -262,6 +281,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
       retriedMs: this.#retriedMs,
       dateMs: this.#dateMs,
       etag: this.#etag,
+      pathMs: this.#first.path && this.#pathMs(this.#first.timers.now() - this.#requestMs - this.#responseMs),
     });
   }
 
@@ -277,7 +297,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   #isFlowing(error: unknown): boolean {
     if (error instanceof BodyLimitError) return true;
     const isLong = this.#length < 0 || this.#length > MAX_ERROR_PAGE_BYTES;
-    const halfwayMs = (this.#requestMs + this.#roundTripMs + this.#dueMs) / 2;
+    const halfwayMs = (this.#requestMs + this.#responseMs + this.#dueMs) / 2;
     return error instanceof DeadlineError && isLong && this.#skippedMs >= halfwayMs;
   }
 

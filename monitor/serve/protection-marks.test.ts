@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../common/ids.ts';
+import { parseStatusText } from '../compat/status-texts.ts';
 import { ownValues } from '../distributed/values/cache-values.ts';
+import type { ErrorShares } from '../health/hold.ts';
 import { errorsText, holdText } from '../health/hold.ts';
-import { parseStatusText } from '../health/status-text.ts';
 import { CdnHistory } from '../history/cdn-history.ts';
 import type { Outlier } from '../peers/error-outliers.ts';
 import { cacheServer, profile, statesOf } from '../testing/configs.ts';
@@ -20,10 +21,10 @@ import type { Usage } from './web-ui/usage.ts';
 const FULL = 'loadavg too high (30.00 > 25.00)';
 const KEPT = `REPORTED - kept available: only 2 of 4 caches pass their thresholds; ${FULL}`;
 const UNTIL_MS = NOW_MS + 30_000;
-const held = (errors: string | null): string =>
+const held = (errors: ErrorShares | null): string =>
   holdText({ errors, count: 3, firstMs: NOW_MS - 600_000, untilMs: UNTIL_MS }, NOW_MS);
-const ERRORS = errorsText(0.425, 10, 0.001);
-const EJECTED = `${ERRORS}; ${held(ERRORS)}`;
+const ERRORS = { share: 0.425, limitPercent: 10, typicalShare: 0.001 };
+const EJECTED = `${errorsText(ERRORS)}; ${held(ERRORS)}`;
 
 /** A cachegroup with a minimum of 75 %. Another monitor reports its caches `e0`, `e1`, … with these reasons. */
 function cachegroup(reasons: readonly string[], parameters: Readonly<Record<string, number>> = {}) {
@@ -36,7 +37,7 @@ function cachegroup(reasons: readonly string[], parameters: Readonly<Record<stri
   states.setPolledElsewhere(new Set(names));
   const report = (index: number, reason: string): void => {
     const isAvailable = reason === 'available';
-    const cause = parseStatusText(`REPORTED - ${reason}`);
+    const cause = parseStatusText(`REPORTED - ${reason}`, NOW_MS);
     const verdict = { isAvailable, ipv4Available: isAvailable, ipv6Available: false, cause };
     const received = { verdict, lastPollMs: NOW_MS, from: 'apac', receivedMs: NOW_MS };
     states.receive(cacheName(`e${index}`), { ...received, errorShare: isAvailable ? 1 / 300 : undefined });
@@ -44,7 +45,7 @@ function cachegroup(reasons: readonly string[], parameters: Readonly<Record<stri
   for (const [index, reason] of reasons.entries()) report(index, reason);
   const found = new Map<string, Outlier>();
   const served = { combined: states.combined, outliers: { get: (name: string) => found.get(name) ?? null } };
-  const marks: MarksOf = (state) => marksOf(served, state, () => NOW_MS);
+  const marks: MarksOf = (state) => marksOf(served, state);
   const source: CacheTableSource = {
     caches: states.sorted,
     isAvailable: ({ monitored }) => states.combined.get(monitored.name)?.isAvailable ?? false,

@@ -1,7 +1,8 @@
 /** What the rules of docs/protection.md do to a cache now, for the routes and the metrics. */
+
 import type { CacheState } from '../health/cache-state.ts';
-import { type Hold, type HoldReason, parseHold, reasonOf, sharesIn } from '../health/hold.ts';
-import { statusText } from '../health/status-text.ts';
+import { findingsOf } from '../health/findings.ts';
+import { type Hold, type HoldReason, reasonOf } from '../health/hold.ts';
 import type { Outlier } from '../peers/error-outliers.ts';
 import type { KeptVerdict } from '../peers/minimum.ts';
 import type { Served } from './served.ts';
@@ -23,7 +24,6 @@ export type MarksOf = (state: CacheState) => Marks;
 export function marksOf(
   { combined, outliers }: Pick<Served, 'combined' | 'outliers'>,
   { monitored: { name } }: CacheState,
-  now: () => number = Date.now,
 ): Marks {
   const cache = combined.get(name);
   if (cache === undefined) return NO_MARKS;
@@ -31,13 +31,13 @@ export function marksOf(
     const outlier = outliers.get(name);
     return cache.kept === null && outlier === null ? NO_MARKS : { kept: cache.kept, hold: null, outlier };
   }
-  const hold = parseHold(statusText(cache.verdict), now());
-  if (hold === null) return NO_MARKS;
+  const { hold } = findingsOf(cache.verdict?.cause);
+  if (hold === undefined) return NO_MARKS;
   const { errors, untilMs, count } = hold;
   return {
     kept: null,
     hold: { reason: reasonOf(hold), untilMs, count },
-    outlier: errors === null ? null : sharesIn(errors),
+    outlier: errors && { share: errors.share, typicalShare: errors.typicalShare },
   };
 }
 

@@ -2,7 +2,7 @@ import os from 'node:os';
 import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
-import { SECOND_OPINION_ROUTE } from '../distributed/second-opinions/opinion-format.ts';
+import { SECOND_OPINION_ROUTE } from '../compat/opinion-format.ts';
 import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';

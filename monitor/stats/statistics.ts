@@ -141,6 +141,17 @@ export class Statistics {
     return sample.notAvailable || this.traffic.hasEnoughPolls(cache, polledMs);
   }
 
+  /** Lets the reports of other monitors count for a cache. Its last local values count until one arrives. */
+  handOver(cache: CacheName, nowMs: number): void {
+    if (this.#received.ownPolledMs(cache) === null) return;
+    const last = this.report(cache);
+    this.#reports.delete(cache);
+    this.#received.handOver(cache, last);
+    if (last !== null) this.#count(last, nowMs);
+    this.services.forgetOwn(cache, nowMs);
+    this.traffic.forgetOwn(cache);
+  }
+
   /** Accepts a report from another monitor, unless there are local results or a newer report. */
   receive(report: CacheReport, nowMs: number): void {
     const { cache } = report;
@@ -238,19 +249,12 @@ export class Statistics {
   ): void {
     for (const cache of this.#received.caches) {
       if (polled.has(cache)) continue;
-      const last = this.report(cache);
-      this.#reports.delete(cache);
-      if (!polledElsewhere.has(cache)) {
+      if (polledElsewhere.has(cache)) this.handOver(cache, nowMs);
+      else {
+        this.#reports.delete(cache);
         this.#received.forget(cache);
         this.services.atomically(nowMs, () => this.#sums.forget(cache, nowMs));
-        continue;
       }
-      // The cache was already polled elsewhere.
-      if (this.#received.ownPolledMs(cache) === null) continue;
-      this.#received.handOver(cache, last);
-      if (last !== null) this.#count(last, nowMs);
-      this.services.forgetOwn(cache, nowMs);
-      this.traffic.forgetOwn(cache);
     }
   }
 }

@@ -171,18 +171,18 @@ export function recordError(states: CacheStates, cache: string, endMs: number, r
   states.record(pollOf(cache, endMs, outcome));
 }
 
-/** Records a health poll over IPv4 that failed here, while `group` sees the cache healthy. */
+/** Records that this monitor has lost its path over IPv4, while `group` sees the cache healthy. */
 export function recordPathLost(states: CacheStates, cache: string, endMs: number, group: string): void {
   const name = cacheName(cache);
   const failure = { kind: 'error', reason: 'connection refused' } as const;
-  states.record({ ...pollOf(cache, endMs, failure), isUndecided: true });
   const state = states.get(name);
   if (state === undefined) throw new Error(`no cache is called "${cache}"`);
+  states.markPolled(name);
   const second = { upFrom: groupName(group), text: `down from emea, up from ${group}` };
-  states.settle(name, {
+  states.receive(name, {
     verdict: judge(state.monitored, 'ipv4', { ...failure, second }, state.verdict, 'both'),
-    upFrom: { ...state.upFrom, ipv4: second.upFrom },
-    ...{ family: 'ipv4', lastPollMs: endMs, timeMs: endMs },
+    replacesOwn: { family: 'ipv4', upFrom: { ...state.upFrom, ipv4: second.upFrom } },
+    ...{ from: group, lastPollMs: endMs, receivedMs: endMs },
   });
 }
 

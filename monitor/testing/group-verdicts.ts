@@ -1,10 +1,9 @@
 import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { cachegroupName, cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { monotonicNow } from '../../common/time.ts';
+import type { SecondOpinions } from '../compat/older-monitors.ts';
 import type { MonitorSettings } from '../config/settings.ts';
-import type { GroupPeeringOptions } from '../distributed/group-peering.ts';
 import { CdnVerdicts } from '../distributed/verdicts/cdn-verdicts.ts';
-import type { SecondOpinions } from '../distributed/verdicts/older-monitors.ts';
 import type { ParsedPoll } from '../health/parsed-poll.ts';
 import { planMonitoring } from '../plan.ts';
 import { cacheServer, StatesWithoutPeers, sample, settings, snapshotOf } from './configs.ts';
@@ -40,10 +39,11 @@ export function verdictsOf(
   });
   if (groups === null) throw new Error('the plan has no groups');
   const states = new StatesWithoutPeers();
-  states.apply(caches.health, 0);
+  states.apply({ ...caches.health, isShared: true }, 0);
   if (group !== apac) states.setPolledElsewhere(new Set([edge1]));
+  const clock = { aheadMs: 0, now: (): number => monotonicNow() + clock.aheadMs };
   const verdicts = new CdnVerdicts({
-    ...{ self, states, ownersOf: () => [apac], now: monotonicNow, wallNow: Date.now },
+    ...{ self, states, ownersOf: () => [apac], now: clock.now, wallNow: Date.now },
     ...{ sendPoll: ignore, pollSoon: ignore, pollMonitors: ignore, notifyPeers: ignore, onStatuses: ignore },
     opinions,
     minimums: states.combined,
@@ -52,16 +52,12 @@ export function verdictsOf(
 
   /** Records a health poll of edge-1, as `PollProcessor` does. The default is a good answer. */
   const poll = (outcome: ParsedPoll['outcome'] = { kind: 'sample', sample: sample() }): void => {
-    const times = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs: 5 };
+    const times = { endMs: Date.now(), monotonicMs: clock.now(), durationMs: 5 };
     const parsed: ParsedPoll = { cache: edge1, poller: 'health', family: 'ipv4', ...times, outcome };
-    states.record(verdicts.isUndecided(parsed) ? { ...parsed, isUndecided: true } : parsed);
+    states.record(parsed);
     verdicts.polled(parsed, 'some');
   };
   // A starting monitor needs two answers for a verdict.
   if (group === apac) for (const _answer of [1, 2]) poll();
-  const verdictOf: GroupPeeringOptions['verdictOf'] = (cache) => {
-    const { verdict = null, lastPollMs = null } = states.get(cache) ?? {};
-    return verdict && { ...verdict, lastPollMs };
-  };
-  return { self, states, verdicts, verdictOf, poll };
+  return { self, states, verdicts, poll, clock };
 }

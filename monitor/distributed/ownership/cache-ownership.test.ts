@@ -17,7 +17,7 @@ it("a handover ends only with a report that cannot be an echo of this monitor's 
     self: monitorName('amer-0'),
     states,
     members: new PeerStates(PEERS, () => {}),
-    silenceMs: () => 0,
+    news: { silenceMs: () => 0, knowledge: assert.fail, hasAsked: assert.fail, splitOf: assert.fail },
   });
   const times = { groupFailoverMs: 0, peerIntervalMs: PEER_MS, startTimeoutMs: 0, handoverTimeoutMs: 60_000 };
   const giveTo = (group: number): void =>

@@ -1,39 +1,29 @@
-import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import { hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { PeerStates } from '../../peers/peer-states.ts';
-import { UnreachableGroups } from './failover.ts';
 import { Handover } from './handover.ts';
 import { MemberLiveness, type MemberPollOutcome } from './member-liveness.ts';
 import { membersOf, Responsibility } from './responsibility.ts';
-import type { SiteTakeover, TakeoverConfig } from './site-takeover.ts';
+import type { GroupNews, TakeoverConfig } from './takeovers.ts';
+import { Takeovers } from './takeovers.ts';
 
 export interface OwnershipOptions {
   readonly self: MonitorName;
   readonly states: Pick<CacheStates, 'get'>;
   /** The other members of this monitor's group, with their last answers. */
   readonly members: PeerStates<MonitorName>;
-  /** Returns the time since the latest news of another group, which may have come through a third one. */
-  readonly silenceMs: (group: GroupName) => number;
-  readonly sites?: SiteTakeover | undefined;
+  readonly news: GroupNews;
 }
 
 /** The part of a plan that decides, together with the live monitors, which monitor polls which cache. */
-export interface OwnershipConfig {
-  readonly assignment: AssignmentDocument;
+export interface OwnershipConfig extends TakeoverConfig {
   /** The only caches that a developer's monitor polls. Other monitors poll their whole share. */
   readonly onlyCaches?: ReadonlySet<CacheName> | null;
-  /** Null or absent without the key `site`. */
-  readonly sites?: TakeoverConfig | null;
   /** All caches of the snapshot. */
   readonly monitoredCaches: readonly MonitoredCache[];
-  /** If there is no news of a group for this long, this monitor polls that group's caches. 0 disables this. */
-  readonly groupFailoverMs: number;
-  /** The interval at which monitors poll each other. */
-  readonly peerIntervalMs: number;
   /** The time that a starting member gets to poll its caches for the first time. */
   readonly startTimeoutMs: number;
   /** A warning is logged if the new owner of a cache answers for this long without reporting it. */
@@ -51,8 +41,8 @@ export type Reporter =
  */
 export class CacheOwnership {
   readonly liveness = new MemberLiveness();
+  readonly takeovers: Takeovers;
   readonly #options: OwnershipOptions;
-  readonly #unreachable = new UnreachableGroups();
   readonly #handover = new Handover();
   #config: OwnershipConfig | null = null;
   #responsibility: Responsibility | null = null;
@@ -60,12 +50,12 @@ export class CacheOwnership {
 
   constructor(options: OwnershipOptions) {
     this.#options = options;
+    this.takeovers = new Takeovers(options.news);
   }
 
   /** Applies a new plan and updates `polledElsewhere`. */
   configure(config: OwnershipConfig, nowMs: number): void {
     this.#config = config;
-    const { group: own, groups } = config.assignment;
     this.liveness.track(
       membersOf(config.assignment)
         .map(({ name }) => name)
@@ -73,11 +63,11 @@ export class CacheOwnership {
       config,
       nowMs,
     );
-    const others = groups.filter(
-      ({ name, members, isSite }) => name !== own && members.length > 0 && !isSite,
-    );
-    this.#unreachable.track(others.map(({ name }) => name));
-    if (config.sites) this.#options.sites?.configure(config.sites);
+    const [before, next] = [
+      this.#responsibility,
+      new Responsibility(config.assignment, this.#options.self, { liveMembers: new Set() }),
+    ];
+    this.takeovers.keepOnly((one) => before?.ownersOf(one).join() === next.ownersOf(one).join());
     this.#distribute(nowMs);
   }
 
@@ -116,11 +106,9 @@ export class CacheOwnership {
    * @returns whether the ownership changed, and the caches whose handover has just become overdue
    */
   tick(nowMs: number): { readonly hasChanged: boolean; readonly overdue: readonly CacheName[] } {
-    if (this.#config === null) return { hasChanged: false, overdue: [] };
-    const { groupFailoverMs, handoverTimeoutMs } = this.#config;
-    const { sites, silenceMs } = this.#options;
-    const hasSiteChange = sites?.tick(nowMs, silenceMs) ?? false;
-    const hasFailedOver = this.#unreachable.tick(nowMs, groupFailoverMs, silenceMs) || hasSiteChange;
+    if (this.#config === null || this.#responsibility === null) return { hasChanged: false, overdue: [] };
+    const { handoverTimeoutMs } = this.#config;
+    const hasFailedOver = this.takeovers.tick(this.#config, this.#responsibility, nowMs);
     if (hasFailedOver) this.#distribute(nowMs);
     const overdue = this.#handover.overdue(nowMs, handoverTimeoutMs, (cache) => this.#hasOwner(cache));
     return { hasChanged: hasFailedOver, overdue };
@@ -141,32 +129,24 @@ export class CacheOwnership {
     return this.#handover.size;
   }
 
-  /** The unreachable groups whose caches this group has taken over. */
-  get silentGroups(): ReadonlySet<GroupName> {
-    return this.#unreachable.groups;
-  }
-
   /**
-   * Returns true if this group reports the cache to other groups. That is the case if it owns the cachegroup
+   * Returns true if this group reports the cache to other groups. That is the case if it polls the cachegroup
    * or is handing it over, and a member has a verdict on the cache.
    */
   hasGroupVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
     if (state === undefined || this.#responsibility === null) return false;
     const { cachegroup, name } = state.monitored.server;
-    if (hasOwnVerdict(state)) return this.#handover.isLeaving(name) || this.#responsibility.isOwn(cachegroup);
-    return this.#responsibility.isOwn(cachegroup) && this.#options.members.opinions(name).length > 0;
+    if (hasOwnVerdict(state))
+      return this.#handover.isLeaving(name) || this.#responsibility.isPolledHere(cachegroup);
+    return this.#responsibility.isPolledHere(cachegroup) && this.#options.members.opinions(name).length > 0;
   }
 
   #distribute(nowMs: number): void {
     if (this.#config === null) return;
     const { assignment, onlyCaches = null, monitoredCaches } = this.#config;
-    const { self, states, sites } = this.#options;
-    const presence = {
-      liveMembers: new Set(this.liveness.live),
-      silentGroups: this.#unreachable.groups,
-      standIns: sites?.standIns ?? new Map(),
-    };
+    const { self, states } = this.#options;
+    const presence = { liveMembers: new Set(this.liveness.live), takeovers: this.takeovers.current };
     const responsibility = new Responsibility(assignment, self, presence, onlyCaches);
     const elsewhere = new Set<CacheName>();
     const gone = new Set(this.#handover.caches);
@@ -202,11 +182,11 @@ export class CacheOwnership {
 
   /** Returns true if any monitor that has to poll the cache answers. */
   #hasOwner(cache: CacheName): boolean {
-    const { members, silenceMs } = this.#options;
+    const { members, news } = this.#options;
     const { assignment, peerIntervalMs = 0 } = this.#config ?? {};
     const heard =
       assignment?.groups.filter(
-        ({ name }) => name !== assignment.group && silenceMs(name) < 3 * peerIntervalMs,
+        ({ name }) => name !== assignment.group && news.silenceMs(name) < 3 * peerIntervalMs,
       ) ?? [];
     return (
       heard.some(({ name }) => this.#isOwner({ kind: 'group', name }, cache)) ||

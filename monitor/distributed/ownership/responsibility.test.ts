@@ -7,7 +7,6 @@ import {
   cachegroupName,
   cacheName,
   cdnName,
-  type GroupName,
   groupName,
   monitorName,
 } from '../../../common/ids.ts';
@@ -45,16 +44,11 @@ const caches = Array.from({ length: 300 }, (_, index) => cacheName(`edge-${index
 
 const of = (
   self: string,
-  {
-    redundancy = 'All' as Redundancy,
-    live = all,
-    silent = [] as string[],
-    document = assignment(redundancy),
-  } = {},
+  { redundancy = 'All' as Redundancy, live = all, standIn = '', document = assignment(redundancy) } = {},
 ): Responsibility =>
   new Responsibility(document, monitorName(self), {
     liveMembers: new Set(live.map(monitorName)),
-    silentGroups: new Set<GroupName>(silent.map(groupName)),
+    takeovers: new Map(standIn ? [[tokyo, { standIn: groupName(standIn), cause: 'silent' }]] : []),
   });
 
 const shareOf = (self: string, changes: Parameters<typeof of>[1]): Set<CacheName> => {
@@ -84,10 +78,9 @@ describe('who polls a cache', () => {
     }
   });
 
-  it('is this group too while all groups of the cachegroup are silent', () => {
-    const emea0 = of('emea-0', { silent: ['apac'] });
+  it('is this group too while it is the stand-in', () => {
+    const emea0 = of('emea-0', { standIn: 'emea' });
     assert.equal(emea0.isPolledHere(tokyo), true);
-    // It still belongs to the other group: other groups get reports on own cachegroups only.
     assert.equal(emea0.isOwn(tokyo), false);
     assert.equal(of('emea-0').isPolledHere(tokyo), false);
   });

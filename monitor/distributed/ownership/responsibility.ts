@@ -6,16 +6,25 @@ import {
 } from '../../../common/assignment/buckets.ts';
 import type { AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import type { CachegroupName, CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import { OWN_SITE } from '../verdicts/other-sites.ts';
+
+/** A cachegroup that one group polls because its owner does not. */
+export interface Takeover {
+  /** It is the owner itself if only some of its members have lost their path. All of them poll then. */
+  readonly standIn: GroupName;
+  /**
+   * - `silent`: there is no news of the owner.
+   * - `split`: the owner is a site with another snapshot, and does not take the cachegroup for its own.
+   * - `unreachable`: the owner fails to poll a cache that answers others.
+   * - `unreported`: the owner says nothing of a cache that answers others.
+   */
+  readonly cause: 'silent' | 'split' | 'unreachable' | 'unreported';
+}
 
 /** The monitors that are alive. This can change without a new assignment. */
 export interface Presence {
   /** The live members of this monitor's group. This monitor always counts as live. */
   readonly liveMembers: ReadonlySet<MonitorName>;
-  /** The other groups that are unreachable, so that their caches are taken over. */
-  readonly silentGroups: ReadonlySet<GroupName>;
-  /** The site that polls a cachegroup in place of its own. */
-  readonly standIns?: ReadonlyMap<CachegroupName, GroupName>;
+  readonly takeovers?: ReadonlyMap<CachegroupName, Takeover>;
 }
 
 /** Returns the members of the group that a document is for. */
@@ -40,8 +49,7 @@ function groupsByCachegroup(assignment: AssignmentDocument): GroupsByCachegroup 
  * Computes which monitor has to poll which cache, from an assignment and the live monitors.
  *
  * - A cachegroup that is not in the assignment yet goes to a group by a stable hash, so all monitors agree.
- * - So does one that this site takes over from another.
- * - If every group of a cachegroup is unreachable, this monitor's group polls it too.
+ * - A stand-in polls a cachegroup in addition to its owner.
  * - With a redundancy of R, each of 256 buckets of the group's caches belongs to R of its live members.
  * - A developer's monitor polls only the chosen caches.
  */
@@ -81,12 +89,15 @@ export class Responsibility {
     );
   }
 
-  /** Returns the groups that have to poll a cachegroup. If none is assigned, the hash chooses one. */
+  /** Returns the groups that a cachegroup is assigned to. If there is none, the hash chooses one. */
+  ownersOf(cachegroup: CachegroupName): readonly GroupName[] {
+    return this.#groups.get(cachegroup) ?? this.#claimants[bucketOf(cachegroup)] ?? [];
+  }
+
+  /** Returns the groups that have to poll a cachegroup: its stand-in, if it has one, and its owners. */
   groupsOf(cachegroup: CachegroupName): readonly GroupName[] {
-    const standIn = this.#presence.standIns?.get(cachegroup);
-    if (standIn !== undefined && standIn !== OWN_SITE) return [standIn];
-    const groups = standIn === undefined ? this.#groups.get(cachegroup) : undefined;
-    return groups ?? this.#claimants[bucketOf(cachegroup)] ?? [];
+    const [owners, standIn] = [this.ownersOf(cachegroup), this.#presence.takeovers?.get(cachegroup)?.standIn];
+    return standIn === undefined || owners.includes(standIn) ? owners : [standIn, ...owners];
   }
 
   /** Returns true if the assignment names a group for the cachegroup. */
@@ -96,22 +107,20 @@ export class Responsibility {
 
   /** Returns true if the cachegroup belongs to this monitor's group. */
   isOwn(cachegroup: CachegroupName): boolean {
-    return this.groupsOf(cachegroup).includes(this.#assignment.group);
+    return this.ownersOf(cachegroup).includes(this.#assignment.group);
   }
 
   /** Returns true if this monitor's group owns the cachegroup or has taken it over. */
   isPolledHere(cachegroup: CachegroupName): boolean {
-    const groups = this.groupsOf(cachegroup);
-    return (
-      groups.includes(this.#assignment.group) ||
-      groups.every((group) => this.#presence.silentGroups.has(group))
-    );
+    return this.groupsOf(cachegroup).includes(this.#assignment.group);
   }
 
   /** Returns true if this monitor has to poll the cache. */
   isMine(cache: CacheName, cachegroup: CachegroupName): boolean {
     if (this.#onlyCaches !== null) return this.#onlyCaches.has(cache);
-    return this.isPolledHere(cachegroup) && this.isInShare(cache, this.#self);
+    if (!this.isPolledHere(cachegroup)) return false;
+    const isStandIn = this.#presence.takeovers?.get(cachegroup)?.standIn === this.#assignment.group;
+    return this.isInShare(cache, this.#self) || (isStandIn && this.isOwn(cachegroup));
   }
 
   /** Returns true if the cache falls into a member's share, provided that the group polls its cachegroup. */

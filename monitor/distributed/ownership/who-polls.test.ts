@@ -3,7 +3,6 @@ import { it } from 'node:test';
 import type { AssignmentDocument } from '../../../common/assignment/document.ts';
 import { cachegroupName, cdnName, type GroupName, groupName, monitorName } from '../../../common/ids.ts';
 import { movesBetween, type Polling } from '../../history/causes/moves.ts';
-import { OWN_SITE } from '../verdicts/other-sites.ts';
 import { Responsibility } from './responsibility.ts';
 import { whoPolls } from './who-polls.ts';
 
@@ -32,11 +31,12 @@ function logOf(...steps: Step[]): string[] {
     }));
     const head = { version: 1, revision: 1, cdn: cdnName('cdn'), group: apac, redundancy: 'All' } as const;
     const assignment = { ...head, groups, handovers: [], failovers: [], ...lists };
-    const silentGroups = new Set(silent === undefined || hasSites ? [] : [silent]);
-    const standIns = new Map(standIn == null ? [] : [[cachegroup, standIn]]);
+    const taker = hasSites ? standIn : silent !== undefined && owners.includes(silent) ? apac : null;
+    const cause = silent === undefined ? 'split' : 'silent';
+    const takeovers = new Map(taker === null ? [] : [[cachegroup, { standIn: taker, cause } as const]]);
     const placements = new Map([[cachegroup, { homes: [emea], backups: [] }]]);
     const before = pollings;
-    const presence = { liveMembers: new Set([]), silentGroups, standIns };
+    const presence = { liveMembers: new Set([]), takeovers };
     const input = {
       config: {
         assignment,
@@ -46,7 +46,7 @@ function logOf(...steps: Step[]): string[] {
       silenceMs: (group: GroupName) => (group === silent ? silenceMs : 0),
     };
     pollings = whoPolls(
-      { ...input, silentGroups, cachegroups: [cachegroup], uptimeMs: 60_000, ownSite: 'asia' },
+      { ...input, takeovers, cachegroups: [cachegroup], uptimeMs: 60_000, ownSite: 'asia' },
       before,
     );
     return movesBetween(before, pollings, 0).map(({ kind, reason }) => `${kind} ${reason}`);
@@ -86,8 +86,8 @@ it("follows a silent group through the operator's failover and back", () => {
       atHome,
     ),
     [
-      'failover from emea to amer, apac: no report from emea',
-      'failover from amer, apac to amer: emea is down',
+      'failover from emea to apac: no report from emea',
+      'failover from apac to amer: emea is down',
       'failback from amer back to emea',
       'handover from amer to emea: finished',
     ],
@@ -104,18 +104,15 @@ it('a group that loses its members is not back, and one that is deleted ends its
 it('logs only the end of a failover whose cause is older than this process', () => {
   assert.deepEqual(logOf(failover(amer), failover(amer), atHome), ['failback from amer back to emea']);
   assert.deepEqual(logOf(atHome, { ...atHome, silent: emea, silenceMs: Number.POSITIVE_INFINITY }, atHome), [
-    'failback from amer, apac back to emea',
+    'failback from apac back to emea',
   ]);
 });
 
 it('logs takeovers between sites, also by a third site', () => {
   const takenBy = (standIn: GroupName | null): Step => ({ ...atHome, standIn });
-  assert.deepEqual(
-    logOf(takenBy(null), { ...takenBy(amer), silent: emea }, takenBy(null), takenBy(OWN_SITE)),
-    [
-      'failover from site emea to site amer: no report from site emea',
-      'failback from site amer back to site emea',
-      'failover from site emea to site asia: site emea splits the CDN differently',
-    ],
-  );
+  assert.deepEqual(logOf(takenBy(null), { ...takenBy(amer), silent: emea }, takenBy(null), takenBy(apac)), [
+    'failover from site emea to site amer: no report from site emea',
+    'failback from site amer back to site emea',
+    'failover from site emea to site asia: site emea splits the CDN differently',
+  ]);
 });

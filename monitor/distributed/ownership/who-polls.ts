@@ -3,14 +3,13 @@ import type { Polling } from '../../history/causes/moves.ts';
 import { someNames } from '../../history/causes/texts.ts';
 import { OWN_SITE, siteOfGroup } from '../verdicts/other-sites.ts';
 import type { OwnershipConfig } from './cache-ownership.ts';
-import type { Responsibility } from './responsibility.ts';
+import type { Responsibility, Takeover } from './responsibility.ts';
 
 export interface WhoPollsInput {
-  readonly config: Pick<OwnershipConfig, 'assignment' | 'sites'>;
+  readonly config: Pick<OwnershipConfig, 'assignment'>;
   readonly cachegroups: Iterable<CachegroupName>;
-  readonly responsibility: Pick<Responsibility, 'groupsOf'>;
-  /** The groups whose cachegroups the others poll without a new assignment. */
-  readonly silentGroups: ReadonlySet<GroupName>;
+  readonly responsibility: Pick<Responsibility, 'ownersOf'>;
+  readonly takeovers: ReadonlyMap<CachegroupName, Takeover>;
   readonly silenceMs: (group: GroupName) => number;
   /** The time since this process started. */
   readonly uptimeMs: number;
@@ -19,15 +18,14 @@ export interface WhoPollsInput {
 }
 
 /**
- * Returns who polls each cachegroup, whichever mechanism has decided it: the assignment, a silent group or a
- * takeover between sites. A cachegroup whose group has no members keeps its entry in `before`.
+ * Returns who polls each cachegroup, by the assignment or by a takeover. A cachegroup whose group has no members keeps
+ * its entry in `before`.
  */
 export function whoPolls(input: WhoPollsInput, before: ReadonlyMap<string, Polling>): Map<string, Polling> {
-  const { config, responsibility, silentGroups, silenceMs, uptimeMs, ownSite } = input;
+  const { config, responsibility, takeovers, silenceMs, uptimeMs, ownSite } = input;
   const { group: own, groups, handovers, failovers } = config.assignment;
   const sites = new Set(groups.flatMap(({ name, isSite }) => (isSite ? [name] : [])));
   const staffed = groups.flatMap(({ name, members }) => (name === own || members.length > 0 ? [name] : []));
-  const heard = staffed.filter((name) => !sites.has(name) && !silentGroups.has(name)).sort();
   const silences = new Map(groups.map(({ name }) => [name, silenceMs(name)]));
   const silentFor = (ms: number, homes: readonly GroupName[]): boolean =>
     homes.every((home) => (silences.get(home) ?? 0) >= ms);
@@ -37,26 +35,21 @@ export function whoPolls(input: WhoPollsInput, before: ReadonlyMap<string, Polli
   const nameOf = (group: GroupName): string => (sites.has(group) ? siteText(group) : group);
 
   const pollingOf = (cachegroup: CachegroupName): Polling | undefined => {
-    const owners = responsibility.groupsOf(cachegroup);
+    const owners = responsibility.ownersOf(cachegroup);
     const names = owners.map(nameOf).sort();
-    const pollingSites = owners.map((owner) => (sites.has(owner) ? owner : OWN_SITE));
-    const homeSites = config.sites?.placements.get(cachegroup)?.homes ?? [];
-    if (homeSites.length > 0 && !pollingSites.some((site) => homeSites.includes(site))) {
-      const homes = homeSites.map(siteText);
-      const isSilent = silentFor(config.sites?.failoverMs || Number.POSITIVE_INFINITY, homeSites);
-      const cause = isSilent
-        ? `no report from ${someNames(homes)}`
-        : `${someNames(homes)} splits the CDN differently`;
-      const groups = [...new Set(pollingSites.map(siteText))];
-      return { groups, failover: { homes, cause, isOld: silentFor(uptimeMs, homeSites) } };
-    }
     // The site's own document may still name a cachegroup that belongs to another site.
     const failover = failoverOf.get(cachegroup);
     const planned = failover !== undefined && owners.includes(failover.standIn) ? failover : null;
-    if (owners.length > 0 && owners.every((owner) => silentGroups.has(owner))) {
+    const takeover = takeovers.get(cachegroup);
+    if (takeover !== undefined && !owners.includes(takeover.standIn)) {
       const homes = planned === null ? names : [planned.home];
-      const cause = `no report from ${someNames(names)}`;
-      return { groups: heard, failover: { homes, cause, isOld: silentFor(uptimeMs, owners) } };
+      const isForSite = owners.some((owner) => sites.has(owner)) && !sites.has(takeover.standIn);
+      const failover = {
+        homes,
+        cause: takeoverText(takeover, someNames(names)),
+        isOld: silentFor(uptimeMs, owners),
+      };
+      return { groups: [isForSite ? siteText(OWN_SITE) : nameOf(takeover.standIn)], failover };
     }
     if (planned !== null) {
       const { home, standIn } = planned;
@@ -74,4 +67,10 @@ export function whoPolls(input: WhoPollsInput, before: ReadonlyMap<string, Polli
     if (polling !== undefined) pollings.set(cachegroup, polling);
   }
   return pollings;
+}
+
+/** Returns the cause of a takeover, for the timeline and the log. */
+export function takeoverText({ cause }: Takeover, owner: string): string {
+  if (cause === 'split') return `${owner} splits the CDN differently`;
+  return cause === 'unreachable' ? `${owner} cannot reach some of its caches` : `no report from ${owner}`;
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
-import { KNOWN_IN_SCENARIOS } from '../testing/known-failures.ts';
 import { assertDown, forbidDown, kill, started } from '../testing/scenarios.ts';
 import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
 
@@ -91,10 +90,6 @@ describe('when a site dies', () => {
     kill(await cdn.run(20_000), 'b');
     assert.deepEqual(pollersOf(await cdn.run(18_000), 'a1-0'), ['c']);
     cdn.start((_, site) => site === 'b');
-    if (KNOWN_IN_SCENARIOS.returningSiteLeavesGap) {
-      await assert.rejects(runPolled(cdn, 25_000));
-      await cdn.run(15_000);
-    }
     await runPolled(cdn, 25_000);
     assert.deepEqual(pollersOf(cdn, 'a1-0'), ['b']);
   });

@@ -1,7 +1,7 @@
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import { type GroupName, monitorName } from '../../../common/ids.ts';
 import { type Split, shareOf } from '../../../common/sites/split.ts';
-import type { TakeoverConfig } from '../ownership/site-takeover.ts';
+import type { SitePlacements } from '../ownership/takeovers.ts';
 import { groupOfSite, OWN_SITE, type SitesConfig } from '../verdicts/other-sites.ts';
 
 /** The part of a plan that sites add. */
@@ -10,7 +10,7 @@ export interface SitePlan {
   readonly document: AssignmentDocument;
   readonly split: Split;
   readonly verdicts: SitesConfig;
-  readonly takeover: TakeoverConfig;
+  readonly takeover: SitePlacements;
 }
 
 /** The split decides which site polls a cachegroup. The document only decides which of this site's groups does. */

@@ -1,11 +1,10 @@
 import type { AssignedGroup, Failover } from '../../../common/assignment/document.ts';
-import type { GroupName } from '../../../common/ids.ts';
 import type { Log } from '../../../common/log.ts';
 import type { OtherSite, SiteStatus } from '../../../common/sites/site-status.ts';
 import { monotonicNow } from '../../../common/time.ts';
 import type { GroupsView } from '../../peers/groups-view.ts';
 import type { GroupPeering } from '../group-peering.ts';
-import { SiteTakeover } from '../ownership/site-takeover.ts';
+import type { Takeovers } from '../ownership/takeovers.ts';
 import { type OtherSites, OWN_SITE, siteOfGroup } from '../verdicts/other-sites.ts';
 import type { CertificateFiles } from './certificate-files.ts';
 import { siteLogLines } from './site-log.ts';
@@ -15,24 +14,18 @@ export interface SitesOptions {
   readonly siteFiles: Pick<CertificateFiles, 'current'>;
   readonly groups: GroupPeering;
   readonly news: OtherSites;
+  readonly takeovers: Takeovers;
   readonly log: Log;
 }
 
-/** Connects the takeover between sites to the polls of other groups, and shows the result. See docs/sites.md. */
+/** Shows the state of the other sites, and the takeovers between them. See docs/sites.md. */
 export class Sites {
-  readonly takeover: SiteTakeover;
   readonly #options: SitesOptions;
   #plan: SitePlan | null = null;
   #logged: SiteStatus | null = null;
 
   constructor(options: SitesOptions) {
     this.#options = options;
-    const { groups, news } = options;
-    this.takeover = new SiteTakeover({
-      hasAsked: (site) => groups.waitingReason() === null && groups.states.get(site)?.lastMs != null,
-      splitOf: (site) => news.splitOf(site, monotonicNow()),
-      unreachableFrom: (site) => news.unreachableFrom(site, monotonicNow()),
-    });
   }
 
   apply(plan: SitePlan): void {
@@ -48,7 +41,9 @@ export class Sites {
       listed: split.isListed,
       split: split.hash,
       certificate: this.#options.siteFiles.current.status(nowMs),
-      takenOver: [...this.takeover.standIns].flatMap(([one, site]) => (site === OWN_SITE ? [one] : [])),
+      takenOver: this.#failovers.flatMap(({ cachegroup, standIn }) =>
+        standIn === OWN_SITE ? cachegroup : [],
+      ),
       others: document.groups.filter(({ isSite }) => isSite).map((group) => this.#statusOf(group)),
     };
   }
@@ -57,11 +52,23 @@ export class Sites {
   addTo(view: GroupsView, nowMs: number): GroupsView {
     const site = this.status(nowMs);
     if (site === null) return view;
-    const takeovers = [...this.takeover.standIns].map(([cachegroup, standIn]): Failover => {
-      const home = this.#plan?.takeover.placements.get(cachegroup)?.homes[0] as GroupName;
-      return { cachegroup, home, standIn: standIn === OWN_SITE ? site.name : standIn };
+    return {
+      ...view,
+      failovers: [
+        ...view.failovers,
+        ...this.#failovers.map((one) => (one.standIn === OWN_SITE ? { ...one, standIn: site.name } : one)),
+      ],
+      site,
+    };
+  }
+
+  /** The cachegroups of other sites that a third site or this one has taken over. */
+  get #failovers(): readonly Failover[] {
+    const { takeovers, news } = this.#options;
+    return [...takeovers.current].flatMap(([cachegroup, { standIn }]) => {
+      const [home = OWN_SITE] = this.#plan?.takeover.placements.get(cachegroup)?.homes ?? [];
+      return home === OWN_SITE ? [] : { cachegroup, home, standIn: news.has(standIn) ? standIn : OWN_SITE };
     });
-    return { ...view, failovers: [...view.failovers, ...takeovers], site };
   }
 
   logChanges(nowMs: number): void {
@@ -74,7 +81,7 @@ export class Sites {
   #statusOf({ name: group, members }: AssignedGroup): OtherSite {
     const { groups, news } = this.#options;
     const urls = members.map(({ name }) => name);
-    const known = { name: siteOfGroup(group), urls, silent: this.takeover.silentSites.has(group) };
+    const known = { name: siteOfGroup(group), urls, silent: this.#options.takeovers.silentSites.has(group) };
     const { isAvailable = false, lastMs = null } = groups.states.get(group) ?? {};
     if (isAvailable)
       return {

@@ -29,6 +29,8 @@ export interface Comparison extends Situation {
   readonly family: Family;
   readonly served: ServedCache;
   readonly expected: ServedCache;
+  /** False until the monitors have had their time to react to the last fault. */
+  readonly isSettled: boolean;
 }
 
 interface Exception {
@@ -51,6 +53,18 @@ export const EXCEPTIONS: readonly Exception[] = [
       const isTold = heard.some((one) => one.mode === 'distributed' && isCurrent(one));
       return !isTold || monitor.mode !== 'distributed' || cache.cachegroup !== cache.firstCachegroup;
     },
+  },
+  {
+    reason: 'A monitor cannot time a poll during which it has stalled, so a slow cache passes.',
+    applies: ({ cdn, cache }) =>
+      (cache.state === 'slow' || cache.state === 'trickling') &&
+      cdn.monitors.some(({ machine }) => cdn.clock.nowMs - machine.stalledUntilMs < 20_000),
+  },
+  {
+    reason: 'An older monitor loses its path, and its verdict counts until another poller refutes it.',
+    applies: ({ truth, heard, cache, isSettled }) =>
+      !isSettled &&
+      heard.some((one) => one.mode !== 'distributed' && one.polls(cache.name) && !truth.isOpen(one, cache)),
   },
   {
     reason: 'A flaky cache gives each poll another result.',
@@ -107,11 +121,14 @@ export const SERVICE_EXCEPTION = {
   applies: ({ truth, monitor, heard }: Situation): boolean => {
     const sources =
       monitor.mode === 'distributed' ? heard.filter(({ mode }) => mode === monitor.mode) : [monitor];
-    return truth.overLimit.some((cache) => {
-      const pollers = heard.filter((one) => one.mode !== 'legacy' && one.polls(cache.name));
-      const isOfGo = pollers.length > 0 && pollers.every(({ mode }) => mode === 'go');
-      return isOfGo || !sources.some((one) => truth.isOpen(one, cache));
-    });
+    return (
+      truth.overLimit.length > 0 &&
+      truth.overLimit.every((cache) => {
+        const pollers = heard.filter((one) => one.mode !== 'legacy' && one.polls(cache.name));
+        const isOfGo = pollers.length > 0 && pollers.every(({ mode }) => mode === 'go');
+        return isOfGo || !sources.some((one) => truth.isOpen(one, cache));
+      })
+    );
   },
 };
 
@@ -128,7 +145,7 @@ function shareOf(monitor: SimulatedMonitor, cache: SimulatedCache): string {
 }
 
 /** Returns true if a monitor gets the cache's payload, or can tell that its failure is not the network's. */
-export function canMeasure(poller: SimulatedMonitor, comparison: Comparison): boolean {
+function canMeasure(poller: SimulatedMonitor, comparison: Comparison): boolean {
   const { cdn, truth, monitor, reference, cache, family } = comparison;
   const protocol = cdn.rules.pollingProtocols[poller.group];
   if (!truth.isOpen(poller, cache) || recordOf(poller, cache) !== recordOf(reference, cache)) return false;

@@ -1,7 +1,6 @@
 /** `npm run simulate`. See README.md in this folder. */
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../../common/log.ts';
-import { getOrCreate } from '../../../common/maps.ts';
 import { countCosts, type Size } from './costs.ts';
 import { KINDS, type Kind } from './random-cdn.ts';
 import { runSeed } from './random-run.ts';
@@ -20,29 +19,18 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
-/** Prints each new failure, and the first example of each known one. */
 async function printSeeds(kind: Kind, first: number, runs: number, isWhole: boolean): Promise<void> {
-  const seedsOf = new Map<string | null, number[]>();
+  const failed: number[] = [];
   for (let seed = first; seed < first + runs; seed++) {
-    const { failures, timeline } = await runSeed(kind, seed);
+    const { failure, timeline } = await runSeed(kind, seed);
     if (isWhole) console.log(`${timeline}\n`);
-    for (const { known, message } of failures) {
-      const count = getOrCreate(seedsOf, known, () => []).push(seed);
-      console.log(
-        known === null || count === 1
-          ? `${titleOf(known)}\n${message}\n`
-          : `${titleOf(known)}, again in seed ${seed}\n`,
-      );
-    }
+    if (failure === null) continue;
+    failed.push(seed);
+    console.log(`${failure}\n`);
   }
-  for (const [known, seeds] of seedsOf)
-    console.log(`${titleOf(known)}, in ${seeds.length}: ${seeds.slice(0, 20).join(' ')}`);
-  console.log(`${seedsOf.get(null)?.length ?? 0} of ${runs} seeds have a new failure`);
-  if (seedsOf.has(null)) process.exitCode = 1;
+  console.log(`${failed.length} of ${runs} seeds fail${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`);
+  if (failed.length > 0) process.exitCode = 1;
 }
-
-const titleOf = (known: string | null): string =>
-  known === null ? 'New failure' : `Known failure: ${known}`;
 
 async function printCosts(size: Size): Promise<void> {
   const round = (value: number): number => Number(value.toPrecision(3));

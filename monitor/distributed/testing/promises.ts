@@ -10,7 +10,7 @@ export const SETTLED_MS = 9000;
 
 type PromiseName = 'healthy' | 'kept' | 'down' | 'status';
 
-type Fail = (monitor: string, cache: string, text: string) => void;
+export type Fail = (monitor: string, cache: string, text: string) => void;
 
 export class Promises {
   /** The number of checks of each promise. */

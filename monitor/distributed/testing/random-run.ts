@@ -1,29 +1,21 @@
 /** Runs the CDN and the faults of one seed, and checks the monitors. */
+
 import { stackOf } from '../../../common/log.ts';
-import { KNOWN_FAILURES } from './known-failures.ts';
+import type { Fail } from './promises.ts';
 import { Promises, SETTLED_MS } from './promises.ts';
 import type { Kind } from './random-cdn.ts';
 import { RandomFaults } from './random-faults.ts';
 import { Reference, SETTLING_MS } from './reference.ts';
 import { Truth } from './truth.ts';
 
-export interface Failure {
-  /** The name of the known failure that it matches, or null. */
-  readonly known: string | null;
-  /** The command that repeats it, and its timeline. */
-  readonly message: string;
-}
-
 export interface RunResult {
-  /** The first of each known failure, and the first other one. */
-  readonly failures: readonly Failure[];
+  /** The first wrong verdict, with its timeline and the command that repeats it. Null if all were right. */
+  readonly failure: string | null;
   /** The number of checks of each kind, so that a test can see that they apply. */
   readonly counts: ReadonlyMap<string, number>;
   /** All faults and verdicts. */
   readonly timeline: string;
 }
-
-type Fail = (monitor: string, cache: string, text: string, known?: string) => void;
 
 const ROUNDS = 3;
 
@@ -31,19 +23,16 @@ const ROUNDS = 3;
 export async function runSeed(kind: Kind, seed: number): Promise<RunResult> {
   const faults = new RandomFaults(kind, seed);
   const { cdn, timeline } = faults;
-  const failures: Failure[] = [];
-  const fail: Fail = (monitor, cache, text, name) => {
-    const known = name ?? null;
-    if (failures.some((one) => one.known === known)) return;
-    const command = `npm run simulate -- ${kind} --seed ${seed}`;
-    failures.push({ known, message: `${command}\n${timeline.explain(monitor, cache, text)}` });
+  let failure: string | null = null;
+  const fail: Fail = (monitor, cache, text) => {
+    failure ??= `npm run simulate -- ${kind} --seed ${seed}\n${timeline.explain(monitor, cache, text)}`;
   };
   cdn.onVerdict = (monitor, cache) => timeline.addVerdict(monitor, cache);
   const counts = await (kind === 'mixed' ? compare : checkPromises)(faults, fail).catch((error: unknown) => {
     fail('', '', stackOf(error));
     return new Map<string, number>();
   });
-  return { failures, counts, timeline: timeline.toString() };
+  return { failure, counts, timeline: timeline.toString() };
 }
 
 /** Applies one fault or several. Some overlap with the reaction to the one before. */
@@ -86,10 +75,7 @@ async function checkPromises(faults: RandomFaults, fail: Fail): Promise<RunResul
 async function compare(faults: RandomFaults, fail: Fail): Promise<RunResult['counts']> {
   const { cdn, random } = faults;
   const truth = new Truth(cdn);
-  const reference = new Reference(truth, (one) => {
-    const known = KNOWN_FAILURES.find(({ matches }) => matches(one));
-    fail(one.monitor.name, one.about === 'cache' ? one.cache.name : '', one.text, known?.name);
-  });
+  const reference = new Reference(truth, fail);
   const changed = (): void => {
     truth.changed();
     reference.changed();

@@ -1,4 +1,5 @@
 /** Compares what the fleet serves to routers with what one legacy monitor on a perfect network serves. */
+
 import assert from 'node:assert/strict';
 import { groupName, monitorName } from '../../../common/ids.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type ServedCache,
   type Situation,
 } from './exceptions.ts';
+import type { Fail } from './promises.ts';
 import { askAll } from './router.ts';
 import { SERVICES } from './simulated-cache.ts';
 import { SimulatedMonitor } from './simulated-monitor.ts';
@@ -33,31 +35,20 @@ const ABSENT: ServedCache = {
   status: 'absent',
 };
 
-/** A wrong answer that no exception covers. */
-export type Difference = {
-  readonly text: string;
-  /** False if the monitor had the right verdict, and has lost it after a fault that changed no cache. */
-  readonly isSettled: boolean;
-} & (
-  | ({ readonly about: 'cache' } & Comparison)
-  | ({ readonly about: 'service'; readonly isUp: boolean } & Situation)
-  | ({ readonly about: 'readiness' } & Situation)
-);
-
 export class Reference {
   /** The number of verdicts that were equal, and that each exception has covered. */
   readonly counts = new Map<string, number>();
   readonly #truth: Truth;
   readonly #monitor: SimulatedMonitor;
-  readonly #onDifference: (difference: Difference) => void;
+  readonly #fail: Fail;
   /** The verdicts that have settled, by `monitor cache family`. They must hold until a cache changes. */
   readonly #agreed = new Set<string>();
   #caches = '';
   #changedMs = 0;
 
-  constructor(truth: Truth, onDifference: (difference: Difference) => void) {
+  constructor(truth: Truth, fail: Fail) {
     this.#truth = truth;
-    this.#onDifference = onDifference;
+    this.#fail = fail;
     const identity = { name: monitorName(REFERENCE), group: groupName(REFERENCE), mode: REFERENCE } as const;
     this.#monitor = new SimulatedMonitor(truth.cdn, identity);
   }
@@ -97,7 +88,7 @@ export class Reference {
       else if (answer && isSettled && 2 * truth.responding(monitor).length > cdn.caches.length) {
         const text = `${monitor.name} reaches most caches, but answers ${answer.status}: ${monitor.refusal}`;
         const hasAllPaths = cdn.caches.every((cache) => truth.isOpen(monitor, cache));
-        if (hasAllPaths) this.#onDifference({ ...situation, about: 'readiness', text, isSettled });
+        if (hasAllPaths) this.#fail(monitor.name, '', text);
       }
     }
   }
@@ -108,7 +99,7 @@ export class Reference {
     for (const cache of cdn.caches) {
       const [served = ABSENT, expected = ABSENT] = [states.caches[cache.name], wanted.caches[cache.name]];
       for (const family of cdn.rules.families)
-        if (!this.#compareCache({ ...situation, cache, family, served, expected }, isSettled))
+        if (!this.#compareCache({ ...situation, cache, family, served, expected, isSettled }))
           areCachesRight = false;
     }
     // A delivery service follows from all its caches.
@@ -117,13 +108,13 @@ export class Reference {
       const text = `${monitor.name} has delivery service ${service} ${upOrDown(served)}, unlike the reference`;
       if (served === expected) this.#count(`service ${upOrDown(served)}`);
       else if (served && SERVICE_EXCEPTION.applies(situation)) this.#count(SERVICE_EXCEPTION.reason);
-      else this.#onDifference({ ...situation, about: 'service', isUp: served === true, text, isSettled });
+      else this.#fail(monitor.name, '', text);
     }
   }
 
   /** Returns true if the verdict has to be equal, and is. */
-  #compareCache(comparison: Comparison, isSettled: boolean): boolean {
-    const { monitor, cache, family, served, expected } = comparison;
+  #compareCache(comparison: Comparison): boolean {
+    const { monitor, cache, family, served, expected, isSettled } = comparison;
     const key = `${monitor.name} ${cache.name} ${family}`;
     if (!this.#agreed.delete(key) && !isSettled) return false;
     const exception = EXCEPTIONS.find(({ applies }) => applies(comparison));
@@ -142,7 +133,7 @@ export class Reference {
       return true;
     }
     const text = `${monitor.name} has ${cache.name} ${upOrDown(isUp)} over ${family}: "${served.status}"; the reference: "${expected.status}"`;
-    this.#onDifference({ ...comparison, about: 'cache', text, isSettled });
+    this.#fail(monitor.name, cache.name, text);
     return false;
   }
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { countCosts } from './costs.ts';
-import { KNOWN_FAILURES } from './known-failures.ts';
 import { runSeed } from './random-run.ts';
 import { Reference, SETTLING_MS } from './reference.ts';
 import { askAll } from './router.ts';
@@ -15,14 +14,6 @@ it('a seed repeats exactly, whatever ran before it', async () => {
   assert.notEqual((await runSeed('sites', 7)).timeline, first.timeline);
   assert.deepEqual(await runSeed('mixed', 7), first);
 });
-
-for (const { name, seed } of KNOWN_FAILURES) {
-  it(`seed ${seed} shows the known failure: ${name}`, async () => {
-    const failure = (await runSeed('mixed', seed)).failures.find(({ known }) => known === name);
-    assert.ok(failure, 'it is gone: delete it from known-failures.ts, or give it another seed');
-    assert.match(failure.message, new RegExp(`^npm run simulate -- mixed --seed ${seed}\n.* WRONG: `, 's'));
-  });
-}
 
 it('a monitor that restarts on its disk keeps its clock, so its backups are still recent', async () => {
   const groups = { a: { members: 1, cachegroups: { a1: 20 } } };
@@ -39,7 +30,7 @@ it('a monitor that restarts on its disk keeps its clock, so its backups are stil
 it('a delivery service over its limit is down on the fleet and on the reference', async () => {
   const groups = { a: { members: 1, cachegroups: { a1: 2 } }, b: { members: 1, cachegroups: { b1: 2 } } };
   const cdn = new SimulatedCdn({ groups, hasStatPolls: true }).start();
-  const reference = new Reference(new Truth(cdn), ({ text }) => assert.fail(text));
+  const reference = new Reference(new Truth(cdn), (_monitor, _cache, text) => assert.fail(text));
   for (const cache of cdn.caches) cache.videoKbps = SERVICE_LIMIT_KBPS / 3;
   reference.changed();
   await reference.watch(SETTLING_MS);

@@ -1,14 +1,14 @@
-import type { CachegroupName, CacheName, CdnName, GroupName, MonitorName } from '../../../common/ids.ts';
+import type { CachegroupName, CacheName, CdnName, GroupName } from '../../../common/ids.ts';
 import { cdnName, groupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
-import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { OlderMonitors } from '../../compat/older-monitors.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
-import type { CacheStates } from '../../health/cache-states.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
-import type { CombinedStates } from '../../peers/combined-states.ts';
 import { readStays } from '../../peers/minimum-state.ts';
-import type { PeerOpinion } from '../../peers/peer-answer.ts';
-import { type PollReview, type Response, reachedCache } from '../../pipeline/poll-review.ts';
+import type { PollReview, Response } from '../../pipeline/poll-review.ts';
+import { PathTime } from '../../poll/path-time.ts';
 import { CheckRequests } from './check-requests.ts';
 import { Checker } from './checker.ts';
 import { Checks } from './checks.ts';
@@ -17,52 +17,16 @@ import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, CachePolling } from './observed-cache.ts';
 import { ObservedCaches } from './observed-caches.ts';
 import { Observers } from './observers.ts';
-import { OlderMonitors, type SecondOpinions } from './older-monitors.ts';
-import { OtherSites, type SitesConfig } from './other-sites.ts';
+import { OtherSites } from './other-sites.ts';
 import { OwnNetwork } from './own-network.ts';
 import { type OwnPoll, OwnPolls } from './own-polls.ts';
 import { scheduledResult } from './poll-results.ts';
-import { Probes, type ProbeTarget, type SendPoll } from './probes.ts';
+import { Probes } from './probes.ts';
 import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
+import type { Knowledge, MergedReport } from './reports.ts';
 import { mergeReport, writeReport } from './reports.ts';
-import type { VerdictRules } from './timing.ts';
+import type { CdnVerdictsOptions, VerdictsConfig } from './verdicts-config.ts';
 import { wantedChecks } from './wanted-checks.ts';
-
-export interface CdnVerdictsOptions {
-  readonly self: MonitorName;
-  readonly states: CacheStates;
-  readonly minimums: Pick<CombinedStates, 'stays' | 'reviewMinimums'>;
-  readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
-  /** The monotonic clock and the wall clock. */
-  readonly now: () => number;
-  readonly wallNow: () => number;
-  readonly sendPoll: SendPoll;
-  /** Sends the next scheduled poll of a cache early. */
-  readonly pollSoon: (cache: CacheName, family: Family) => void;
-  /** Asks the other monitors for their changes now, or as soon as the last such request allows. */
-  readonly pollMonitors: () => void;
-  readonly opinions: SecondOpinions;
-  /** Called when other monitors should poll this one early. */
-  readonly notifyPeers: () => void;
-  /** Called when another monitor's newer snapshot changes the status of a cache. */
-  readonly onStatuses: (from: GroupName) => void;
-}
-
-export interface VerdictsConfig extends VerdictRules {
-  readonly cdn: CdnName;
-  readonly group: GroupName;
-  /** The number of other groups that have members, without other sites. */
-  readonly otherGroups: number;
-  readonly sites?: SitesConfig | null;
-  readonly pollingProtocol: PollingProtocol;
-  /** The IP family in which this host has no address, if any. Its polls fail, which is no lost path. */
-  readonly missingFamily: Family | null;
-  /** The caches that cannot be polled, each with the reason. */
-  readonly unpollable: ReadonlyMap<CacheName, string>;
-  /** False if no cache is polled over the network, or on a developer's monitor, which sends no extra polls. */
-  readonly usesNetwork: boolean;
-  readonly onlineCaches: readonly ProbeTarget[];
-}
 
 /** Call `tick` this often. */
 export const TICK_MS = 100;
@@ -85,7 +49,8 @@ export class CdnVerdicts implements PollReview {
   readonly #probes: Probes;
   readonly #checks: Checks;
   readonly #requests: CheckRequests;
-  readonly #older: OlderMonitors;
+  readonly older: OlderMonitors;
+  readonly #paths = new Map<CachegroupName, PathTime>();
   #config: VerdictsConfig | null = null;
   #self: Observer;
   #causes: ReportCauses | null = null;
@@ -97,27 +62,23 @@ export class CdnVerdicts implements PollReview {
 
   constructor(options: CdnVerdictsOptions) {
     this.#options = options;
-    const { states, ownersOf, now, wallNow, opinions, notifyPeers, pollMonitors } = options;
+    const { states, minimums, ownersOf, now, wallNow, opinions, notifyPeers, pollMonitors } = options;
     const { network } = this;
     const observers = this.#observers;
     const self = (): Observer => this.#self;
     const intervalMs = (): number => this.#config?.intervalMs ?? 0;
     this.#self = observers.get(groupName(''), options.self);
     const caches = new ObservedCaches({
-      ...{ states, observers, self, ownersOf, wallNow },
+      ...{ states, minimums, observers, self, ownersOf, wallNow },
       roundTripMs: () => network.roundTripMs,
       givesOpinions: (group) => opinions.groups().includes(group),
       onChange: notifyPeers,
     });
     this.#caches = caches;
     this.#requests = new CheckRequests(caches);
-    this.#older = new OlderMonitors({
-      self,
-      observers,
-      caches,
-      opinions,
-      now,
-      wallNow,
+    this.older = new OlderMonitors({
+      ...{ self, observers, caches, opinions, now, wallNow },
+      canCheck: () => this.#config?.usesNetwork === true,
       onChange: notifyPeers,
     });
     this.#probes = new Probes(
@@ -140,7 +101,7 @@ export class CdnVerdicts implements PollReview {
       },
       onObservation: (address, observation) => {
         const isChange = address.add(observation, this.#self.group, now());
-        caches.review(address.cache, now());
+        caches.review([address.cache], now());
         if (isChange) notifyPeers();
       },
     });
@@ -148,6 +109,7 @@ export class CdnVerdicts implements PollReview {
       ...options,
       own: this.#own,
       probes: this.#probes,
+      pathTo: (cache) => this.pathTo(cache),
       config: () => this.#config,
       isCurrent: (address) => this.#addressOf(address.cache.name, address.family) === address,
       onResponse: (address, poll, isUsable) => this.#recordResponse(address, poll, isUsable, now()),
@@ -164,8 +126,10 @@ export class CdnVerdicts implements PollReview {
     const nowMs = this.#options.now();
     this.#config = config;
     this.#self = this.#observers.get(config.group, this.#options.self);
+    this.#self.takesOver = config.usesNetwork;
     this.#updateSelf(nowMs);
     this.network.configure(config, config.otherGroups, config.usesNetwork, nowMs);
+    this.network.cachegroups = config.cachegroups;
     if (config.sites) this.sites.apply(config.sites, config.peerIntervalMs);
     this.sites.tick(this.#self);
     this.#caches.apply(config, polling, nowMs);
@@ -176,10 +140,22 @@ export class CdnVerdicts implements PollReview {
     this.#causes = causes;
   }
 
-  isUndecided({ cache, family, outcome }: ParsedPoll): boolean {
-    const isReported =
-      outcome.kind === 'error' && this.#options.states.get(cache)?.monitored.status === 'REPORTED';
-    return isReported && family !== this.#config?.missingFamily;
+  pathTo(cache: CacheName): PathTime | undefined {
+    const cachegroup = this.#caches.get(cache)?.cachegroup;
+    if (cachegroup === undefined) return undefined;
+    const toOwnerMs = (): number =>
+      Math.max(0, ...this.#options.ownersOf(cachegroup).map((owner) => this.network.roundTripTo(owner)));
+    return getOrCreate(this.#paths, cachegroup, () => new PathTime(toOwnerMs));
+  }
+
+  isDead(cache: CacheName): boolean {
+    const deciding = this.#caches.get(cache)?.addresses.flatMap(({ decision }) => decision.by ?? []) ?? [];
+    return !deciding.some(isAnswer);
+  }
+
+  measured(name: CacheName): void {
+    const cache = this.#caches.get(name);
+    if (cache !== undefined) this.#own.release(cache);
   }
 
   retried(cache: CacheName, family: Family): void {
@@ -196,6 +172,7 @@ export class CdnVerdicts implements PollReview {
     const result = scheduledResult(address, poll, this.#config);
     if (result !== null) this.#own.record(address, { ...result, isScheduled: true, response, durationMs });
     else if (outcome.kind === 'sample' && poll.poller === 'health') this.#own.forgetFailures(address);
+    this.#own.release(address.cache);
   }
 
   /** Ends waits that are over, and starts the checks and probes that are due. */
@@ -231,7 +208,7 @@ export class CdnVerdicts implements PollReview {
     const peerIntervalMs = this.#config?.peerIntervalMs ?? 0;
     const checks = this.#requests.toSend(this.network.isDeaf(group, nowMs), 2 * peerIntervalMs, nowMs);
     const { group: own, name: monitor } = this.#self;
-    const request = { ...wanted, group: own, monitor, snapshotDate: this.statuses.date, checks };
+    const request = { ...wanted, group: own, monitor, ...this.statuses.dates, checks };
     return this.sites.requestOut(group, request, cursorOf);
   }
 
@@ -242,18 +219,17 @@ export class CdnVerdicts implements PollReview {
     const { now, wallNow, pollMonitors } = this.#options;
     const nowMs = now();
     const request = this.sites.requestIn(received, this.#self);
-    const { group, relay, checks, snapshotDate } = request;
+    const { group, relay, checks } = request;
     const lifetimeMs = 2 * config.peerIntervalMs;
     this.#updateSelf(nowMs);
     if (group !== config.group && this.#observers.knowsGroup(group))
       this.network.groupAsked(groupName(group), nowMs);
     if (relay.length > 0 || checks.length > 0) this.#relaysUntilMs = nowMs + 2 * lifetimeMs;
     if (this.#requests.receive(checks, lifetimeMs, nowMs)) pollMonitors();
-    const snapshot = this.statuses.newerThan(snapshotDate, wallNow());
     // Older changes have expired, or are in the whole reports.
     const cursor = Math.max(request.cursor, nowMs - 4 * config.peerIntervalMs);
     const rows = writeReport(
-      this.#knowledge,
+      this.knowledge,
       { ...request, cursor, relay: this.sites.groupsFor(request) },
       nowMs,
       wallNow(),
@@ -263,7 +239,7 @@ export class CdnVerdicts implements PollReview {
       version: 1,
       cdn: config.cdn,
       ...rows,
-      ...(snapshot === null ? {} : { snapshot }),
+      ...this.statuses.newsFor(request, wallNow()),
       ...(stays.length === 0 ? {} : { stays }),
     } as const;
     const withCauses = this.#causes?.addToReport(report, request, wallNow()) ?? report;
@@ -273,25 +249,19 @@ export class CdnVerdicts implements PollReview {
   /**
    * Takes the report of a monitor of `group`.
    *
-   * @returns the caches that the group polls, each with true if it knows the cache's state
+   * @returns the caches that the group polls
    */
-  receive(
-    group: GroupName,
-    received: Report,
-    sentMs: number,
-    arrivedMs: number,
-  ): ReadonlyMap<CacheName, boolean> {
+  receive(group: GroupName, received: Report, sentMs: number, arrivedMs: number): MergedReport['polled'] {
     const { now, wallNow, minimums, onStatuses, notifyPeers } = this.#options;
     const own = this.#self.group;
     const report = this.sites.reportIn(group, received, sentMs);
     if (group !== own) this.network.groupResponded(group, sentMs, arrivedMs);
     this.#causes?.readReport(report, group, wallNow() - Math.round(now() - arrivedMs));
-    if (report.snapshot !== undefined && this.statuses.offer(report.snapshot, wallNow(), group))
-      onStatuses(group);
+    if (this.statuses.offer(report, wallNow(), group)) onStatuses(group);
     const nowMs = now();
     this.#updateSelf(nowMs);
     if (report.stays !== undefined) minimums.reviewMinimums(wallNow(), readStays(report.stays));
-    const { monitors, polled, changed } = mergeReport(this.#knowledge, report, sentMs, nowMs);
+    const { monitors, polled, changed } = mergeReport(this.knowledge, report, sentMs, nowMs);
     for (const monitor of monitors) {
       this.network.cachesReached(monitor.respondedMs, nowMs);
       if (monitor.group !== own) this.network.cacheRespondedElsewhere(monitor.group, monitor.respondedMs);
@@ -301,11 +271,6 @@ export class CdnVerdicts implements PollReview {
     if (answersFor.some((one) => changed.has(one)) || (changed.size > 0 && nowMs < this.#relaysUntilMs))
       notifyPeers();
     return polled;
-  }
-
-  /** Takes the verdicts of an older member of this monitor's group, or with an empty name of an older group. */
-  receiveOlder(group: GroupName, name: string, verdicts: ReadonlyMap<CacheName, PeerOpinion>): void {
-    this.#older.receive(group, name, verdicts);
   }
 
   get cdn(): CdnName {
@@ -339,8 +304,8 @@ export class CdnVerdicts implements PollReview {
     );
   }
 
-  get #knowledge() {
-    return { self: this.#self, observers: this.#observers, caches: this.#caches };
+  get knowledge(): Knowledge {
+    return { self: this.#self, observers: this.#observers, caches: this.#caches, older: this.older };
   }
 
   #updateSelf(nowMs: number): void {
@@ -360,8 +325,7 @@ export class CdnVerdicts implements PollReview {
     isUsable: boolean,
     endMs: number,
   ): void {
-    if (reachedCache(poll.response))
-      this.network.cacheResponded(cache.cachegroup, endMs - poll.durationMs, this.#options.now());
+    this.network.cachePolled(cache.cachegroup, poll, endMs, this.#options.now());
     if (isUsable) this.#observers.mergePath(this.#self, path, { answeredMs: endMs });
   }
 
@@ -392,7 +356,7 @@ export class CdnVerdicts implements PollReview {
     const requested = [...this.#requests.wanted(nowMs)];
     const { own, older, isWaiting } = wantedChecks(this.#caches.doubts, requested, config, nowMs);
     this.#checks.run(own, config.intervalMs, nowMs);
-    this.#older.ask(older, config.intervalMs, nowMs);
+    this.older.ask(older, config.intervalMs, nowMs);
     if (isWaiting || this.#own.isUnsure) this.#options.pollMonitors();
   }
 }

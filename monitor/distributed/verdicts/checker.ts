@@ -1,11 +1,9 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
-import { isProtected, levelOf } from '../../health/damping.ts';
-import { levelOver } from '../../health/overload.ts';
-import { Streak } from '../../health/streak.ts';
-import { checkPoll, type PollEvaluation } from '../../health/verdict.ts';
-import { isAnswer } from './observation.ts';
+import { findingsOf } from '../../health/findings.ts';
+import type { PollEvaluation } from '../../health/verdict.ts';
+import type { PollReview } from '../../pipeline/poll-review.ts';
 import type { Address } from './observed-cache.ts';
 import type { OwnPolls } from './own-polls.ts';
 import { checkResult } from './poll-results.ts';
@@ -18,6 +16,7 @@ export interface CheckerOptions {
   readonly wallNow: () => number;
   readonly sendPoll: SendPoll;
   readonly pollSoon: (cache: CacheName, family: Family) => void;
+  readonly pathTo: PollReview['pathTo'];
   readonly config: () => {
     readonly pollingProtocol: PollingProtocol;
     readonly unpollable: ReadonlyMap<CacheName, string>;
@@ -27,11 +26,12 @@ export interface CheckerOptions {
   readonly onResponse: (address: Address, poll: ExtraPollResult, isUsable: boolean) => void;
 }
 
+/** A handshake, the request, and the rest of a body that loses no packets. */
+const ROUND_TRIPS = 3;
+
 /** Polls a cache for the monitors that cannot reach it, and records the result. */
 export class Checker {
   readonly #options: CheckerOptions;
-  /** The checks in a row of each protected address. */
-  readonly #streaks = new WeakMap<Address, Streak>();
 
   constructor(options: CheckerOptions) {
     this.#options = options;
@@ -56,33 +56,24 @@ export class Checker {
       done();
       const protocol = config()?.pollingProtocol;
       if (poll === null || protocol === undefined || !isCurrent()) return;
-      const result = checkResult(address, poll.evaluation, protocol, wallNow());
+      const result = checkResult(address, this.#evaluate(address, poll), protocol, wallNow());
       onResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
-      if (this.#decides(address, poll.evaluation))
-        own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
+      own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
     };
     const problem = config()?.unpollable.get(cache.name);
     if (problem === undefined) sendPoll({ cache: cache.name, family, isProbe: false, onRetry }, record);
     else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
   }
 
-  /**
-   * Applies `health.fall` and `health.rise`. A failure waits only while this monitor's checks keep the cache up,
-   * because the owner has already waited for its own.
-   */
-  #decides(address: Address, evaluation: PollEvaluation): boolean {
-    const { monitored, verdict } = address.cache.state;
-    if (!isProtected(monitored) || verdict === null) return true;
-    const cause = checkPoll(monitored, evaluation);
-    const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
-    const streak = this.#streaks.get(address) ?? new Streak();
-    this.#streaks.set(address, streak);
-    streak.add(to);
-    if (cause.kind === 'not-available' || (to < from && !isAnswering(address))) return true;
-    return streak.isEnough(from, to, monitored.protection);
+  /** The time of a long path must not excuse a body that was too slow for the cache's poller too. */
+  #evaluate({ cache, observations }: Address, { evaluation, durationMs }: ExtraPollResult): PollEvaluation {
+    const limitMs = cache.timeoutMs + ROUND_TRIPS * (this.#options.pathTo(cache.name)?.roundTripMs ?? 0);
+    const isTooSlow =
+      evaluation.kind === 'vitals' &&
+      durationMs > limitMs &&
+      observations.some((one) => one.isScheduled && findingsOf(one.verdict.cause).isTooSlow);
+    return isTooSlow
+      ? { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` }
+      : evaluation;
   }
 }
-
-/** Returns true if this monitor's last check was answered and has not expired. */
-const isAnswering = ({ own, observations }: Address): boolean =>
-  own !== null && isAnswer(own) && observations.includes(own);

@@ -31,7 +31,7 @@ function monitorWith(own = snapshotAt(100)) {
 describe("another monitor's statuses", () => {
   it('apply if they are newer, without changing the own snapshot', () => {
     const { newest, own, statuses } = monitorWith();
-    assert.equal(newest.offer(adminDown(101), NOW_MS), true);
+    assert.equal(newest.offer({ snapshot: adminDown(101) }, NOW_MS), true);
     assert.deepEqual([statuses(), newest.date, newest.size], [['REPORTED', 'ADMIN_DOWN'], 101, 1]);
     assert.deepEqual(own, snapshotAt(100));
   });
@@ -43,7 +43,7 @@ describe("another monitor's statuses", () => {
   ] as const) {
     it(`are ignored if they are ${what}`, () => {
       const { newest, own } = monitorWith();
-      assert.equal(newest.offer(adminDown(date), NOW_MS), false);
+      assert.equal(newest.offer({ snapshot: adminDown(date) }, NOW_MS), false);
       assert.equal(newest.apply(own), own);
       assert.equal(newest.date, 100);
     });
@@ -58,7 +58,7 @@ describe("another monitor's statuses", () => {
       offerOf(104, { REPORTED: ['a', 'b', 'new'] }),
     ];
     assert.deepEqual(
-      offers.map((offer) => newest.offer(offer, NOW_MS)),
+      offers.map((snapshot) => newest.offer({ snapshot }, NOW_MS)),
       [true, false, true, true],
     );
     assert.deepEqual(statuses(), ['REPORTED', 'REPORTED']);
@@ -66,7 +66,7 @@ describe("another monitor's statuses", () => {
 
   it('apply until the own snapshot is as new', () => {
     const { newest, statuses } = monitorWith();
-    newest.offer(adminDown(102), NOW_MS);
+    newest.offer({ snapshot: adminDown(102) }, NOW_MS);
     assert.deepEqual(statuses(snapshotAt(101)), ['REPORTED', 'ADMIN_DOWN']);
     assert.deepEqual([statuses(snapshotAt(102)), newest.size], [['REPORTED', 'REPORTED'], 0]);
   });
@@ -78,7 +78,7 @@ describe("another monitor's statuses", () => {
     it(`make ${missing} missing caches of 20 ${status}`, () => {
       const names = Array.from({ length: 20 }, (_, index) => `edge-${index}`);
       const { newest, statuses } = monitorWith(snapshotAt(100, names));
-      newest.offer(offerOf(101, { ADMIN_DOWN: names.slice(missing) }), NOW_MS);
+      newest.offer({ snapshot: offerOf(101, { ADMIN_DOWN: names.slice(missing) }) }, NOW_MS);
       assert.deepEqual(
         statuses(),
         names.map((_, index) => (index < missing ? status : 'ADMIN_DOWN')),
@@ -90,17 +90,23 @@ describe("another monitor's statuses", () => {
 describe('the statuses in force', () => {
   it('are sent only to monitors with an older snapshot', () => {
     const { newest } = monitorWith();
-    assert.deepEqual(newest.newerThan(99, NOW_MS), offerOf(100, { REPORTED: ['a', 'b'] }));
-    assert.equal(newest.newerThan(100, NOW_MS), null);
+    assert.deepEqual(
+      newest.newsFor({ snapshotDate: 99 }, NOW_MS).snapshot,
+      offerOf(100, { REPORTED: ['a', 'b'] }),
+    );
+    assert.equal(newest.newsFor({ snapshotDate: 100 }, NOW_MS).snapshot, undefined);
   });
 
   it('are passed on if they came from another monitor', () => {
     const { newest } = monitorWith();
-    newest.offer(adminDown(101), NOW_MS);
-    assert.deepEqual(newest.newerThan(100, NOW_MS), adminDown(101));
+    newest.offer({ snapshot: adminDown(101) }, NOW_MS);
+    assert.deepEqual(newest.newsFor({ snapshotDate: 100 }, NOW_MS).snapshot, adminDown(101));
   });
 
   it('are not sent if they are dated in the future', () => {
-    assert.equal(monitorWith(snapshotAt(FUTURE)).newest.newerThan(100, NOW_MS), null);
+    assert.equal(
+      monitorWith(snapshotAt(FUTURE)).newest.newsFor({ snapshotDate: 100 }, NOW_MS).snapshot,
+      undefined,
+    );
   });
 });

@@ -1,22 +1,33 @@
 import { type CacheName, cacheName } from '../../../common/ids.ts';
 import { isAhead } from '../../../common/traffic-ops/cr-config.ts';
+import type { CacheServer } from '../../../common/traffic-ops/monitoring.ts';
 import { parseServerStatus, type Snapshot } from '../../../common/traffic-ops/monitoring.ts';
 import { isMassLoss } from '../../../common/traffic-ops/shrink-guard.ts';
-import type { SnapshotStatuses } from './report-format.ts';
+import type { Report, ReportRequest, SnapshotStatuses } from './report-format.ts';
 
 type Servers = Snapshot['monitoring']['caches'];
+
+type Dates = Pick<ReportRequest, 'snapshotDate' | 'heldBackDate'>;
+type News = Pick<Report, 'snapshot' | 'heldBack'>;
 
 /** Gives the caches of this monitor's snapshot their statuses from the newest snapshot that any monitor has. */
 export class NewestStatuses {
   #own: { readonly date: number; readonly servers: Servers } = { date: 0, servers: new Map() };
   #newer: SnapshotStatuses | null = null;
   #newerGroup = '';
+  /** The newest snapshot that any monitor holds back. It counts on top of the others, while it is newer. */
+  #heldBack: SnapshotStatuses = { date: 0, statuses: [] };
   /** The statuses that differ from those in the own snapshot. */
   #changes = new Map<CacheName, string>();
 
   /** The date of the statuses in force, in seconds since 1970. */
   get date(): number {
     return this.#newer?.date ?? this.#own.date;
+  }
+
+  /** The dates for a request to another monitor. */
+  get dates(): Dates {
+    return { snapshotDate: this.date, heldBackDate: this.#heldBack.date };
   }
 
   /** The newer snapshot whose statuses are in force and the group that reported it, or null if there is none. */
@@ -31,10 +42,15 @@ export class NewestStatuses {
 
   /** Takes this monitor's latest snapshot, and returns it with the newest statuses. */
   apply(snapshot: Snapshot): Snapshot {
-    const { crConfig, monitoring } = snapshot;
+    const { crConfig, monitoring, heldBack } = snapshot;
     this.#own = { date: crConfig.stats.date ?? 0, servers: monitoring.caches };
     if (this.#own.date >= this.date) this.#newer = null;
-    this.#changes = changesOf(monitoring.caches, this.#newer);
+    if (heldBack !== undefined && heldBack.date >= this.#heldBack.date)
+      this.#heldBack = statusesOf(
+        heldBack.date,
+        heldBack.caches.flatMap((name) => monitoring.caches.get(name) ?? []),
+      );
+    this.#findChanges();
     if (this.#changes.size === 0) return snapshot;
     const caches = new Map(monitoring.caches);
     for (const [name, status] of this.#changes) {
@@ -45,27 +61,52 @@ export class NewestStatuses {
   }
 
   /** Takes another monitor's statuses if they are newer. Returns true if the snapshot must be applied again. */
-  offer(offered: SnapshotStatuses, wallMs: number, group = ''): boolean {
-    if (offered.date <= this.date || isAhead(offered.date, wallMs)) return false;
+  offer({ snapshot, heldBack }: News, wallMs: number, group = ''): boolean {
     const before = this.#changes;
-    this.#newer = offered;
-    this.#newerGroup = group;
-    this.#changes = changesOf(this.#own.servers, offered);
+    if (snapshot !== undefined && isNewer(snapshot.date, this.date, wallMs)) {
+      this.#newer = snapshot;
+      this.#newerGroup = group;
+      this.#findChanges();
+    }
+    if (heldBack !== undefined && isNewer(heldBack.date, this.#heldBack.date, wallMs)) {
+      this.#heldBack = heldBack;
+      this.#findChanges();
+    }
+    if (before === this.#changes) return false;
     return (
       before.size !== this.#changes.size || [...before].some(([name, was]) => this.#changes.get(name) !== was)
     );
   }
 
-  /** Returns the statuses in force for a monitor whose snapshot has this date, or null if it needs none. */
-  newerThan(date: number, wallMs: number): SnapshotStatuses | null {
-    if (this.date <= date || isAhead(this.date, wallMs)) return null;
-    if (this.#newer !== null) return this.#newer;
-    const groups = Map.groupBy(this.#own.servers.values(), ({ status }) => status);
-    const statuses = [...groups].map(
-      ([status, servers]) => [status, servers.map(({ name }) => name)] as const,
-    );
-    return { date: this.date, statuses };
+  /** Returns the statuses in force that another monitor lacks. */
+  newsFor({ snapshotDate, heldBackDate = Number.POSITIVE_INFINITY }: Dates, wallMs: number): News {
+    const knownDate = Math.max(snapshotDate, heldBackDate, this.date);
+    return {
+      ...(isNewer(this.date, snapshotDate, wallMs) && {
+        snapshot: this.#newer ?? statusesOf(this.date, this.#own.servers.values()),
+      }),
+      ...(isNewer(this.#heldBack.date, knownDate, wallMs) && { heldBack: this.#heldBack }),
+    };
   }
+
+  #findChanges(): void {
+    const { servers } = this.#own;
+    this.#changes = changesOf(servers, this.#newer);
+    for (const [status, names] of this.#heldBack.date > this.date ? this.#heldBack.statuses : []) {
+      for (const name of names.map(cacheName)) {
+        if ((servers.get(name)?.status ?? status) === status) this.#changes.delete(name);
+        else this.#changes.set(name, status);
+      }
+    }
+  }
+}
+
+const isNewer = (date: number, than: number, wallMs: number): boolean =>
+  date > than && !isAhead(date, wallMs);
+
+function statusesOf(date: number, servers: Iterable<CacheServer>): SnapshotStatuses {
+  const groups = Map.groupBy(servers, ({ status }) => status);
+  return { date, statuses: [...groups].map(([status, some]) => [status, some.map(({ name }) => name)]) };
 }
 
 /** Snapshots omit OFFLINE caches. Many missing ones keep their status, as if the snapshot were held back. */

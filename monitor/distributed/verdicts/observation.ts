@@ -1,6 +1,8 @@
 /** What monitors tell each other. All times are on this monitor's monotonic clock, unless stated otherwise. */
 
 import type { GroupName } from '../../../common/ids.ts';
+import type { Measurement } from '../../health/cause.ts';
+import { findingsOf } from '../../health/findings.ts';
 import { isUnmeasured } from '../../health/overload.ts';
 import type { Verdict } from '../../health/verdict.ts';
 
@@ -9,7 +11,7 @@ export interface Observer {
   readonly group: GroupName;
   /** Empty for a whole group of older monitors. */
   readonly name: string;
-  /** True for Go monitors and earlier releases. They send only verdicts, which count as answers. */
+  /** True for Go monitors, early releases and monitors in legacy mode. They send only verdicts. */
   readonly isOlder: boolean;
   /** The time of its latest news, received directly or through another monitor. */
   heardMs: number;
@@ -17,6 +19,8 @@ export interface Observer {
   respondedMs: number;
   /** True while it has not polled all its caches yet. */
   isStarting: boolean;
+  /** True if it takes over the cachegroups for which it is chosen. Version 0.2.0 does not. */
+  takesOver: boolean;
   /** Keyed by `pathKey`. */
   readonly paths: Map<string, Path>;
 }
@@ -38,8 +42,12 @@ export interface Observation {
   readonly result: 'healthy' | 'unhealthy' | 'failed';
   /** The verdict from this poll, as if the cache were REPORTED. The status text of a failure is only the error. */
   readonly verdict: Verdict;
-  /** True for a scheduled poll, false for a check. Only scheduled polls measure rates and statistics. */
+  /** True for a scheduled poll, false for a check. The first polls of a new poller count as checks. */
   readonly isScheduled: boolean;
+  /** What a scheduled poll cannot measure yet. Normally absent. A check lacks all measurements. */
+  readonly lacks?: readonly Measurement[] | undefined;
+  /** True if the observer polls the other IP family too. Otherwise its verdict also says how that family follows. */
+  readonly pollsBoth?: boolean | undefined;
   /** True if the observer's own network worked while the poll failed. */
   readonly isConfirmed: boolean;
   /** The end of the poll. */
@@ -63,3 +71,10 @@ export const isAnswer = ({ result }: Observation): boolean => result !== 'failed
 /** Returns true for a failed poll whose service URL has passed. */
 export const isServing = ({ result, verdict }: Observation): boolean =>
   result === 'failed' && isUnmeasured(verdict.cause);
+
+/** Returns true if a healthy answer cannot tell whether an earlier finding still holds. */
+export function isBlindTo({ result, isScheduled, lacks }: Observation, finding: Observation | null): boolean {
+  if (result !== 'healthy' || finding?.result !== 'unhealthy') return false;
+  const { needs } = findingsOf(finding.verdict.cause);
+  return needs !== undefined && (!isScheduled || lacks?.includes(needs) === true);
+}

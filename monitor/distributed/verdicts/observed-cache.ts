@@ -1,12 +1,15 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
-import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
+import type { MonitoredCache } from '../../health/monitored-cache.ts';
+import { isSameMachine } from '../../health/monitored-cache.ts';
 import { levelOver } from '../../health/overload.ts';
 import { sameVerdict } from '../../health/verdict.ts';
-import { isAnswer, isServing, NEVER, type Observation } from './observation.ts';
+import type { Observer } from './observation.ts';
+import { isAnswer, isBlindTo, isServing, NEVER, type Observation } from './observation.ts';
 import { pathKey } from './observers.ts';
 import type { Decision } from './rule.ts';
+import { TIME_TOLERANCE_MS } from './rule.ts';
 
 /** How this monitor would poll a cache. */
 export interface CachePolling {
@@ -21,6 +24,8 @@ export interface ObservedCache extends CachePolling {
   readonly state: CacheState;
   readonly addresses: readonly Address[];
 }
+
+const NONE: readonly Observation[] = [];
 
 const NO_STATE: Decision = { row: 'no-state', by: null };
 
@@ -56,25 +61,37 @@ export class Address {
   own: Observation | null = null;
   /** The key of its cachegroup in `Observer.paths`. */
   path: string;
-  #status: ServerStatus;
+  /** The failures of pollers that have failed before and after another monitor's answer. Normally empty. */
+  lostPaths: readonly Observation[] = NONE;
+  /** The first answer to another monitor during each poller's failures. */
+  #refutedMs: Map<Observer, number> | null = null;
+  /** No observation up to this time may become the last state. */
+  #endedMs = NEVER;
+  /** The last answer that had all measurements. */
+  #measuredMs = NEVER;
+  #monitored: MonitoredCache;
 
   constructor(cache: ObservedCache, family: Family, nowMs: number) {
     this.cache = cache;
     this.family = family;
     this.reportedMs = nowMs;
     this.path = pathKey(family, cache.cachegroup);
-    this.#status = cache.state.monitored.status;
+    this.#monitored = cache.state.monitored;
   }
 
   /** Applies a new config of the cache. */
-  follow(cache: ObservedCache, status: ServerStatus, nowMs: number): void {
-    if (cache.cachegroup !== this.cache.cachegroup) this.path = pathKey(this.family, cache.cachegroup);
-    if (status !== this.#status) {
+  follow(cache: ObservedCache, nowMs: number): void {
+    const { monitored } = cache.state;
+    if (cache.cachegroup !== this.cache.cachegroup || !isSameMachine(this.#monitored, monitored)) {
+      this.path = pathKey(this.family, cache.cachegroup);
+      this.endLastState(nowMs);
+    }
+    if (monitored.status !== this.#monitored.status) {
       this.wasReported = false;
       this.reportedMs = nowMs;
     }
     this.cache = cache;
-    this.#status = status;
+    this.#monitored = monitored;
     this.reviewMs = NEVER;
   }
 
@@ -82,15 +99,56 @@ export class Address {
   clear(nowMs: number): void {
     this.decision = NO_STATE;
     this.last = null;
+    this.lostPaths = NONE;
     this.needsChecks = false;
     this.reportedMs = nowMs;
     this.wasReported = true;
     this.endDoubt();
   }
 
-  /** Takes another monitor's last state if it is newer than this one's. */
+  /** Makes an observation the last state, unless it is healthy and its state has ended. */
+  keepLastState(one: Observation): void {
+    this.last = one.result !== 'healthy' || one.atMs > this.#endedMs ? one : null;
+  }
+
+  /** Ends a healthy last state, because the cache has moved or has failed while it was out of service. */
+  endLastState(timeMs: number): void {
+    this.#endedMs = Math.max(this.#endedMs, timeMs);
+    if (this.last !== null) this.keepLastState(this.last);
+  }
+
+  /** Takes another monitor's last state if it is newer than this one's, or has measured more. */
   offerLastState(offered: Observation): void {
-    if (offered.atMs > (this.last?.atMs ?? NEVER) + CLEARLY_NEWER_MS) this.last = offered;
+    const { last } = this;
+    if (
+      last === null ||
+      offered.atMs > last.atMs + CLEARLY_NEWER_MS ||
+      (offered.atMs > this.#measuredMs && isBlindTo(last, offered))
+    )
+      this.keepLastState(offered);
+  }
+
+  /**
+   * Updates `lostPaths`. One failure beside one answer proves nothing: the cache may have died or returned in between.
+   *
+   * @param olderDelayMs the time for which an older monitor may repeat an outdated failure
+   */
+  findLostPaths(olderDelayMs: number): void {
+    const { observations, answeredMs } = this;
+    const before = this.#refutedMs;
+    this.#refutedMs = null;
+    this.lostPaths = NONE;
+    if (this.decision.row === 'down') return;
+    for (const one of observations) {
+      const beganMs = (one.sinceMs ?? one.atMs) + TIME_TOLERANCE_MS;
+      if (isAnswer(one) || !one.isScheduled || answeredMs <= beganMs) continue;
+      const knownMs = before?.get(one.observer) ?? NEVER;
+      const refutedMs = knownMs > beganMs ? knownMs : answeredMs;
+      this.#refutedMs ??= new Map();
+      this.#refutedMs.set(one.observer, refutedMs);
+      const delayMs = one.observer.isOlder ? olderDelayMs : TIME_TOLERANCE_MS;
+      if (one.atMs - this.cache.timeoutMs - delayMs > refutedMs) this.lostPaths = [...this.lostPaths, one];
+    }
   }
 
   /** Checks cover both IP families. So a wait for the other family also counts, if this one has been silent since. */
@@ -134,6 +192,7 @@ export class Address {
     this.observations =
       known === undefined ? [...this.observations, next] : this.observations.with(index, next);
     if (isAnswer(next) && !next.observer.isOlder) this.answeredMs = Math.max(this.answeredMs, next.atMs);
+    if (isRoutine(next)) this.#measuredMs = Math.max(this.#measuredMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
     return isChange;
   }
@@ -152,14 +211,15 @@ const isNewer = (next: Observation, known: Observation): boolean =>
     : next.sequence > known.sequence || next.atMs > known.atMs + CLEARLY_NEWER_MS;
 
 /** Returns true for a scheduled poll with nothing to report. */
-export const isRoutine = ({ result, isScheduled, sinceMs }: Observation): boolean =>
-  result === 'healthy' && isScheduled && sinceMs === null;
+export const isRoutine = ({ result, isScheduled, sinceMs, lacks }: Observation): boolean =>
+  result === 'healthy' && lacks === undefined && isScheduled && sinceMs === null;
 
 const differs = (a: Observation, b: Observation): boolean =>
   a.result !== b.result ||
   isServing(a) !== isServing(b) ||
   a.isConfirmed !== b.isConfirmed ||
   a.isScheduled !== b.isScheduled ||
+  a.lacks?.length !== b.lacks?.length ||
   hasLatePoll(a) !== hasLatePoll(b) ||
   (a.result === 'healthy' && !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
 

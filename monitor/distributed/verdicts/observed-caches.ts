@@ -1,13 +1,17 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { type CacheState, hasOwnVerdict, isPolledLocally } from '../../health/cache-state.ts';
+import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
-import { checkPoll, DOWN } from '../../health/verdict.ts';
-import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
+import { hasSameFamilies } from '../../health/overload.ts';
+import type { Verdict } from '../../health/verdict.ts';
+import type { CombinedStates } from '../../peers/combined-states.ts';
+import { decidingParts, hasPoller, isUnpolled } from './families.ts';
+import { isAnswer, isBlindTo, NEVER, type Observation, type Observer } from './observation.ts';
 import { Address, type CachePolling, type ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
-import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
+import { type AddressVerdict, addressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
+import type { Decision } from './rule.ts';
 import { decide, type Facts, isOvertaken } from './rule.ts';
 import {
   freshMs,
@@ -19,7 +23,8 @@ import {
 } from './timing.ts';
 
 export interface ObservedCachesOptions {
-  readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'settle' | 'adoptHoldsOf'>;
+  readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'adoptHoldsOf'>;
+  readonly minimums: Pick<CombinedStates, 'inBatch'>;
   readonly observers: Observers;
   readonly self: () => Observer;
   readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
@@ -79,6 +84,21 @@ export class ObservedCaches {
     return this.#byCachegroup;
   }
 
+  /** Returns the cachegroups that answer the scheduled polls of these groups. */
+  polledBy(groups: readonly GroupName[]): readonly CachegroupName[] {
+    const isTheirs = (one: Observation): boolean =>
+      one.isScheduled && isAnswer(one) && groups.includes(one.observer.group);
+    const answers = ({ addresses }: ObservedCache): boolean =>
+      addresses.some(({ observations }) => observations.some(isTheirs));
+    return [...this.#byCachegroup].flatMap(([name, caches]) => (caches.some(answers) ? name : []));
+  }
+
+  /** Returns true if a group keeps failing to poll a cache that answers another monitor. */
+  hasLostPath(group: GroupName, name: CacheName): boolean {
+    const failures = this.#caches.get(name)?.addresses.flatMap(({ lostPaths }) => lostPaths) ?? [];
+    return failures.some(({ observer }) => observer.group === group);
+  }
+
   /** Returns a cache's address in a family. It is added if only other monitors poll over that family. */
   addressOf(cache: ObservedCache, family: Family, nowMs: number): Address {
     let address = cache.addresses.find((one) => one.family === family);
@@ -90,43 +110,44 @@ export class ObservedCaches {
   }
 
   adoptHoldOf({ name }: ObservedCache, { verdict }: Observation): void {
-    this.#options.states.adoptHoldsOf([[name, verdict]], this.#options.wallNow());
+    this.#options.states.adoptHoldsOf([[name, verdict]]);
   }
 
-  /** Applies the rule to a cache, and publishes the result. */
-  review(cache: ObservedCache, nowMs: number): void {
+  /** Applies the rule to these caches, and publishes the results together. */
+  review(caches: Iterable<ObservedCache>, nowMs: number): void {
+    const { minimums, wallNow } = this.#options;
     const rules = this.#rules;
     if (rules === null) return;
-    for (const address of cache.addresses) this.#expire(address, rules, nowMs);
-    const isPolled = cache.addresses.some(hasPoller);
-    const isAnswered = cache.addresses.some(({ observations }) =>
-      observations.some((one) => one.isScheduled && isAnswer(one)),
-    );
-    const parts: AddressVerdict[] = [];
-    for (const address of cache.addresses) {
-      // The pollers choose the IP families, and may have another polling protocol than this monitor.
-      if (isPolled && !hasPoller(address) && (isAnswered || address.last === null))
-        this.#clear(address, nowMs);
-      else {
-        this.#decide(address, rules, nowMs);
-        const part = addressVerdict(address, usesSecondOpinions(rules));
-        if (part === null) continue;
-        parts.push(part);
-        if (address.decision.row === 'down')
-          address.last = { ...part.by, result: 'unhealthy', verdict: part.verdict };
-      }
-    }
-    // A last state covers both families, so it beats a guess about one of them.
-    const hasState = parts.some(({ address }) => address.decision.row === 'unknown');
-    this.#publish(cache, hasState ? parts.filter(({ address }) => address.last !== null) : parts, nowMs);
+    minimums.inBatch(() => {
+      for (const cache of caches) this.#review(cache, rules, nowMs);
+    }, wallNow());
   }
 
   /** Reviews the caches whose wait has ended, and with `all` also those whose observations have expired. */
   reviewDue(all: boolean, nowMs: number): void {
-    for (const address of this.doubts) if (address.reviewMs <= nowMs) this.review(address.cache, nowMs);
-    if (!all) return;
-    for (const cache of this.#caches.values())
-      if (cache.addresses.some(({ reviewMs }) => reviewMs <= nowMs)) this.review(cache, nowMs);
+    const due = new Set<ObservedCache>();
+    for (const { cache, reviewMs } of this.doubts) if (reviewMs <= nowMs) due.add(cache);
+    for (const cache of all ? this.#caches.values() : [])
+      if (cache.addresses.some(({ reviewMs }) => reviewMs <= nowMs)) due.add(cache);
+    if (due.size > 0) this.review(due, nowMs);
+  }
+
+  #review(cache: ObservedCache, rules: VerdictRules, nowMs: number): void {
+    for (const address of cache.addresses) this.#expire(address, rules, nowMs);
+    const parts: AddressVerdict[] = [];
+    for (const address of cache.addresses) {
+      if (isUnpolled(address)) {
+        this.#clear(address, nowMs);
+        continue;
+      }
+      this.#decide(address, rules, nowMs);
+      const part = addressVerdict(address, usesSecondOpinions(rules));
+      if (part === null) continue;
+      parts.push(part);
+      if (address.decision.row === 'down')
+        address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
+    }
+    this.#publish(cache, decidingParts(parts), nowMs);
   }
 
   /** Prolongs the waits that had not ended at `fromMs`. */
@@ -140,7 +161,7 @@ export class ObservedCaches {
     known: ObservedCache | undefined,
     nowMs: number,
   ): ObservedCache {
-    const { name, status, server } = state.monitored;
+    const { name, server } = state.monitored;
     const addresses: Address[] = [];
     const cache = { ...polling, name, cachegroup: server.cachegroup, state, addresses };
     for (const family of ['ipv4', 'ipv6'] as const) {
@@ -148,7 +169,7 @@ export class ObservedCaches {
       const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;
       if (!polling.families.includes(family) && (kept === undefined || !hasFamily)) continue;
       const address = kept ?? new Address(cache, family, nowMs);
-      address.follow(cache, status, nowMs);
+      address.follow(cache, nowMs);
       addresses.push(address);
     }
     return cache;
@@ -182,7 +203,10 @@ export class ObservedCaches {
     if (facts.isOverdue !== address.isOverdue(nowMs)) facts = { ...facts, isOverdue: !facts.isOverdue };
     address.decision = decide(facts);
     const { row, by } = address.decision;
-    if (by !== null && row !== 'no-state' && isAnswer(by)) address.last = by;
+    if (by !== null && row !== 'no-state' && isAnswer(by)) address.keepLastState(by);
+    else if (row === 'status' && by?.isConfirmed && facts.isWitness(by.observer))
+      address.endLastState(by.atMs);
+    address.findLostPaths(address.cache.addresses.length * rules.intervalMs + rules.peerIntervalMs);
     if (address.doubtMs !== null || address.needsChecks) this.doubts.add(address);
     else this.doubts.delete(address);
   }
@@ -192,7 +216,9 @@ export class ObservedCaches {
     const { observations, status } = facts;
     const standing = observations.filter((one) => isAnswer(one) && !isOvertaken(one, facts));
     // A check cannot see an overload, so it must not keep the old answer of a dead monitor in force.
-    const hasScheduled = standing.some(({ isScheduled }) => isScheduled);
+    const hasScheduled = standing.some(
+      ({ isScheduled, observer }) => isScheduled && (!observer.isOlder || facts.isOwner(observer)),
+    );
     const isHealthy = (one: Observation): boolean =>
       one.result === 'healthy' && (one.isScheduled || !hasScheduled);
     const isInDoubt =
@@ -223,26 +249,24 @@ export class ObservedCaches {
   #factsOf(address: Address, rules: VerdictRules, nowMs: number): Facts {
     const { observers, ownersOf, givesOpinions } = this.#options;
     const { cache, last, answeredMs } = address;
-    const self = this.#options.self();
     const asks = usesSecondOpinions(rules);
-    // As in the Go monitor, the verdict of an older member overrides this monitor's own only afterwards.
-    const isOlderMember = ({ observer }: Observation): boolean =>
-      observer.isOlder && observer.group === self.group;
-    const hasOlderMember = isPolledLocally(cache.state) && address.observations.some(isOlderMember);
+    const isOwner = ({ group }: Observer): boolean => ownersOf(cache.cachegroup).includes(group);
     return {
       status: cache.state.monitored.status,
-      observations: hasOlderMember
-        ? address.observations.filter((one) => !isOlderMember(one))
-        : address.observations,
+      observations: address.observations,
       last,
       answeredMs,
       overloadsSinceMs: nowMs - POLLS_TO_MEASURE_LOAD * rules.intervalMs,
       protocol: rules.protocol,
       usesSecondOpinions: asks,
       isOverdue: address.isOverdue(nowMs),
-      isOwner: ({ group }) => ownersOf(cache.cachegroup).includes(group),
+      isOwner,
       isWitness: (one) =>
-        asks ? observers.isWitness(one, address.path) : observers.hasReached(one, address.path),
+        one.isOlder
+          ? isOwner(one)
+          : asks
+            ? observers.isWitness(one, address.path)
+            : observers.hasReached(one, address.path),
       heard: () =>
         observers
           .heardSince(nowMs - freshMs(rules, 0, cache.timeoutMs))
@@ -254,53 +278,64 @@ export class ObservedCaches {
     };
   }
 
-  #publish({ name, state, addresses }: ObservedCache, parts: readonly AddressVerdict[], nowMs: number): void {
-    const { states, wallNow, onChange } = this.#options;
-    const self = this.#options.self();
+  #publish(cache: ObservedCache, parts: readonly AddressVerdict[], nowMs: number): void {
+    const { states, self, wallNow, onChange } = this.#options;
+    const { name, state } = cache;
     const { latest, verdict } = cacheVerdict(parts);
-    const failed =
-      isPolledLocally(state) && state.monitored.status === 'REPORTED'
-        ? addresses.find(({ own }) => own?.result === 'failed')
-        : undefined;
     if (latest === null) {
       // The readiness gate must not wait for a cache that is out of service anyway.
       if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return;
-      const cause = checkPoll(state.monitored, { kind: 'error', reason: '' });
       states.receive(name, {
-        verdict: { ...DOWN, cause },
+        verdict: unreachedVerdict(state.monitored),
         lastPollMs: null,
         from: null,
         receivedMs: wallNow(),
       });
-    } else if (failed !== undefined) {
-      if (parts.some(({ address }) => address.decision.row === 'waiting')) return;
-      const upFrom = {
-        ipv4: null,
-        ipv6: null,
-        ...Object.fromEntries(parts.map((one) => [one.address.family, one.upFrom])),
-      };
-      const { family } = latest.address;
-      if (
-        states.settle(name, { verdict, upFrom, family, lastPollMs: latest.by.lastPollMs, timeMs: wallNow() })
-      )
-        onChange();
-    } else if (!hasOwnVerdict(state)) {
-      const { row } = latest.address.decision;
-      // A starting monitor prefers its own first polls to an old state.
-      if (row === 'waiting' && state.verdict !== null) return;
-      if (state.phase === 'starting' && (row === 'unknown' || row === 'no-state')) return;
-      const { observer, lastPollMs, atMs, errorShare } = latest.by;
-      const from = observer.group === self.group ? observer.name : observer.group;
-      const receivedMs = row === 'unknown' ? wallNow() - Math.round(nowMs - atMs) : wallNow();
-      states.receive(name, {
-        verdict,
-        lastPollMs,
-        from,
-        receivedMs,
-        errorShare: row === 'unknown' ? undefined : errorShare,
-      });
+      return;
     }
+    if (isTooEarly(cache, parts, verdict)) return;
+    const isOld = latest.address.decision.row === 'unknown';
+    const { observer, lastPollMs, atMs, errorShare } = latest.by;
+    const hasChanged = states.receive(name, {
+      verdict,
+      lastPollMs,
+      from: observer.group === self().group ? observer.name : observer.group,
+      receivedMs: isOld && !hasOwnVerdict(state) ? wallNow() - Math.round(nowMs - atMs) : wallNow(),
+      errorShare: isOld ? undefined : errorShare,
+      replacesOwn: replacesOwn(cache, parts)
+        ? { family: latest.address.family, upFrom: upFromOf(parts) }
+        : undefined,
+    });
+    if (hasChanged) onChange();
   }
 }
 
-const hasPoller = ({ observations }: Address): boolean => observations.some(({ isScheduled }) => isScheduled);
+const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
+  addresses.some(({ own }) => own?.result === 'failed');
+
+/** Returns true if the published verdict should stay, because polls that say more are under way. */
+function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
+  const { phase, decided, monitored } = cache.state;
+  const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
+  if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
+  // A starting monitor prefers its own first polls to an old state.
+  if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;
+  // The cache may be up over the other IP family, which has no result yet.
+  return (
+    monitored.status === 'REPORTED' &&
+    parts.length === 1 &&
+    !cache.addresses.some(isUnpolled) &&
+    parts.every(({ by }) => by.pollsBoth && !isAnswer(by))
+  );
+}
+
+/** Older monitors read the local verdict, so their own must never become a part of it. */
+const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>
+  !parts.some(({ by }) => by.observer.isOlder && by.isScheduled && isAnswer(by)) &&
+  (hasOwnFailure(cache) || parts.some(({ address: { own }, by }) => own !== null && isBlindTo(own, by)));
+
+function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {
+  const over = (family: Family): GroupName | null =>
+    parts.find(({ address }) => address.family === family)?.upFrom ?? null;
+  return { ipv4: over('ipv4'), ipv6: over('ipv6') };
+}

@@ -26,7 +26,7 @@ export class Observers {
     const key = JSON.stringify([group, name, isOlder]);
     let observer = this.#known.get(key);
     if (observer === undefined) {
-      const news = { heardMs: NEVER, respondedMs: NEVER, isStarting: false };
+      const news = { heardMs: NEVER, respondedMs: NEVER, isStarting: false, takesOver: false };
       observer = { group, name, isOlder, ...news, paths: new Map() };
       this.#known.set(key, observer);
     }

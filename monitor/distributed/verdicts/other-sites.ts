@@ -75,13 +75,6 @@ export class OtherSites {
     return split.hash === this.#config.hash ? { hash: split.hash, share: null } : split;
   }
 
-  /** Returns the cachegroups that a site fails to reach while another one does. */
-  unreachableFrom(site: GroupName, nowMs: number): readonly CachegroupName[] {
-    const groups = site === OWN_SITE ? this.#config.localGroups : [site];
-    const heard = this.#observers.heardSince(nowMs - this.#freshMs);
-    return this.#observers.unreachableFrom(heard.filter(({ group }) => groups.includes(group)));
-  }
-
   /**
    * Tells `OwnNetwork` which sites should be heard. One that has never been is not running yet, unless this
    * monitor cannot reach its caches either: then this site may be the one that is cut off.

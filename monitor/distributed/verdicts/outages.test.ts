@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isFullRun } from '../../../common/testing/full-run.ts';
-import { KNOWN_IN_SCENARIOS } from '../testing/known-failures.ts';
 import { assertDown, forbidDown } from '../testing/scenarios.ts';
 import { SimulatedCdn } from '../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
@@ -87,13 +86,9 @@ for (const timing of TIMINGS) {
               const { cdn, monitor } = await site.settle();
               for (const ms of [...outagesFor(caches), Number.POSITIVE_INFINITY]) {
                 const sinceMs = cdn.clock.nowMs;
-                const isKnown = (): boolean =>
-                  KNOWN_IN_SCENARIOS.lateAnswerConfirmsFailures &&
-                  path === 'silent' &&
-                  site.egress === 'open';
                 cdn.onVerdict = ({ name }, cache, isAvailable) =>
                   assert.ok(
-                    isAvailable || (isKnown() && cdn.clock.nowMs - sinceMs < ms + 2 * timeoutMs),
+                    isAvailable,
                     `seed ${trial + 1}: ${name} takes ${cache} down ${cdn.clock.nowMs - sinceMs} ms after an outage of ${ms} ms began`,
                   );
                 site.egress = path;

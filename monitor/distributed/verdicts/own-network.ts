@@ -1,5 +1,8 @@
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
+import { RecentMinimum } from '../../../common/recent-minimum.ts';
+import type { Response } from '../../pipeline/poll-review.ts';
+import { reachedCache } from '../../pipeline/poll-review.ts';
 import { NEVER } from './observation.ts';
 import type { VerdictRules } from './timing.ts';
 
@@ -29,24 +32,29 @@ const DEFAULT_ROUND_TRIP_MS = 100;
 /** A response that takes this much longer than usual has waited somewhere. */
 const JITTER_MS = 100;
 
-/** The round trip to a group is the shortest of this many, because a busy monitor answers late. */
-const ROUND_TRIP_SAMPLES = 8;
+/** Returns when the network worked. A request that has waited for it proves nothing about the time when it was sent. */
+const provenMs = (fastest: RecentMinimum, sentMs: number, arrivedMs: number): number =>
+  Math.max(sentMs, arrivedMs - fastest.add(arrivedMs - sentMs) - JITTER_MS);
 
 /** Knows whether this monitor's own network worked at a given time, and when it is cut off from all caches. */
 export class OwnNetwork {
   /** While there are other sites, they count in place of groups: the groups of one site share its uplink. */
   sites: ReadonlySet<GroupName> = new Set();
   #rules: Pick<VerdictRules, 'intervalMs' | 'peerIntervalMs'> = { intervalMs: 0, peerIntervalMs: 0 };
+  /** The cachegroups that have caches in service, each with true if only the uplink leads to it. */
+  cachegroups: ReadonlyMap<CachegroupName, boolean> = new Map();
   #otherGroups = 0;
   #usesNetwork = false;
   /** Responses of caches to this monitor, by the start of the poll. */
   readonly #byCachegroup = new Map<CachegroupName, Moments>();
   readonly #anyCache = new Moments();
+  readonly #beyondUplink = new Moments();
   /** Responses of caches to other groups. */
   readonly #elsewhere = new Moments();
   /** Responses of other groups to this monitor. */
   readonly #anyGroup = new Moments();
-  readonly #roundTrips = new Map<GroupName, number[]>();
+  readonly #roundTrips = new Map<GroupName, RecentMinimum>();
+  readonly #fastestPolls = new Map<CachegroupName, RecentMinimum>();
   readonly #askedMs = new Map<GroupName, number>();
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
@@ -68,10 +76,21 @@ export class OwnNetwork {
     this.#usesNetwork = usesNetwork;
   }
 
-  /** Records a response of a cache, with any status. */
-  cacheResponded(cachegroup: CachegroupName, sentMs: number, nowMs: number): void {
-    getOrCreate(this.#byCachegroup, cachegroup, () => new Moments()).add(sentMs);
-    this.#anyCache.add(sentMs);
+  /** Records a poll that ended at `endMs`, if the cache responded with any status. */
+  cachePolled(
+    cachegroup: CachegroupName,
+    { response, durationMs }: { readonly response: Response; readonly durationMs: number },
+    endMs: number,
+    nowMs: number,
+  ): void {
+    if (!reachedCache(response)) return;
+    const sentMs = endMs - durationMs;
+    const fastest = getOrCreate(this.#fastestPolls, cachegroup, () => new RecentMinimum());
+    // A partial response ends with the timeout of the other request.
+    const workedMs = response === 'partial' ? sentMs : provenMs(fastest, sentMs, endMs);
+    getOrCreate(this.#byCachegroup, cachegroup, () => new Moments()).add(workedMs);
+    this.#anyCache.add(workedMs);
+    if (this.cachegroups.get(cachegroup)) this.#beyondUplink.add(workedMs);
     this.cachesReached(nowMs, nowMs);
   }
 
@@ -91,11 +110,12 @@ export class OwnNetwork {
 
   /** Records a response of another group, whose first byte arrived at `arrivedMs`. */
   groupResponded(group: GroupName, sentMs: number, arrivedMs: number): void {
-    const samples = getOrCreate(this.#roundTrips, group, () => []);
-    if (samples.push(arrivedMs - sentMs) > ROUND_TRIP_SAMPLES) samples.shift();
-    if (!this.#counts(group)) return;
-    // A request that waited for the network proves nothing about the time when it was sent.
-    this.#anyGroup.add(Math.max(sentMs, arrivedMs - Math.min(...samples) - JITTER_MS));
+    const workedMs = provenMs(
+      getOrCreate(this.#roundTrips, group, () => new RecentMinimum()),
+      sentMs,
+      arrivedMs,
+    );
+    if (this.#counts(group)) this.#anyGroup.add(workedMs);
   }
 
   /** Records a request from another group. */
@@ -114,8 +134,13 @@ export class OwnNetwork {
 
   /** The round trip to the farthest group. */
   get roundTripMs(): number {
-    const each = [...this.#roundTrips.values()].map((samples) => Math.min(...samples));
+    const each = [...this.#roundTrips.values()].map(({ value }) => value ?? 0);
     return each.length === 0 ? DEFAULT_ROUND_TRIP_MS : Math.max(...each);
+  }
+
+  /** Returns the round trip to a group, or 0 if it has never responded. */
+  roundTripTo(group: GroupName): number {
+    return this.#roundTrips.get(group)?.value ?? 0;
   }
 
   /** Returns the start of the last poll to which a cache responded, of one cachegroup or of any. */
@@ -130,7 +155,29 @@ export class OwnNetwork {
     const had = (moments?: Moments): boolean => moments?.hasAny(fromMs, untilMs) ?? false;
     if (had(this.#byCachegroup.get(cachegroup))) return true;
     if (had(this.#anyGroup)) return had(this.#anyCache) || had(this.#elsewhere);
-    return had(this.#anyCache) && this.isAlone(nowMs);
+    return had(this.#anyCache) && (this.isAlone(nowMs) || this.#reachedMost(cachegroup, had));
+  }
+
+  /** Returns true if the network, which `worked` before this time, has not failed again. */
+  hasWorkedSince(cachegroup: CachegroupName, fromMs: number, nowMs: number): boolean {
+    return this.#beyondUplink.latestMs >= fromMs || this.worked(cachegroup, fromMs, nowMs, nowMs);
+  }
+
+  /** Returns true if no other group has responded lately, so that only caches can show that the network works. */
+  hearsNoGroup(nowMs: number): boolean {
+    return (
+      this.sites.size + this.#otherGroups > 0 &&
+      nowMs - this.#anyGroup.latestMs > 2 * this.#rules.peerIntervalMs
+    );
+  }
+
+  /** Returns true if most of the cachegroups that this monitor used to reach have responded, and not just near ones. */
+  #reachedMost(failing: CachegroupName, had: (moments?: Moments) => boolean): boolean {
+    const isUsual = (one: CachegroupName): boolean =>
+      !this.cachegroups.get(one) || this.#byCachegroup.has(one);
+    const expected = [...this.cachegroups.keys()].filter((one) => isUsual(one) || !isUsual(failing));
+    if (!had(this.#beyondUplink) && expected.some((one) => this.cachegroups.get(one))) return false;
+    return 2 * expected.filter((one) => had(this.#byCachegroup.get(one))).length > expected.length;
   }
 
   /**

@@ -1,14 +1,15 @@
+import { hasOwnVerdict } from '../../health/cache-state.ts';
 import { isProtected } from '../../health/damping.ts';
 import { lacksResponse, type Response } from '../../pipeline/poll-review.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
-import type { Address } from './observed-cache.ts';
+import type { Address, ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
 import type { OwnNetwork } from './own-network.ts';
 import { networkToleranceMs } from './timing.ts';
 
 /** A finished poll or check by this monitor. */
 export interface OwnPoll
-  extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare'> {
+  extends Pick<Observation, 'result' | 'verdict' | 'isScheduled' | 'lastPollMs' | 'errorShare' | 'lacks'> {
   readonly response: Response;
   readonly durationMs: number;
 }
@@ -24,6 +25,8 @@ export interface OwnPollsOptions {
   readonly pollAgain: (address: Address) => void;
   readonly onObservation: (address: Address, observation: Observation) => void;
 }
+
+type Draft = Omit<Observation, 'observer' | 'sequence' | 'changedMs'>;
 
 /** The polls of one address that have failed in a row. */
 interface Failures {
@@ -59,6 +62,8 @@ export class OwnPolls {
   readonly #failures = new WeakMap<Address, Failures>();
   /** The failures that wait for proof that the network works, with the end of the wait. */
   readonly #unconfirmed = new Map<Address, number>();
+  /** The answers of caches that have had too few polls here. */
+  readonly #early = new WeakMap<Address, Draft>();
   #isAlone = false;
 
   constructor(options: OwnPollsOptions) {
@@ -89,11 +94,28 @@ export class OwnPolls {
     if (result === 'failed') ({ sinceMs, isConfirmed } = this.#failed(address, poll, atMs));
     else this.forgetFailures(address);
     if (result === 'unhealthy') sinceMs = own?.result === result ? Math.min(own.sinceMs ?? atMs, atMs) : atMs;
-    this.#publish(address, { ...poll, isConfirmed, atMs, sinceMs });
+    const draft = { ...poll, isConfirmed, atMs, sinceMs };
+    this.#early.delete(address);
+    if (result === 'failed' || !poll.isScheduled || hasOwnVerdict(address.cache.state))
+      this.#publish(address, draft);
+    else {
+      this.#early.set(address, draft);
+      // It shows that the cache is reachable, but must not become the first state that routers get.
+      if (address.last !== null || own !== null) this.#publish(address, { ...draft, isScheduled: false });
+    }
+  }
+
+  /** Reports the first answers of a cache as scheduled polls, once it has had enough of them. */
+  release({ addresses, state }: ObservedCache): void {
+    for (const address of hasOwnVerdict(state) ? addresses : []) {
+      const draft = this.#early.get(address);
+      if (draft !== undefined && this.#early.delete(address)) this.#publish(address, draft);
+    }
   }
 
   /** Turns the last scheduled poll into a check, because this monitor has stopped polling the cache. */
   stopped(address: Address): void {
+    this.#early.delete(address);
     if (address.own?.isScheduled === true) this.#publish(address, { ...address.own, isScheduled: false });
   }
 
@@ -185,7 +207,7 @@ export class OwnPolls {
     failures.hadNetwork = network.worked(cachegroup, fromMs, attemptMs, nowMs);
     failures.isConfirmed =
       failures.hadNetwork &&
-      (failures.count <= URGENT_FAILURES || network.worked(cachegroup, attemptMs, nowMs, nowMs));
+      (failures.count <= URGENT_FAILURES || network.hasWorkedSince(cachegroup, attemptMs, nowMs));
     return failures.isConfirmed;
   }
 
@@ -207,7 +229,7 @@ export class OwnPolls {
     return failures;
   }
 
-  #publish(address: Address, poll: Omit<Observation, 'observer' | 'sequence' | 'changedMs'>): void {
+  #publish(address: Address, poll: Draft): void {
     const { self, now, onObservation } = this.#options;
     const { result, verdict, isScheduled, isConfirmed, atMs, sinceMs, lastPollMs, errorShare } = poll;
     // The clock makes the sequence continue after a restart.
@@ -218,6 +240,8 @@ export class OwnPolls {
       result,
       verdict,
       isScheduled,
+      lacks: poll.lacks,
+      pollsBoth: address.cache.families.length > 1,
       isConfirmed,
       atMs,
       sinceMs,

@@ -2,7 +2,7 @@ import type { CachegroupName, CacheName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
-import { type Response, reachedCache } from '../../pipeline/poll-review.ts';
+import type { Response } from '../../pipeline/poll-review.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, ObservedCache } from './observed-cache.ts';
 import type { ObservedCaches } from './observed-caches.ts';
@@ -70,13 +70,16 @@ export class Probes {
   /** Probes each cachegroup from which this monitor has had no answer for half a minute. */
   tick(nowMs: number): void {
     const { self, caches, network, intervalMs } = this.#options;
+    const needsProof =
+      network.hearsNoGroup(nowMs) &&
+      [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
     let started = 0;
     for (const [cachegroup, members] of caches.byCachegroup) {
       for (const family of ['ipv4', 'ipv6'] as const) {
         const key = pathKey(family, cachegroup);
         const { answeredMs = NEVER, failingMs = null } = self().paths.get(key) ?? {};
         const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
-        const isQuick = failingMs !== null && failures <= QUICK_PROBES;
+        const isQuick = failingMs === null ? needsProof : failures <= QUICK_PROBES;
         const dueMs = isQuick
           ? startedMs + intervalMs()
           : Math.max(startedMs, answeredMs) + PROBE_INTERVAL_MS;
@@ -162,7 +165,7 @@ export class Probes {
     send({ cache: name, family, isProbe: true }, (poll) => {
       if (poll === null || poll.response === 'unsent') return;
       const nowMs = now();
-      if (reachedCache(poll.response)) network.cacheResponded(cachegroup, sentMs, nowMs);
+      network.cachePolled(cachegroup, poll, nowMs, nowMs);
       const isUsable = poll.evaluation.kind !== 'error';
       const probed = this.#paths.get(key);
       if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;

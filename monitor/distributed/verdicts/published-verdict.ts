@@ -1,12 +1,15 @@
 /** Turns the rule's decisions into the verdict and the status text that routers get. */
+
 import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { fetchErrorIn } from '../../compat/status-texts.ts';
+import type { Findings } from '../../health/cause.ts';
 import { HEALTHY, NO_CAUSE, type SecondOpinion } from '../../health/cause.ts';
 import { isProtected } from '../../health/damping.ts';
-import { isEjection } from '../../health/hold.ts';
+import { described, findingsOf, isEjection } from '../../health/findings.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import { isOverload, levelOver, OVERLOADED, withOverload } from '../../health/overload.ts';
-import { parseStatusText, statusText } from '../../health/status-text.ts';
+import { statusText } from '../../health/status-text.ts';
 import { checkPoll, DOWN, sharedVerdict, type Verdict } from '../../health/verdict.ts';
 import { isAnswer, isServing, type Observation } from './observation.ts';
 import type { Address } from './observed-cache.ts';
@@ -26,42 +29,59 @@ export function addressVerdict(address: Address, usesSecondOpinions: boolean): A
   const { row, by } = decision;
   if (by === null) return null;
   const plain = { address, by, verdict: by.verdict, upFrom: null };
-  if (row === 'status' && !by.observer.isOlder) {
-    // `CacheStates` derives the text of a cache that is out of service from whether it is available.
-    const cause = checkPoll(cache.state.monitored, { kind: 'error', reason: '' });
-    return { ...plain, verdict: { ...DOWN, isAvailable: isAnswer(by), cause } };
-  }
+  const { monitored } = cache.state;
+  // `CacheStates` derives the text of a cache that is out of service from whether it is available.
+  if (row === 'status' && !by.observer.isOlder)
+    return { ...plain, verdict: { ...unreachedVerdict(monitored), isAvailable: isAnswer(by) } };
   if (row === 'status' || row === 'waiting' || observations.every(isAnswer)) return plain;
   const failures = observations.filter((one) => !isAnswer(one));
-  if (row === 'unknown') {
-    const text = `${statusText(by.verdict)}; last known state, no answer from ${groupsOf(failures)}`;
-    return { ...plain, verdict: { ...by.verdict, cause: parseStatusText(text) } };
+  const findings = findingsOf(by.verdict.cause);
+  const withText = (text: string, more?: Findings): AddressVerdict => ({
+    ...plain,
+    verdict: { ...by.verdict, cause: described(text, { ...findings, ...more }) },
+  });
+  const failureText = (failure: Observation, second: SecondOpinion | null): string =>
+    statusText({
+      cause: checkPoll(monitored, { kind: 'error', reason: errorOf(failure), ...(second && { second }) }),
+    });
+  if (row === 'unknown')
+    return withText(`${statusText(by.verdict)}; last known state, no answer from ${groupsOf(failures)}`, {
+      isLastState: true,
+    });
+  if (!isAnswer(by)) {
+    if (by.observer.isOlder && by.isScheduled) return plain;
+    const first = failures.find((one) => one.isScheduled && isServing(one) === isServing(by)) ?? by;
+    return withText(failureText(first, downFrom(failures, usesSecondOpinions)));
   }
-  const failed = failures.filter(({ isScheduled }) => isScheduled);
-  if (isAnswer(by) && failed.length === 0) return plain;
-  const second = isAnswer(by)
-    ? answeredElsewhere(by, failed, address)
-    : downFrom(failures, usesSecondOpinions);
-  const reason = statusText(
-    (failed.find((one) => isAnswer(by) || isServing(one) === isServing(by)) ?? by).verdict,
-  );
-  const error = { kind: 'error', reason, ...(second === null ? {} : { second }) } as const;
-  const verdict = { ...by.verdict, cause: checkPoll(cache.state.monitored, error) };
+  const { lostPaths, own } = address;
   // The failure of one member is no news while another member of the owner answers.
-  const isNews = row !== 'owner' || failed.some(({ observer }) => observer === address.own?.observer);
-  return isNews ? { ...plain, verdict, upFrom: second?.upFrom ?? null } : plain;
+  const isNews = row !== 'owner' || lostPaths.some(({ observer }) => observer === own?.observer);
+  if (lostPaths[0] === undefined || !isNews) return plain;
+  const second = answeredElsewhere(by, lostPaths, address);
+  return {
+    ...withText(failureText(lostPaths[0], second), { upFrom: second.upFrom ?? undefined }),
+    upFrom: second.upFrom,
+  };
 }
+
+/** Returns the verdict on a cache that is out of service and answers no monitor. */
+export const unreachedVerdict = (cache: MonitoredCache): Verdict => ({
+  ...DOWN,
+  cause: checkPoll(cache, { kind: 'error', reason: '' }),
+});
+
+/** The text of a failure is its error, except that older monitors send their whole status. */
+const errorOf = ({ verdict }: Observation): string =>
+  fetchErrorIn(statusText(verdict)) ?? statusText(verdict);
 
 function answeredElsewhere(by: Observation, failed: readonly Observation[], address: Address): SecondOpinion {
   const { group, name } = by.observer;
   const isSameGroup = failed.some(({ observer }) => observer.group === group);
-  const down = `down from ${isSameGroup ? namesOf(failed.map(({ observer }) => observer.name)) : groupsOf(failed)}`;
-  const from = isSameGroup ? name : group;
+  const down = `down from ${isSameGroup ? namesOf(failed.map(({ observer }) => observer.name || observer.group)) : groupsOf(failed)}`;
+  const from = (isSameGroup && name) || group;
   if (by.result === 'healthy') return { upFrom: group, text: `${down}, up from ${from}` };
-  if (by.isScheduled && !address.observations.includes(by)) {
-    const state = isEjection(by.verdict) ? 'held for errors' : 'overloaded';
-    return { upFrom: null, text: `${state} when it last answered; down from ${groupsOf(failed)}` };
-  }
+  if (by.isScheduled && !address.observations.includes(by))
+    return { upFrom: null, text: `overloaded when it last answered; down from ${groupsOf(failed)}` };
   const reason = statusText(by.verdict).replace(/^\w+ - /, '');
   return { upFrom: null, text: `${down}, unhealthy from ${from} (${reason})` };
 }
@@ -86,11 +106,15 @@ export function cacheVerdict(parts: readonly AddressVerdict[]): {
   verdict: Verdict;
 } {
   const [one, other] = parts;
-  if (one === undefined || other === undefined) return { latest: one ?? null, verdict: one?.verdict ?? DOWN };
+  if (one === undefined) return { latest: null, verdict: DOWN };
+  if (other === undefined) return { latest: one, verdict: one.verdict };
   const [ipv4, ipv6] = one.address.family === 'ipv4' ? [one, other] : [other, one];
   const [ipv4Available, ipv6Available] = [ipv4.by.result === 'healthy', ipv6.by.result === 'healthy'];
   const latest = one.by.atMs >= other.by.atMs ? one : other;
-  const isAvailable = ipv4Available || ipv6Available;
+  const isOut = latest.address.decision.row === 'status';
+  const isAvailable = isOut
+    ? one.verdict.isAvailable || other.verdict.isAvailable
+    : ipv4Available || ipv6Available;
   const verdict = sharedVerdict({ isAvailable, ipv4Available, ipv6Available, cause: latest.verdict.cause });
   const { monitored } = latest.address.cache.state;
   const newestFirst = [latest, latest === one ? other : one];
@@ -100,7 +124,7 @@ export function cacheVerdict(parts: readonly AddressVerdict[]): {
   };
 }
 
-/** Puts an overload or an ejection over either family into the text, where the protections read it. */
+/** Puts an overload or an ejection over either family into the cause, where the protections find it. */
 function withProtection(verdict: Verdict, parts: readonly AddressVerdict[], cache: MonitoredCache): Verdict {
   const overloaded = parts.filter(
     ({ by, address }) =>
@@ -111,6 +135,6 @@ function withProtection(verdict: Verdict, parts: readonly AddressVerdict[], cach
   if (overloaded[0] !== undefined) return withOverload(verdict, overloaded[0].verdict.cause, usable, cache);
   // A poll over one family may still name an overload of the other that has ended since.
   if (isOverload(verdict.cause)) return { ...verdict, cause: verdict.isAvailable ? HEALTHY : NO_CAUSE };
-  const ejected = verdict.isAvailable ? undefined : parts.find((part) => isEjection(part.verdict));
+  const ejected = verdict.isAvailable ? undefined : parts.find((part) => isEjection(part.verdict.cause));
   return ejected === undefined ? verdict : { ...verdict, cause: ejected.verdict.cause };
 }

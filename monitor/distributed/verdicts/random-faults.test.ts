@@ -19,8 +19,8 @@ for (const { kind, checks, numRuns } of KINDS) {
     const totals = new Map<string, number>();
     const messages: string[] = [];
     for (let run = share - 1; run < numRuns; run += shares) {
-      const { failures, counts } = await runSeed(kind, seed + run);
-      for (const { known, message } of failures) if (known === null) messages.push(message);
+      const { failure, counts } = await runSeed(kind, seed + run);
+      if (failure !== null) messages.push(failure);
       for (const [check, count] of counts) totals.set(check, (totals.get(check) ?? 0) + count);
     }
     if (messages.length > 0) assert.fail(messages.join('\n\n'));

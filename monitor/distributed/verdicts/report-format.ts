@@ -2,8 +2,10 @@
  * The wire format of `/api/observations`. Ages are in whole ms before the moment of the report, so clocks need
  * not agree. Readers ignore additional members, and additional elements of a row.
  */
+
 import { isJsonObject } from '../../../common/json/fields.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { Findings } from '../../health/cause.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
 
 export const OBSERVATIONS_ROUTE = '/api/observations';
@@ -26,6 +28,8 @@ export interface ReportRequest {
   readonly relay: readonly string[];
   /** The date of its snapshot. The report includes the statuses of a newer one. */
   readonly snapshotDate: number;
+  /** The same for a snapshot that is held back. Without it, the report has none. */
+  readonly heldBackDate?: number;
   readonly checks: readonly CheckRequest[];
   /** Set by another site: the hash of its split, and the `monitor` of the report that `cursor` is from. */
   readonly site?: { readonly split: string; readonly cursorOf: string };
@@ -43,6 +47,8 @@ export interface Report {
   readonly verdicts: readonly VerdictRow[];
   readonly caches: readonly CacheRow[];
   readonly snapshot?: SnapshotStatuses;
+  /** The statuses of a still newer snapshot that is held back. It says nothing of the caches that it lacks. */
+  readonly heldBack?: SnapshotStatuses;
   /** For `readStays`. Absent if there are none. */
   readonly stays?: unknown;
   /** For `MonitorStarts`: when the sender and other monitors started. Only in whole reports. */
@@ -86,6 +92,7 @@ export type MonitorRow = readonly [
   heardAgeMs: number,
   respondedAgeMs: number | null,
   paths: readonly PathRow[],
+  takesOver?: boolean,
 ];
 
 export type PathRow = readonly [
@@ -95,7 +102,14 @@ export type PathRow = readonly [
   probeMs: number,
 ];
 
-export type VerdictRow = readonly [isAvailable: boolean, ipv4: boolean, ipv6: boolean, status: string];
+/** A healthy verdict has no findings, and version 0.2.0 sends none. */
+export type VerdictRow = readonly [
+  isAvailable: boolean,
+  ipv4: boolean,
+  ipv6: boolean,
+  status: string,
+  findings?: Findings,
+];
 
 export type CacheRow = readonly [cache: string, family: Family, observations: readonly ObservationRow[]];
 
@@ -110,8 +124,18 @@ export type ObservationRow = readonly [
   errorsPerMille?: number,
 ];
 
-/** `LAST_STATE` marks the observation behind a state that no monitor can confirm now. */
-export const FLAGS = { FAILED: 1, UNHEALTHY: 2, CHECK: 4, CONFIRMED: 8, LAST_STATE: 16 } as const;
+export const FLAGS = {
+  FAILED: 1,
+  UNHEALTHY: 2,
+  CHECK: 4,
+  CONFIRMED: 8,
+  /** The observation behind a state that no monitor can confirm now. */
+  LAST_STATE: 16,
+  POLLS_BOTH: 32,
+  /** These two mark scheduled polls. They come with `CHECK`, so that version 0.2.0 lets them lift no overload. */
+  LACKS_RATES: 64,
+  LACKS_STATISTICS: 128,
+} as const;
 
 type Test = (value: unknown) => boolean;
 
@@ -153,7 +177,25 @@ const monitorRow = row(
   age,
   orNull(age),
   listOf(row(text, orNull(age), orNull(age), age)),
+  optional(flag),
 );
+
+const errorShares = object({
+  share: Number.isFinite,
+  typicalShare: Number.isFinite,
+  limitPercent: Number.isFinite,
+});
+const time: Test = (value) => typeof value === 'number' && Math.abs(value) < 1e15;
+const findings = object({
+  overload: optional(text),
+  overloadedOn: optional(listOf(family)),
+  needs: optional(text),
+  hold: optional(object({ errors: orNull(errorShares), count: age, firstMs: time, untilMs: time })),
+  isTooSlow: optional(flag),
+  upFrom: optional(text),
+  isLastState: optional(flag),
+});
+const statuses = object({ date: integer, statuses: listOf(row(text, listOf(text))) });
 
 /** Returns true if a document claims to be a report. Go monitors answer unknown routes with a web page. */
 export const isReport = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -176,9 +218,10 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
     timeMs: integer,
     cursor: integer,
     monitors: (list) => listOf(monitorRow)(list) && indexOf(list)(0),
-    verdicts: listOf(row(flag, flag, flag, text)),
+    verdicts: listOf(row(flag, flag, flag, text, optional(findings))),
     caches: listOf(row(text, family, listOf(observation))),
-    snapshot: optional(object({ date: integer, statuses: listOf(row(text, listOf(text))) })),
+    snapshot: optional(statuses),
+    heldBack: optional(statuses),
     site: optional(object({ name: text, split: text, monitor: text, share: optional(listOf(text)) })),
     askedBy: optional(listOf(row(text, age))),
   });
@@ -208,6 +251,7 @@ export function readReportRequest(json = '{}'): ReportRequest {
         cursor: integer,
         relay: listOf(text),
         snapshotDate: integer,
+        heldBackDate: optional(integer),
         site: optional(object({ split: text, cursorOf: text })),
       },
       checks: (list) =>

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, groupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { parseStatusText } from '../../compat/status-texts.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import { parseStatusText, statusText } from '../../health/status-text.ts';
+import { statusText } from '../../health/status-text.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
 import type { Verdict } from '../../health/verdict.ts';
 import { NEVER, type Observation, type Observer } from './observation.ts';
@@ -16,7 +17,7 @@ const NOW = 100_000;
 
 const observerOf = (name: string): Observer => ({
   ...{ group: groupName(name.slice(0, 1)), name, isOlder: false },
-  ...{ heardMs: NOW, respondedMs: NOW, isStarting: false, paths: new Map() },
+  ...{ heardMs: NOW, respondedMs: NOW, isStarting: false, takesOver: false, paths: new Map() },
 });
 
 /** Group `a` owns the cache. */
@@ -240,6 +241,7 @@ function published(
   address.observations = observations;
   address.own = observations.find(({ observer }) => observer === self) ?? null;
   address.decision = decide(facts);
+  address.lostPaths = observations.filter(({ result, isScheduled }) => result === 'failed' && isScheduled);
   return addressVerdict(address, facts.usesSecondOpinions);
 }
 

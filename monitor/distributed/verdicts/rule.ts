@@ -2,9 +2,9 @@
 
 import type { ServerStatus } from '../../../common/traffic-ops/monitoring.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
-import { isOverload } from '../../health/overload.ts';
-import { needsMeasuring } from '../../health/status-text.ts';
-import { isAnswer, isServing, type Observation, type Observer } from './observation.ts';
+import type { Level } from '../../health/overload.ts';
+import { FAILED, isOverload, OVERLOADED, PASSED } from '../../health/overload.ts';
+import { isAnswer, isBlindTo, isServing, type Observation, type Observer } from './observation.ts';
 
 /** Everything that the verdict on one cache over one IP family depends on. */
 export interface Facts {
@@ -16,7 +16,7 @@ export interface Facts {
   readonly last: Observation | null;
   /** The time of the last answer that any monitor got. */
   readonly answeredMs: number;
-  /** An overload that was measured after this time outweighs a check, which has no rates yet. */
+  /** Monitors that take nothing over measure rates with their checks, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
   readonly protocol: HealthProtocol;
   /** False if `second_opinion_ms` is 0 or the protocol is pessimistic. */
@@ -36,7 +36,8 @@ export interface Decision {
   /**
    * The rule that decided, in order of precedence:
    * - `status`: the newest snapshot gives the cache a status other than REPORTED.
-   * - `owner`, `other`: a monitor of the owning group has an answer, or else any monitor.
+   * - `owner`, `other`: a monitor of the owning group has an answer, or else any monitor. A finding stays if
+   *   that answer cannot measure it.
    * - `waiting`: a poll has failed and other monitors are still checking, so the last state stays.
    * - `down`: a witness has failed while its network worked, and no monitor has had an answer since.
    * - `unknown`: the last state stays, although no monitor can confirm it.
@@ -52,11 +53,9 @@ export function decide(facts: Facts): Decision {
   const decision = firstRule(facts);
   const { row, by } = decision;
   if (by === null || isAnswer(by) || !facts.observations.some(isServing)) return decision;
-  const isUnusable = ({ result, verdict }: Observation): boolean =>
-    result !== 'healthy' && !isOverload(verdict.cause);
   const wins = (one: Observation): boolean =>
     (one.isScheduled || facts.usesSecondOpinions) &&
-    (facts.protocol === 'optimistic' ? isServing(one) : isUnusable(one));
+    (facts.protocol === 'optimistic' ? isServing(one) : levelOf(one) === FAILED);
   return { row, by: wins(by) ? by : (facts.observations.find(wins) ?? by) };
 }
 
@@ -70,11 +69,17 @@ function firstRule(facts: Facts): Decision {
   const counted = counting.find(({ isScheduled }) => isScheduled) ?? counting[0];
   if (protocol === 'pessimistic' && counted?.isScheduled === true) return { row: 'down', by: counted };
 
-  if (answer !== null && rankOf(answer, facts) === OWNER) return { row: 'owner', by: answer };
-  if (answer !== null) return { row: 'other', by: hidesOverload(answer, facts) ? last : answer };
+  if (answer !== null) {
+    const finding = [...observations, last].find((one) => one !== null && cannotLift(answer, one, facts));
+    return { row: rankOf(answer, facts) === OWNER ? 'owner' : 'other', by: finding ?? answer };
+  }
 
   const hasFailure = observations.some((one) => !isAnswer(one));
-  if (hasFailure && usesSecondOpinions && !isOverdue && !haveAllFailed(facts))
+  // The news of an older owner is late already, so it counts until a check refutes it.
+  const isLate =
+    counted?.observer.isOlder === true &&
+    !observations.some((one) => rankOf(one, facts) === OWNER && !one.observer.isOlder);
+  if (hasFailure && usesSecondOpinions && !isLate && !isOverdue && !haveAllFailed(facts))
     return { row: 'waiting', by: last };
   const failure = counted ?? failureOverBoth(failures, facts);
   if (failure !== undefined) return { row: 'down', by: failure };
@@ -87,10 +92,13 @@ const [OWNER, OTHER_POLLER, CHECKER] = [0, 1, 2];
 const rankOf = ({ isScheduled, observer }: Observation, facts: Facts): number =>
   !isScheduled ? CHECKER : facts.isOwner(observer) ? OWNER : OTHER_POLLER;
 
-/** Returns the answer of the best rank. The health protocol chooses within a rank, and then the newest wins. */
+const levelOf = ({ result, verdict }: Observation): Level =>
+  result === 'healthy' ? PASSED : isOverload(verdict.cause) ? OVERLOADED : FAILED;
+
+/** Returns the answer of the best rank. The health protocol chooses within a rank, then the fullest and newest wins. */
 function bestAnswer(facts: Facts): Observation | null {
   const { observations, protocol, usesSecondOpinions, isOverdue } = facts;
-  const winner = protocol === 'optimistic' ? 'healthy' : 'unhealthy';
+  const sign = protocol === 'optimistic' ? 1 : -1;
   const ignoresChecks = !usesSecondOpinions && observations.some(({ isScheduled }) => isScheduled);
   let best: Observation | null = null;
   for (const one of observations) {
@@ -100,7 +108,9 @@ function bestAnswer(facts: Facts): Observation | null {
       best === null
         ? 1
         : rankOf(best, facts) - rankOf(one, facts) ||
-          Number(one.result === winner) - Number(best.result === winner) ||
+          sign * (levelOf(one) - levelOf(best)) ||
+          (best.lacks?.length ?? 0) - (one.lacks?.length ?? 0) ||
+          Number(best.observer.isOlder) - Number(one.observer.isOlder) ||
           one.atMs - best.atMs;
     if (lead > 0) best = one;
   }
@@ -143,9 +153,6 @@ function haveAllFailed({ observations, answeredMs, heard }: Facts): boolean {
   return heard().every((monitor) => failed.some(({ observer }) => observer === monitor));
 }
 
-const hidesOverload = ({ isScheduled, result }: Observation, { last, overloadsSinceMs }: Facts): boolean =>
-  !isScheduled &&
-  result === 'healthy' &&
-  last?.isScheduled === true &&
-  last.atMs > overloadsSinceMs &&
-  needsMeasuring(last.verdict);
+const cannotLift = (answer: Observation, finding: Observation, { overloadsSinceMs }: Facts): boolean =>
+  isBlindTo(answer, finding) &&
+  (answer.observer.takesOver || (finding.isScheduled && finding.atMs > overloadsSinceMs));

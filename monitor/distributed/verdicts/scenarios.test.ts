@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
 import { statusText } from '../../health/status-text.ts';
-import { KNOWN_IN_SCENARIOS } from '../testing/known-failures.ts';
 import { askAll } from '../testing/router.ts';
 import { assertDown, behindFirewalls, forbidDown, kill, started } from '../testing/scenarios.ts';
 import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
@@ -368,7 +367,6 @@ it("checks do not keep a dead member's answer in force while the other member se
     cache.state = 'silent';
     await cdn.run(3000);
     cache.state = 'full';
-    if (KNOWN_IN_SCENARIOS.deadMemberDelaysOverload) await cdn.run(1000);
     assertDown(await cdn.run(9000), ['a1-0']);
   }
 });

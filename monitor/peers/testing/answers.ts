@@ -1,5 +1,5 @@
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
-import { parseStatusText } from '../../health/status-text.ts';
+import { parseStatusText } from '../../compat/status-texts.ts';
 import type { PeerAnswer, PeerOpinion } from '../peer-answer.ts';
 import type { PolledPeer } from '../peer-states.ts';
 

@@ -1,13 +1,15 @@
 /** Monitors in legacy mode and their caches, on an injected clock, for the tests of docs/protection.md. */
+
 import { cachegroupName, cacheName, type MonitorName, monitorName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import { parseStatusText } from '../../compat/status-texts.ts';
 import type { HealthProtocol } from '../../config/settings.ts';
 import { CacheStates } from '../../health/cache-states.ts';
 import { DeliveryServiceStates } from '../../health/delivery-service-states.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { NO_PROTECTION, type Protection } from '../../health/protection.ts';
-import { parseStatusText, statusText, UNMEASURED } from '../../health/status-text.ts';
+import { statusText, UNMEASURED } from '../../health/status-text.ts';
 import {
   configOf,
   failedPoll,
@@ -47,7 +49,11 @@ export class TestCache {
     const answer = typeof this.answer === 'string' ? this.answer : this.answer(monitor, family);
     const poll = { cache: this.monitored.name, family, endMs };
     if (answer === 'dead') return failedPoll(poll);
-    if (answer === 'unmeasured') return failedPoll(poll, `${UNMEASURED}bad HTTP status: 503`);
+    if (answer === 'unmeasured')
+      return {
+        ...failedPoll(poll),
+        outcome: { kind: 'error', reason: `${UNMEASURED}bad HTTP status: 503`, isServing: true },
+      };
     const stats = {
       'proxy.process.http.completed_requests': String(Math.round(this.#counts.all)),
       'proxy.process.http.5xx_responses': String(Math.round(this.#counts.errors)),
@@ -90,12 +96,14 @@ export class TestMonitor {
   }
 
   /** Its answer to `?raw`, which has only texts, or null while it is starting. */
-  get raw(): PeerAnswer | null {
+  raw(nowMs: number): PeerAnswer | null {
     const caches = this.states.sorted.map(({ monitored, verdict, lastPollMs }) => {
-      const cause = parseStatusText(statusText(verdict));
+      const cause = parseStatusText(statusText(verdict), nowMs);
       return [monitored.name, { ...(verdict ?? DOWN), cause, lastPollMs }] as const;
     });
-    return this.states.isLocalComplete ? { caches: new Map(caches), deliveryServices: new Map() } : null;
+    return this.states.isLocalComplete
+      ? { caches: new Map(caches), deliveryServices: new Map(), stays: this.combined.stays(nowMs) }
+      : null;
   }
 
   hear(peer: string, answer: PeerAnswer | null, nowMs: number): void {
@@ -104,7 +112,7 @@ export class TestMonitor {
     const polled = { peer: monitorName(peer), endMs: nowMs, monotonicMs: nowMs, outcome };
     this.combined.peersChanged(this.peers.record(polled), nowMs);
     this.combined.reviewMinimums(nowMs, answer?.stays);
-    this.states.adoptHoldsOf(answer?.caches ?? [], nowMs);
+    this.states.adoptHoldsOf(answer?.caches ?? []);
   }
 }
 
@@ -181,12 +189,7 @@ export class ProtectedCdn {
       for (const monitor of this.monitors) this.#poll(monitor);
       for (const monitor of this.monitors.filter(({ hearsPeers }) => hearsPeers)) {
         for (const peer of this.monitors)
-          if (peer !== monitor)
-            monitor.hear(
-              peer.name,
-              peer.raw && { ...peer.raw, stays: peer.combined.stays(this.nowMs) },
-              this.nowMs,
-            );
+          if (peer !== monitor) monitor.hear(peer.name, peer.raw(this.nowMs), this.nowMs);
         monitor.combined.reviewMinimums(this.nowMs);
         monitor.outliers.review(monitor.combined.sorted, this.nowMs, this.nowMs);
       }

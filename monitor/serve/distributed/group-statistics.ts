@@ -7,7 +7,7 @@ import {
   reportDocument,
 } from '../../distributed/statistics-format.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
-import { type SummedReports, sumReports } from '../../stats/received-sums.ts';
+import { sumReports } from '../../stats/received-sums.ts';
 import type { Statistics } from '../../stats/statistics.ts';
 import { coalesced } from '../http/pieces.ts';
 import type { Query } from '../http/url.ts';
@@ -72,9 +72,29 @@ export function* groupStatistics(
   head: ReportHead,
   query: Query,
 ): Generator<string> {
-  const reports = outgoingReports(source, query.has('local'));
-  if (query.has('sums')) yield* summedDocument(source.statistics, head, [...reports], []);
-  else yield* coalesced(reportDocument(head, reports));
+  const { statistics, others, self } = source;
+  const isOwn = (report: CacheReport): boolean =>
+    query.has('local') && others !== null ? others.hasGroupVerdict(report.cache) : report.from === self();
+  const isRelayed = relayedBy(source, query);
+  if (query.has('sums'))
+    yield* summedDocument(
+      statistics,
+      head,
+      (report) => isRelayed(report) || (isOwn(report) && !lacksValues(report)),
+    );
+  else
+    yield* coalesced(
+      reportDocument(
+        head,
+        [...statistics.reports()].filter((one) => isOwn(one) && !lacksValues(one)),
+      ),
+    );
+}
+
+/** `?relay` names the cachegroups of third groups to which the client cannot connect. */
+function relayedBy({ others }: GroupStatisticsSource, query: Query): (report: CacheReport) => boolean {
+  const cachegroups = new Set(query.get('relay')?.flatMap((names) => names.split(',')));
+  return ({ cache }) => cachegroups.size > 0 && cachegroups.has(others?.cachegroupOf(cache) ?? '');
 }
 
 /** Returns true if a report comes from a monitor of this site. */
@@ -82,22 +102,26 @@ export const isOfThisSite = (report: CacheReport | null): boolean =>
   report !== null && !isSiteUrl(report.from);
 
 /** Writes the same body for another site. It has the sums of all groups of this one. */
-export function* siteStatistics(statistics: Statistics, head: ReportHead): Generator<string> {
-  const sums = statistics.receivedSums().filter(({ reports }) => reports.every(isOfThisSite));
-  const summed = new Set(sums.flatMap(({ reports }) => reports));
-  const reports = [...statistics.reports()].filter(
-    (report) => isOfThisSite(report) && !summed.has(report) && !lacksValues(report),
-  );
-  yield* summedDocument(statistics, head, reports, sums);
+export function* siteStatistics(
+  source: GroupStatisticsSource,
+  head: ReportHead,
+  query: Query,
+): Generator<string> {
+  const isRelayed = relayedBy(source, query);
+  yield* summedDocument(source.statistics, head, (report) => isOfThisSite(report) || isRelayed(report));
 }
 
 function* summedDocument(
-  { services }: Statistics,
+  statistics: Statistics,
   head: ReportHead,
-  reports: readonly CacheReport[],
-  sums: readonly SummedReports[],
+  isWanted: (report: CacheReport) => boolean,
 ): Generator<string> {
-  const work = sumReports(reports, services);
+  const sums = statistics.receivedSums().filter(({ reports }) => reports.every(isWanted));
+  const summed = new Set(sums.flatMap(({ reports }) => reports));
+  const reports = [...statistics.reports()].filter(
+    (report) => isWanted(report) && !summed.has(report) && !lacksValues(report),
+  );
+  const work = sumReports(reports, statistics.services);
   let step = work.next();
   for (; step.done !== true; step = work.next()) yield '';
   yield* coalesced(reportDocument(head, [...step.value, ...sums]));
@@ -105,15 +129,3 @@ function* summedDocument(
 
 /** The previous owner's report came in a sum. Without its values, it would erase them at the reader. */
 const lacksValues = ({ isSummed, isReporting }: CacheReport): boolean => isSummed === true && isReporting;
-
-/** Yields the reports on caches polled by this monitor or, with `isLocal`, by its group. */
-function* outgoingReports(
-  { statistics, others, self }: GroupStatisticsSource,
-  isLocal: boolean,
-): Generator<CacheReport> {
-  for (const report of statistics.reports()) {
-    const isIncluded =
-      isLocal && others !== null ? others.hasGroupVerdict(report.cache) : report.from === self();
-    if (isIncluded && !lacksValues(report)) yield report;
-  }
-}

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, groupName } from '../../../common/ids.ts';
-import { monotonicNow } from '../../../common/time.ts';
+import { parseStatusText } from '../../compat/status-texts.ts';
 import { FLAGS, readReportRequest } from '../../distributed/verdicts/report-format.ts';
-import { parseStatusText, statusText } from '../../health/status-text.ts';
+import { statusText } from '../../health/status-text.ts';
 import { cacheServer, recordError, recordGood, recordPathLost, statesOf } from '../../testing/configs.ts';
 import { verdictsOf } from '../../testing/group-verdicts.ts';
 import { findLostPaths, upFromOf } from './lost-paths.ts';
@@ -13,10 +13,11 @@ const edge = cacheName('edge-1');
 
 /** Returns the verdict of apac, which polls the cache, when only emea reaches it. */
 function verdictWithLostPath() {
-  const { states, verdicts, poll } = verdictsOf('apac');
+  const { states, verdicts, poll, clock } = verdictsOf('apac');
   poll({ kind: 'error', reason: 'connection refused' });
   const own = verdicts.report(readReportRequest()) ?? assert.fail();
-  const nowMs = monotonicNow();
+  clock.aheadMs += 1000;
+  const nowMs = clock.now();
   verdicts.receive(
     groupName('emea'),
     {
@@ -28,6 +29,9 @@ function verdictWithLostPath() {
     nowMs,
     nowMs,
   );
+  assert.equal(statusText(states.get(edge)?.verdict), 'REPORTED - available', 'the cache may have returned');
+  clock.aheadMs += 30_000;
+  poll({ kind: 'error', reason: 'connection refused' });
   return states.get(edge)?.verdict ?? assert.fail();
 }
 

@@ -46,6 +46,7 @@ function routes(url: string | null = 'http://tm-2') {
     self: () => monitorName('tm-1'),
     cdn: () => cdnName('cdn'),
     others: {
+      cachegroupOf: () => undefined,
       hasGroupVerdict: (cache) => cache !== edge3,
       groupOf: () => groupName('apac'),
       urlOf: () => url,

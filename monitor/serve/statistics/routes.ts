@@ -85,7 +85,7 @@ function groupStatisticsRoute(
       if (argument === '') {
         // Never cached, because it contains the current time.
         const head = { cdn: served.cdn(), monitor: served.self(), nowMs: monotonicNow() };
-        const pieces = isForSite ? siteStatistics(statistics, head) : groupStatistics(served, head, query);
+        const pieces = isForSite ? siteStatistics(served, head, query) : groupStatistics(served, head, query);
         return { ...json({ pieces }), isPaced: true };
       }
       const document = documents.find(({ path }) => path === `/publish/${argument}`);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName, cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { parseStatusText } from '../../compat/status-texts.ts';
 import { ownValues } from '../../distributed/values/cache-values.ts';
 import type { CacheState } from '../../health/cache-state.ts';
-import { parseStatusText } from '../../health/status-text.ts';
 import { RecentPolls } from '../../history/recent-polls.ts';
 import {
   cacheServer,

@@ -1,11 +1,11 @@
-import type { AssignedGroup } from '../../../common/assignment/document.ts';
-import type { CacheName, GroupName, MonitorName } from '../../../common/ids.ts';
-import { stableHash } from '../../../common/strings.ts';
-import { monotonicNow } from '../../../common/time.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { monitorUrl } from '../../poll/peer-targets.ts';
-import { MonitorClient } from '../monitor-client.ts';
-import { isUnknownRoute } from '../report-client.ts';
+import type { AssignedGroup } from '../../common/assignment/document.ts';
+import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
+import { stableHash } from '../../common/strings.ts';
+import { monotonicNow } from '../../common/time.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import { MonitorClient } from '../distributed/monitor-client.ts';
+import { isUnknownRoute } from '../distributed/report-client.ts';
+import { monitorUrl } from '../poll/peer-targets.ts';
 import { type RemotePollResult, readRemotePollResult, secondOpinionPath } from './opinion-format.ts';
 
 export interface OpinionClientOptions {

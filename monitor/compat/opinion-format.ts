@@ -1,8 +1,8 @@
-import type { CacheName } from '../../../common/ids.ts';
-import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { readJsonObject } from '../../parse/json-value.ts';
-import { PayloadFields } from '../../parse/payload-fields.ts';
-import { Unreadable } from '../../parse/unreadable.ts';
+import type { CacheName } from '../../common/ids.ts';
+import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
+import { readJsonObject } from '../parse/json-value.ts';
+import { PayloadFields } from '../parse/payload-fields.ts';
+import { Unreadable } from '../parse/unreadable.ts';
 
 /** The route that makes a monitor poll a cache once and return the result. */
 export const SECOND_OPINION_ROUTE = '/api/second-opinion';

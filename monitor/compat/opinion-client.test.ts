@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { it, type TestContext } from 'node:test';
-import { cacheName, groupName, monitorName } from '../../../common/ids.ts';
-import { until } from '../../../common/testing/waiting.ts';
-import { verdictsOf } from '../../testing/group-verdicts.ts';
-import { httpServer } from '../../testing/servers.ts';
+import { cacheName, groupName, monitorName } from '../../common/ids.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { verdictsOf } from '../testing/group-verdicts.ts';
+import { httpServer } from '../testing/servers.ts';
 import { OpinionClient } from './opinion-client.ts';
 
 const UP = '{"isReached":true,"isHealthy":true,"reason":"available"}\n';

@@ -1,0 +1,88 @@
+/** Finds out from the observations of a cachegroup whether it needs a stand-in, and which group suits best. */
+
+import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
+import { stableHash } from '../../../common/strings.ts';
+import { isAnswer, type Observation, type Observer } from '../verdicts/observation.ts';
+import type { Address, ObservedCache } from '../verdicts/observed-cache.ts';
+import { type Observers, pathKey } from '../verdicts/observers.ts';
+
+export interface Neglect {
+  /** The addresses in service that answer other monitors, but not the polls of their owner. */
+  readonly addresses: readonly Address[];
+  /** True if the owner has lost its path to any of them. */
+  readonly isPathLost: boolean;
+}
+
+export function neglectedAddresses(
+  caches: readonly ObservedCache[],
+  isOwner: (monitor: Observer, cache: CacheName) => boolean,
+): Neglect {
+  const addresses: Address[] = [];
+  let isPathLost = false;
+  for (const cache of caches) {
+    if (cache.state.monitored.status !== 'REPORTED') continue;
+    const isOwners = ({ isScheduled, observer }: Observation): boolean =>
+      isScheduled && isOwner(observer, cache.name);
+    for (const address of cache.addresses) {
+      const { observations, lostPaths } = address;
+      if (observations.some((one) => isAnswer(one) && isOwners(one)) || !observations.some(isAnswer))
+        continue;
+      // The owner may poll only the other IP family.
+      if (!observations.some(isOwners) && cache.addresses.some((other) => other.observations.some(isOwners)))
+        continue;
+      addresses.push(address);
+      isPathLost ||= lostPaths.some(isOwners);
+    }
+  }
+  return { addresses, isPathLost };
+}
+
+export interface Choice extends Pick<Neglect, 'addresses'> {
+  readonly cachegroup: CachegroupName;
+  /** The monitors whose groups may be chosen. */
+  readonly monitors: readonly Observer[];
+  readonly observers: Pick<Observers, 'isWitness'>;
+  /** A lower number is better. */
+  readonly rankOf: (group: GroupName) => number;
+  /** True if a group must have an answer from one of the addresses. */
+  readonly needsAnswer: boolean;
+}
+
+/** Groups whose probes differ by less are equally near, and share the cachegroups by a hash. */
+const NEAR_MS = 100;
+
+/** Returns the group that reaches the cachegroup best. Among equals, one that has answers stays, and then the nearest wins. */
+export function chooseStandIn({
+  cachegroup,
+  addresses,
+  monitors,
+  observers,
+  rankOf,
+  needsAnswer,
+}: Choice): GroupName | undefined {
+  const paths = [pathKey('ipv4', cachegroup), pathKey('ipv6', cachegroup)];
+  const candidates = [...Map.groupBy(monitors, ({ group }) => group)].flatMap(([group, members]) => {
+    const isMember = ({ observer }: Observation): boolean => members.includes(observer);
+    const answers = ({ observations }: Address): boolean =>
+      observations.some((one) => isAnswer(one) && isMember(one));
+    const hasAnswer = addresses.some(answers);
+    if (needsAnswer && !hasAnswer) return [];
+    const probeMs = Math.min(
+      ...members.flatMap((one) =>
+        paths.map((path) => one.paths.get(path)?.probeMs || Number.MAX_SAFE_INTEGER),
+      ),
+    );
+    const order = [
+      addresses.filter((address) => address.lostPaths.some(isMember) && !answers(address)).length,
+      -paths.filter((path) => members.some((one) => observers.isWitness(one, path))).length,
+      rankOf(group),
+      Number(!hasAnswer),
+      Math.floor(probeMs / NEAR_MS),
+      stableHash(`${group} ${cachegroup}`),
+    ];
+    return { group, order };
+  });
+  return candidates.sort((a, b) =>
+    a.order.reduce((lead, value, index) => lead || value - (b.order[index] ?? 0), 0),
+  )[0]?.group;
+}

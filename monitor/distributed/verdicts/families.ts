@@ -1,0 +1,44 @@
+/** A poll is evidence only for its own IP family. A family that no monitor measures follows the other one. */
+
+import { isAnswer, NEVER, type Observation } from './observation.ts';
+import type { Address } from './observed-cache.ts';
+import type { AddressVerdict } from './published-verdict.ts';
+
+export const hasPoller = ({ observations }: Address): boolean =>
+  observations.some(({ isScheduled }) => isScheduled);
+
+/** Returns true if the monitor behind an observation leaves the other family out, by its polling protocol. */
+const leavesOut = ({ pollsBoth, observer }: Observation, other: Address): boolean =>
+  pollsBoth !== true && !other.observations.some((one) => one.observer === observer);
+
+/** Returns true if the cache's pollers use only its other family. They may have another protocol than this monitor. */
+export function isUnpolled(address: Address): boolean {
+  if (hasPoller(address)) return false;
+  const other = address.cache.addresses.find((one) => one !== address);
+  return (
+    other?.observations.some(
+      (one) => one.isScheduled && one.pollsBoth !== true && (isAnswer(one) || address.last === null),
+    ) ?? false
+  );
+}
+
+/** Returns the results that make up the verdict on a cache. */
+export function decidingParts(parts: readonly AddressVerdict[]): readonly AddressVerdict[] {
+  const [one, other] = parts;
+  if (one === undefined || other === undefined) return parts;
+  return follows(other, one) ? [one] : follows(one, other) ? [other] : parts;
+}
+
+function follows({ address }: AddressVerdict, { address: leader, by }: AddressVerdict): boolean {
+  const { row } = leader.decision;
+  // A last state covers both families, so it beats a guess about one of them.
+  if (row === 'unknown' && address.last === null) return true;
+  if (address.decision.row === 'unknown' && row === 'no-state') return false;
+  const isMeasured = address.observations.some(
+    (one) =>
+      isAnswer(one) || leader.observations.some((same) => same.observer === one.observer && isAnswer(same)),
+  );
+  return (
+    !isMeasured && leavesOut(by, address) && (row !== 'unknown' || by.atMs > (address.last?.atMs ?? NEVER))
+  );
+}

@@ -1,0 +1,35 @@
+/** What changes the state of a cache, apart from its polls. */
+import type { Family, PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
+import type { CacheState } from './cache-state.ts';
+import type { PollerName } from './parsed-poll.ts';
+import type { Verdict } from './verdict.ts';
+
+/** The rules that are the same for all caches. */
+export interface PollingRules {
+  readonly protocol: PollingProtocol;
+  /** The poller that the readiness gate waits for: `stat` if stat polling is on. */
+  readonly gatedBy: PollerName;
+  /** True if the polls of all monitors decide together. A poll of a REPORTED cache then sets only `firstHand`. */
+  readonly isShared: boolean;
+  /** Returns false until all other monitors have had the chance to pass on their holds. */
+  readonly hasAskedPeers: () => boolean;
+}
+
+/** The verdict from the polls of all monitors. Times are in ms since the epoch. */
+export interface ReceivedVerdict {
+  readonly verdict: Verdict;
+  readonly lastPollMs: number | null;
+  /** The name of the monitor or group, or null if the cache's status alone decides. */
+  readonly from: string | null;
+  readonly receivedMs: number;
+  readonly errorShare?: number | undefined;
+  /** Set if it also becomes the local verdict, because this monitor's own polls fail or cannot measure enough yet. */
+  readonly replacesOwn?: { readonly family: Family; readonly upFrom: CacheState['upFrom'] } | undefined;
+}
+
+/** Whose job it is to poll a cache. */
+export interface Ownership {
+  readonly isPolledHere: boolean;
+  /** The reason why the cache cannot be polled, or null if it can. */
+  readonly problem: string | null;
+}
