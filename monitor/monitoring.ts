@@ -1,7 +1,8 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
 import { CauseRecorder } from './cause-recorder.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
-import { DistributedMode, type DistributedOptions } from './distributed/distributed-mode.ts';
+import { DistributedMode } from './distributed/distributed-mode.ts';
+import type { DistributedOptions } from './distributed/distributed-options.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
 import { MissingAssignmentError, markFarTargets } from './distributed/group-plan.ts';
 import { scheduleGc } from './garbage-collection.ts';

@@ -23,8 +23,8 @@ const randomCdns = 'monitor/distributed/verdicts/random-faults.test.ts';
 
 /** The other tests of the simulation. Each line shares a process, because the monitor's code takes long to warm up. */
 const simulatedScenarios = [
-  'monitor/distributed/verdicts/{outages,protection,scenarios}.test.ts',
-  'monitor/distributed/{ownership/cut-off,ownership/make-before-break,sites/scenarios,testing/simulation}.test.ts',
+  'monitor/distributed/verdicts/{evidence,outages,protection,scenarios}.test.ts',
+  'monitor/distributed/{ownership/cut-off,ownership/make-before-break,ownership/takeovers,sites/scenarios,testing/simulation}.test.ts',
 ];
 
 /** Simulated time has no timeouts, and the full run takes hours on a slow machine. */
@@ -103,6 +103,15 @@ export const phases: readonly Phase[] = [
     about: 'upgrades from the earlier releases, on three local nodes (needs root and the Git history)',
     isOnRequest: true,
     jobs: longRuns(upgradeTest, ...earlierReleases.map((revision) => ({ EARLIER_RELEASE: revision }))),
+  },
+  {
+    name: 'side-by-side',
+    about: 'monitors of the earlier releases beside current ones (needs the Git history)',
+    isOnRequest: true,
+    jobs: longRuns(
+      'e2e/releases/side-by-side.itest.ts',
+      ...earlierReleases.map((revision) => ({ EARLIER_RELEASE: revision })),
+    ),
   },
   {
     name: 'faults',

@@ -30,6 +30,7 @@ jobs:
           - browser-slow
           - cluster
           - upgrade
+          - side-by-side
           - faults
           - continents
           - hand-over

@@ -99,7 +99,7 @@ export const MONITOR_KEYS = {
   drain_ms: milliseconds(5000, { meaning: 'Time to keep serving after SIGTERM.', isNew: true }),
   group_failover_ms: milliseconds(60_000, {
     meaning:
-      'If another group is unreachable for this long, poll its caches until it returns. Caches that no group reports are checked too. 0 disables both.',
+      'If another group is silent or does not report a cache for this long, [one group takes over](distributed.md#when-something-fails). With 0, this group never does, even after a lost path.',
     isNew: true,
   }),
   handover_timeout_ms: milliseconds(60_000, {

@@ -1,21 +1,17 @@
-import type { CacheName, CdnName, GroupName, MonitorName } from '../../common/ids.ts';
+import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { OpinionClient } from '../compat/opinion-client.ts';
-import type { Settings } from '../config/settings.ts';
 import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
-import type { CacheStates } from '../health/cache-states.ts';
-import type { AvailabilityEvent } from '../health/events.ts';
-import type { MonitorLogs } from '../log/logs.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import { someNames } from '../pipeline/cache-plan.ts';
 import type { PollReview } from '../pipeline/poll-review.ts';
-import type { Statistics } from '../stats/statistics.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
+import type { DistributedOptions } from './distributed-options.ts';
 import { GroupPeering } from './group-peering.ts';
 import type { GroupPlan } from './group-plan.ts';
 import { groupsView } from './groups-view.ts';
@@ -25,48 +21,13 @@ import type { MemberPollOutcome } from './ownership/member-liveness.ts';
 import { membersOf } from './ownership/responsibility.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { takeoverText } from './ownership/who-polls.ts';
-import type { CertificateFiles } from './sites/certificate-files.ts';
 import { Sites } from './sites/sites.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { RemoteDetails } from './values/remote-details.ts';
-import { ValuesExchange, type ValuesExchangeOptions } from './values/values-exchange.ts';
+import { ValuesExchange } from './values/values-exchange.ts';
 import { CdnVerdicts, TICK_MS } from './verdicts/cdn-verdicts.ts';
 import type { Report, ReportRequest } from './verdicts/report-format.ts';
-import type { CdnVerdictsOptions } from './verdicts/verdicts-config.ts';
 import type { VerdictsPlan } from './verdicts-plan.ts';
-
-export interface DistributedOptions
-  extends Pick<CdnVerdictsOptions, 'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers'> {
-  readonly self: MonitorName;
-  readonly checksOf: ValuesExchangeOptions['checksOf'];
-  readonly settings: () => Settings;
-  readonly userAgent: string;
-  /** The start of the process, in ms since the epoch. */
-  readonly startedMs: number;
-  /** Null or absent without the key `site`. */
-  readonly siteFiles?: Pick<CertificateFiles, 'current'> | null | undefined;
-  readonly logs: MonitorLogs;
-  readonly states: CacheStates;
-  readonly statistics: Statistics;
-  /** The other members of this monitor's group, with their last answers. */
-  readonly members: PeerStates<MonitorName>;
-  /** Returns the CDN of the latest snapshot, even if that is not applied yet. */
-  readonly cdn: () => CdnName | null;
-  readonly notReadyReason: () => string | null;
-  readonly trafficOpsProblem: () => string | null;
-  readonly onEvent: (event: AvailabilityEvent) => void;
-  readonly onError: (component: string, message: string) => void;
-  /** Called with internal errors. */
-  readonly onFault: (error: unknown) => void;
-  /** Called when a new assignment document is accepted. */
-  readonly onAssignment: () => void;
-  /** Called when `ownership.polledElsewhere` changes under the same assignment. */
-  readonly onOwnershipChange: () => void;
-  /** Called when `verdicts.statuses` changes the snapshot. */
-  readonly onStatuses: () => void;
-  /** Called when the readiness gate has less to wait for. */
-  readonly onProgress: () => void;
-}
 
 /** The interval of the check for unreachable groups and overdue handovers. */
 const TICK_INTERVAL_MS = 1000;
@@ -268,8 +229,14 @@ export class DistributedMode {
     return this.ownership.leaving;
   }
 
-  get silentGroups(): ReadonlySet<GroupName> {
-    return this.ownership.takeovers.silentGroups;
+  /** The groups of which this one has taken over any cachegroup. */
+  get relievedGroups(): ReadonlySet<GroupName> {
+    const { takeovers, responsibility } = this.ownership;
+    return new Set(
+      [...takeovers.current.keys()].flatMap((one) =>
+        responsibility?.isPolledHere(one) ? responsibility.ownersOf(one) : [],
+      ),
+    );
   }
 
   /** The reason why this monitor counts as cut off from the caches, or null if it does not. */

@@ -23,7 +23,7 @@ export interface ReceivedVerdict {
   readonly from: string | null;
   readonly receivedMs: number;
   readonly errorShare?: number | undefined;
-  /** Set if it also becomes the local verdict, because this monitor's own polls fail or cannot measure enough yet. */
+  /** Set if it also becomes the local verdict, because a path is lost, or the own polls fail or measure too little. */
   readonly replacesOwn?: { readonly family: Family; readonly upFrom: CacheState['upFrom'] } | undefined;
 }
 

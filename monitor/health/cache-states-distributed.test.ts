@@ -109,9 +109,9 @@ describe('a cache in a handover', () => {
     ['health', failedPoll],
     ['stat', failedPoll],
   ] as const) {
-    it(`counts as polled here after the second ${poll.name} if ${gatedBy} polls open the gate`, () => {
+    it(`counts as polled here after ${poll === goodPoll ? 'two good polls' : 'a failed poll'} if ${gatedBy} polls open the gate`, () => {
       const watched = takingOver(gatedBy);
-      for (const isEnough of [false, true]) {
+      for (const isEnough of poll === goodPoll ? [false, true] : [true]) {
         watched.record(poll());
         assert.deepEqual([watched.flags(), hasOwnVerdict(watched.of())], ['up 4', isEnough]);
       }

@@ -186,8 +186,7 @@ export class TrackedCache implements CacheState {
       (finding === null ||
         this.#damped.decides({ ...finding, before: this.#baseline(family) }, this.phase === 'starting'));
 
-    if (needsMorePolls(this) && this.#hasEnoughPolls(poller, evaluation, before.last === null, rules))
-      this.#endWait(rules);
+    if (needsMorePolls(this) && this.#hasEnoughPolls(poller, evaluation, rules)) this.#endWait(rules);
     if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
@@ -267,16 +266,8 @@ export class TrackedCache implements CacheState {
    * Returns true if the stored polls are enough for a local verdict: one bad result, or two good ones, since a
    * rate needs two. Good stat polls are counted by `Statistics` instead; see `markPolled`.
    */
-  #hasEnoughPolls(
-    poller: PollerName,
-    evaluation: PollEvaluation,
-    isFirst: boolean,
-    rules: PollingRules,
-  ): boolean {
-    const hasFailed = evaluation.kind === 'error';
-    // A new network path or a monitor that is busy starting may be at fault, so a second poll decides.
-    if (hasFailed && isFirst && rules.isShared) return false;
-    if (hasFailed || evaluation.notAvailable)
+  #hasEnoughPolls(poller: PollerName, evaluation: PollEvaluation, rules: PollingRules): boolean {
+    if (evaluation.kind === 'error' || evaluation.notAvailable)
       return poller === rules.gatedBy || (rules.isShared && poller === 'health');
     return poller === 'health' && rules.gatedBy === 'health' && this.polls.health.goodPolls >= 2;
   }

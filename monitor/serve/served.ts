@@ -40,7 +40,7 @@ export interface ServedGroups extends GroupVerdicts {
   /** Caches that have a new owner, but are still polled here. */
   readonly leaving: number;
   /** Groups whose caches are polled here because none of their monitors answers. */
-  readonly silentGroups: ReadonlySet<GroupName>;
+  readonly relievedGroups: ReadonlySet<GroupName>;
   /** True while this monitor publishes nothing because it is cut off from the caches. */
   readonly isCutOff: boolean;
   /** Returns true if no monitor can confirm the verdict on a cache now. */

@@ -12,12 +12,24 @@ export interface EarlierRelease {
   remove(): Promise<void>;
 }
 
-/** Builds the release of a commit with its own sources. Needs the history of the repository, and npm. */
-export async function buildEarlierRelease(commit: string): Promise<EarlierRelease> {
+/** Installs the sources of a commit in a temporary folder. Needs the history of the repository, and npm. */
+export async function checkOutRelease(
+  commit: string,
+): Promise<{ folder: string; sources: string; remove(): Promise<void> }> {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'tmo-earlier-'));
   const sources = path.join(folder, 'sources');
   await run('git', '-C', root, 'worktree', 'add', '--detach', sources, commit);
   await run('npm', 'ci', '--prefix', sources, '--no-audit', '--no-fund');
+  const remove = async (): Promise<void> => {
+    await run('git', '-C', root, 'worktree', 'remove', '--force', sources);
+    fs.rmSync(folder, { recursive: true, force: true });
+  };
+  return { folder, sources, remove };
+}
+
+/** Builds the release of a commit with its own sources. */
+export async function buildEarlierRelease(commit: string): Promise<EarlierRelease> {
+  const { folder, sources, remove } = await checkOutRelease(commit);
   const program = `
     import { programArchive } from '${sources}/e2e/cluster/program-image.ts';
     console.log(await programArchive());`;
@@ -27,9 +39,6 @@ export async function buildEarlierRelease(commit: string): Promise<EarlierReleas
   return {
     chart: path.join(sources, 'helm/traffic-monitor'),
     archive: output.trim().split('\n').at(-1) ?? '',
-    async remove() {
-      await run('git', '-C', root, 'worktree', 'remove', '--force', sources);
-      fs.rmSync(folder, { recursive: true, force: true });
-    },
+    remove,
   };
 }

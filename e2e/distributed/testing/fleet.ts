@@ -9,7 +9,7 @@ import {
 } from '../../../common/assignment/document.ts';
 import { type CachegroupName, cdnName, type GroupName, groupName, monitorName } from '../../../common/ids.ts';
 import { until } from '../../../common/testing/waiting.ts';
-import { type MonitorChild, MonitorFolder } from '../../../monitor/testing/monitor-child.ts';
+import { type MonitorChild, MonitorFolder, type Program } from '../../../monitor/testing/monitor-child.ts';
 import type { SimulatedCdn } from '../../../sim/simulated-cdn.ts';
 import type { SimulatedTrafficOps } from '../../../sim/traffic-ops.ts';
 
@@ -28,6 +28,8 @@ export interface FleetOptions {
   readonly monitorCfg?: Readonly<Record<string, unknown>>;
   /** Overrides the CDN's Traffic Ops, keyed by group name. */
   readonly trafficOps?: ReadonlyMap<string, SimulatedTrafficOps>;
+  /** Returns the program of a monitor that runs another release. */
+  readonly programOf?: (monitor: string) => Program | undefined;
 }
 
 export type Owners = ReadonlyMap<GroupName, readonly CachegroupName[]>;
@@ -82,7 +84,10 @@ export class Fleet {
     const placed = folders.map((one) => ({ ...one, child: null }));
     const documents = new Fleet(t, cdn, options, placed as unknown as FleetMonitor[]);
     documents.assign(owners);
-    const monitors = folders.map((one) => ({ ...one, child: one.folder.start(t) }));
+    const monitors = folders.map((one) => ({
+      ...one,
+      child: one.folder.start(t, options.programOf?.(one.name)),
+    }));
     const fleet = new Fleet(t, cdn, options, monitors);
     fleet.#revision = documents.#revision;
     return fleet;
@@ -109,7 +114,7 @@ export class Fleet {
   }
 
   restart(monitor: FleetMonitor): void {
-    monitor.child = monitor.folder.start(this.#t);
+    monitor.child = monitor.folder.start(this.#t, this.#options.programOf?.(monitor.name));
   }
 
   async untilOpen(): Promise<void> {

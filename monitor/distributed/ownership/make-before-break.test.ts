@@ -71,7 +71,7 @@ describe('monitors whose assignment changes at any moment, while caches fail and
           await simulation.run(4000);
           samples += simulation.samples;
         }),
-        { numRuns: 20 },
+        { numRuns: 20, endOnFailure: true },
       );
       assert.ok(samples > 100_000);
     });
@@ -96,7 +96,7 @@ describe('monitors whose assignment changes at any moment, while caches fail and
           assert.deepEqual(simulation.pollersOf(cache), [`${group}-0`, `${group}-1`]);
         }
       }),
-      { numRuns: 10 },
+      { numRuns: 10, endOnFailure: true },
     );
   });
 });
@@ -161,11 +161,11 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
         await simulation.run(5000);
         check();
       }),
-      { numRuns: 10 },
+      { numRuns: 10, endOnFailure: true },
     );
   });
 
-  it('check a cache that its group does not know, and leave it to the group once it does', async () => {
+  it('take over a cache that its group does not know, and leave it to the group once it does', async () => {
     const simulation = new Simulation(documentOf(START, 'All'));
     const added = simulation.caches.at(-1);
     assert.ok(added !== undefined);
@@ -177,7 +177,7 @@ describe('monitors whose snapshots and assignments are of different ages', () =>
     };
     restartItsGroup([added]);
     await simulation.run(30_000);
-    assert.deepEqual(simulation.pollersOf(added), []);
+    assert.match(simulation.pollersOf(added).join(), /^(amer|apac)-0,\1-1$/);
     const reported = (): boolean[] =>
       simulation.monitors.slice(0, 4).map((one) => one.isAvailable(added.name));
     assert.deepEqual(reported(), [true, true, true, true]);
@@ -212,15 +212,14 @@ describe('when a member of a group that shares its caches dies', () => {
 });
 
 describe('when a whole group is out of reach', () => {
-  it('its caches keep their last states, are polled by the others after a while, and given back', async () => {
+  it('its caches keep their last states, are polled by one other group after a while, and given back', async () => {
     const simulation = await started('All');
     const its = simulation.caches.filter(({ cachegroup }) => ['lima', 'lyon'].includes(cachegroup));
     simulation.isCovered = false;
     simulation.kill(0);
     simulation.kill(1);
     await simulation.run(14_000);
-    for (const cache of its)
-      assert.deepEqual(simulation.pollersOf(cache), ['apac-0', 'apac-1', 'emea-0', 'emea-1']);
+    for (const cache of its) assert.match(simulation.pollersOf(cache).join(), /^(apac|emea)-0,\1-1$/);
     const [failing] = its;
     assert.ok(failing !== undefined);
     simulation.turn(failing);
@@ -247,7 +246,9 @@ describe('when a whole group is out of reach', () => {
     simulation.kill(0);
     simulation.kill(1);
     await simulation.run(9000);
-    assert.ok(simulation.monitors.every((one) => one.read(({ silentGroups }) => silentGroups.size === 0)));
+    assert.ok(
+      simulation.monitors.every((one) => one.read(({ relievedGroups }) => relievedGroups.size === 0)),
+    );
     assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));
     await simulation.run(5000);
     assert.ok(simulation.monitors.every(({ answers, isAlive }) => answers === isAlive));

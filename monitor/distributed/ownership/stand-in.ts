@@ -11,6 +11,8 @@ export interface Neglect {
   readonly addresses: readonly Address[];
   /** True if the owner has lost its path to any of them. */
   readonly isPathLost: boolean;
+  /** True if only checks keep any of them in service. In a handover, the old owner polls them. */
+  readonly lacksPoller: boolean;
 }
 
 export function neglectedAddresses(
@@ -34,7 +36,12 @@ export function neglectedAddresses(
       isPathLost ||= lostPaths.some(isOwners);
     }
   }
-  return { addresses, isPathLost };
+  const isFull = (one: Observation): boolean => one.isScheduled && isAnswer(one) && !one.observer.isOlder;
+  return {
+    addresses,
+    isPathLost,
+    lacksPoller: addresses.some(({ observations }) => !observations.some(isFull)),
+  };
 }
 
 export interface Choice extends Pick<Neglect, 'addresses'> {

@@ -94,7 +94,7 @@ export class Takeovers {
     const names = new Set([assignment.group, ...staffed.map(({ name }) => name)]);
     const heard = observers
       .heardSince(self.heardMs - HEARD_INTERVALS * peerIntervalMs)
-      .filter(({ takesOver, group }) => takesOver && names.has(group));
+      .filter(({ isOlder, group }) => !isOlder && names.has(group));
     const [before, neglectedMs] = [this.#current, this.#neglectedMs];
     const current = new Map<CachegroupName, Takeover>();
     this.#neglectedMs = new Map();
@@ -106,7 +106,7 @@ export class Takeovers {
       const neglected = neglectedAddresses(members, isOwner);
       const sinceMs = neglectedMs.get(cachegroup) ?? self.heardMs;
       if (neglected.addresses.length > 0) this.#neglectedMs.set(cachegroup, sinceMs);
-      const isOverdue = groupFailoverMs > 0 && self.heardMs - sinceMs >= groupFailoverMs;
+      const isOverdue = neglected.lacksPoller && self.heardMs - sinceMs >= groupFailoverMs;
       const absences = owners.map((owner) => this.#absence(owner, cachegroup));
       let cause: Takeover['cause'] | undefined = absences.includes(undefined) ? undefined : absences[0];
       const isAbsent = cause !== undefined;
@@ -114,9 +114,12 @@ export class Takeovers {
       else if (neglected.addresses.length > 0)
         cause ??= before.get(cachegroup)?.cause ?? (isOverdue ? 'unreported' : undefined);
       if (cause === undefined) continue;
+      // With `group_failover_ms` 0, only another site can be absent. It has its own key.
       const monitors = heard.filter(
-        ({ group }) =>
-          this.#absence(group, cachegroup) === undefined && (group === self.group || !owners.includes(group)),
+        ({ group, takesOver }) =>
+          (takesOver || (isAbsent && groupFailoverMs === 0)) &&
+          this.#absence(group, cachegroup) === undefined &&
+          (group === self.group || !owners.includes(group)),
       );
       const rankOf = (group: GroupName): number =>
         owners.includes(group) ? -1 : siteRank(sites, cachegroup, group);

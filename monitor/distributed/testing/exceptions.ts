@@ -1,4 +1,5 @@
 /** The only cases in which a monitor may differ from the reference. */
+import { deliveryServiceId } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
@@ -117,8 +118,11 @@ export const EXCEPTIONS: readonly Exception[] = [
 /** Delivery services are compared once all caches agree without an exception. */
 export const SERVICE_EXCEPTION = {
   reason:
-    "The monitor hears none that can measure a cache's traffic and pass it on. Go's routes carry no sums.",
-  applies: ({ truth, monitor, heard }: Situation): boolean => {
+    "The monitor hears none that can measure a cache's traffic and pass it on. Go's routes carry no sums, and legacy mode follows any peer.",
+  applies: ({ truth, monitor, heard }: Situation, service: string): boolean => {
+    const hasItUp = (peer: SimulatedMonitor): boolean =>
+      peer !== monitor && peer.monitoring.combined.localServices.isAvailable(deliveryServiceId(service));
+    if (monitor.mode === 'legacy' && heard.some(hasItUp)) return true;
     const sources =
       monitor.mode === 'distributed' ? heard.filter(({ mode }) => mode === monitor.mode) : [monitor];
     return (

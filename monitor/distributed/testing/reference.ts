@@ -107,7 +107,7 @@ export class Reference {
       const [served, expected] = [states, wanted].map((one) => one.deliveryServices[service]?.isAvailable);
       const text = `${monitor.name} has delivery service ${service} ${upOrDown(served)}, unlike the reference`;
       if (served === expected) this.#count(`service ${upOrDown(served)}`);
-      else if (served && SERVICE_EXCEPTION.applies(situation)) this.#count(SERVICE_EXCEPTION.reason);
+      else if (served && SERVICE_EXCEPTION.applies(situation, service)) this.#count(SERVICE_EXCEPTION.reason);
       else this.#fail(monitor.name, '', text);
     }
   }

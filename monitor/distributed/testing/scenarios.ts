@@ -1,5 +1,7 @@
 /** Steps that scenarios in a simulated CDN share. */
+
 import assert from 'node:assert/strict';
+import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 
 /** Starts all monitors, and runs until they serve. */
@@ -9,7 +11,10 @@ export async function started(cdn: SimulatedCdn): Promise<SimulatedCdn> {
 }
 
 /** Asserts that all running monitors serve, and report exactly these caches down. */
-export function assertDown({ alive, caches }: SimulatedCdn, expected: readonly string[]): void {
+export function assertDown(
+  { alive, caches }: Pick<SimulatedCdn, 'alive' | 'caches'>,
+  expected: readonly string[],
+): void {
   for (const monitor of alive) {
     assert.ok(monitor.answers, `${monitor.name} serves`);
     const down = caches.map(({ name }) => name).filter((name) => !monitor.isAvailable(name));
@@ -32,4 +37,28 @@ export function kill(cdn: SimulatedCdn, group: string): void {
 export function behindFirewalls(cdn: SimulatedCdn): SimulatedCdn {
   cdn.pathOf = ({ group }, { site }) => (group === site ? 'open' : 'silent');
   return cdn;
+}
+
+/** Changes the caches whose names begin with `prefix`. */
+export function change({ caches }: SimulatedCdn, prefix: string, values: Partial<SimulatedCache>): void {
+  for (const cache of caches) if (cache.name.startsWith(prefix)) Object.assign(cache, values);
+}
+
+/** Runs the CDN, and fails if a monitor that serves has any other caches down than these. */
+export async function keepsDown(cdn: SimulatedCdn, expected: readonly string[], ms: number): Promise<void> {
+  for (let leftMs = ms; leftMs > 0; leftMs -= 200) {
+    const { alive, caches } = await cdn.run(200);
+    assertDown({ alive: alive.filter(({ answers }) => answers), caches }, expected);
+  }
+}
+
+/** Three groups of one monitor. */
+export const GROUPS = {
+  a: { members: 1, cachegroups: { a1: 2, a2: 1 } },
+  b: { members: 1, cachegroups: { b1: 2 } },
+  c: { members: 1, cachegroups: { c1: 2 } },
+};
+
+export function cutOwnersPath(cdn: SimulatedCdn): void {
+  cdn.pathOf = ({ group }, { cachegroup }) => (group === 'a' && cachegroup === 'a1' ? 'silent' : 'open');
 }

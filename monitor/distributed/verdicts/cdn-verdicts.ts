@@ -126,7 +126,7 @@ export class CdnVerdicts implements PollReview {
     const nowMs = this.#options.now();
     this.#config = config;
     this.#self = this.#observers.get(config.group, this.#options.self);
-    this.#self.takesOver = config.usesNetwork;
+    this.#self.takesOver = config.groupFailoverMs > 0;
     this.#updateSelf(nowMs);
     this.network.configure(config, config.otherGroups, config.usesNetwork, nowMs);
     this.network.cachegroups = config.cachegroups;

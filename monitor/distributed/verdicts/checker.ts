@@ -1,9 +1,14 @@
 import type { CacheName } from '../../../common/ids.ts';
 import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
+import { isProtected, levelOf } from '../../health/damping.ts';
 import { findingsOf } from '../../health/findings.ts';
+import { levelOver } from '../../health/overload.ts';
+import { Streak } from '../../health/streak.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
+import { checkPoll } from '../../health/verdict.ts';
 import type { PollReview } from '../../pipeline/poll-review.ts';
+import { isAnswer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { OwnPolls } from './own-polls.ts';
 import { checkResult } from './poll-results.ts';
@@ -32,6 +37,8 @@ const ROUND_TRIPS = 3;
 /** Polls a cache for the monitors that cannot reach it, and records the result. */
 export class Checker {
   readonly #options: CheckerOptions;
+  /** The checks in a row of each protected address. */
+  readonly #streaks = new WeakMap<Address, Streak>();
 
   constructor(options: CheckerOptions) {
     this.#options = options;
@@ -56,9 +63,11 @@ export class Checker {
       done();
       const protocol = config()?.pollingProtocol;
       if (poll === null || protocol === undefined || !isCurrent()) return;
-      const result = checkResult(address, this.#evaluate(address, poll), protocol, wallNow());
+      const evaluation = this.#evaluate(address, poll);
+      const result = checkResult(address, evaluation, protocol, wallNow());
       onResponse(address, poll, result.result !== 'failed' && poll.response === 'some');
-      own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
+      if (this.#decides(address, evaluation))
+        own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
     };
     const problem = config()?.unpollable.get(cache.name);
     if (problem === undefined) sendPoll({ cache: cache.name, family, isProbe: false, onRetry }, record);
@@ -76,4 +85,24 @@ export class Checker {
       ? { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` }
       : evaluation;
   }
+
+  /**
+   * Applies `health.fall` and `health.rise`. A failure waits only while this monitor's checks keep the cache up,
+   * because the owner has already waited for its own.
+   */
+  #decides(address: Address, evaluation: PollEvaluation): boolean {
+    const { monitored, decided: verdict } = address.cache.state;
+    if (!isProtected(monitored) || verdict === null) return true;
+    const cause = checkPoll(monitored, evaluation);
+    const [from, to] = [levelOver(verdict, address.family, monitored), levelOf(cause)];
+    const streak = this.#streaks.get(address) ?? new Streak();
+    this.#streaks.set(address, streak);
+    streak.add(to);
+    if (cause.kind === 'not-available' || (to < from && !isAnswering(address))) return true;
+    return streak.isEnough(from, to, monitored.protection);
+  }
 }
+
+/** Returns true if this monitor's last check was answered and has not expired. */
+const isAnswering = ({ own, observations }: Address): boolean =>
+  own !== null && isAnswer(own) && observations.includes(own);

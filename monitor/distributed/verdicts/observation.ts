@@ -19,7 +19,7 @@ export interface Observer {
   respondedMs: number;
   /** True while it has not polled all its caches yet. */
   isStarting: boolean;
-  /** True if it takes over the cachegroups for which it is chosen. Version 0.2.0 does not. */
+  /** True if it takes over the cachegroups for which it is chosen. False for version 0.2.0 and `group_failover_ms` 0. */
   takesOver: boolean;
   /** Keyed by `pathKey`. */
   readonly paths: Map<string, Path>;

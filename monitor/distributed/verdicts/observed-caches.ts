@@ -257,6 +257,7 @@ export class ObservedCaches {
       last,
       answeredMs,
       overloadsSinceMs: nowMs - POLLS_TO_MEASURE_LOAD * rules.intervalMs,
+      renewedMs: nowMs - freshMs(rules, cache.addresses.length, cache.timeoutMs) + rules.peerIntervalMs,
       protocol: rules.protocol,
       usesSecondOpinions: asks,
       isOverdue: address.isOverdue(nowMs),
@@ -317,6 +318,12 @@ const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
 function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
   const { phase, decided, monitored } = cache.state;
   const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
+  // An answer from before a move brings no cache back.
+  if (
+    cache.state.verdict?.isAvailable === false &&
+    parts.some(({ address, by }) => by.result === 'healthy' && address.last === null)
+  )
+    return true;
   if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
   // A starting monitor prefers its own first polls to an old state.
   if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;
@@ -332,10 +339,14 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
 /** Older monitors read the local verdict, so their own must never become a part of it. */
 const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>
   !parts.some(({ by }) => by.observer.isOlder && by.isScheduled && isAnswer(by)) &&
-  (hasOwnFailure(cache) || parts.some(({ address: { own }, by }) => own !== null && isBlindTo(own, by)));
+  (hasOwnFailure(cache) ||
+    parts.some(
+      ({ address: { own }, by, upFrom }) => upFrom !== null || (own !== null && isBlindTo(own, by)),
+    ));
 
 function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {
   const over = (family: Family): GroupName | null =>
-    parts.find(({ address }) => address.family === family)?.upFrom ?? null;
+    parts.find(({ address }) => address.family === family && address.own?.result === 'failed')?.upFrom ??
+    null;
   return { ipv4: over('ipv4'), ipv6: over('ipv6') };
 }

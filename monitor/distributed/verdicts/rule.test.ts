@@ -52,6 +52,7 @@ const LAST = poll(a0, 'healthy', { atMs: NOW - 3000 });
 const factsOf = (observations: readonly Observation[], changes: Partial<Facts>): Facts => ({
   ...{ status: 'REPORTED', observations, last: LAST, answeredMs: LAST.atMs, overloadsSinceMs: NEVER },
   ...{ protocol: 'optimistic', usesSecondOpinions: true, isOverdue: false },
+  renewedMs: NEVER,
   isOwner: ({ group }) => group === 'a',
   isWitness: () => true,
   heard: () => [a0, b0, c0],

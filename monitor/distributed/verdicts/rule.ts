@@ -18,6 +18,8 @@ export interface Facts {
   readonly answeredMs: number;
   /** Monitors that take nothing over measure rates with their checks, which can lift a finding from before this time. */
   readonly overloadsSinceMs: number;
+  /** A poller that is alive has sent an observation from after this time, so an overload need not wait for the others. */
+  readonly renewedMs: number;
   readonly protocol: HealthProtocol;
   /** False if `second_opinion_ms` is 0 or the protocol is pessimistic. */
   readonly usesSecondOpinions: boolean;
@@ -103,7 +105,10 @@ function bestAnswer(facts: Facts): Observation | null {
   let best: Observation | null = null;
   for (const one of observations) {
     if (!isAnswer(one) || (ignoresChecks && !one.isScheduled)) continue;
-    if (isOverdue && isOvertaken(one, facts)) continue;
+    const isOutlived =
+      one.atMs < facts.renewedMs &&
+      observations.some((next) => next.result === 'unhealthy' && next.isScheduled);
+    if ((isOverdue || isOutlived) && isOvertaken(one, facts)) continue;
     const lead =
       best === null
         ? 1

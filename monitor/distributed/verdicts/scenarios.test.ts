@@ -3,7 +3,15 @@ import { describe, it } from 'node:test';
 import { cacheName, groupName } from '../../../common/ids.ts';
 import { statusText } from '../../health/status-text.ts';
 import { askAll } from '../testing/router.ts';
-import { assertDown, behindFirewalls, forbidDown, kill, started } from '../testing/scenarios.ts';
+import {
+  assertDown,
+  behindFirewalls,
+  cutOwnersPath,
+  forbidDown,
+  GROUPS,
+  kill,
+  started,
+} from '../testing/scenarios.ts';
 import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
 import type { SimulatedMonitor } from '../testing/simulated-monitor.ts';
 import { FLAGS } from './report-format.ts';
@@ -23,18 +31,8 @@ const WHOLE_REPORT = {
   checks: [],
 };
 
-const GROUPS = {
-  a: { members: 1, cachegroups: { a1: 2, a2: 1 } },
-  b: { members: 1, cachegroups: { b1: 2 } },
-  c: { members: 1, cachegroups: { c1: 2 } },
-};
-
 const cdnOf = (options: Partial<CdnOptions> = {}): SimulatedCdn =>
   new SimulatedCdn({ groups: GROUPS, ...options });
-
-function cutOwnersPath(cdn: SimulatedCdn): void {
-  cdn.pathOf = ({ group }, { cachegroup }) => (group === 'a' && cachegroup === 'a1' ? 'silent' : 'open');
-}
 
 const textOf = ({ monitoring: { states } }: SimulatedMonitor, cache: string): string =>
   statusText(states.get(cacheName(cache))?.verdict);
@@ -244,11 +242,11 @@ describe("when a group's monitors die", () => {
     assertDown(await cdn.run(9000 + cdn.rules.intervalMs), A_CACHES);
   });
 
-  it('the others take over its caches after the failover time', async () => {
+  it('one other group takes over its caches after the failover time', async () => {
     const cdn = await started(cdnOf());
     forbidDown(cdn);
     kill(cdn, 'a');
-    for (const monitor of (await cdn.run(20_000)).alive) assert.ok(monitor.polls(cacheName('a1-0')));
+    assert.equal((await cdn.run(20_000)).alive.filter((one) => one.polls(cacheName('a1-0'))).length, 1);
   });
 
   it('with groupFailoverMs 0, no other group polls or checks its caches', async () => {
@@ -367,7 +365,10 @@ it("checks do not keep a dead member's answer in force while the other member se
     cache.state = 'silent';
     await cdn.run(3000);
     cache.state = 'full';
-    assertDown(await cdn.run(9000), ['a1-0']);
+    // The average over five polls crosses the limit with the third.
+    const own = cdn.monitors[1]?.monitoring.states.get(cache.name);
+    for (let ms = 0; ms < 10_000 && own?.firstHand?.isAvailable; ms += 100) await cdn.run(100);
+    assertDown(await cdn.run(1000), ['a1-0']);
   }
 });
 
@@ -384,11 +385,13 @@ it('a monitor that hears of a failure before its first tick does not wait for ch
   }
 });
 
-it('members get no last state in ?raw, where it would override their polls', async () => {
+it('a stand-in has no last state in ?raw and ?local, where it would override polls', async () => {
   const cdn = await started(behindFirewalls(cdnOf()));
   kill(cdn, 'a');
   const { alive } = await cdn.run(30_000);
-  assert.ok(alive.every((monitor) => monitor.polls(cacheName('a1-0'))));
-  const [answer] = await askAll(cdn, alive, '/publish/CrStates?raw');
-  assert.deepEqual(Object.keys(JSON.parse(answer?.body ?? '').caches), ['b1-0', 'b1-1']);
+  const standIn = alive.find((monitor) => monitor.polls(cacheName('a1-0'))) ?? assert.fail();
+  for (const view of ['raw', 'local']) {
+    const [answer] = await askAll(cdn, [standIn], `/publish/CrStates?${view}`);
+    assert.match(Object.keys(JSON.parse(answer?.body ?? '').caches).join(), /^[bc]1-0,[bc]1-1$/);
+  }
 });

@@ -115,7 +115,7 @@ export const METRICS = {
   tm_group_reachable: gauge('1 if the last request to the group succeeded.', 'group'),
   tm_group_age_seconds: gauge('Time since the group last reported its caches.', 'group'),
   tm_group_members_live: gauge('Live members, as seen from here.', 'group'),
-  tm_group_stood_in: gauge("1 if this monitor has taken over the group's caches.", 'group'),
+  tm_group_stood_in: gauge("1 if this monitor has taken over any of the group's cachegroups.", 'group'),
 
   tm_delivery_services: gauge('Delivery services.'),
   tm_delivery_services_available: gauge('Delivery services available in CrStates.'),

@@ -75,7 +75,7 @@ const threeGroups: MonitorState['groups'] = {
   isRefused: true,
   leaving: 7,
   isCutOff: true,
-  silentGroups: new Set([groupName('amer')]),
+  relievedGroups: new Set([groupName('amer')]),
   groups: [
     { ...groupOf('amer', false), ageMs: null, unreachableCachegroups: [paris] },
     { ...groupOf('apac', true), ageMs: 1500, cachegroups: [paris] },

@@ -148,13 +148,13 @@ function groupState({ groups, groupsView }: Served, nowMs: number): GroupState |
   if (groups === null) return null;
   const { view } = groupsView(nowMs);
   if (view.mode === 'legacy') return null;
-  const { refusals, leaving, silentGroups, isCutOff } = groups;
+  const { refusals, leaving, relievedGroups, isCutOff } = groups;
   return {
     group: view.group ?? '',
     handovers: view.handovers.length,
     revision: view.revision,
     groups: view.groups,
-    silentGroups,
+    relievedGroups,
     refusals,
     isRefused: view.refused !== null,
     leaving,

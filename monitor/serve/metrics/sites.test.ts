@@ -55,7 +55,7 @@ async function metricsOf(site: SiteStatus | undefined): Promise<string> {
     isRefused: false,
     leaving: 0,
     isCutOff: false,
-    silentGroups: new Set(),
+    relievedGroups: new Set(),
     groups: [group('tokyo'), ...(site ? [{ ...group('tokyo (site)'), site: true as const }] : [])],
     ...(site && { site }),
   };

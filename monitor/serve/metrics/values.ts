@@ -43,7 +43,7 @@ export interface GroupState {
   readonly revision: number;
   readonly groups: readonly GroupView[];
   /** Groups whose caches are polled here because none of their monitors answers. */
-  readonly silentGroups: ReadonlySet<GroupName>;
+  readonly relievedGroups: ReadonlySet<GroupName>;
   /** The number of assignment documents refused so far. */
   readonly refusals: number;
   readonly isRefused: boolean;
@@ -224,7 +224,7 @@ export function metricValues(monitor: MonitorState): MetricValues {
       one(members.filter(({ live }) => live).length, { group: name }),
     ),
     tm_group_stood_in: others.flatMap(({ name, site }) =>
-      site ? [] : one(groups?.silentGroups.has(name) === true ? 1 : 0, { group: name }),
+      site ? [] : one(groups?.relievedGroups.has(name) === true ? 1 : 0, { group: name }),
     ),
 
     tm_delivery_services: one(services.sorted.length),

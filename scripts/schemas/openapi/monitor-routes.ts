@@ -42,6 +42,7 @@ const reportRequest = named(
         'The groups that the asking monitor cannot poll. Their observations are included.',
       ),
       snapshotDate: integer('The date of its snapshot. The statuses of a newer one are included.'),
+      heldBackDate: integer('The same for a snapshot that is held back.'),
       checks: {
         ...list(
           row({ cache: string(), family, ageMs: integer(), lifetimeMs: integer() }),
@@ -67,14 +68,40 @@ const pathRow = row({
   probeMs: integer('The duration of the last probe, including the time to connect.'),
 });
 
-const monitorRow = row({
-  group: string(),
-  name: string(),
-  isOlder: boolean('True for a monitor that sends only verdicts.'),
-  isStarting: boolean(),
-  heardAgeMs: integer('The last news of it.'),
-  respondedAgeMs: nullable(integer('The last response that it got from any cache.')),
-  paths: list(pathRow),
+const monitorRow = row(
+  {
+    group: string(),
+    name: string(),
+    isOlder: boolean('True for a monitor that sends only verdicts.'),
+    isStarting: boolean(),
+    heardAgeMs: integer('The last news of it.'),
+    respondedAgeMs: nullable(integer('The last response that it got from any cache.')),
+    paths: list(pathRow),
+  },
+  { takesOver: boolean('True if it takes over the cachegroups for which it is chosen.') },
+);
+
+const findings = object(
+  {},
+  {
+    overload: string('`limit`, `held` or `unmeasured` if a minimum may keep the cache.'),
+    overloadedOn: list(family, 'The IP families that are down only because of that.'),
+    needs: string('`rates` or `statistics` if a single poll cannot lift the finding.'),
+    hold: object({
+      errors: nullable(object({ share: number(), typicalShare: number(), limitPercent: number() })),
+      count: integer(),
+      firstMs: timeMs('The start of the first hold in the series'),
+      untilMs: timeMs('The end of this hold'),
+    }),
+    isTooSlow: boolean('True if the response began, but did not end within the timeout.'),
+    upFrom: string('The group that reaches the cache while its poller does not.'),
+    isLastState: boolean(),
+  },
+);
+
+const statuses = object({
+  date: integer('Seconds since 1970.'),
+  statuses: list(row({ status: string(), caches: list(string()) })),
 });
 
 const flagNames = Object.entries(FLAGS).map(
@@ -101,16 +128,16 @@ const observations = object(
     timeMs: timeMs("The sender's clock"),
     cursor: integer('For the next request.'),
     monitors: list(monitorRow, 'The sender is the first.'),
-    verdicts: list(row({ isAvailable: boolean(), ipv4: boolean(), ipv6: boolean(), status: string() })),
+    verdicts: list(
+      row({ isAvailable: boolean(), ipv4: boolean(), ipv6: boolean(), status: string() }, { findings }),
+    ),
     caches: list(row({ cache: string(), family, observations: list(observationRow) })),
   },
   {
-    snapshot: about(
-      object({
-        date: integer('Seconds since 1970.'),
-        statuses: list(row({ status: string(), caches: list(string()) })),
-      }),
-      'The statuses in a snapshot that is newer than `snapshotDate`.',
+    snapshot: about(statuses, 'The statuses in a snapshot that is newer than `snapshotDate`.'),
+    heldBack: about(
+      statuses,
+      'Those in a still newer one that is held back. Caches that it lacks keep theirs.',
     ),
     snapshotEntry: about(
       object({ changes: list(string()), user: string() }),

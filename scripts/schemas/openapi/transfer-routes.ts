@@ -154,6 +154,7 @@ export const transferRoutes: readonly RouteDescription[] = [
     parameters: [
       flag('local', 'The caches of the whole group.'),
       flag('sums', 'Sums per cachegroup and cache type.'),
+      query('relay', 'With `sums`: comma-separated cachegroups of third groups to include.'),
     ],
     body: json(named('GroupStatistics', groupStatistics)),
     unavailable: [BUSY],

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { groupName } from '../../common/ids.ts';
+import { until } from '../../common/testing/waiting.ts';
+import { SimulatedCdn } from '../../sim/simulated-cdn.ts';
+import { checkOutRelease } from '../cluster/testing/earlier-release.ts';
+import { Fleet } from '../distributed/testing/fleet.ts';
+import { KnownVerdicts } from '../distributed/testing/known-verdicts.ts';
+import { SiteNetwork } from '../distributed/testing/site-network.ts';
+
+const commit = process.env['EARLIER_RELEASE'] ?? 'b1db5f38';
+
+/** Group emea is half upgraded, amer fully, and apac not at all. */
+const OLD = ['emea-0', 'apac-0', 'apac-1'];
+const GROUPS = ['emea', 'amer', 'apac'];
+
+it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 900_000 }, async (t) => {
+  const earlier = await checkOutRelease(commit);
+  t.after(() => earlier.remove());
+  const cdn = await SimulatedCdn.start({
+    world: {
+      edges: 9,
+      cachegroups: 3,
+      intervals: { health: 1000, peers: 1000, trafficOps: 5000 },
+      profile: { connectionTimeoutMs: 4000, thresholds: { loadavg: '25.0' } },
+    },
+  });
+  t.after(() => cdn.close());
+  const network = await SiteNetwork.start(t, cdn);
+  const samples = [...new Map(cdn.world.caches.map((cache) => [cache.cachegroup, cache])).values()];
+  const ownersFrom = (first: number) =>
+    new Map(
+      samples.map(({ cachegroup }, index) => [groupName(GROUPS[(first + index) % 3] ?? ''), [cachegroup]]),
+    );
+  const fleet = await Fleet.start(
+    t,
+    cdn,
+    {
+      ...{ groups: GROUPS, membersEach: 2, redundancy: 'All' },
+      trafficOps: new Map([['emea', network.trafficOps]]),
+      programOf: (name) =>
+        OLD.includes(name) ? [process.execPath, join(earlier.sources, 'monitor/main.ts')] : undefined,
+    },
+    ownersFrom(0),
+  );
+  await fleet.untilOpen();
+  const verdicts = new KnownVerdicts(t, cdn, fleet);
+  await verdicts.untilAllUp();
+  const failEach = async (): Promise<void> => {
+    for (const { name } of samples) {
+      await verdicts.change(name, { loadAverage: 60 }, false);
+      await verdicts.change(name, { loadAverage: 0.2 }, true);
+      await verdicts.change(name, { behaviour: { kind: 'reset' } }, false);
+      await verdicts.change(name, { behaviour: { kind: 'healthy' } }, true);
+    }
+  };
+  const { name, cachegroup } = samples[0] ?? assert.fail();
+  const untilPolledBy = (...expected: string[]): Promise<unknown> =>
+    until(`${expected} to poll ${name}`, async () => {
+      const views = await Promise.all(fleet.monitors.map(({ folder }) => folder.get('/api/monitor-groups')));
+      const pollers = fleet.monitors.filter((_, at) => JSON.parse(views[at]?.text ?? '').caches[name].direct);
+      return [...new Set(pollers.map(({ group }) => group))].join() === expected.join();
+    });
+
+  await t.test('while caches fail and recover', failEach);
+
+  // The first release takes a cache down when its owner cannot reach it.
+  if (commit !== 'b073774') {
+    await t.test('while a current group takes over after a lost path, and hands back', async () => {
+      network.set(cachegroup, 'reset');
+      await untilPolledBy('emea', 'amer');
+      await verdicts.change(name, { loadAverage: 60 }, false);
+      await verdicts.change(name, { loadAverage: 0.2 }, true);
+      network.set(cachegroup, null);
+      await untilPolledBy('emea');
+    });
+  }
+
+  await t.test('while overloaded caches are handed over, and afterwards', async () => {
+    for (const one of samples) await verdicts.change(one.name, { loadAverage: 60 }, false);
+    fleet.assign(ownersFrom(1));
+    await untilPolledBy('amer');
+    await failEach();
+  });
+  t.diagnostic(`${await verdicts.stop()} answers read`);
+});

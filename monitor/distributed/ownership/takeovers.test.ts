@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import {
+  assertDown,
+  change,
+  cutOwnersPath,
+  forbidDown,
+  GROUPS,
+  keepsDown,
+  kill,
+  started,
+} from '../testing/scenarios.ts';
+import { type CdnOptions, SimulatedCdn } from '../testing/simulated-cdn.ts';
+import { SERVICE_LIMIT_KBPS } from '../testing/simulated-traffic-ops.ts';
+
+const cdnOf = (options: Partial<CdnOptions> = {}): Promise<SimulatedCdn> =>
+  started(new SimulatedCdn({ groups: GROUPS, ...options }));
+
+const pollersOf = ({ alive }: SimulatedCdn, cache: string): string =>
+  alive.flatMap((one) => (one.polls(cacheName(cache)) ? one.name : [])).join(' ');
+
+/** Fails unless `a1-0` and the delivery service stay down, and every monitor has the traffic of `a1-1`. */
+async function keepsLimits(cdn: SimulatedCdn, seconds: number): Promise<void> {
+  for (let second = 0; second < seconds; second++) {
+    await keepsDown(cdn, ['a1-0'], 1000);
+    for (const { name, monitoring } of cdn.alive)
+      assert.ok(
+        !monitoring.combined.deliveryServices.isAvailable(deliveryServiceId('video')),
+        `${name} after ${second} s`,
+      );
+  }
+}
+
+async function overLimits(options: Partial<CdnOptions>): Promise<SimulatedCdn> {
+  const cdn = await cdnOf({ hasStatPolls: true, ...options });
+  change(cdn, 'a1-0', { hasFailedDisk: true });
+  change(cdn, 'a1-1', { videoKbps: 2 * SERVICE_LIMIT_KBPS });
+  return cdn.run(25_000);
+}
+
+for (const options of [{}, { groupsPerSite: 1 }, { families: ['ipv4', 'ipv6'] }] as const) {
+  describe(`payload thresholds and the limits of delivery services hold with ${JSON.stringify(options)}`, () => {
+    it('while one group takes over after a lost path, and hands back', async () => {
+      const cdn = await overLimits(options);
+      cutOwnersPath(cdn);
+      await keepsLimits(cdn, 60);
+      assert.match(pollersOf(cdn, 'a1-0'), /^a-0 [bc]-0$/);
+      cdn.pathOf = () => 'open';
+      await keepsLimits(cdn, 40);
+      assert.equal(pollersOf(cdn, 'a1-0'), 'a-0');
+    });
+
+    it('while a third group passes the statistics on', async () => {
+      const cdn = await overLimits(options);
+      cdn.canConnect = (from, to) => !(from.group === 'b' && to.group === 'a');
+      await keepsLimits(cdn, 70);
+    });
+  });
+}
+
+it('the nearest group takes over, and the next one when that loses its path too', async () => {
+  const cdn = new SimulatedCdn({ groups: GROUPS });
+  cdn.roundTripMs = (one, other) => (one === other ? 2 : [one, other].includes('b') ? 300 : 20);
+  forbidDown(await started(cdn));
+  cutOwnersPath(cdn);
+  assert.equal(pollersOf(await cdn.run(30_000), 'a1-0'), 'a-0 c-0');
+  cdn.pathOf = ({ group }, { cachegroup }) => (group !== 'b' && cachegroup === 'a1' ? 'silent' : 'open');
+  assert.equal(pollersOf(await cdn.run(40_000), 'a1-0'), 'a-0 b-0');
+});
+
+it('a stand-in finds a new violation, and lifts it again', async () => {
+  const cdn = await cdnOf({ hasStatPolls: true });
+  cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-0' ? 'forbidden' : 'open');
+  change(await cdn.run(5000), 'a1-0', { hasFailedDisk: true });
+  assertDown(await cdn.run(25_000), ['a1-0']);
+  change(cdn, 'a1-0', { hasFailedDisk: false });
+  assertDown(await cdn.run(15_000), []);
+});
+
+it('the other members take over from one that has lost its path', async () => {
+  const cdn = await cdnOf({ groups: { a: { members: 2, cachegroups: { a1: 8, a2: 8 } } }, redundancy: 1 });
+  const poller = pollersOf(cdn, 'a1-0');
+  forbidDown(cdn);
+  cdn.pathOf = ({ name }, { cachegroup }) => (name === poller && cachegroup === 'a1' ? 'silent' : 'open');
+  assert.equal(pollersOf(await cdn.run(30_000), 'a1-0'), 'a-0 a-1');
+  cdn.pathOf = () => 'open';
+  assert.equal(pollersOf(await cdn.run(30_000), 'a1-0'), poller);
+});
+
+it('with groupFailoverMs 0, checks alone keep the caches up', async () => {
+  const cdn = await cdnOf({ groupFailoverMs: 0 });
+  cutOwnersPath(cdn);
+  await keepsDown(cdn, [], 40_000);
+  assert.equal(pollersOf(cdn, 'a1-0'), 'a-0');
+});
+
+for (const options of [
+  {},
+  { format: 'stats_over_http' },
+  { format: 'stats_over_http', hasStatPolls: true },
+] as const) {
+  it(`an overload outlasts a restart and a failover, but not its cause, with ${JSON.stringify(options)}`, async () => {
+    const cdn = await cdnOf(options);
+    change(cdn, 'a1-0', { state: 'full' });
+    kill(await cdn.run(120_000), 'a');
+    await keepsDown(cdn.start(), ['a1-0'], 130_000);
+    kill(cdn, 'a');
+    await keepsDown(cdn, ['a1-0'], 30_000);
+    change(cdn, 'a1-0', { state: 'healthy' });
+    assertDown(await cdn.run(60_000), []);
+  });
+}

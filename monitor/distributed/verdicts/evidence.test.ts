@@ -1,0 +1,142 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { cacheName } from '../../../common/ids.ts';
+import { askAll } from '../testing/router.ts';
+import {
+  assertDown,
+  behindFirewalls,
+  change,
+  cutOwnersPath,
+  GROUPS,
+  keepsDown,
+  kill,
+  started,
+} from '../testing/scenarios.ts';
+import { type CdnOptions, FIRST_SNAPSHOT, SimulatedCdn } from '../testing/simulated-cdn.ts';
+
+const cdnOf = (options: Partial<CdnOptions> = {}): Promise<SimulatedCdn> =>
+  started(new SimulatedCdn({ groups: GROUPS, ...options }));
+
+const BOTH = { families: ['ipv4', 'ipv6'] } as const;
+
+describe('a cache is as slow for another group as for its owner', () => {
+  for (const roundTripMs of [2, 300]) {
+    for (const state of ['slow', 'trickling'] as const) {
+      it(`${state}, ${roundTripMs} ms away`, async () => {
+        const cdn = await cdnOf({ roundTripMs, queryTimeMs: 1000 });
+        change(cdn, 'a1-0', { state });
+        await keepsDown(await cdn.run(12_000), ['a1-0'], 15_000);
+        cutOwnersPath(cdn);
+        await keepsDown(cdn, ['a1-0'], 40_000);
+      });
+    }
+  }
+
+  it('but the time of the path does not count', async () => {
+    const cdn = await cdnOf({ roundTripMs: 400, queryTimeMs: 200 });
+    cutOwnersPath(cdn);
+    await keepsDown(cdn, [], 40_000);
+  });
+});
+
+describe('a last state ends', () => {
+  it('when a dead cache moves to a new cachegroup', async () => {
+    const groups = { a: { members: 1, cachegroups: { a1: 3, a3: 0 } } };
+    const cdn = await cdnOf({ groups, snapshotIntervalMs: 1000 });
+    cdn.snapshots.set('a', { date: FIRST_SNAPSHOT.date + 1, statuses: new Map([['a1-0', 'ADMIN_DOWN']]) });
+    change(await cdn.run(5000), 'a1-0', { state: 'refusing', cachegroup: 'a3' });
+    cdn.snapshots.set('a', {
+      date: FIRST_SNAPSHOT.date + 2,
+      statuses: new Map(),
+      moves: new Map([['a1-0', 'a3']]),
+    });
+    await keepsDown(cdn, ['a1-0'], 30_000);
+  });
+
+  it('over IPv6 when a group with ipv4forboth takes over a dead region', async () => {
+    const cdn = await cdnOf({ ...BOTH, pollingProtocols: { a: 'ipv4forboth', c: 'ipv4forboth' } });
+    kill(cdn, 'b');
+    change(cdn, 'b', { state: 'silent' });
+    assertDown(await cdn.run(30_000), ['b1-0', 'b1-1']);
+  });
+
+  for (const groupsPerSite of [0, 1]) {
+    it(`when ${groupsPerSite ? 'sites' : 'groups'} hear no other but reach most cachegroups, also after a restart`, async () => {
+      const cdn = await cdnOf({ groupsPerSite });
+      cdn.canConnect = (from, to) => from === to;
+      change(await cdn.run(25_000), 'a2', { state: 'silent' });
+      assertDown(await cdn.run(15_000), ['a2-0']);
+      kill(cdn, 'b');
+      assertDown(await cdn.start().run(30_000), ['a2-0']);
+    });
+  }
+
+  it('but not when a group with most cachegroups loses its uplink', async () => {
+    const cachegroups = { a1: 1, a2: 1, a3: 1, a4: 1 };
+    const cdn = await cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups } } });
+    for (const group of ['b', 'c']) kill(cdn, group);
+    await keepsDown(behindFirewalls(cdn), [], 60_000);
+  });
+});
+
+for (const mode of ['legacy', 'go'] as const) {
+  it(`a dead cache and a dead address go down beside ${mode} monitors`, async () => {
+    const groups = { ...GROUPS, a: { ...GROUPS.a, members: 2 } };
+    const cdn = await cdnOf({ ...BOTH, groups, modes: { 'a-0': mode, 'b-0': mode } });
+    change(cdn, 'a1-0', { state: 'silent' });
+    change(cdn, 'a1-1', { silentFamily: 'ipv4' });
+    assertDown(await cdn.run(25_000), ['a1-0']);
+    for (const monitor of cdn.alive) assert.equal(monitor.verdictOn(cacheName('a1-1')).ipv4Available, false);
+  });
+}
+
+it('a status in a held-back snapshot applies on top of a snapshot that one group has missed', async () => {
+  const cdn = await cdnOf({
+    groups: { ...GROUPS, c: { members: 1, cachegroups: { c1: 12 } } },
+    snapshotIntervalMs: 1000,
+  });
+  const lost = cdn.caches.slice(-12).map(({ name }) => [name, 'missing'] as const);
+  cdn.snapshots.set('b', { date: FIRST_SNAPSHOT.date + 1, statuses: new Map([['c1-0', 'ADMIN_DOWN']]) });
+  await cdn.run(9000);
+  cdn.snapshots.set('a', {
+    date: FIRST_SNAPSHOT.date + 2,
+    statuses: new Map<string, 'missing' | 'ADMIN_DOWN'>([...lost, ['a1-0', 'ADMIN_DOWN']]),
+  });
+  assertDown(await cdn.run(9000), ['a1-0', 'c1-0']);
+  cdn.snapshots.set('c', { date: FIRST_SNAPSHOT.date + 3, statuses: new Map(lost) });
+  assertDown(await cdn.run(9000), ['c1-0']);
+});
+
+it('a cache that dies and returns has no lost path, and a drained one does not fail', async () => {
+  const cdn = await cdnOf({
+    groups: { ...GROUPS, a: { ...GROUPS.a, members: 3 } },
+    snapshotIntervalMs: 1000,
+  });
+  for (const state of ['silent', 'refusing', 'erroring'] as const) {
+    change(cdn, 'a1-0', { state });
+    change(await cdn.run(13_300), 'a1-0', { state: 'healthy' });
+    await cdn.run(9000);
+  }
+  cdn.snapshots.set('b', { date: FIRST_SNAPSHOT.date + 1, statuses: new Map([['a1-0', 'ADMIN_DOWN']]) });
+  await cdn.run(9000);
+  cdn.snapshots.set('b', { date: FIRST_SNAPSHOT.date + 2, statuses: new Map() });
+  for (const answer of await askAll(await cdn.run(9000), cdn.alive, '/api/changes')) {
+    const { changes }: { changes: { name: string; kind: string; reason: string }[] } = JSON.parse(
+      answer?.body ?? '',
+    );
+    const own = changes.filter(
+      ({ name, kind }) => name === 'a1-0' && !['up', 'disputed', 'agreed'].includes(kind),
+    );
+    assert.deepEqual(own.map(({ kind }) => kind).sort(), ['down', 'down', 'down', 'out']);
+    assert.equal(own.find(({ kind }) => kind === 'out')?.reason, 'ADMIN_DOWN - available');
+  }
+});
+
+it("/publish/DistributedPeerStates has the other group's verdict", async () => {
+  const cdn = await cdnOf();
+  cutOwnersPath(cdn);
+  assertDown(await cdn.run(20_000), []);
+  const [answer] = await askAll(cdn, cdn.alive.slice(-1), '/publish/DistributedPeerStates');
+  const { a } = JSON.parse(answer?.body ?? '').peers;
+  assert.deepEqual([a['a1-0'][0].value, a['a2-0'][0].value], [false, true]);
+});
