@@ -8,8 +8,12 @@ import type { ErrorShares, Hold } from '../health/hold.ts';
 import { ORDINALS } from '../health/hold.ts';
 import { AVAILABLE, UNMEASURED } from '../health/status-text.ts';
 
-/** Reads the status text of another monitor. Call it only where that monitor's response enters. */
-export function parseStatusText(text: string, wallMs = Date.now()): Cause {
+/**
+ * Reads the status text of another monitor. Call it only where that monitor's response enters.
+ *
+ * @param wallMs gives the end of a hold its date
+ */
+export function parseStatusText(text: string, wallMs = 0): Cause {
   if (text === '') return NO_CAUSE;
   if (text === AVAILABLE) return HEALTHY;
   const stats = [...text.matchAll(VIOLATED_STAT)]

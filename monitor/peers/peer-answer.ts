@@ -1,6 +1,7 @@
 import { type CacheName, cacheName, type DeliveryServiceId, deliveryServiceId } from '../../common/ids.ts';
 import { isJsonObject, keysOf } from '../../common/json/fields.ts';
 import { PART_BYTES } from '../../common/json/large-json.ts';
+import { getOrCreate } from '../../common/maps.ts';
 import { finish } from '../../common/work.ts';
 import { parseStatusText } from '../compat/status-texts.ts';
 import type { Cause } from '../health/cause.ts';
@@ -35,9 +36,10 @@ const MAX_VALUES = 1_000_000;
  * Reads the CrStates of a peer, which may be a Go monitor. Keys are case-insensitive, missing fields are false
  * or empty, and text after the document is ignored.
  *
+ * @param wallMs gives the ends of holds their date
  * @throws Unreadable naming the invalid entry
  */
-export function readPeerAnswer(body: Buffer): PeerAnswer {
+export function readPeerAnswer(body: Buffer, wallMs = 0): PeerAnswer {
   const isSmall = body.length <= PART_BYTES;
   const object = isSmall
     ? readJsonObject(body.toString(), body)
@@ -45,9 +47,11 @@ export function readPeerAnswer(body: Buffer): PeerAnswer {
   const document = new PayloadFields(object);
   const caches = new Map<CacheName, PeerOpinion>();
   const causes = new Map<string, Cause>();
+  // Most caches have one of a few texts, and share its cause.
+  const causeOf = (text: string): Cause => getOrCreate(causes, text, () => parseStatusText(text, wallMs));
   const cacheEntries = document.dictionary('caches');
   for (const name of keysOf(cacheEntries)) {
-    const opinion = readEntry('caches', name, cacheEntries[name], (entry) => readOpinion(entry, causes));
+    const opinion = readEntry('caches', name, cacheEntries[name], (entry) => readOpinion(entry, causeOf));
     caches.set(cacheName(name), opinion);
   }
   const services = new Map<DeliveryServiceId, boolean>();
@@ -69,20 +73,13 @@ function readEntry<T>(place: string, name: string, value: unknown, read: (entry:
   }
 }
 
-const readOpinion = (entry: PayloadFields, causes: Map<string, Cause>): PeerOpinion => ({
+const readOpinion = (entry: PayloadFields, causeOf: (text: string) => Cause): PeerOpinion => ({
   isAvailable: entry.boolean('isAvailable'),
   ipv4Available: entry.boolean('ipv4Available'),
   ipv6Available: entry.boolean('ipv6Available'),
-  cause: sharedCause(entry.string('status'), causes),
+  cause: causeOf(entry.string('status')),
   lastPollMs: timeOf(entry.string('lastPoll')),
 });
-
-/** Most caches have one of a few texts, and share its cause. */
-function sharedCause(text: string, causes: Map<string, Cause>): Cause {
-  const cause = causes.get(text) ?? parseStatusText(text);
-  causes.set(text, cause);
-  return cause;
-}
 
 /** Go's zero time. */
 const UNSET = '0001-01-01T00:00:00Z';

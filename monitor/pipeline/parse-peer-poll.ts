@@ -11,10 +11,10 @@ export function parsePeerPoll<Name extends string>(
   url: string,
   { endMs, monotonicMs, outcome }: PeerPoll,
 ): PolledPeer<Name> {
-  return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome) };
+  return { peer, endMs, monotonicMs, outcome: parseOutcome(`id ${peer} url ${url}`, outcome, endMs) };
 }
 
-function parseOutcome(request: string, outcome: FetchOutcome): PolledPeer<string>['outcome'] {
+function parseOutcome(request: string, outcome: FetchOutcome, endMs: number): PolledPeer<string>['outcome'] {
   if (outcome.kind === 'failure') {
     const { text, status } = outcome.failure;
     const error = { kind: 'error', reason: `${request} fetch error: ${text}` } as const;
@@ -22,7 +22,7 @@ function parseOutcome(request: string, outcome: FetchOutcome): PolledPeer<string
     return status === 503 ? { ...error, isStarting: true } : error;
   }
   try {
-    return { kind: 'answer', answer: readPeerAnswer(outcome.body) };
+    return { kind: 'answer', answer: readPeerAnswer(outcome.body, endMs) };
   } catch (error) {
     return { kind: 'error', reason: `${request} its answer cannot be read: ${reasonOf(error)}` };
   }

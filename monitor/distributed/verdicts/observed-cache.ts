@@ -106,12 +106,12 @@ export class Address {
     this.endDoubt();
   }
 
-  /** Makes an observation the last state, unless it is healthy and its state has ended. */
+  /** Makes an observation the last state, unless that has ended since. */
   keepLastState(one: Observation): void {
-    this.last = one.result !== 'healthy' || one.atMs > this.#endedMs ? one : null;
+    this.last = one.atMs > this.#endedMs ? one : null;
   }
 
-  /** Ends a healthy last state, because the cache has moved or has failed while it was out of service. */
+  /** Ends the last state, because the cache has moved or has failed while it was out of service. */
   endLastState(timeMs: number): void {
     this.#endedMs = Math.max(this.#endedMs, timeMs);
     if (this.last !== null) this.keepLastState(this.last);

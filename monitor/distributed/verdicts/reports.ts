@@ -212,7 +212,7 @@ export function mergeReport(
       isAvailable,
       ipv4Available,
       ipv6Available,
-      cause: findings ? described(status, findings) : parseStatusText(status),
+      cause: findings ? described(status, findings) : parseStatusText(status, report.timeMs),
     }),
   );
   const observationOf = ([
