@@ -102,7 +102,12 @@ async function exchangeWith(
     userAgent: 'test',
     statistics,
     log: { debug() {}, info() {}, warning: (text: string) => warnings.push(text), error() {} },
-    observed: { get: () => undefined, polledBy: () => [], hasLostPath: () => false },
+    observed: {
+      get: () => undefined,
+      polledBy: () => [],
+      hasLostPath: () => false,
+      hasLostOwnPath: () => false,
+    },
     hasGroupVerdict: () => true,
     groupOf: () => 'own',
     onFault: (error) => assert.fail(String(error)),

@@ -25,7 +25,7 @@ export interface StatisticsExchangeOptions {
   readonly userAgent: string;
   readonly sitePem?: (() => SitePem) | undefined;
   readonly statistics: Statistics;
-  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'hasLostPath'>;
+  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'hasLostPath' | 'hasLostOwnPath'>;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
@@ -120,6 +120,7 @@ export class StatisticsExchange implements OtherMonitors {
     this.#document = document;
     this.#statIntervalMs = statIntervalMs;
     const targets = monitorsToPoll(document, this.#options.self).filter(({ members }) => members.length > 0);
+    for (const target of targets) if (this.#isStandby(target)) this.#awaitedMs.set(target.name, 0);
     this.#loop.apply(targets, options);
   }
 
@@ -174,11 +175,17 @@ export class StatisticsExchange implements OtherMonitors {
     const { target, options, rotation, transfers } = source;
     const nowMs = monotonicNow();
     this.#expire(nowMs - 2 * this.#renewalMs(options) - options.timeoutMs, nowMs);
+    if (this.#isStandby(target) && !this.#options.observed.hasLostOwnPath()) return;
     if (!this.#awaitedMs.has(target.name)) this.#awaitedMs.set(target.name, nowMs + MAX_WAIT_MS);
     // A second transfer would slow down the first. One that has stalled goes on beside it.
     const isBusy = [...transfers].some(({ dataMs }) => nowMs - dataMs < options.timeoutMs);
     if (isBusy || nowMs < source.nextMs) return;
     for (const member of rotation.next()) void this.#poll(source, member).catch(this.#options.onFault);
+  }
+
+  /** A member that polls the same caches as this monitor is needed only after a lost path. */
+  #isStandby({ isOwn }: GroupTarget): boolean {
+    return isOwn === true && this.#document?.redundancy === 'All';
   }
 
   /** Statistics take up to this long from another group's poll to this monitor, if transfers are fast. */
@@ -297,11 +304,8 @@ export class StatisticsExchange implements OtherMonitors {
 const baseUrl = ({ isSite }: AssignedGroup, { name, host, port }: GroupMember): string | null =>
   isSite ? name : monitorUrl(host, port);
 
-/**
- * Returns the monitors to poll. Any member of another group reports for that whole group. If this monitor's
- * group divides its caches among its members, each of them is polled too.
- */
-function monitorsToPoll({ group, groups, redundancy }: AssignmentDocument, self: MonitorName): GroupTarget[] {
+/** Returns the other groups, for which any member reports, and each other member of this monitor's group. */
+function monitorsToPoll({ group, groups }: AssignmentDocument, self: MonitorName): GroupTarget[] {
   const asked: GroupTarget[] = [];
   for (const one of groups) {
     const { name, members } = one;
@@ -313,9 +317,9 @@ function monitorsToPoll({ group, groups, redundancy }: AssignmentDocument, self:
         : [{ name: member.name, url: `${base}${GROUP_STATISTICS}${isOwn ? '' : OF_GROUP}` }];
     });
     if (!isOwn) asked.push({ name, members: targets });
-    else if (redundancy !== 'All') {
+    else {
       for (const target of targets)
-        asked.push({ name: groupName(`member ${target.name}`), members: [target] });
+        asked.push({ name: groupName(`member ${target.name}`), isOwn, members: [target] });
     }
   }
   return asked;

@@ -204,6 +204,13 @@ export class Statistics {
     return report;
   }
 
+  /** Returns true if the local history of a cache is current. After a lost path, that of its stand-in is. */
+  hasHistory(cache: CacheName): boolean {
+    const isHandedOver =
+      this.#received.ownPolledMs(cache) === null && this.#received.held(cache) !== undefined;
+    return this.history.hasResults(cache) && !isHandedOver;
+  }
+
   /** Returns true if another monitor polls the cache. */
   isPolledElsewhere(cache: CacheName): boolean {
     return this.#polledAnywhere.has(cache) && !this.history.has(cache);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName, deliveryServiceId } from '../../../common/ids.ts';
+import { askAll } from '../testing/router.ts';
 import {
   assertDown,
   change,
@@ -58,6 +59,23 @@ for (const options of [{}, { groupsPerSite: 1 }, { families: ['ipv4', 'ipv6'] }]
     });
   });
 }
+
+it('a member that loses its path gets the traffic from the others', async () => {
+  const cdn = await overLimits({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } });
+  cdn.pathOf = ({ name }, { cachegroup }) => (name === 'a-0' && cachegroup === 'a1' ? 'silent' : 'open');
+  await keepsLimits(cdn, 60);
+});
+
+it("Traffic Stats gets the stand-in's values from every monitor", async () => {
+  const cdn = await cdnOf({ hasStatPolls: true, roundTripMs: 2 });
+  cutOwnersPath(cdn);
+  change(await cdn.run(5000), 'a1-0', { load: 7 });
+  const path = '/publish/CacheStats?hc=1&hosts=a1-0&stats=loadavg,kbps';
+  for (const answer of await askAll(await cdn.run(40_000), cdn.alive, path, 1000)) {
+    const { loadavg, kbps } = JSON.parse(answer?.body ?? '').caches['a1-0'];
+    assert.deepEqual([Number(loadavg[0].value), Math.round(kbps[0].value / 1e5)], [7, 10]);
+  }
+});
 
 it('the nearest group takes over, and the next one when that loses its path too', async () => {
   const cdn = new SimulatedCdn({ groups: GROUPS });

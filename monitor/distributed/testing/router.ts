@@ -13,6 +13,7 @@ export async function askAll(
   cdn: SimulatedCdn,
   monitors: readonly SimulatedMonitor[],
   target: string,
+  withinMs = 0,
 ): Promise<(Answer | null)[]> {
   const responses = monitors.map(({ machine }) => {
     const chunks: Buffer[] = [];
@@ -26,7 +27,7 @@ export async function askAll(
     });
     return chunks;
   });
-  await cdn.run(0);
+  await cdn.run(withinMs);
   return responses.map((chunks) => {
     const [, status, body] = /^\S+ (\d+).*?\r\n\r\n(.*)/s.exec(Buffer.concat(chunks).toString()) ?? [];
     return body === undefined ? null : { status: Number(status), body };

@@ -1,6 +1,6 @@
 import type { CachegroupName, CacheName, CdnName, GroupName } from '../../../common/ids.ts';
 import { cdnName, groupName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { OlderMonitors } from '../../compat/older-monitors.ts';
@@ -133,6 +133,7 @@ export class CdnVerdicts implements PollReview {
     if (config.sites) this.sites.apply(config.sites, config.peerIntervalMs);
     this.sites.tick(this.#self);
     this.#caches.apply(config, polling, nowMs);
+    keepOnly(this.#paths, this.#caches.byCachegroup);
     this.#observers.prune(this.#caches.byCachegroup, nowMs);
   }
 

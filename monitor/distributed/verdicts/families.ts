@@ -31,8 +31,8 @@ export function decidingParts(parts: readonly AddressVerdict[]): readonly Addres
 
 function follows({ address }: AddressVerdict, { address: leader, by }: AddressVerdict): boolean {
   const { row } = leader.decision;
-  // A last state covers both families, so it beats a guess about one of them.
-  if (row === 'unknown' && address.last === null) return true;
+  // A last state that covers both families beats a guess about one of them.
+  if (row === 'unknown' && address.last === null) return by.result === 'healthy' || by.pollsBoth !== true;
   if (address.decision.row === 'unknown' && row === 'no-state') return false;
   const isMeasured = address.observations.some(
     (one) =>

@@ -99,6 +99,13 @@ export class ObservedCaches {
     return failures.some(({ observer }) => observer.group === group);
   }
 
+  /** Returns true if this monitor keeps failing to poll any cache that answers another. */
+  hasLostOwnPath(): boolean {
+    for (const { addresses } of this.#caches.values())
+      if (addresses.some(({ own, lostPaths }) => own !== null && lostPaths.includes(own))) return true;
+    return false;
+  }
+
   /** Returns a cache's address in a family. It is added if only other monitors poll over that family. */
   addressOf(cache: ObservedCache, family: Family, nowMs: number): Address {
     let address = cache.addresses.find((one) => one.family === family);
@@ -262,12 +269,11 @@ export class ObservedCaches {
       usesSecondOpinions: asks,
       isOverdue: address.isOverdue(nowMs),
       isOwner,
-      isWitness: (one) =>
-        one.isOlder
-          ? isOwner(one)
-          : asks
-            ? observers.isWitness(one, address.path)
-            : observers.hasReached(one, address.path),
+      isWitness: (one) => {
+        // The paths of older monitors and those to a new cachegroup are unknown, but an owner should reach its caches.
+        if (one.isOlder || observers.isUnreached(cache.cachegroup)) return isOwner(one);
+        return asks ? observers.isWitness(one, address.path) : observers.hasReached(one, address.path);
+      },
       heard: () =>
         observers
           .heardSince(nowMs - freshMs(rules, 0, cache.timeoutMs))

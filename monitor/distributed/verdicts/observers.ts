@@ -57,6 +57,13 @@ export class Observers {
     return (paths.get(key)?.answeredMs ?? NEVER) > NEVER;
   }
 
+  /** Returns true if no monitor has ever had an answer from a cachegroup. */
+  isUnreached(cachegroup: CachegroupName): boolean {
+    return (
+      !this.#answeredMs.has(pathKey('ipv4', cachegroup)) && !this.#answeredMs.has(pathKey('ipv6', cachegroup))
+    );
+  }
+
   /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
   hasLost({ paths }: Observer, key: string): boolean {
     const failingMs = paths.get(key)?.failingMs ?? null;

@@ -45,7 +45,7 @@ export function remoteMonitors(
         `${document.path} is incomplete: ${monitor} did not send all ${names.length} caches that it was asked for: ${reason}`,
       ),
   });
-  const unknown = caches.map(({ name }) => name).filter((name) => !statistics.history.hasResults(name));
+  const unknown = caches.map(({ name }) => name).filter((name) => !statistics.hasHistory(name));
   const bySource = Map.groupBy(unknown, (name) => statistics.report(name)?.from ?? self());
   return [...bySource].flatMap(([source, names]) => {
     const base = source === self() ? null : others.urlOf(source);

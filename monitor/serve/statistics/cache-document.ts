@@ -115,8 +115,10 @@ export function cacheLines(document: CacheDocument, request: CacheRequest): Repl
   if ('problem' in filter) return badRequest(filter.problem);
   const { history } = request;
   const requested = request.caches.filter((cache) => isRequested(cache, filter));
-  const caches = requested.filter(({ name }) => history.hasResults(name));
   const others = request.others(document, requested, filter);
+  const caches = requested.filter(
+    ({ name }) => history.hasResults(name) && !others.some((one) => one.caches.has(name)),
+  );
   const members = cacheMembers(document, { caches, history }, filter, { separator: '}\n{', leftOut: 'null' });
   const pieces = others.length === 0 ? linesOf(members) : mergedLines(others, linesOf(members));
   return { status: 200, contentType: 'application/x-ndjson', body: { pieces } };
