@@ -36,6 +36,8 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // More peers or groups, other paths to the caches, or an expired certificate.
   /\.(quorumProblem|peerReason|upFrom|handovers\[|unreachableCachegroups\[|cachegroupsWithoutBackup\[)/,
   /\.(failingAgeMs|certificate.problem)$/,
+  // Findings of such faults, and of full or trickling caches.
+  /\.findings\.(overloadedOn|needs|hold.errors|isTooSlow|isLastState)/,
   // It appears half a minute after a site is lost.
   /^VerdictSource.unknown$/,
   // A full history, or one from another monitor.
@@ -167,7 +169,7 @@ test('every response matches the OpenAPI description, and they confirm all of it
     await untilSeen(/^(CacheRow|CdnPoint\.|Usage.full)/, /^.api.(caches|trends|overview)$/);
     // Everything that needs the far site must be seen now.
     await untilSeen(
-      /^(CacheDetail(?!.pollerError)|CacheHistory.polledBy|PeerStates|Observations|OtherSite.split)/,
+      /^(CacheDetail(?!.pollerError)|CacheHistory.polledBy|PeerStates|Observations(?!.heldBack)|OtherSite.split)/,
       /^.api.(cache\?|cache-history|observations|monitor-groups)|PeerStates$/,
     );
     await untilSeen(
@@ -189,7 +191,10 @@ test('every response matches the OpenAPI description, and they confirm all of it
     const file = join(near.folder.path, 'assignment.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace('"All"', '"Wrong"'));
     await cdn.relay({ edges: 2 });
-    await untilSeen(/^(Overview.held|Usage.failed|MonitorGroups)/, /^.api.(overview|monitor-groups)$/);
+    await untilSeen(
+      /^(Overview.held|Usage.failed|MonitorGroups|Observations)/,
+      /^.api.(overview$|monitor-groups$|observations)/,
+    );
     const { content } = cdn.trafficOps;
     const stats = { ...content.snapshot.stats, CDN_name: 'another' };
     cdn.trafficOps.replace({ ...content, snapshot: { ...content.snapshot, stats } });

@@ -85,11 +85,11 @@ export function urlsOf({ paths }: OpenApiDocument, { caches, service, site }: Na
     ]),
     ...['incidents', 'changes'].flatMap((name) => [`/api/${name}?${history}`, `/api/${name}?only=wrong`]),
     ...['/api/trends?range=7d', '/api/trends?range=wrong', '/api/events?after=0'],
-    reportPath({ group: 'other', monitor: 'other', cursor: 0, snapshotDate: 0 }),
+    reportPath({ group: 'other', monitor: 'other', cursor: 0, snapshotDate: 0, heldBackDate: 0 }),
     '/api/observations?request=wrong',
     ...[`/api/second-opinion?cache=${cache}&family=ipv4&timeoutMs=5000`, '/api/second-opinion?cache=none'],
     ...[`/api/cache-values?site=${site}&known=0`, '/api/cache-values?group=main', '/api/cache-values?own'],
-    ...['/api/group-statistics?local&sums', '/api/group-statistics/wrong'],
+    ...['/api/group-statistics?local&sums&relay=london', '/api/group-statistics/wrong'],
     ...['/api/history?after=1', '/api/history?after=wrong'],
     ...['/page/capacity.js', '/page/none.js', '/runbooks/TrafficMonitorCutOff.md', '/runbooks/none.md'],
   ];

@@ -9,10 +9,10 @@ import type { MonitoredCache } from '../health/monitored-cache.ts';
 import { isUnmeasured } from '../health/overload.ts';
 import { statusText } from '../health/status-text.ts';
 import { DOWN, sameVerdict, type Verdict } from '../health/verdict.ts';
-import { clearedText, combine, detectedText, isDisputed } from './combine.ts';
+import { clearedText, combine, detectedText, isDisputed, withOverrideCause } from './combine.ts';
 import { KeptVerdict, Minimums, verdictIfKept } from './minimum.ts';
 import type { Stay } from './minimum-state.ts';
-import type { PeerAnswer } from './peer-answer.ts';
+import type { PeerAnswer, PeerOpinion } from './peer-answer.ts';
 import type { PeerChange, PeerStates, Since } from './peer-states.ts';
 
 export type { Since } from './peer-states.ts';
@@ -254,7 +254,11 @@ export class CombinedStates {
     const opinions = isInService ? this.#peers.opinions(name) : [];
     // In distributed mode, the rule has counted the polls of the peers already.
     const [base, counted] = state.decided === null ? [local, opinions] : [state.decided, []];
-    const agreed = combine(base, counted, this.#protocol, (opinion) => this.#peers.reporterOf(name, opinion));
+    const reporterOf = (opinion: PeerOpinion): string | null => this.#peers.reporterOf(name, opinion);
+    const agreed =
+      state.decided === null
+        ? combine(local, opinions, this.#protocol, reporterOf)
+        : withOverrideCause(state.decided, local, opinions, reporterOf);
     const ifKept = verdictIfKept({ monitored: state.monitored, agreed }, base, counted, this.#protocol);
     // A good payload over one IP family measures the whole cache. Otherwise exporters that listen only on IPv4
     // would keep a minimum in force for ever.
