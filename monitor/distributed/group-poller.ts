@@ -47,7 +47,7 @@ interface PolledGroup {
   target: GroupTarget;
   readonly options: PeerPollOptions;
   readonly rotation: MemberRotation;
-  /** Keyed by member name. */
+  /** One per member and view of CrStates. */
   readonly connections: Map<string, PeerConnection>;
   readonly early: EarlyPolls;
   /** Keyed by member name. */
@@ -120,21 +120,20 @@ export class GroupPoller {
 
   /** Sets whether an older member is asked only for its own polls, instead of the verdicts of its group. */
   asksForRaw(member: MonitorName, isRaw: boolean): void {
-    if (isRaw === this.#rawMembers.has(member)) return;
     this.#rawMembers[isRaw ? 'add' : 'delete'](member);
-    for (const { connections } of this.#loop.states.values()) {
-      connections.get(member)?.close();
-      connections.delete(member);
-    }
   }
 
   /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
   reconnect(group: GroupName, member: MonitorName): void {
-    this.#loop.states.get(group)?.connections.get(member)?.reconnect();
+    this.#loop.states.get(group)?.connections.get(this.#connectionKey(member))?.reconnect();
   }
 
   stop(): void {
     this.#loop.stop();
+  }
+
+  #connectionKey(member: MonitorName): string {
+    return this.#rawMembers.has(member) ? `${member}?raw` : member;
   }
 
   #open(target: GroupTarget, options: PeerPollOptions): PolledGroup {
@@ -215,6 +214,7 @@ export class GroupPoller {
     const { target, options, connections } = polled;
     const { fetchReport, userAgent } = this.#options;
     const { name } = member;
+    const key = this.#connectionKey(name);
     const url = this.#rawMembers.has(name) ? new URL('?raw', member.url).href : member.url;
     const known = this.#olderMs.get(name);
     const fetchVerdicts = (): void => {
@@ -222,7 +222,7 @@ export class GroupPoller {
       else
         getOrCreate(
           connections,
-          name,
+          key,
           () => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS),
         ).fetch(done);
     };

@@ -271,7 +271,8 @@ export class ObservedCaches {
       isOwner,
       isWitness: (one) => {
         // The paths of older monitors and those to a new cachegroup are unknown, but an owner should reach its caches.
-        if (one.isOlder || observers.isUnreached(cache.cachegroup)) return isOwner(one);
+        if (one.isOlder || observers.isUnreached(address.path))
+          return isOwner(one) && !cache.addresses.some(({ path }) => observers.hasLost(one, path));
         return asks ? observers.isWitness(one, address.path) : observers.hasReached(one, address.path);
       },
       heard: () =>

@@ -57,11 +57,9 @@ export class Observers {
     return (paths.get(key)?.answeredMs ?? NEVER) > NEVER;
   }
 
-  /** Returns true if no monitor has ever had an answer from a cachegroup. */
-  isUnreached(cachegroup: CachegroupName): boolean {
-    return (
-      !this.#answeredMs.has(pathKey('ipv4', cachegroup)) && !this.#answeredMs.has(pathKey('ipv6', cachegroup))
-    );
+  /** Returns true if no monitor has ever had an answer on a path. */
+  isUnreached(key: string): boolean {
+    return !this.#answeredMs.has(key);
   }
 
   /** Returns true if a monitor fails on a path, and another has had an answer since that began. */
