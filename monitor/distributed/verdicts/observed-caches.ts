@@ -270,6 +270,9 @@ export class ObservedCaches {
       isOverdue: address.isOverdue(nowMs),
       isOwner,
       isWitness: (one) => {
+        // Its answers are from another cachegroup, so it has moved before this monitor got its first snapshot.
+        if (answeredMs > NEVER && cache.addresses.every(({ path }) => observers.isUnreached(path)))
+          return true;
         // The paths of older monitors and those to a new cachegroup are unknown, but an owner should reach its caches.
         if (one.isOlder || observers.isUnreached(address.path))
           return isOwner(one) && !cache.addresses.some(({ path }) => observers.hasLost(one, path));
