@@ -38,6 +38,8 @@ it(`monitors of ${commit} and current ones give the same verdicts`, { timeout: 9
     cdn,
     {
       ...{ groups: GROUPS, membersEach: 2, redundancy: 'All' },
+      // The other groups may be slow to answer, if this machine is busy.
+      monitorCfg: commit === 'b073774' ? {} : { second_opinion_ms: 30_000 },
       trafficOps: new Map([['emea', network.trafficOps]]),
       programOf: (name) =>
         OLD.includes(name) ? [process.execPath, join(earlier.sources, 'monitor/main.ts')] : undefined,

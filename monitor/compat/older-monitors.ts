@@ -1,4 +1,5 @@
 import type { CacheName, GroupName } from '../../common/ids.ts';
+import { groupName } from '../../common/ids.ts';
 import { getOrCreate } from '../../common/maps.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
 import { Checks, type WantedCheck } from '../distributed/verdicts/checks.ts';
@@ -69,6 +70,8 @@ export class OlderMonitors {
     const observer = observers.get(group, name, true);
     const atMs = now();
     observer.heardMs = atMs;
+    // Second opinions come from the whole group.
+    if (group !== this.#options.self().group) observers.get(group, '', true).heardMs = atMs;
     const reported: ObservedCache[] = [];
     for (const [cacheName, { lastPollMs, ...verdict }] of verdicts) {
       const cache = caches.get(cacheName);
@@ -81,9 +84,10 @@ export class OlderMonitors {
 
   /** Adds one observation for each IP family that the monitor polls. Returns true if any is a change. */
   addVerdict(cache: ObservedCache, poll: OlderPoll): boolean {
-    const { caches, now, canCheck } = this.#options;
+    const { caches, observers, now, canCheck } = this.#options;
     const { observer, verdict } = poll;
-    if (canCheck() && findingsOf(verdict.cause).isLastState) return false;
+    const { isLastState, upFrom } = findingsOf(canCheck() ? verdict.cause : undefined);
+    if (isLastState) return false;
     const known = getOrCreate(this.#families, observer, () => new Set<Family>());
     for (const family of FAMILIES) if (isUpOver(verdict, family)) known.add(family);
     const { hasIpv4, hasIpv6 } = cache.state.monitored;
@@ -97,7 +101,11 @@ export class OlderMonitors {
       // The text is that of the latest poll, which may have used the other family.
       const isFailure = hasFailed || (verdict.cause === HEALTHY && before?.result === 'failed');
       const isUp = verdict.isAvailable && (usual.length === 0 || isUpOver(verdict, family));
-      const result = isUp ? 'healthy' : isFailure ? 'failed' : 'unhealthy';
+      // Its own poll has failed, and a second opinion keeps the cache up.
+      const helper = isUp && upFrom !== undefined ? observers.get(groupName(upFrom), '', true) : null;
+      if (helper !== null)
+        this.#add(address, { ...poll, observer: helper, result: 'healthy', isScheduled: false });
+      const result = isUp && helper === null ? 'healthy' : isUp || isFailure ? 'failed' : 'unhealthy';
       if (this.#add(address, { ...poll, result, isScheduled: true })) hasChanged = true;
     }
     return hasChanged;
@@ -124,7 +132,9 @@ export class OlderMonitors {
     opinions.ask(group, address, (opinion) => {
       done();
       if (opinion === null) return caches.review([address.cache], now());
-      const { isReached, isHealthy, reason } = opinion;
+      const { isHealthy, reason } = opinion;
+      // An HTTP error may come from a firewall.
+      const isReached = opinion.isReached && !reason.includes('bad HTTP status');
       const observer = observers.get(group, '', true);
       const result = isHealthy ? 'healthy' : isReached ? 'unhealthy' : 'failed';
       // The answer covers one family. The other one follows it if the owner polls only this one.
@@ -160,7 +170,7 @@ export class OlderMonitors {
       result,
       verdict,
       isScheduled,
-      isConfirmed: isScheduled,
+      isConfirmed: isScheduled && !isUpOver(verdict, address.family),
       atMs,
       sinceMs,
       lastPollMs,

@@ -13,13 +13,13 @@ const leavesOut = ({ pollsBoth, observer }: Observation, other: Address): boolea
 
 /** Returns true if the cache's pollers use only its other family. They may have another protocol than this monitor. */
 export function isUnpolled(address: Address): boolean {
-  if (hasPoller(address)) return false;
+  // A monitor in legacy mode also polls the caches that a firewall keeps from it.
+  if (address.observations.some((one) => one.isScheduled && (isAnswer(one) || !one.observer.isOlder)))
+    return false;
   const other = address.cache.addresses.find((one) => one !== address);
-  return (
-    other?.observations.some(
-      (one) => one.isScheduled && one.pollsBoth !== true && (isAnswer(one) || address.last === null),
-    ) ?? false
-  );
+  const pollers = other?.observations.filter((one) => one.isScheduled && one.pollsBoth !== true) ?? [];
+  if (hasPoller(address)) return pollers.some((one) => isAnswer(one) && !one.observer.isOlder);
+  return pollers.some((one) => isAnswer(one) || address.last === null);
 }
 
 /** Returns the results that make up the verdict on a cache. */

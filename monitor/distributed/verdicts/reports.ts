@@ -78,6 +78,7 @@ export function writeReport(
             addresses.find((first) => first.observations.some(({ observer }) => observer === one.observer))
         )
           continue;
+        if (!indexes.has(one.observer)) continue;
         // A failure must not travel without the answers of the other monitors that poll the cache.
         const isNews =
           isChanged && (one.isScheduled || one.result !== 'failed' || one.changedMs >= request.cursor);
