@@ -160,7 +160,8 @@ export class MonitorFolder {
 
   async states(): Promise<Readonly<Record<string, PublishedState>>> {
     const { status, text } = await this.get('/publish/CrStates');
-    if (status !== 200) throw new Error(`CrStates is answered with ${status}`);
+    if (status !== 200)
+      throw new Error(`CrStates is answered with ${status}: ${(await this.get('/readyz')).text}`);
     const document: { caches: Record<string, PublishedState> } = JSON.parse(text);
     return document.caches;
   }

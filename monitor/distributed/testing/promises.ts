@@ -162,9 +162,13 @@ export class Promises {
     return isAlone && responding(monitor).length > 0;
   }
 
-  /** Returns true if a monitor must blame its own network, because it reaches none of two or more other groups. */
+  /** Returns true if a monitor must blame its own network, because it reaches no other group and few cachegroups. */
   #isCutOff(monitor: SimulatedMonitor, cache: SimulatedCache): boolean {
     const { alive, canConnect, document, pathOf } = this.#cdn;
+    const usual = [...new Map(this.#cdn.caches.map((one) => [one.cachegroup, one])).values()].filter(
+      ({ cachegroup, site }) => site === monitor.group || monitor.answeredMs.has(cachegroup),
+    );
+    if (2 * usual.filter((one) => this.#truth.isOpen(monitor, one)).length > usual.length) return false;
     const isConnected = alive.some((other) => other.group !== monitor.group && canConnect(monitor, other));
     return !isConnected && document.groups.length > 2 && pathOf(monitor, cache, 'ipv4') !== 'forbidden';
   }
