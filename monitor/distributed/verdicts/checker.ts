@@ -2,12 +2,14 @@ import type { CacheName } from '../../../common/ids.ts';
 import type { Family, PollingProtocol } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import { isProtected, levelOf } from '../../health/damping.ts';
+import { isUpOver } from '../../health/family-events.ts';
 import { findingsOf } from '../../health/findings.ts';
 import { levelOver } from '../../health/overload.ts';
 import { Streak } from '../../health/streak.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
-import { checkPoll } from '../../health/verdict.ts';
+import { checkPoll, DOWN } from '../../health/verdict.ts';
 import type { PollReview } from '../../pipeline/poll-review.ts';
+import type { Observation } from './observation.ts';
 import { isAnswer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { OwnPolls } from './own-polls.ts';
@@ -39,6 +41,8 @@ export class Checker {
   readonly #options: CheckerOptions;
   /** The checks in a row of each protected address. */
   readonly #streaks = new WeakMap<Address, Streak>();
+  /** The `queryTime` of the last answered check of each address. */
+  readonly #queryTimesMs = new WeakMap<Address, number>();
 
   constructor(options: CheckerOptions) {
     this.#options = options;
@@ -74,16 +78,20 @@ export class Checker {
     else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
   }
 
-  /** The time of a long path must not excuse a body that was too slow for the cache's poller too. */
-  #evaluate({ cache, observations }: Address, { evaluation, durationMs }: ExtraPollResult): PollEvaluation {
+  /** Applies the limits on time as a scheduled poll from far away does. */
+  #evaluate(address: Address, { evaluation, durationMs }: ExtraPollResult): PollEvaluation {
+    if (evaluation.kind === 'error') return evaluation;
+    const { cache, family, observations } = address;
+    // The time of a long path must not excuse a body that was too slow for the cache's poller too.
     const limitMs = cache.timeoutMs + ROUND_TRIPS * (this.#options.pathTo(cache.name)?.roundTripMs ?? 0);
-    const isTooSlow =
-      evaluation.kind === 'vitals' &&
-      durationMs > limitMs &&
-      observations.some((one) => one.isScheduled && findingsOf(one.verdict.cause).isTooSlow);
-    return isTooSlow
-      ? { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` }
-      : evaluation;
+    const isTooSlow = ({ isScheduled, verdict }: Observation): boolean =>
+      isScheduled && findingsOf(verdict.cause).isTooSlow === true;
+    if (durationMs > limitMs && observations.some(isTooSlow))
+      return { kind: 'error', reason: `no complete answer within ${Math.round(limitMs)} ms` };
+    // One slow answer may only have lost a packet.
+    const queryTimeMs = Math.min(evaluation.queryTimeMs, this.#queryTimesMs.get(address) ?? 0);
+    this.#queryTimesMs.set(address, evaluation.queryTimeMs);
+    return isUpOver(cache.state.decided ?? DOWN, family) ? { ...evaluation, queryTimeMs } : evaluation;
   }
 
   /**

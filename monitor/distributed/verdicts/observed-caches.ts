@@ -342,7 +342,7 @@ function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verd
     monitored.status === 'REPORTED' &&
     parts.length === 1 &&
     !cache.addresses.some(isUnpolled) &&
-    parts.every(({ by }) => by.pollsBoth && !isAnswer(by))
+    parts.every(({ by }) => by.isScheduled && by.pollsBoth && !isAnswer(by))
   );
 }
 
