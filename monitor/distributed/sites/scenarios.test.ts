@@ -118,7 +118,7 @@ describe('in a partition', () => {
     const cdn = await started(cdnOf());
     cdn.canConnect = (from, to) => !['ab', 'ba'].includes(from.group + to.group);
     assert.deepEqual(pollersOf(await cdn.run(60_000), 'a1-0'), ['a']);
-    setCaches(cdn, 'a1-0', 'full');
+    setCaches(cdn, 'a1-0', 'withdrawn');
     assertDown(await cdn.run(9000), ['a1-0']);
   });
 
@@ -158,7 +158,7 @@ describe('sites that are listed but not running', () => {
 it("a verdict reaches every monitor of every site within 2 s of the owner's", async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const cdn = await started(cdnOf({ seed }));
-    for (const state of ['full', 'healthy'] as const) {
+    for (const state of ['withdrawn', 'healthy'] as const) {
       const times: number[] = [];
       cdn.onVerdict = (_, cache, isAvailable) => {
         if (cache === 'a2-0' && isAvailable === (state === 'healthy')) times.push(cdn.clock.nowMs);

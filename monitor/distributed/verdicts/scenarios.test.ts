@@ -365,9 +365,10 @@ it("checks do not keep a dead member's answer in force while the other member se
     cache.state = 'silent';
     await cdn.run(3000);
     cache.state = 'full';
-    // The average over five polls crosses the limit with the third.
+    // The average over five polls may need over 9 s to cross the limit. Then only the news may take time.
     const own = cdn.monitors[1]?.monitoring.states.get(cache.name);
-    for (let ms = 0; ms < 10_000 && own?.firstHand?.isAvailable; ms += 100) await cdn.run(100);
+    await cdn.run(8000);
+    for (let ms = 0; ms < 2000 && own?.firstHand?.isAvailable; ms += 100) await cdn.run(100);
     assertDown(await cdn.run(1000), ['a1-0']);
   }
 });
