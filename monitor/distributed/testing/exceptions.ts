@@ -1,9 +1,12 @@
 /** The only cases in which a monitor may differ from the reference. */
-import { deliveryServiceId } from '../../../common/ids.ts';
+
+import type { DeliveryServiceId } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
+import type { DsStatistics } from '../../stats/ds-statistics.ts';
 import type { SimulatedCache } from './simulated-cache.ts';
 import type { SimulatedCdn } from './simulated-cdn.ts';
 import type { SimulatedMonitor } from './simulated-monitor.ts';
+import { SERVICE_LIMIT_KBPS } from './simulated-traffic-ops.ts';
 import type { Truth } from './truth.ts';
 
 /** A cache in `/publish/CrStates`. */
@@ -34,9 +37,14 @@ export interface Comparison extends Situation {
   readonly isSettled: boolean;
 }
 
-interface Exception {
+/** A delivery service that is up on the monitor, and down on the reference. */
+interface ServiceComparison extends Situation {
+  readonly service: DeliveryServiceId;
+}
+
+interface Exception<Subject = Comparison> {
   readonly reason: string;
-  applies(comparison: Comparison): boolean;
+  applies(comparison: Subject): boolean;
 }
 
 export const EXCEPTIONS: readonly Exception[] = [
@@ -54,6 +62,12 @@ export const EXCEPTIONS: readonly Exception[] = [
       const isTold = heard.some((one) => one.mode === 'distributed' && isCurrent(one));
       return !isTold || monitor.mode !== 'distributed' || cache.cachegroup !== cache.firstCachegroup;
     },
+  },
+  {
+    reason:
+      'The monitor holds back a snapshot, because it has missed the one that drained some of the lost caches.',
+    applies: ({ monitor, expected }) =>
+      expected.status === 'absent' && monitor.monitoring.applied?.snapshot.heldBack !== undefined,
   },
   {
     reason: 'A monitor cannot time a poll during which it has stalled, so a slow cache passes.',
@@ -116,25 +130,38 @@ export const EXCEPTIONS: readonly Exception[] = [
 ];
 
 /** Delivery services are compared once all caches agree without an exception. */
-export const SERVICE_EXCEPTION = {
-  reason:
-    "The monitor hears none that can measure a cache's traffic and pass it on. Go's routes carry no sums, and legacy mode follows any peer.",
-  applies: ({ truth, monitor, heard }: Situation, service: string): boolean => {
-    const hasItUp = (peer: SimulatedMonitor): boolean =>
-      peer !== monitor && peer.monitoring.combined.localServices.isAvailable(deliveryServiceId(service));
-    if (monitor.mode === 'legacy' && heard.some(hasItUp)) return true;
-    const sources =
-      monitor.mode === 'distributed' ? heard.filter(({ mode }) => mode === monitor.mode) : [monitor];
-    return (
-      truth.overLimit.length > 0 &&
-      truth.overLimit.every((cache) => {
-        const pollers = heard.filter((one) => one.mode !== 'legacy' && one.polls(cache.name));
-        const isOfGo = pollers.length > 0 && pollers.every(({ mode }) => mode === 'go');
-        return isOfGo || !sources.some((one) => truth.isOpen(one, cache));
-      })
-    );
+export const SERVICE_EXCEPTIONS: readonly Exception<ServiceComparison>[] = [
+  {
+    reason: 'The traffic has dropped, and the monitor has noticed it before the average of the reference.',
+    applies: ({ cdn, reference, service }) => {
+      const services = reference.monitoring.combined.localServices as DsStatistics;
+      return (
+        cdn.rules.hasStatPolls &&
+        (services.get(service)?.total.sums.kbps ?? 0) > SERVICE_LIMIT_KBPS &&
+        cdn.caches.reduce((sum, { videoKbps }) => sum + videoKbps, 0) < SERVICE_LIMIT_KBPS
+      );
+    },
   },
-};
+  {
+    reason:
+      "The monitor hears none that can measure a cache's traffic and pass it on. Go's routes carry no sums, and legacy mode follows any peer.",
+    applies: ({ truth, monitor, heard, service }) => {
+      const hasItUp = (peer: SimulatedMonitor): boolean =>
+        peer !== monitor && peer.monitoring.combined.localServices.isAvailable(service);
+      if (monitor.mode === 'legacy' && heard.some(hasItUp)) return true;
+      const sources =
+        monitor.mode === 'distributed' ? heard.filter(({ mode }) => mode === monitor.mode) : [monitor];
+      return (
+        truth.overLimit.length > 0 &&
+        truth.overLimit.every((cache) => {
+          const pollers = heard.filter((one) => one.mode !== 'legacy' && one.polls(cache.name));
+          const isOfGo = pollers.length > 0 && pollers.every(({ mode }) => mode === 'go');
+          return isOfGo || !sources.some((one) => truth.isOpen(one, cache));
+        })
+      );
+    },
+  },
+];
 
 /** Returns the status and the cachegroup that a monitor has for a cache. */
 function recordOf({ monitoring }: SimulatedMonitor, { name }: SimulatedCache): string {

@@ -1,11 +1,11 @@
 /** Compares what the fleet serves to routers with what one legacy monitor on a perfect network serves. */
 
 import assert from 'node:assert/strict';
-import { groupName, monitorName } from '../../../common/ids.ts';
+import { deliveryServiceId, groupName, monitorName } from '../../../common/ids.ts';
 import {
   type Comparison,
   EXCEPTIONS,
-  SERVICE_EXCEPTION,
+  SERVICE_EXCEPTIONS,
   type ServedCache,
   type Situation,
 } from './exceptions.ts';
@@ -103,11 +103,12 @@ export class Reference {
           areCachesRight = false;
     }
     // A delivery service follows from all its caches.
-    for (const service of isSettled && areCachesRight ? SERVICES : []) {
+    for (const service of isSettled && areCachesRight ? SERVICES.map(deliveryServiceId) : []) {
       const [served, expected] = [states, wanted].map((one) => one.deliveryServices[service]?.isAvailable);
       const text = `${monitor.name} has delivery service ${service} ${upOrDown(served)}, unlike the reference`;
+      const exception = SERVICE_EXCEPTIONS.find(({ applies }) => applies({ ...situation, service }));
       if (served === expected) this.#count(`service ${upOrDown(served)}`);
-      else if (served && SERVICE_EXCEPTION.applies(situation, service)) this.#count(SERVICE_EXCEPTION.reason);
+      else if (served && exception !== undefined) this.#count(exception.reason);
       else this.#fail(monitor.name, '', text);
     }
   }
