@@ -178,7 +178,11 @@ export class DistributedMode {
 
   /** Returns what the readiness gate waits for, or null. */
   waitingReason(): string | null {
-    return this.#groups.waitingReason() ?? this.exchange?.waitingReason() ?? null;
+    return (
+      this.#groups.waitingReason() ??
+      this.exchange?.waitingReason() ??
+      this.verdicts.knowledge.caches.waitingReason()
+    );
   }
 
   get hasAskedGroups(): boolean {

@@ -82,6 +82,22 @@ describe('a last state ends', () => {
     });
   }
 
+  for (const groupsPerSite of [0, 1]) {
+    it(`before a restarted monitor serves one from a ${groupsPerSite ? 'site' : 'group'} that has missed the failure`, async () => {
+      const cdn = await cdnOf({ groupsPerSite, groups: { ...GROUPS, b: { ...GROUPS.b, members: 2 } } });
+      cdn.pathOf = ({ group }, { cachegroup }) => (group === 'a' && cachegroup !== 'a2' ? 'silent' : 'open');
+      await cdn.run(15_000);
+      cdn.canConnect = (from, to) => from.group !== 'a' || from === to;
+      change(cdn, 'a1-0', { state: 'silent' });
+      await cdn.run(30_000);
+      assert.ok(cdn.alive[0]?.isAvailable(cacheName('a1-0')));
+      cdn.alive[1]?.kill();
+      const restarted = cdn.start().alive[1] ?? assert.fail();
+      for (let leftMs = 15_000; leftMs > 0 && !restarted.answers; leftMs -= 50) await cdn.run(50);
+      assertDown({ alive: [restarted], caches: cdn.caches }, ['a1-0']);
+    });
+  }
+
   it('but not when a group with most cachegroups loses its uplink', async () => {
     const cachegroups = { a1: 1, a2: 1, a3: 1, a4: 1 };
     const cdn = await cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups } } });

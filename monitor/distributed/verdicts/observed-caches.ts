@@ -189,6 +189,14 @@ export class ObservedCaches {
     );
   }
 
+  /** Returns what the readiness gate waits for, or null. Another monitor's last state may be long outdated. */
+  waitingReason(): string | null {
+    for (const { decision, answeredMs, cache } of this.doubts)
+      if (decision.row === 'waiting' && decision.by !== null && answeredMs === NEVER)
+        return `the last state of ${cache.name} is not checked yet`;
+    return null;
+  }
+
   #expire(address: Address, rules: VerdictRules, nowMs: number): void {
     const { addresses, timeoutMs } = address.cache;
     const maxAgeMs = freshMs(rules, addresses.length, timeoutMs);
