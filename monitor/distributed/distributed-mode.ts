@@ -149,7 +149,12 @@ export class DistributedMode {
           this.#options.onFault(error);
         }
       }, ms);
-    this.#timers = [every(TICK_INTERVAL_MS, () => this.#tick()), every(TICK_MS, () => this.verdicts.tick())];
+    const tickVerdicts = (): void => {
+      this.verdicts.tick();
+      // The gate must stay open once the waits for checks have ended, because new ones may begin.
+      this.#options.onProgress();
+    };
+    this.#timers = [every(TICK_INTERVAL_MS, () => this.#tick()), every(TICK_MS, tickVerdicts)];
     await this.sources.watch();
   }
 

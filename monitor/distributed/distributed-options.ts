@@ -38,6 +38,6 @@ export interface DistributedOptions
   readonly onOwnershipChange: () => void;
   /** Called when `verdicts.statuses` changes the snapshot. */
   readonly onStatuses: () => void;
-  /** Called when the readiness gate has less to wait for. */
+  /** Called when the readiness gate may have less to wait for. */
   readonly onProgress: () => void;
 }
