@@ -122,7 +122,7 @@ export class DistributedMode {
             ...options,
             sitePem,
             log: logs.for('statistics'),
-            hasGroupVerdict: (cache) => this.hasGroupVerdict(cache),
+            hasGroupVerdict: (cache) => this.#isMonitoredByGroup(cache),
             groupOf: (cache) => this.groupOf(cache) ?? 'unknown',
             observed: this.verdicts.knowledge.caches,
           })
@@ -276,6 +276,10 @@ export class DistributedMode {
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */
   hasGroupVerdict(cache: CacheName): boolean {
+    return this.#isMonitoredByGroup(cache) && !this.verdicts.isSecondHand(cache);
+  }
+
+  #isMonitoredByGroup(cache: CacheName): boolean {
     // A stand-in's last state would overwrite the owner's verdict on a Go monitor.
     return (
       this.ownership.hasGroupVerdict(cache) &&

@@ -3,7 +3,7 @@ import { cdnName, groupName } from '../../../common/ids.ts';
 import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import { stableHash } from '../../../common/strings.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { OlderMonitors } from '../../compat/older-monitors.ts';
+import { isOlderVerdict, OlderMonitors } from '../../compat/older-monitors.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
 import { readStays } from '../../peers/minimum-state.ts';
@@ -288,6 +288,15 @@ export class CdnVerdicts implements PollReview {
   isUnknown(cache: CacheName): boolean {
     const rows = this.#caches.get(cache)?.addresses.map(({ decision }) => decision.row) ?? [];
     return rows.some((row) => row === 'unknown' || row === 'waiting') && !rows.includes('owner');
+  }
+
+  /** Returns true if the verdict on a cache only repeats that of older monitors in other groups. */
+  isSecondHand(cache: CacheName): boolean {
+    const deciding = this.#caches.get(cache)?.addresses.flatMap(({ decision }) => decision.by ?? []) ?? [];
+    return (
+      deciding.length > 0 &&
+      deciding.every((one) => isOlderVerdict(one) && isAnswer(one) && one.observer.group !== this.#self.group)
+    );
   }
 
   /** Returns true if the latest poll or check by any monitor was answered. */

@@ -7,6 +7,7 @@ import {
   behindFirewalls,
   change,
   cutOwnersPath,
+  forbidDown,
   GROUPS,
   keepsDown,
   kill,
@@ -116,6 +117,17 @@ for (const mode of ['legacy', 'go'] as const) {
     for (const monitor of cdn.alive) assert.equal(monitor.verdictOn(cacheName('a1-1')).ipv4Available, false);
   });
 }
+
+it("a stand-in's verdict does not come back over the routes of Go", async () => {
+  const cdn = await cdnOf({ modes: { 'a-0': 'go' }, protection: { minPercent: 75 } });
+  change(cdn, 'a1', { load: 40 });
+  cutOwnersPath(cdn);
+  const { alive, caches } = await cdn.run(25_000);
+  assertDown({ alive: alive.slice(1), caches }, []);
+  forbidDown(cdn);
+  await cdn.run(60_000);
+  assert.equal(alive.slice(1).filter((one) => one.polls(cacheName('a1-0'))).length, 1);
+});
 
 it('a status in a held-back snapshot applies on top of a snapshot that one group has missed', async () => {
   const cdn = await cdnOf({
