@@ -335,7 +335,7 @@ export class CdnVerdicts implements PollReview {
     isUsable: boolean,
     endMs: number,
   ): void {
-    this.network.cachePolled(cache.cachegroup, poll, endMs, this.#options.now());
+    this.network.cachePolled(cache.cachegroup, poll, isUsable, endMs, this.#options.now());
     if (isUsable) this.#observers.mergePath(this.#self, path, { answeredMs: endMs });
   }
 

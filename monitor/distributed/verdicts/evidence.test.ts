@@ -99,6 +99,15 @@ describe('a last state ends', () => {
     });
   }
 
+  it('but not when a lone group gets only the 403 of a firewall from most cachegroups', async () => {
+    const cdn = new SimulatedCdn({ groups: GROUPS });
+    cdn.pathOf = ({ group }, { site }) => (group === 'c' && site === 'a' ? 'forbidden' : 'open');
+    await (await started(cdn)).run(30_000);
+    for (const group of ['a', 'b']) kill(cdn, group);
+    cdn.pathOf = (_, { site }) => (site === 'a' ? 'forbidden' : site === 'b' ? 'silent' : 'open');
+    await keepsDown(cdn, [], 60_000);
+  });
+
   it('but not when a group with most cachegroups loses its uplink', async () => {
     const cachegroups = { a1: 1, a2: 1, a3: 1, a4: 1 };
     const cdn = await cdnOf({ groups: { ...GROUPS, a: { members: 1, cachegroups } } });

@@ -47,6 +47,8 @@ export class OwnNetwork {
   #usesNetwork = false;
   /** Responses of caches to this monitor, by the start of the poll. */
   readonly #byCachegroup = new Map<CachegroupName, Moments>();
+  /** The cachegroups that have sent a usable answer. An HTTP error may come from a firewall on this side of the uplink. */
+  readonly #reached = new Set<CachegroupName>();
   readonly #anyCache = new Moments();
   readonly #beyondUplink = new Moments();
   /** Responses of caches to other groups. */
@@ -80,10 +82,12 @@ export class OwnNetwork {
   cachePolled(
     cachegroup: CachegroupName,
     { response, durationMs }: { readonly response: Response; readonly durationMs: number },
+    isUsable: boolean,
     endMs: number,
     nowMs: number,
   ): void {
     if (!reachedCache(response)) return;
+    if (isUsable) this.#reached.add(cachegroup);
     const sentMs = endMs - durationMs;
     const fastest = getOrCreate(this.#fastestPolls, cachegroup, () => new RecentMinimum());
     // A partial response ends with the timeout of the other request.
@@ -173,11 +177,11 @@ export class OwnNetwork {
 
   /** Returns true if most of the cachegroups that this monitor used to reach have responded, and not just near ones. */
   #reachedMost(failing: CachegroupName, had: (moments?: Moments) => boolean): boolean {
-    const isUsual = (one: CachegroupName): boolean =>
-      !this.cachegroups.get(one) || this.#byCachegroup.has(one);
+    const isUsual = (one: CachegroupName): boolean => !this.cachegroups.get(one) || this.#reached.has(one);
     const expected = [...this.cachegroups.keys()].filter((one) => isUsual(one) || !isUsual(failing));
-    if (!had(this.#beyondUplink) && expected.some((one) => this.cachegroups.get(one))) return false;
-    return 2 * expected.filter((one) => had(this.#byCachegroup.get(one))).length > expected.length;
+    const responding = expected.filter((one) => had(this.#byCachegroup.get(one)));
+    const isFar = (one: CachegroupName): boolean => this.cachegroups.get(one) === true;
+    return 2 * responding.length > expected.length && (responding.some(isFar) || !expected.some(isFar));
   }
 
   /**

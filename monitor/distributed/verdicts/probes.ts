@@ -165,8 +165,8 @@ export class Probes {
     send({ cache: name, family, isProbe: true }, (poll) => {
       if (poll === null || poll.response === 'unsent') return;
       const nowMs = now();
-      network.cachePolled(cachegroup, poll, nowMs, nowMs);
       const isUsable = poll.evaluation.kind !== 'error';
+      network.cachePolled(cachegroup, poll, isUsable, nowMs, nowMs);
       const probed = this.#paths.get(key);
       if (probed !== undefined) probed.failures = isUsable ? 0 : probed.failures + 1;
       const { answeredMs = NEVER, failingMs = null } = self().paths.get(key) ?? {};
