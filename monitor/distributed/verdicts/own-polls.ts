@@ -135,7 +135,7 @@ export class OwnPolls {
     if (this.#isAlone && !wasAlone) for (const address of [...doubts]) this.#confirmLater(address, nowMs);
   }
 
-  #failed(address: Address, { response, durationMs }: OwnPoll, nowMs: number): Failures {
+  #failed(address: Address, { response, durationMs, isScheduled }: OwnPoll, nowMs: number): Failures {
     const { self, observers, testNetwork, pollAgain } = this.#options;
     const { cache, path } = address;
     const startMs = nowMs - durationMs;
@@ -168,7 +168,9 @@ export class OwnPolls {
       (one) => cache.families.includes(one.family) && !this.#failures.has(one) && mayBeUp(one),
     );
     const unsure = cache.addresses.find((one) => this.#failures.get(one)?.isConfirmed === false);
-    if (failures.count === 1 && other !== undefined) pollAgain(other);
+    // The checks before a takeover may have left the other family out.
+    const isFirst = failures.count === 1 || (isScheduled && address.own?.isScheduled === false);
+    if (isFirst && other !== undefined) pollAgain(other);
     else if (isUrgent) pollAgain(address);
     else if (failures.isConfirmed && !wasConfirmed && unsure !== undefined) pollAgain(unsure);
     return failures;
