@@ -105,7 +105,7 @@ async function exchangeWith(
     observed: {
       get: () => undefined,
       polledBy: () => [],
-      hasLostPath: () => false,
+      isAnswering: () => false,
       hasLostOwnPath: () => false,
     },
     hasGroupVerdict: () => true,

@@ -25,7 +25,7 @@ export interface StatisticsExchangeOptions {
   readonly userAgent: string;
   readonly sitePem?: (() => SitePem) | undefined;
   readonly statistics: Statistics;
-  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'hasLostPath' | 'hasLostOwnPath'>;
+  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'isAnswering' | 'hasLostOwnPath'>;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
@@ -253,9 +253,9 @@ export class StatisticsExchange implements OtherMonitors {
     const record = (line: string): void => {
       const entry = reader.read(line, receivedMs);
       if (entry === null) return;
-      // An older monitor reports its failed polls even if it has only lost its path.
+      // An older monitor reports its failed polls even if it has only lost its path, or never had one.
       const isLost = ({ cache, isReporting }: CacheReport): boolean =>
-        !isReporting && observed.hasLostPath(source.target.name, cache);
+        !isReporting && observed.isAnswering(cache) && statistics.report(cache) !== null;
       if ('sum' in entry ? entry.reports.every(isLost) : isLost(entry)) return;
       const dueMs = receivedMs - this.#renewalMs(options);
       if ('sum' in entry)

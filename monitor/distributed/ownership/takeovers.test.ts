@@ -21,15 +21,25 @@ const cdnOf = (options: Partial<CdnOptions> = {}): Promise<SimulatedCdn> =>
 const pollersOf = ({ alive }: SimulatedCdn, cache: string): string =>
   alive.flatMap((one) => (one.polls(cacheName(cache)) ? one.name : [])).join(' ');
 
+const servingVideo = (monitors: SimulatedCdn['alive']): string[] =>
+  monitors.flatMap(({ name, monitoring }) =>
+    monitoring.combined.deliveryServices.isAvailable(deliveryServiceId('video')) ? name : [],
+  );
+
 /** Fails unless `a1-0` and the delivery service stay down, and every monitor has the traffic of `a1-1`. */
 async function keepsLimits(cdn: SimulatedCdn, seconds: number): Promise<void> {
   for (let second = 0; second < seconds; second++) {
     await keepsDown(cdn, ['a1-0'], 1000);
-    for (const { name, monitoring } of cdn.alive)
-      assert.ok(
-        !monitoring.combined.deliveryServices.isAvailable(deliveryServiceId('video')),
-        `${name} after ${second} s`,
-      );
+    assert.deepEqual(servingVideo(cdn.alive), [], `after ${second} s`);
+  }
+}
+
+/** Fails if a monitor in distributed mode serves the delivery service. */
+async function keepsVideoDown(cdn: SimulatedCdn, seconds: number): Promise<void> {
+  const distributed = cdn.alive.filter(({ mode }) => mode !== 'legacy');
+  for (let second = 0; second < seconds; second++) {
+    await cdn.run(1000);
+    assert.deepEqual(servingVideo(distributed), [], `after ${second} s`);
   }
 }
 
@@ -64,6 +74,29 @@ it('a member that loses its path gets the traffic from the others', async () => 
   const cdn = await overLimits({ groups: { ...GROUPS, a: { ...GROUPS.a, members: 2 } } });
   cdn.pathOf = ({ name }, { cachegroup }) => (name === 'a-0' && cachegroup === 'a1' ? 'silent' : 'open');
   await keepsLimits(cdn, 60);
+});
+
+for (const redundancy of [1, 'All'] as const) {
+  it(`a member in legacy mode behind a firewall erases no traffic, with redundancy ${redundancy}`, async () => {
+    const groups = { ...GROUPS, c: { ...GROUPS.c, members: 2 } };
+    const cdn = new SimulatedCdn({ groups, redundancy, modes: { 'c-0': 'legacy' }, hasStatPolls: true });
+    cdn.pathOf = ({ group }, { site }) => (group === 'c' && site === 'a' ? 'silent' : 'open');
+    change(cdn, 'a1-1', { videoKbps: 2 * SERVICE_LIMIT_KBPS });
+    await keepsVideoDown(await cdn.start().run(25_000), 30);
+  });
+}
+
+it("the stand-in's traffic counts after an owner in legacy mode loses its path", async () => {
+  const cdn = await cdnOf({ hasStatPolls: true, modes: { 'a-0': 'legacy' } });
+  change(cdn, 'a1-1', { videoKbps: 2 * SERVICE_LIMIT_KBPS });
+  cutOwnersPath(await cdn.run(25_000));
+  await keepsVideoDown(await cdn.run(25_000), 20);
+});
+
+it("a dead cache's traffic ends before its report expires", async () => {
+  const cdn = await overLimits({});
+  change(cdn, 'a1-1', { state: 'refusing' });
+  assert.deepEqual(servingVideo((await cdn.run(15_000)).alive), ['a-0', 'b-0', 'c-0']);
 });
 
 it("Traffic Stats gets the stand-in's values from every monitor", async () => {

@@ -93,10 +93,10 @@ export class ObservedCaches {
     return [...this.#byCachegroup].flatMap(([name, caches]) => (caches.some(answers) ? name : []));
   }
 
-  /** Returns true if a group keeps failing to poll a cache that answers another monitor. */
-  hasLostPath(group: GroupName, name: CacheName): boolean {
-    const failures = this.#caches.get(name)?.addresses.flatMap(({ lostPaths }) => lostPaths) ?? [];
-    return failures.some(({ observer }) => observer.group === group);
+  /** Returns true if the verdict on a cache rests on an answer, over any IP family. */
+  isAnswering(name: CacheName): boolean {
+    const addresses = this.#caches.get(name)?.addresses ?? [];
+    return addresses.some(({ decision: { by } }) => by !== null && isAnswer(by));
   }
 
   /** Returns true if this monitor keeps failing to poll any cache that answers another. */
