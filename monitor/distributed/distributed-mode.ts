@@ -268,10 +268,11 @@ export class DistributedMode {
     return this.verdicts.isUnknown(cache);
   }
 
-  /** Returns true if this monitor reports a cache in `?raw`. A mere last state must not override a member's poll. */
+  /** Returns true if this monitor reports a cache in `?raw`. A last state or a poll that measures less must not override another's. */
   hasOwnVerdict(cache: CacheName): boolean {
     const state = this.#options.states.get(cache);
-    return state !== undefined && hasOwnVerdict(state) && isKnown(state) && !this.isUnknown(cache);
+    if (state === undefined || !hasOwnVerdict(state) || !isKnown(state)) return false;
+    return !this.isUnknown(cache) && !this.verdicts.isBlindToOlder(cache);
   }
 
   /** Returns true if this monitor's group has a verdict on the cache to report in `?local`. */

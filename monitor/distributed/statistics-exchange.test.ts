@@ -105,7 +105,7 @@ async function exchangeWith(
     observed: {
       get: () => undefined,
       polledBy: () => [],
-      isAnswering: () => false,
+      restsOnAnswer: () => false,
       hasLostOwnPath: () => false,
     },
     hasGroupVerdict: () => true,

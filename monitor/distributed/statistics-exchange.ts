@@ -25,7 +25,7 @@ export interface StatisticsExchangeOptions {
   readonly userAgent: string;
   readonly sitePem?: (() => SitePem) | undefined;
   readonly statistics: Statistics;
-  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'isAnswering' | 'hasLostOwnPath'>;
+  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'restsOnAnswer' | 'hasLostOwnPath'>;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
@@ -255,7 +255,7 @@ export class StatisticsExchange implements OtherMonitors {
       if (entry === null) return;
       // An older monitor reports its failed polls even if it has only lost its path, or never had one.
       const isLost = ({ cache, isReporting }: CacheReport): boolean =>
-        !isReporting && observed.isAnswering(cache) && statistics.report(cache) !== null;
+        !isReporting && observed.restsOnAnswer(cache) && statistics.report(cache) !== null;
       if ('sum' in entry ? entry.reports.every(isLost) : isLost(entry)) return;
       const dueMs = receivedMs - this.#renewalMs(options);
       if ('sum' in entry)

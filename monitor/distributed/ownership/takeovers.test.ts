@@ -93,6 +93,15 @@ it("the stand-in's traffic counts after an owner in legacy mode loses its path",
   await keepsVideoDown(await cdn.run(25_000), 20);
 });
 
+it('a stand-in without rates lifts no overload on an owner in legacy mode', async () => {
+  const cdn = await cdnOf({ modes: { 'a-0': 'legacy' }, families: ['ipv4', 'ipv6'] });
+  change(cdn, 'a1-0', { state: 'full' });
+  await cdn.run(25_000);
+  cdn.onVerdict = ({ name }, cache, isAvailable) => assert.ok(cache !== 'a1-0' || !isAvailable, name);
+  cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-1' ? 'silent' : 'open');
+  assert.match(pollersOf(await cdn.run(40_000), 'a1-0'), /^a-0 [bc]-0$/);
+});
+
 it("a dead cache's traffic ends before its report expires", async () => {
   const cdn = await overLimits({});
   change(cdn, 'a1-1', { state: 'refusing' });

@@ -94,7 +94,7 @@ export class ObservedCaches {
   }
 
   /** Returns true if the verdict on a cache rests on an answer, over any IP family. */
-  isAnswering(name: CacheName): boolean {
+  restsOnAnswer(name: CacheName): boolean {
     const addresses = this.#caches.get(name)?.addresses ?? [];
     return addresses.some(({ decision: { by } }) => by !== null && isAnswer(by));
   }
