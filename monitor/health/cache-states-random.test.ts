@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import type { ServerStatus } from '../../common/traffic-ops/monitoring.ts';
 import type { PollingProtocol } from '../../common/traffic-ops/polling-protocols.ts';
 import { isKnown } from './cache-state.ts';
@@ -73,6 +74,8 @@ const steps = fc.array(
 class PolledCount {
   #good = new Map<string, number>();
   #config: HealthConfig | null = null;
+  /** The families that each cache was polled over, and whether its last poll failed. */
+  readonly #tried = new Map<string, { families: Set<string>; hasFailed: boolean }>();
 
   apply(config: HealthConfig): void {
     this.#config = config;
@@ -83,11 +86,23 @@ class PolledCount {
       const isSettled = status === 'ONLINE' || config.unpollable.has(name);
       this.#good.set(name, isSettled ? 2 : (before.get(name) ?? 0));
     }
+    keepOnly(this.#tried, this.#good);
   }
 
-  poll(name: string, isBad: boolean): void {
+  poll({ cache: name, family, outcome }: ReturnType<typeof goodPoll>, isBad: boolean): void {
     const good = this.#good.get(name);
-    if (good !== undefined) this.#good.set(name, isBad ? 2 : good + 1);
+    if (good === undefined) return;
+    const tried = getOrCreate(this.#tried, name, () => ({ families: new Set<string>(), hasFailed: false }));
+    const monitored = this.#config?.monitoredCaches.find((one) => one.name === name);
+    const other = family === 'ipv4' ? 'ipv6' : 'ipv4';
+    const isOtherOpen =
+      monitored?.[other === 'ipv4' ? 'hasIpv4' : 'hasIpv6'] &&
+      this.#config?.protocol !== `${family}only` &&
+      !tried.families.has(other);
+    const waits = outcome.kind === 'error' && isOtherOpen && !tried.hasFailed;
+    tried.families.add(family);
+    tried.hasFailed = outcome.kind === 'error';
+    if (!waits) this.#good.set(name, isBad ? 2 : good + 1);
   }
 
   get isComplete(): boolean {
@@ -163,7 +178,7 @@ test('after any configs and polls, counts are correct and the last events show t
           const name = step.poll.cache;
           const before = isUp(states, name);
           states.record(step.poll);
-          count.poll(name, step.isBad);
+          count.poll(step.poll, step.isBad);
           const flips = states.events.filter(({ type }) => type === 'EDGE').map((event) => event.isAvailable);
           assert.deepEqual(flips, isUp(states, name) === before ? [] : [!before]);
         }

@@ -296,6 +296,8 @@ describe('the readiness gate with stat polling', () => {
     assert.equal(states.isComplete, true);
 
     const failing = watched();
+    failing.states.record(failedPoll({ poller: 'health', family: 'ipv6' }));
+    assert.equal(failing.states.isComplete, false);
     failing.states.record(failedPoll({ poller: 'stat' }));
     assert.equal(failing.states.isComplete, true);
   });

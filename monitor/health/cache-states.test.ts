@@ -140,9 +140,11 @@ describe('a cache counts as polled', () => {
     ['after one good one', [good], false],
     ['after the second good one', [good, good], true],
     ['after the second good one, also over the other family', [good, goodPoll({ family: 'ipv6' })], true],
-    ['after one that failed', [failedPoll()], true],
+    ['after one that failed, while the other family may work', [failedPoll()], false],
+    ['after one that failed over each family', [failedPoll(), failedPoll({ family: 'ipv6' })], true],
+    ['after two that failed over one family', [failedPoll(), failedPoll()], true],
     ['after one in which it asks not to be used', [unwilling], true],
-    ['after a good one and one that failed', [good, failedPoll()], true],
+    ['after a good one and one that failed', [good, failedPoll({ family: 'ipv6' })], true],
   ];
   for (const [why, polls, complete] of table) {
     it(`${why}: ${complete ? 'yes' : 'no'}`, () => {
@@ -157,7 +159,7 @@ describe('a cache counts as polled', () => {
     const states = new WatchedStates();
     assert.equal(states.isComplete, false);
     const monitoredCaches = [
-      monitoredCache({ name: 'admin', status: 'ADMIN_DOWN' }),
+      monitoredCache({ name: 'admin', status: 'ADMIN_DOWN', hasIpv6: false }),
       monitoredCache({ name: 'on', status: 'ONLINE' }),
       monitoredCache({ name: 'mute' }),
     ];
@@ -170,7 +172,7 @@ describe('a cache counts as polled', () => {
 
   it('for as long as it stays in the config', () => {
     const states = statesOf(monitoredCache());
-    states.record(failedPoll());
+    for (const family of ['ipv4', 'ipv6'] as const) states.record(failedPoll({ family }));
     states.apply(configOf([monitoredCache(), monitoredCache({ name: 'new' })]), NOW);
     assert.deepEqual(states.unpolled(5), ['new']);
     states.apply(configOf([monitoredCache()]), NOW);

@@ -23,7 +23,7 @@ describe('the readiness gate', () => {
 
   it('names the caches that it waits for', () => {
     const { states, gate } = gated();
-    states.apply(configOf([monitoredCache({ name: 'b' }), monitoredCache({ name: 'a' })]), 0);
+    states.apply(configOf(['b', 'a'].map((name) => monitoredCache({ name, hasIpv6: false }))), 0);
     assert.equal(gate.notReadyReason(), 'service still starting, some caches unpolled: a, b');
     states.record(failedPoll({ cache: 'a' }));
     assert.equal(gate.notReadyReason(), 'service still starting, some caches unpolled: b');

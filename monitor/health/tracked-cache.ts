@@ -186,7 +186,7 @@ export class TrackedCache implements CacheState {
       (finding === null ||
         this.#damped.decides({ ...finding, before: this.#baseline(family) }, this.phase === 'starting'));
 
-    if (needsMorePolls(this) && this.#hasEnoughPolls(poller, evaluation, rules)) this.#endWait(rules);
+    if (needsMorePolls(this) && this.#hasEnoughPolls(poll, evaluation, rules)) this.#endWait(rules);
     if (!decides) return NO_EFFECT;
 
     this.decisiveMs = poll.monotonicMs;
@@ -263,13 +263,29 @@ export class TrackedCache implements CacheState {
   }
 
   /**
-   * Returns true if the stored polls are enough for a local verdict: one bad result, or two good ones, since a
+   * Returns true if the stored polls are enough for a local verdict: a bad result, or two good ones, since a
    * rate needs two. Good stat polls are counted by `Statistics` instead; see `markPolled`.
    */
-  #hasEnoughPolls(poller: PollerName, evaluation: PollEvaluation, rules: PollingRules): boolean {
+  #hasEnoughPolls(poll: ParsedPoll, evaluation: PollEvaluation, rules: PollingRules): boolean {
+    const { poller } = poll;
+    if (evaluation.kind === 'error' && this.#awaitsOtherFamily(poll, rules)) return false;
     if (evaluation.kind === 'error' || evaluation.notAvailable)
       return poller === rules.gatedBy || (rules.isShared && poller === 'health');
     return poller === 'health' && rules.gatedBy === 'health' && this.polls.health.goodPolls >= 2;
+  }
+
+  /** Returns true if the cache may be up over a family that has had no turn yet. In distributed mode, the rule waits for it. */
+  #awaitsOtherFamily({ poller, family }: ParsedPoll, { isShared, protocol }: PollingRules): boolean {
+    const other = family === 'ipv4' ? 'ipv6' : 'ipv4';
+    const isFirst = this.polls[poller].failures <= (this.monitored.protection?.fall ?? 1);
+    return (
+      !isShared && isFirst && this.#isPolledOver(other, protocol) && this.#judgedStartMs[other] === -Infinity
+    );
+  }
+
+  #isPolledOver(family: Family, protocol: PollingProtocol): boolean {
+    const { hasIpv4, hasIpv6 } = this.monitored;
+    return (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
   }
 
   get #isAvailable(): boolean {
@@ -313,9 +329,7 @@ export class TrackedCache implements CacheState {
 
   /** Clears what is known about families that are not polled, because no poll would ever clear it. */
   #forgetUnpolledFamilies(protocol: PollingProtocol): void {
-    const { hasIpv4, hasIpv6 } = this.monitored;
-    const isPolled = (family: Family): boolean =>
-      (family === 'ipv4' ? hasIpv4 : hasIpv6) && (POLLING_PROTOCOLS[protocol].only ?? family) === family;
+    const isPolled = (family: Family): boolean => this.#isPolledOver(family, protocol);
     this.#damping?.keepOnly(isPolled);
     if (this.upFrom === NO_LOST_PATH) return;
     const { ipv4, ipv6 } = this.upFrom;

@@ -127,6 +127,21 @@ for (const mode of ['legacy', 'go'] as const) {
   });
 }
 
+for (const options of [{}, { protection: { fall: 3 } }, { hasStatPolls: true }]) {
+  it(`a starting monitor in legacy mode tries both IP families, with ${JSON.stringify(options)}`, async () => {
+    const cdn = new SimulatedCdn({
+      ...BOTH,
+      ...options,
+      groups: { a: GROUPS.a },
+      modes: { 'a-0': 'legacy' },
+    });
+    change(cdn, 'a1', { silentFamily: 'ipv4' });
+    change(cdn, 'a2', { state: 'silent' });
+    await keepsDown(cdn.start(), ['a2-0'], 20_000);
+    assertDown(cdn, ['a2-0']);
+  });
+}
+
 it("a stand-in's verdict does not come back over the routes of Go", async () => {
   const cdn = await cdnOf({ modes: { 'a-0': 'go' }, protection: { minPercent: 75 } });
   change(cdn, 'a1', { load: 40 });
