@@ -3,6 +3,16 @@ import type { Work } from './work.ts';
 /** Time budget of one slicer per event loop iteration. */
 export const SLICE_MS = 4;
 
+/** However busy the event loop is, a router waits at most this long for one slice. */
+const MAX_FAIR_SLICE_MS = 1000;
+
+/**
+ * Returns the slice for polls that were interrupted and have waited this long. It grows with the wait, because
+ * a fixed one would leave them less time the more other work there is.
+ */
+export const fairSliceMs = (usualMs: number, waitedMs: number): number =>
+  Math.min(MAX_FAIR_SLICE_MS, Math.max(usualMs, waitedMs / 2));
+
 /** Accumulates the CPU time of a piece of work. */
 export interface CpuMeter {
   cpuMs: number;

@@ -47,8 +47,8 @@ export interface PollProcessorOptions {
 /** The number of new caches that get their first poll per 10 ms. Stat polls cost several times more. */
 const FIRST_POLLS: Readonly<Record<PollerName, number>> = { health: 5, stat: 1 };
 
-/** Waking up costs as much as ten health polls, so these are sent in larger batches. */
-const SLOT_MS: Readonly<Record<PollerName, number>> = { health: 30, stat: 10 };
+/** Waking up costs as much as ten health polls, so these are sent in larger batches, even by a small monitor. */
+const SLOT_MS: Readonly<Record<PollerName, number>> = { health: 100, stat: 10 };
 
 /** The approximate CPU time of receiving a body that is cut off at `max_body_bytes`. */
 const CUT_OFF_COST_MS = 50;

@@ -17,6 +17,16 @@ describe('a backlog', () => {
     assert.deepEqual(done, [...Array(20).keys()]);
   });
 
+  it('gets half as much time as other work has taken since its last slice', async () => {
+    let [done, otherMs] = [0, 0];
+    const backlog = new Backlog(() => done + otherMs);
+    for (let number = 0; number < 200; number++) backlog.add(() => done++);
+    await turn();
+    otherMs = 200;
+    await turn();
+    assert.equal(done, 4 + 100);
+  });
+
   it('runs an action that another one adds, once and after the others', async () => {
     const done: string[] = [];
     const backlog = new Backlog(() => 0);

@@ -1,4 +1,4 @@
-import { SLICE_MS } from '../../common/slicer.ts';
+import { fairSliceMs, SLICE_MS } from '../../common/slicer.ts';
 
 /** Number of actions between two reads of the clock. */
 const ACTIONS_PER_CHECK = 4;
@@ -10,6 +10,8 @@ const ACTIONS_PER_CHECK = 4;
 export class Backlog {
   readonly #now: () => number;
   #actions: (() => void)[] = [];
+  /** The end of the last slice, if it has left actions. */
+  #interruptedMs: number | null = null;
 
   /** @param now a monotonic clock in ms; for tests */
   constructor(now: () => number = () => performance.now()) {
@@ -21,7 +23,8 @@ export class Backlog {
   }
 
   readonly #runSlice = (): void => {
-    const endMs = this.#now() + SLICE_MS;
+    const startMs = this.#now();
+    const endMs = startMs + fairSliceMs(SLICE_MS, startMs - (this.#interruptedMs ?? startMs));
     let started = 0;
     try {
       for (const action of this.#actions) {
@@ -31,6 +34,7 @@ export class Backlog {
       }
     } finally {
       this.#actions = this.#actions.slice(started);
+      this.#interruptedMs = this.#actions.length > 0 ? this.#now() : null;
       if (this.#actions.length > 0) setImmediate(this.#runSlice);
     }
   };

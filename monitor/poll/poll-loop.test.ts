@@ -271,6 +271,44 @@ describe('a slot with many members', () => {
     for (let tick = 0; tick < 10; tick++) t.mock.timers.tick(1);
     assert.deepEqual(ticks, ids);
   });
+
+  it('gets half as much time as it has waited', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    let [ticks, otherMs] = [0, 0];
+    const timers = { ...systemTimers, now: () => otherMs + ticks };
+    const schedule = new Schedule({
+      intervalMs: 1000,
+      slotMs: 1000,
+      seed: 'tm-1',
+      onTick: () => ticks++,
+      timers,
+    });
+    t.after(() => schedule.stop());
+    addAll(schedule, names(500));
+    schedule.start();
+    otherMs = 1000 + 2 * 150;
+    t.mock.timers.tick(1000);
+    assert.equal(ticks, 160);
+  });
+
+  it('does not make an early tick wait for it', (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout', 'Date'], now: EPOCH });
+    const onTick = t.mock.fn();
+    const timers = { ...systemTimers, now: () => Date.now() };
+    const schedule = new Schedule({
+      intervalMs: 1000,
+      slotMs: 1000,
+      seed: 'tm-1',
+      maxEarlyTicks: 1,
+      onTick,
+      timers,
+    });
+    t.after(() => schedule.stop());
+    schedule.start();
+    schedule.addEarly('edge-1');
+    t.mock.timers.tick(30);
+    assert.equal(onTick.mock.callCount(), 1);
+  });
 });
 
 describe('a poll loop', () => {

@@ -1,3 +1,4 @@
+import { fairSliceMs } from '../../common/slicer.ts';
 import { stableHash } from '../../common/strings.ts';
 import { monotonicNow, systemTimers, type Timers } from '../../common/time.ts';
 
@@ -30,6 +31,9 @@ const SLOT_MS = 10;
  */
 const BATCH_MS = 3;
 
+/** An early tick waits for the next slot, but at most this long. */
+const EARLY_MS = 30;
+
 /** Number of ticks between two reads of the clock. */
 const TICKS_PER_CHECK = 16;
 
@@ -61,6 +65,8 @@ export class Schedule {
   #completed = 0;
   /** The slot that the timer waits for, counted from the epoch. */
   #awaited = 0;
+  /** The time at which the timer is due. */
+  #wakesMs = 0;
 
   constructor({
     intervalMs,
@@ -75,7 +81,7 @@ export class Schedule {
     this.#slots = Array.from({ length: count }, () => EMPTY_SLOT);
     this.#slotMs = intervalMs / count;
     this.#seed = stableHash(seed);
-    this.#maxEarlyPerSlot = Math.round((maxEarlyTicks * slotMs) / SLOT_MS);
+    this.#maxEarlyPerSlot = Math.round((maxEarlyTicks * Math.min(slotMs, EARLY_MS)) / SLOT_MS);
     this.#onTick = onTick;
     this.#onLost = onLost;
     this.#timers = timers;
@@ -85,7 +91,8 @@ export class Schedule {
   addEarly(id: string): void {
     this.#early.add(id);
     this.add(id);
-    if (this.#timer !== null && this.#awaited > this.#completed + 1) this.#wait(this.#completed + 1);
+    const isTooLate = this.#awaited > this.#completed + 1 || this.#wakesMs > this.#timers.now() + EARLY_MS;
+    if (this.#timer !== null && isTooLate) this.#wait(this.#completed + 1);
   }
 
   add(id: string): void {
@@ -147,7 +154,8 @@ export class Schedule {
     for (let number = this.#completed + 1; number < first; number++) lost += this.#slot(number).length;
     if (lost > 0) this.#onLost(lost);
     this.#completed = Math.max(this.#completed, now);
-    const endMs = this.#timers.now() + BATCH_MS;
+    const startMs = this.#timers.now();
+    const endMs = startMs + fairSliceMs(BATCH_MS, startMs - this.#wakesMs);
     for (let number = first; number <= now; number++) {
       if (this.#runSlot(number, now, endMs)) continue;
       this.#completed = number - 1;
@@ -209,7 +217,9 @@ export class Schedule {
   #wait(slot: number): void {
     if (this.#timer !== null) this.#timers.clear(this.#timer);
     this.#awaited = slot;
-    const delayMs = Math.max(1, Math.ceil(slot * this.#slotMs - this.#timers.now()));
+    const untilSlotMs = Math.max(1, Math.ceil(slot * this.#slotMs - this.#timers.now()));
+    const delayMs = this.#early.size > 0 ? Math.min(untilSlotMs, EARLY_MS) : untilSlotMs;
+    this.#wakesMs = this.#timers.now() + delayMs;
     this.#timer = this.#timers.set(() => this.#run(), delayMs);
   }
 }
