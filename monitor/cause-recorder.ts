@@ -11,6 +11,9 @@ import { SnapshotCauses } from './history/causes/snapshot-causes.ts';
 import type { NewChange } from './history/change-log.ts';
 import type { Plan } from './plan.ts';
 
+/** A reader that does not ask for everything gets only the starts of this last time. */
+const NEW_START_MS = 15_000;
+
 export interface CauseRecorderOptions {
   readonly own: MonitorRun;
   readonly add: (change: NewChange) => void;
@@ -33,7 +36,7 @@ export class CauseRecorder implements ReportCauses {
     const add = (change: NewChange): void => this.#guarded(() => options.add(change));
     this.starts = new MonitorStarts(options.own, add);
     this.#snapshots = new SnapshotCauses(add);
-    options.distributed?.verdicts.shareCauses(this);
+    options.distributed?.verdicts.reports.shareCauses(this);
   }
 
   feedEvent(event: FeedEvent): void {
@@ -78,11 +81,11 @@ export class CauseRecorder implements ReportCauses {
     });
   }
 
-  addToReport(report: Report, { isWhole }: ReportRequest, nowMs: number): Report {
+  addToReport(report: Report, { isWhole, wantsPaths = true }: ReportRequest, nowMs: number): Report {
     const snapshotEntry = report.snapshot && this.#snapshots.entryOf(report.snapshot.date * 1000);
     return {
       ...report,
-      ...(isWhole && { starts: this.starts.rows(nowMs) }),
+      ...(isWhole && { starts: this.starts.rows(nowMs, wantsPaths ? undefined : NEW_START_MS) }),
       ...(snapshotEntry && { snapshotEntry }),
     };
   }

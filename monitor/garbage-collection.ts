@@ -27,6 +27,16 @@ export function collectionFlags(
 
 export function collectByHeapSize(hasStatistics = true): void {
   for (const flag of collectionFlags(hasStatistics, process)) setFlagsFromString(flag);
+  // The young generation would soon take over 100 MB. See `growIfLarge`.
+  if (!hasStatistics) setFlagsFromString('--semi-space-growth-factor=1');
+}
+
+/** Up to this many polled caches without statistics, a large young generation costs memory and saves no CPU. */
+const SMALL_MONITOR = 500;
+
+/** Lets the young generation grow from now on, if the monitor has much to do. */
+export function growIfLarge(polledCaches: number, hasStatistics: boolean): void {
+  if (hasStatistics || polledCaches > SMALL_MONITOR) setFlagsFromString('--semi-space-growth-factor=2');
 }
 
 /** The delay of the collection, so that several changes in a row cause only one. */

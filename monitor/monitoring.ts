@@ -1,16 +1,18 @@
 import { type CacheName, type MonitorName, monitorName } from '../common/ids.ts';
+import { systemTimers } from '../common/time.ts';
 import { CauseRecorder } from './cause-recorder.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
 import { DistributedMode } from './distributed/distributed-mode.ts';
 import type { DistributedOptions } from './distributed/distributed-options.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
 import { MissingAssignmentError, markFarTargets } from './distributed/group-plan.ts';
-import { scheduleGc } from './garbage-collection.ts';
+import { growIfLarge, scheduleGc } from './garbage-collection.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
 import { type GateScope, ReadinessGate } from './health/readiness-gate.ts';
 import { CdnHistory } from './history/cdn-history.ts';
+import { Links } from './links/links.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import { CombinedStates } from './peers/combined-states.ts';
 import { legacyView } from './peers/groups-view.ts';
@@ -22,6 +24,7 @@ import { PollProcessor } from './pipeline/poll-processor.ts';
 import { ProtectionLoop } from './pipeline/protection-loop.ts';
 import { type Plan, type PlanInput, planMonitoring } from './plan.ts';
 import type { ConnectionOptions } from './poll/cache-connection.ts';
+import { EventLoopStalls } from './poll/event-loop-stalls.ts';
 import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import { formatUserAgent, type Identity } from './serve/identity.ts';
 import type { ServedGroupsView } from './serve/served.ts';
@@ -63,6 +66,9 @@ export class Monitoring {
   /** The parts of distributed mode, or null in legacy mode. */
   readonly distributed: DistributedMode | null;
   readonly extraPolls: ExtraPolls;
+  readonly links: Links;
+  /** Measured only in distributed mode. */
+  readonly stalls = new EventLoopStalls(systemTimers);
   readonly #gate: ReadinessGate;
   readonly #options: MonitoringOptions;
   #applied: Pick<Plan, 'snapshot' | 'caches'> | null = null;
@@ -77,6 +83,8 @@ export class Monitoring {
     const { statPolling, distributedPolling } = settings().monitor;
     const { self } = this;
     const userAgent = formatUserAgent(options.identity);
+    const { siteFiles } = options;
+    this.links = new Links({ self, userAgent, sitePem: siteFiles ? () => siteFiles.current.pem : undefined });
     // A monitor that polled this one while the gate is closed would only get a 503.
     const notifyPeers = (): void => {
       if (this.gateClosedReason('local') === null) options.notifyPeers();
@@ -92,9 +100,11 @@ export class Monitoring {
       seed: `${self} peer`,
       onEvent,
       onChange: (change, timeMs) => {
+        const caches = this.distributed === null ? [] : change.caches;
+        const before = caches.map((cache) => this.#flagsOf(cache));
         this.combined.peersChanged(change, timeMs);
-        // Other groups may poll any member for the verdicts of the whole group.
-        if (this.distributed !== null && change.caches.length > 0) notifyPeers();
+        // Older groups may poll any member for the verdicts of the whole group.
+        if (caches.some((cache, index) => this.#flagsOf(cache) !== before[index])) notifyPeers();
       },
       onResult: (polled) => {
         const stays = polled.outcome.kind === 'answer' ? polled.outcome.answer.stays : undefined;
@@ -126,11 +136,13 @@ export class Monitoring {
           ...options,
           self,
           userAgent,
+          links: this.links,
           startedMs: options.identity.startedMs,
           states: this.states,
           minimums: this.combined,
           members: this.peering.states,
           cdn: () => this.#latest?.snapshot.cdn ?? null,
+          stretch: () => this.stalls.stretch,
           sendPoll: (poll, done) => this.extraPolls.send(poll, done),
           checksOf: (cache) => this.extraPolls.checksOf(cache),
           pollSoon: (cache, family) => this.polling.pollSoon(cache, family),
@@ -163,6 +175,7 @@ export class Monitoring {
       userAgent,
       secureContext,
       gzip: this.polling.gzip,
+      stalls: this.stalls,
       onFault,
       cutOffReason: () => this.distributed?.cutOffReason ?? null,
       pathTo: (cache) => this.distributed?.review?.pathTo(cache),
@@ -230,6 +243,7 @@ export class Monitoring {
   /** Call it before the first snapshot. */
   async start(): Promise<void> {
     this.causes.starts.started();
+    if (this.distributed !== null) this.stalls.start();
     await this.protectionLoop.start();
     await this.distributed?.start();
   }
@@ -241,11 +255,18 @@ export class Monitoring {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.stalls.stop();
     this.polling.stop();
     this.extraPolls.stop();
     this.peering.stop();
     await this.distributed?.stop();
+    await this.links.client.close();
     await this.protectionLoop.stop();
+  }
+
+  #flagsOf(cache: CacheName): string {
+    const { isAvailable, ipv4Available, ipv6Available } = this.combined.get(cache)?.agreed ?? {};
+    return `${isAvailable} ${ipv4Available} ${ipv6Available}`;
   }
 
   get #polledElsewhere(): ReadonlySet<CacheName> {
@@ -302,6 +323,7 @@ export class Monitoring {
     const elsewhere = this.#polledElsewhere;
     const own = targets.filter(({ cache }) => !elsewhere.has(cache));
     const others = targets.filter(({ cache }) => elsewhere.has(cache));
+    growIfLarge(own.length, caches.settings.statPolling);
     this.protectionLoop.restoreHolds();
     return this.polling.apply(caches, { own, others });
   }

@@ -1,12 +1,12 @@
 import { stackOf } from '../common/log.ts';
 import { type Settings, shortHostname } from './config/settings.ts';
-import type { SitePem } from './distributed/sites/certificate.ts';
 import type { GateScope } from './health/readiness-gate.ts';
+import type { SitePem } from './links/certificate.ts';
 import type { MonitorLogs } from './log/logs.ts';
 import type { ChangeNotifications } from './serve/change-notifications.ts';
 import { SiteListener } from './serve/distributed/site-listener.ts';
 import type { EventStream } from './serve/events.ts';
-import { HistoryService } from './serve/history/history-service.ts';
+import { HistoryService, type HistoryServiceOptions } from './serve/history/history-service.ts';
 import { createApp, createDataApp, type DataOptions } from './serve/http/app.ts';
 import { CertificateWatch, Listeners } from './serve/http/listeners.ts';
 import { RequestCounters } from './serve/http/request-counters.ts';
@@ -22,7 +22,7 @@ const CLOSE_GRACE_MS = 1000;
 
 const NEWS_ROUTE = '/api/verdict-news';
 
-export interface ServingOptions {
+export interface ServingOptions extends Pick<HistoryServiceOptions, 'links' | 'isShortOfCpu'> {
   readonly served: Served;
   readonly events: EventStream;
   readonly notifications: ChangeNotifications;
@@ -65,7 +65,8 @@ export class Serving {
     this.#mdm = new MdmSender(statsd);
     this.#history = new HistoryService({
       served,
-      sitePem: options.sitePem,
+      links: options.links,
+      isShortOfCpu: options.isShortOfCpu,
       log: logs.for('history'),
       onFault: (error) =>
         options.onError(

@@ -97,6 +97,8 @@ export class TrafficMonitor {
     });
     const siteFiles = this.#siteFiles;
     this.#serving = new Serving({
+      links: this.monitoring.links,
+      isShortOfCpu: () => this.monitoring.stalls.stretch > 1,
       sitePem: siteFiles === null ? undefined : () => siteFiles.current.pem,
       served: this.#served(identity, statistics),
       events: this.#eventStream,

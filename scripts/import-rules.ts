@@ -10,7 +10,16 @@ export type Modules = ReadonlyMap<string, string>;
 const commands = ['check', 'status'];
 
 /** The stages that no earlier stage may import. The plain monitor can be read without `distributed`. */
-const lastStages = ['pipeline', 'distributed', 'serve', 'ui', ...commands];
+const lastStages = [
+  'pipeline',
+  'links',
+  'values',
+  'group-statistics',
+  'distributed',
+  'serve',
+  'ui',
+  ...commands,
+];
 
 /** The monitor's folders, each with the later stages that it must not import. */
 const mayNotImport: Readonly<Record<string, readonly string[]>> = {
@@ -22,6 +31,9 @@ const mayNotImport: Readonly<Record<string, readonly string[]>> = {
   'monitor/peers': ['poll', ...lastStages],
   'monitor/history': ['poll', ...lastStages],
   'monitor/pipeline': ['distributed', 'serve', 'ui', ...commands],
+  'monitor/links': ['values', 'group-statistics', 'distributed', 'serve', 'ui', ...commands],
+  'monitor/values': ['distributed', 'serve', 'ui', ...commands],
+  'monitor/group-statistics': ['distributed', 'serve', 'ui', ...commands],
   'monitor/distributed': ['serve', 'ui', ...commands],
   'monitor/serve': commands,
 };
@@ -54,8 +66,9 @@ const pureFiles: readonly string[] = [
   'monitor/plan.ts',
   'monitor/distributed/assignment/offers.ts',
   'monitor/distributed/second-opinions/opinion-format.ts',
-  'monitor/distributed/sites/certificate.ts',
-  'monitor/distributed/statistics-format.ts',
+  'monitor/links/certificate.ts',
+  'monitor/links/site-names.ts',
+  'monitor/group-statistics/statistics-format.ts',
 ];
 
 /** Node's own modules that do neither I/O nor read a clock. */

@@ -6,8 +6,8 @@ import type { CheckArguments } from '../config/arguments.ts';
 import { readClientCertificate } from '../config/credential-files.ts';
 import type { MonitorSettings, OpsSettings, SiteSettings } from '../config/settings.ts';
 import { readText } from '../config/text-file.ts';
-import { oneLine } from '../distributed/sites/certificate.ts';
 import { CertificateFiles } from '../distributed/sites/certificate-files.ts';
+import { oneLine } from '../links/certificate.ts';
 import { readCertificate } from '../serve/http/listeners.ts';
 import type { Report } from './report.ts';
 

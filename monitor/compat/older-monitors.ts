@@ -122,7 +122,7 @@ export class OlderMonitors {
   ask(wanted: readonly WantedCheck[], intervalMs: number, nowMs: number): void {
     for (const group of this.#options.opinions.groups()) {
       const start = (address: Address, done: () => void): void => this.#ask(group, address, done);
-      const create = (): Checks => new Checks({ maxRunning: MAX_REQUESTS, isWitness: () => true, start });
+      const create = (): Checks => new Checks({ maxRunning: () => MAX_REQUESTS, start });
       getOrCreate(this.#checks, group, create).run(wanted, intervalMs, nowMs);
     }
   }

@@ -4,6 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { cacheName, groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
+import { linksOf } from '../testing/links.ts';
 import { httpServer } from '../testing/servers.ts';
 import { OpinionClient } from './opinion-client.ts';
 
@@ -25,11 +26,9 @@ async function askingOf(t: TestContext, listeners: readonly RequestListener[]) {
   );
   const silent = new Set<string>();
   const asking = new OpinionClient({
-    userAgent: 'traffic_monitor/1.2.3',
+    links: linksOf(t, [{ name: amer, cachegroups: [], members }]),
     isOlder: (member) => !silent.has(member),
   });
-  t.after(() => asking.stop());
-  asking.apply([{ name: amer, cachegroups: [], members }]);
   const askAbout = (cache: string, timeoutMs = 30_000) =>
     asking.ask(amer, cacheName(cache), 'ipv4', timeoutMs);
   return { asking, askAbout, requests, silent };

@@ -1,23 +1,25 @@
-import type { AssignedGroup } from '../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import { stableHash } from '../../common/strings.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { Family } from '../../common/traffic-ops/polling-protocols.ts';
-import { MonitorClient } from '../distributed/monitor-client.ts';
-import { isUnknownRoute } from '../distributed/report-client.ts';
-import { monitorUrl } from '../poll/peer-targets.ts';
+import type { Links, Member } from '../links/links.ts';
+import { isUnknownRoute } from '../links/monitor-client.ts';
+import { DeadlineError } from '../poll/fetch-failure.ts';
 import { type RemotePollResult, readRemotePollResult, secondOpinionPath } from './opinion-format.ts';
 
 export interface OpinionClientOptions {
-  readonly userAgent: string;
-  /** Returns true if a monitor sends no reports, and answered its last request. */
+  readonly links: Links;
+  /** Returns true if a monitor sends no reports. */
   readonly isOlder: (member: MonitorName) => boolean;
 }
 
-/** Go monitors and the first release lack the route. They are skipped for this long, and late ones are asked last. */
-const REMEMBERED_MS = 60_000;
+/** Go monitors and the first release lack it. */
+const ROUTE = '/api/second-opinion';
 
-const MAX_CONNECTIONS = 200;
+/** A monitor that was late is asked last for this long. */
+const LATE_MS = 60_000;
+
+const MAX_BYTES = 65_536;
 
 /** The time for the request, beyond the poll that it causes. */
 const REQUEST_MS = 2000;
@@ -25,23 +27,17 @@ const REQUEST_MS = 2000;
 /** Asks older monitors of other groups to poll a cache. */
 export class OpinionClient {
   readonly #options: OpinionClientOptions;
-  readonly #client: MonitorClient;
-  readonly #unsupportedMs = new Map<MonitorName, number>();
   readonly #lateMs = new Map<MonitorName, number>();
-  #groups: readonly AssignedGroup[] = [];
 
   constructor(options: OpinionClientOptions) {
     this.#options = options;
-    this.#client = new MonitorClient(options.userAgent, MAX_CONNECTIONS);
-  }
-
-  apply(otherGroups: readonly AssignedGroup[]): void {
-    this.#groups = otherGroups;
   }
 
   /** Returns the groups that have a member to ask. */
   groups(): readonly GroupName[] {
-    return this.#groups.filter((group) => this.#membersOf(group).length > 0).map(({ name }) => name);
+    return this.#options.links.all.flatMap(({ group, kind }) =>
+      kind === 'group' && this.#membersOf(group).length > 0 ? group : [],
+    );
   }
 
   /** Tries the members of a group until one answers. Resolves to null if none does. */
@@ -51,41 +47,41 @@ export class OpinionClient {
     family: Family,
     timeoutMs: number,
   ): Promise<RemotePollResult | null> {
-    const members = this.#membersOf(this.#groups.find(({ name }) => name === group));
+    const { client, missing } = this.#options.links;
+    const members = this.#membersOf(group);
     // The same member comes first for a cache each time, because it measures bandwidth from one poll to the next.
     const first = stableHash(cache) % Math.max(1, members.length);
-    const signal = AbortSignal.timeout(timeoutMs + REQUEST_MS);
-    const isLate = ({ name }: { name: MonitorName }): number => Number(isRecent(this.#lateMs, name));
+    const endMs = monotonicNow() + timeoutMs + REQUEST_MS;
+    const isLate = ({ name }: Member): number =>
+      Number(monotonicNow() - (this.#lateMs.get(name) ?? Number.NEGATIVE_INFINITY) < LATE_MS);
     const inTurn = [...members.slice(first), ...members.slice(0, first)].sort(
       (a, b) => isLate(a) - isLate(b),
     );
-    for (const { name, host, port } of inTurn) {
+    for (const { name, url } of inTurn) {
       try {
-        const url = `${monitorUrl(host, port)}${secondOpinionPath(cache, family, timeoutMs)}`;
-        return readRemotePollResult(await this.#client.text(url, signal));
+        const limits = { timeoutMs: endMs - monotonicNow(), maxBytes: MAX_BYTES };
+        return readRemotePollResult(
+          await client.text(url + secondOpinionPath(cache, family, timeoutMs), limits),
+        );
       } catch (error) {
-        if (signal.aborted) {
+        if (error instanceof DeadlineError) {
           this.#lateMs.set(name, monotonicNow());
           break;
         }
-        if (isUnknownRoute(error)) this.#unsupportedMs.set(name, monotonicNow());
+        if (isUnknownRoute(error)) missing.add(url, ROUTE);
       }
     }
     return null;
   }
 
-  stop(): Promise<void> {
-    return this.#client.close();
-  }
-
-  #membersOf(group: AssignedGroup | undefined): AssignedGroup['members'] {
+  #membersOf(group: GroupName): readonly Member[] {
+    const { links, isOlder } = this.#options;
+    const link = links.all.find(({ name }) => name === group);
     return (
-      group?.members.filter(
-        ({ name }) => this.#options.isOlder(name) && !isRecent(this.#unsupportedMs, name),
+      link?.members.filter(
+        ({ name, url }) =>
+          isOlder(name) && link.rotation.isAnswering(name) && !links.missing.isPaused(url, ROUTE),
       ) ?? []
     );
   }
 }
-
-const isRecent = (times: ReadonlyMap<MonitorName, number>, name: MonitorName): boolean =>
-  monotonicNow() - (times.get(name) ?? Number.NEGATIVE_INFINITY) < REMEMBERED_MS;

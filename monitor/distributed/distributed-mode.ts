@@ -2,12 +2,15 @@ import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { OpinionClient } from '../compat/opinion-client.ts';
+import { StatisticsExchange } from '../group-statistics/statistics-exchange.ts';
 import { type CacheState, hasOwnVerdict, isKnown } from '../health/cache-state.ts';
 import type { GroupsView } from '../peers/groups-view.ts';
 import type { PeerAnswer } from '../peers/peer-answer.ts';
 import type { PeerContact, PeerStates, PolledPeer } from '../peers/peer-states.ts';
 import { someNames } from '../pipeline/cache-plan.ts';
 import type { PollReview } from '../pipeline/poll-review.ts';
+import { RemoteDetails } from '../values/remote-details.ts';
+import { ValuesExchange } from '../values/values-exchange.ts';
 import type { MemberReport } from './assignment/member-lease.ts';
 import type { Assignment } from './assignment/offers.ts';
 import { AssignmentSources } from './assignment/sources.ts';
@@ -22,9 +25,6 @@ import { membersOf } from './ownership/responsibility.ts';
 import type { GroupNews } from './ownership/takeovers.ts';
 import { takeoverText } from './ownership/who-polls.ts';
 import { Sites } from './sites/sites.ts';
-import { StatisticsExchange } from './statistics-exchange.ts';
-import { RemoteDetails } from './values/remote-details.ts';
-import { ValuesExchange } from './values/values-exchange.ts';
 import { CdnVerdicts, TICK_MS } from './verdicts/cdn-verdicts.ts';
 import type { Report, ReportRequest } from './verdicts/report-format.ts';
 import type { VerdictsPlan } from './verdicts-plan.ts';
@@ -54,21 +54,18 @@ export class DistributedMode {
 
   constructor(options: DistributedOptions) {
     this.#options = options;
-    const { self, settings, states, members, userAgent, logs, onEvent, onFault, siteFiles } = options;
-    const sitePem = siteFiles ? () => siteFiles.current.pem : undefined;
+    const { self, settings, states, members, userAgent, links, logs, onEvent, onFault, siteFiles } = options;
     const log = logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     this.#log = log;
-    this.#opinions = new OpinionClient({
-      userAgent,
-      isOlder: (name) => this.#groups.isOlder(name) && this.#groups.isAnswering(name),
-    });
+    this.#opinions = new OpinionClient({ links, isOlder: (name) => this.#groups.isOlder(name) });
     this.verdicts = new CdnVerdicts({
       ...options,
       ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
       now: monotonicNow,
       wallNow: Date.now,
-      pollMonitors: () => this.#groups.pollEarly(),
+      newsDelayMs: () => this.#groups.newsDelayMs,
+      pollMonitors: (groups) => this.#groups.pollEarly(groups),
       opinions: {
         groups: () => this.#opinions.groups(),
         ask: (group, { cache, family }, done) =>
@@ -84,8 +81,9 @@ export class DistributedMode {
     });
     this.review = isDeveloperMonitor ? null : this.verdicts;
     this.#groups = new GroupPeering({
-      ...{ userAgent, self, sitePem, isDeveloperMonitor, log, onEvent, onFault },
+      ...{ userAgent, self, links, isDeveloperMonitor, log, onEvent, onFault },
       verdicts: this.verdicts,
+      stretch: options.stretch,
       onAnswer: (name, caches, timeMs) => {
         if (this.ownership.recordReport({ kind: 'group', name }, caches, timeMs)) this.#ownershipChanged();
       },
@@ -120,20 +118,28 @@ export class DistributedMode {
       settings().monitor.statPolling && !isDeveloperMonitor
         ? new StatisticsExchange({
             ...options,
-            sitePem,
             log: logs.for('statistics'),
             hasGroupVerdict: (cache) => this.#isMonitoredByGroup(cache),
             groupOf: (cache) => this.groupOf(cache) ?? 'unknown',
             observed: this.verdicts.knowledge.caches,
           })
         : null;
-    const client = { userAgent, sitePem, now: monotonicNow };
     this.values = new ValuesExchange({
-      ...{ ...client, self, isDeveloperMonitor, states, log, checksOf: options.checksOf },
+      ...{
+        links,
+        now: monotonicNow,
+        self,
+        isDeveloperMonitor,
+        states,
+        log,
+        checksOf: options.checksOf,
+        stretch: options.stretch,
+      },
       isAnswering: (cache) => this.verdicts.isAnswering(cache),
     });
     this.details = new RemoteDetails({
-      ...client,
+      client: links.client,
+      now: monotonicNow,
       wallNow: Date.now,
       cdn: () => this.verdicts.cdn,
       pathsTo: (cache) => this.values.pathsTo(cache, this.#pollersOf(cache)),
@@ -167,7 +173,6 @@ export class DistributedMode {
     this.#assignment = assignment;
     this.verdicts.apply(config, polling);
     if (sites !== null) this.#sites?.apply(sites);
-    this.#opinions.apply(otherGroups);
     this.#groups.apply(
       otherGroups,
       document.groups.find(({ name }) => name === document.group) ?? null,
@@ -196,10 +201,10 @@ export class DistributedMode {
 
   async stop(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
-    await this.#groups.stop();
-    await this.#opinions.stop();
+    this.#groups.stop();
+    this.exchange?.stop();
+    this.values.stop();
     await this.sources.stop();
-    await Promise.all([this.exchange?.stop(), this.values.stop(), this.details.stop()]);
   }
 
   /** Updates the liveness of a member of this monitor's group. */
@@ -260,7 +265,7 @@ export class DistributedMode {
 
   /** Answers a request to `/api/observations`. Returns null until there is a plan. */
   report(request: ReportRequest): Report | null {
-    return this.verdicts.report(request);
+    return this.verdicts.reports.report(request);
   }
 
   /** Returns true if no monitor can confirm the verdict on a cache now. */
@@ -298,7 +303,7 @@ export class DistributedMode {
       this.#assignment,
       this.#options.self,
       {
-        isLive: (name) => (own.has(name) ? liveness.isLive(name) : groups.isAnswering(name)),
+        isLive: (name) => (own.has(name) ? liveness.isLive(name) : this.#options.links.isAnswering(name)),
         lastSeenMs: (name) => (own.has(name) ? liveness.lastSeenMs(name) : groups.memberLastAnswerMs(name)),
         isReachable: (name) => groups.states.get(name)?.isAvailable ?? false,
         lastAnswerMs: (name) => groups.lastAnswerMs(name),

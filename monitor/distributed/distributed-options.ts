@@ -2,19 +2,21 @@ import type { CdnName, MonitorName } from '../../common/ids.ts';
 import type { Settings } from '../config/settings.ts';
 import type { CacheStates } from '../health/cache-states.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
+import type { Links } from '../links/links.ts';
 import type { MonitorLogs } from '../log/logs.ts';
 import type { PeerStates } from '../peers/peer-states.ts';
 import type { Statistics } from '../stats/statistics.ts';
+import type { ValuesExchangeOptions } from '../values/values-exchange.ts';
 import type { CertificateFiles } from './sites/certificate-files.ts';
-import type { ValuesExchangeOptions } from './values/values-exchange.ts';
 import type { CdnVerdictsOptions } from './verdicts/verdicts-config.ts';
 
 export interface DistributedOptions
-  extends Pick<CdnVerdictsOptions, 'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers'> {
+  extends Pick<CdnVerdictsOptions, 'minimums' | 'sendPoll' | 'pollSoon' | 'notifyPeers' | 'stretch'> {
   readonly self: MonitorName;
   readonly checksOf: ValuesExchangeOptions['checksOf'];
   readonly settings: () => Settings;
   readonly userAgent: string;
+  readonly links: Links;
   /** The start of the process, in ms since the epoch. */
   readonly startedMs: number;
   /** Null or absent without the key `site`. */

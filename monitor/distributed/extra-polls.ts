@@ -15,6 +15,7 @@ import { AnswerQueue } from '../pipeline/answer-queue.ts';
 import { parseResult, responseOf, toParsedPoll } from '../pipeline/parse-poll.ts';
 import type { ConnectionOptions } from '../poll/cache-connection.ts';
 import type { PollResult } from '../poll/cache-poller.ts';
+import type { EventLoopStalls } from '../poll/event-loop-stalls.ts';
 import { attemptStartMs, type FetchOutcome, waitedMs } from '../poll/exchange.ts';
 import { isNetworkFailure } from '../poll/fetch-failure.ts';
 import type { GzipGuard } from '../poll/gzip-guard.ts';
@@ -27,6 +28,7 @@ export interface ExtraPollsOptions {
   readonly userAgent: string;
   readonly secureContext?: ConnectionOptions['secureContext'];
   readonly gzip?: GzipGuard;
+  readonly stalls?: EventLoopStalls;
   /** Returns why this monitor is cut off from the caches, or null if it is not. */
   readonly cutOffReason: () => string | null;
   /** Returns a cache of the snapshot, or undefined if there is none with this name. */
@@ -79,6 +81,8 @@ interface PolledCache {
   isRunning: boolean;
   /** The last poll, or null if it says nothing about the cache. */
   finished: Promise<Finished | null>;
+  /** True if the running poll is retried when it has no response. */
+  retries: boolean;
   onRetry: (() => void) | undefined;
   /** Ends a running poll. */
   abandon: () => void;
@@ -90,6 +94,8 @@ export class ExtraPolls {
   total = 0;
   readonly #options: ExtraPollsOptions;
   readonly #polled = new Map<string, PolledCache>();
+  /** The caches that may have a check in `#polled`. */
+  #checked = new Set<CacheName>();
   readonly #shapes = new ShapeMemory(0);
   readonly #answers = new AnswerQueue((result) => parseResult(result, 'health', this.#shapes));
   readonly #cleaning = setInterval(() => this.#forgetOld(), KEPT_MS).unref();
@@ -105,11 +111,16 @@ export class ExtraPolls {
   }
 
   /** Sends a check or a probe, with the timeout of the cache's profile. */
-  send({ cache, family, isProbe, onRetry }: ExtraPoll, done: (result: ExtraPollResult | null) => void): void {
+  send(
+    { cache, family, isProbe, isKnownDead = false, onRetry }: ExtraPoll,
+    done: (result: ExtraPollResult | null) => void,
+  ): void {
     const entry = this.#find(isProbe ? 'probe' : 'check', cache, family);
     if (typeof entry !== 'string' && !entry.isRunning) {
       if (!isProbe) this.total++;
+      if (!isProbe) this.#checked.add(cache);
       entry.onRetry = onRetry;
+      entry.retries = !isProbe && !isKnownDead;
       this.#poll(entry, entry.target.timeoutMs);
     }
     const finished = typeof entry === 'string' ? Promise.resolve(null) : entry.finished;
@@ -136,6 +147,7 @@ export class ExtraPolls {
 
   /** Returns what the checks of a cache measure, or null unless they are current, answered, and enough for a rate. */
   checksOf(cache: CacheName): PollResults | null {
+    if (!this.#checked.has(cache)) return null;
     for (const family of ['ipv4', 'ipv6']) {
       const entry = this.#polled.get(`check ${family} ${cache}`);
       if (entry === undefined) continue;
@@ -168,19 +180,20 @@ export class ExtraPolls {
     if (typeof target === 'string') return `cache "${name}" ${target}`;
     const probe = target.probes.find((one) => one.family === family);
     if (probe === undefined) return `this monitor does not poll cache "${name}" over ${family}`;
-    const { userAgent, secureContext, gzip } = this.#options;
+    const { userAgent, secureContext, gzip, stalls } = this.#options;
     const connection = connectProbe(target, probe, {
       userAgent,
       secureContext,
       gzip,
+      stalls,
       accept: settings.httpPollingFormat,
       // An older monitor does not wait longer for its opinion.
       path: purpose !== 'opinion' && monitored.isFar ? this.#options.pathTo?.(name) : undefined,
       maxBodyBytes: settings.maxBodyBytes,
       keepAlive: purpose !== 'probe' && this.#polled.size < MAX_KEPT_CONNECTIONS,
       idleMs: KEPT_MS,
-      retriesRefusals: () => purpose === 'check',
-      alwaysRetries: purpose === 'check',
+      retriesRefusals: () => entry.retries,
+      alwaysRetries: () => entry.retries,
       onRetry: () => entry.onRetry?.(),
     });
     const entry: PolledCache = {
@@ -188,6 +201,7 @@ export class ExtraPolls {
       polledMs: Number.NEGATIVE_INFINITY,
       isRunning: false,
       finished: Promise.resolve(null),
+      retries: false,
       onRetry: undefined,
       abandon: () => {},
     };
@@ -199,6 +213,8 @@ export class ExtraPolls {
   #poll(entry: PolledCache, withinMs: number): void {
     const { target, probe, connection, monitored, polls } = entry;
     const startMs = systemTimers.now();
+    const totalStalledMs = (): number => this.#options.stalls?.totalAt(systemTimers.now()) ?? 0;
+    const stalledBeforeMs = totalStalledMs();
     this.#running++;
     entry.isRunning = true;
     entry.polledMs = monotonicNow();
@@ -206,8 +222,8 @@ export class ExtraPolls {
     entry.finished = promise;
     entry.abandon = () => resolve(null);
     const done = (outcome: FetchOutcome): void => {
-      const stalledMs = waitedMs(outcome);
-      const durationMs = systemTimers.now() - attemptStartMs(outcome, startMs) - stalledMs;
+      const stalledMs = Math.max(totalStalledMs() - stalledBeforeMs, waitedMs(outcome));
+      const durationMs = Math.max(0, systemTimers.now() - attemptStartMs(outcome, startMs) - stalledMs);
       const end = { endMs: Date.now(), monotonicMs: monotonicNow(), durationMs, stalledMs };
       void this.#answers.add({ target, probe, ...end, outcome }, (parsed, result) =>
         oneStep(() => {
@@ -238,6 +254,7 @@ export class ExtraPolls {
   #forgetOld(): void {
     const nowMs = monotonicNow();
     for (const [key, { polledMs }] of this.#polled) if (nowMs - polledMs > KEPT_MS) this.#forget(key);
+    this.#checked = new Set([...this.#polled.values()].map(({ monitored }) => monitored.name));
   }
 }
 

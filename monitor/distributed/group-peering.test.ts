@@ -9,6 +9,7 @@ import type { AvailabilityEvent } from '../health/events.ts';
 import { statusText } from '../health/status-text.ts';
 import { sample } from '../testing/configs.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
+import { linksOf } from '../testing/links.ts';
 import { httpServer } from '../testing/servers.ts';
 import { GroupPeering } from './group-peering.ts';
 import { OBSERVATIONS_ROUTE, type ReportRequest, readReportRequest } from './verdicts/report-format.ts';
@@ -36,6 +37,7 @@ it('a member whose answers cannot be read does not make its group unreachable', 
   const events: AvailabilityEvent[] = [];
   let answers = 0;
   const asking = new GroupPeering({
+    links: linksOf(t),
     userAgent: 'traffic_monitor/1.2.3',
     ...verdictsOf('emea'),
     onEvent: (event) => events.push(event),
@@ -76,7 +78,7 @@ async function reportingGroup(
     paths.add(pathname);
     if (pathname !== OBSERVATIONS_ROUTE) return void response.writeHead(404).end();
     const request = readReportRequest(searchParams.get('request') ?? undefined);
-    const body = JSON.stringify(verdicts.report(request));
+    const body = JSON.stringify(verdicts.reports.report(request));
     // The first request only tests for the route.
     if (request.monitor === '') return void response.end(body);
     requests.push(request);
@@ -90,6 +92,7 @@ function peeringOf(t: TestContext, onFault = (error: unknown): unknown => assert
   const emea = verdictsOf('emea');
   const answers: string[][] = [];
   const peering = new GroupPeering({
+    links: linksOf(t),
     ...emea,
     userAgent: 'traffic_monitor/1.2.3',
     onEvent: () => {},
@@ -125,7 +128,7 @@ describe('the report of another group', () => {
     const faults: unknown[] = [];
     const { peering, answers, verdicts } = peeringOf(t, (error) => faults.push(error));
     const bug = new Error('a bug');
-    t.mock.method(verdicts, 'request').mock.mockImplementationOnce(() => assert.fail(bug));
+    t.mock.method(verdicts.reports, 'request').mock.mockImplementationOnce(() => assert.fail(bug));
     peering.apply([group], null, options);
     await until('the group has answered', () => answers.length > 0);
     assert.deepEqual(faults, [bug]);
@@ -244,6 +247,7 @@ describe("a developer's monitor", () => {
       debug: () => {},
     } as Log;
     const asking = new GroupPeering({
+      links: linksOf(t),
       userAgent: 'traffic_monitor/1.2.3',
       ...verdictsOf('emea'),
       self: monitorName('laptop'),

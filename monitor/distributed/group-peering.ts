@@ -1,12 +1,14 @@
 import type { AssignedGroup } from '../../common/assignment/document.ts';
 import type { CacheName, GroupName, MonitorName } from '../../common/ids.ts';
 import { type Log, LogThrottle } from '../../common/log.ts';
-import { keepOnly } from '../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
 import { monotonicNow } from '../../common/time.ts';
 import type { OlderMonitors } from '../compat/older-monitors.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { described } from '../health/findings.ts';
 import { statusText } from '../health/status-text.ts';
+import type { Links, Member } from '../links/links.ts';
+import { isSiteUrl, siteOfGroup } from '../links/site-names.ts';
 import { reasonOf } from '../parse/unreadable.ts';
 import { NO_ANSWER, type PeerOpinion } from '../peers/peer-answer.ts';
 import {
@@ -17,25 +19,22 @@ import {
   sinceAfter,
 } from '../peers/peer-states.ts';
 import { parsePeerPoll } from '../pipeline/parse-peer-poll.ts';
-import { changeListeners, LISTENER_TIMEOUTS } from '../poll/change-listener.ts';
+import { changeListeners } from '../poll/change-listener.ts';
 import { fetchFailure } from '../poll/fetch-failure.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
-import { crStatesUrl } from '../poll/peer-targets.ts';
-import { GroupPoller, type GroupResult, type GroupTarget } from './group-poller.ts';
-import { ReportClient, type ReportFailure, type ReportOutcome } from './report-client.ts';
-import type { SitePem } from './sites/certificate.ts';
-import { MonitorClients } from './sites/site-client.ts';
-import { isSiteUrl } from './sites/site-plan.ts';
+import { GroupPoller, type GroupResult } from './group-poller.ts';
+import { Relays } from './relays.ts';
+import { fetchReport, type ReportFailure, type ReportOutcome } from './report-client.ts';
 import type { CdnVerdicts } from './verdicts/cdn-verdicts.ts';
-import type { Observation } from './verdicts/observation.ts';
-import { siteOfGroup } from './verdicts/other-sites.ts';
+import { NEVER, type Observation } from './verdicts/observation.ts';
+import { PROBE_INTERVAL_MS } from './verdicts/probes.ts';
 import { OBSERVATIONS_ROUTE, type ReportRequest } from './verdicts/report-format.ts';
 
 export interface GroupPeeringOptions {
   readonly userAgent: string;
   readonly self: MonitorName;
-  readonly sitePem?: (() => SitePem) | undefined;
-  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'request' | 'receive'> & {
+  readonly links: Links;
+  readonly verdicts: Pick<CdnVerdicts, 'cdn' | 'network' | 'reports'> & {
     readonly older: Pick<OlderMonitors, 'receive' | 'coversCdn'>;
   };
   /**
@@ -45,6 +44,8 @@ export interface GroupPeeringOptions {
   readonly isDeveloperMonitor?: boolean;
   /** The log for warnings while no running monitor answers a developer's monitor. */
   readonly log?: Log;
+  /** Returns `EventLoopStalls.stretch`. The default is 1. */
+  readonly stretch?: () => number;
   readonly onEvent: (event: AvailabilityEvent) => void;
   /** Called with the caches whose state a group knows from its own polls. */
   readonly onAnswer: (group: GroupName, caches: Iterable<CacheName>, timeMs: number) => void;
@@ -54,11 +55,15 @@ export interface GroupPeeringOptions {
   readonly onFault: (error: unknown) => void;
 }
 
+/** If a group has not responded for this long, plus two round trips, the others are asked for its news. */
+const OVERDUE_MS = 500;
+
 /** Polls members of the other groups, and keeps what each group reports. */
 export class GroupPeering {
   readonly states: PeerStates<GroupName>;
   readonly #options: GroupPeeringOptions;
   readonly #poller: GroupPoller;
+  readonly #stretch: () => number;
   /** Allows one warning per reason until a monitor answers. */
   readonly #throttle = new LogThrottle(Number.POSITIVE_INFINITY);
   /** The last answers of groups and their members, in ms since the epoch. */
@@ -66,13 +71,16 @@ export class GroupPeering {
   readonly #contacts = new Map<MonitorName, PeerContact>();
   /** The members whose last request for a report has failed. */
   readonly #failures = new Map<MonitorName, ReportFailure>();
-  readonly #reports: ReportClient;
-  readonly #listeners: MonitorClients;
+  readonly #relays = new Relays();
   /** The cursor of each member's last report, and the groups that it was asked to relay. */
   readonly #fetched = new Map<
     MonitorName,
     { readonly cursor: number; readonly cursorOf: string | undefined; readonly relay: readonly GroupName[] }
   >();
+  /** The start of the first request to each group that has had no response since. */
+  readonly #askedMs = new Map<GroupName, number>();
+  /** The last request for all paths that each group, or each member of this one, has answered. */
+  readonly #pathsMs = new Map<string, number>();
   #unpolled = new Set<GroupName>();
   #own: AssignedGroup | null = null;
   #timeoutMs = 0;
@@ -80,16 +88,18 @@ export class GroupPeering {
 
   constructor(options: GroupPeeringOptions) {
     this.#options = options;
-    this.#reports = new ReportClient(options.userAgent, options.sitePem);
-    this.#listeners = new MonitorClients(LISTENER_TIMEOUTS, options.sitePem);
+    this.#stretch = options.stretch ?? (() => 1);
     this.states = new PeerStates(DISTRIBUTED_PEERS, options.onEvent);
     this.#poller = new GroupPoller({
       userAgent: options.userAgent,
+      links: options.links,
+      verdictsPath: `/publish/CrStates${options.isDeveloperMonitor === true ? '' : '?local'}`,
       seed: `${options.self} groups`,
+      stretch: this.#stretch,
       ...(options.isDeveloperMonitor === true
         ? {}
         : {
-            listen: changeListeners(options.userAgent, (url) => this.#listeners.for(url)),
+            listen: changeListeners(options.userAgent, (url) => options.links.client.listenerFor(url)),
             fetchReport: (...request) => this.#fetchReport(...request).catch((error) => this.#fault(error)),
           }),
       onResult: (result) => {
@@ -103,7 +113,7 @@ export class GroupPeering {
     });
   }
 
-  /** Polls these groups from now on, and the other members of this monitor's group. */
+  /** Links to these groups and to the other members of this monitor's group, and polls them from now on. */
   apply(groups: readonly AssignedGroup[], own: AssignedGroup | null, options: PeerPollOptions): void {
     const isFirst = this.#intervalMs === 0;
     this.#own = own;
@@ -124,45 +134,38 @@ export class GroupPeering {
     keepOnly(this.#contacts, names);
     keepOnly(this.#failures, names);
     keepOnly(this.#fetched, names);
-    const view = this.#options.isDeveloperMonitor === true ? 'all' : 'local';
-    const targetOf = ({ name, members, isSite }: AssignedGroup): GroupTarget => ({
-      name,
-      members: members.flatMap((member) => {
-        const url = isSite ? member.name : crStatesUrl(member.host, member.port, view);
-        return url === null ? [] : [{ name: member.name, url }];
-      }),
-    });
-    const members =
-      own === null ? [] : targetOf(own).members.filter(({ name }) => name !== this.#options.self);
-    const ownTargets = members.map((member) => ({
-      name: own?.name as GroupName,
-      isOwn: true,
-      members: [member],
-    }));
-    this.#poller.apply([...groups.map(targetOf), ...ownTargets], options);
-    const unpolled = groups.filter(({ name }) => isFirst || this.#unpolled.has(name)).map(targetOf);
-    this.#unpolled = new Set(unpolled.flatMap(({ name, members }) => (members.length > 0 ? [name] : [])));
+    keepOnly(this.#askedMs, names);
+    this.#relays.keepOnly(names);
+    keepOnly(this.#pathsMs, names);
+    this.#options.links.apply(own === null ? groups : [...groups, own], own?.name);
+    this.#poller.apply(options);
+    const linked = this.#options.links.all.flatMap(({ group, kind }) => (kind === 'member' ? [] : group));
+    this.#unpolled = new Set(linked.filter((group) => isFirst || this.#unpolled.has(group)));
     if (isFirst) this.pollEarly();
   }
 
-  pollEarly(): void {
-    if (this.#options.isDeveloperMonitor !== true) this.#poller.pollEarly();
+  /** Asks these groups for their changes. It asks all if none is named, or if one needs a third to pass its news on. */
+  pollEarly(groups?: ReadonlySet<GroupName>): void {
+    if (this.#options.isDeveloperMonitor === true) return;
+    const needsRelay = groups !== undefined && this.#unheardGroups().some((one) => groups.has(one));
+    this.#poller.pollEarly(needsRelay ? undefined : groups);
+  }
+
+  /** By how much the pause between early polls exceeds the usual one. */
+  get newsDelayMs(): number {
+    return this.#poller.newsDelayMs;
   }
 
   /** Returns true if a monitor has been found to send no reports. */
   isOlder(member: MonitorName): boolean {
-    return this.#poller.isOlder(member);
+    const { links } = this.#options;
+    return links.missing.has(links.urlOf(member) ?? '', OBSERVATIONS_ROUTE);
   }
 
   /** Names the groups that have not been polled yet. One of them may be the only one that reaches a cache. */
   waitingReason(): string | null {
     const names = this.#unpolled.size === 0 ? null : [...this.#unpolled].join(', ');
     return names && `some groups not asked yet: ${names}`;
-  }
-
-  /** Returns true if a member answered its last request, or has had none yet. */
-  isAnswering(member: MonitorName): boolean {
-    return this.#poller.isAnswering(member);
   }
 
   /** Returns the time of a member's last answer in ms since the epoch, or null if there was none. */
@@ -184,32 +187,35 @@ export class GroupPeering {
     return this.#lastAnswerMs.groups.get(group) ?? null;
   }
 
-  async stop(): Promise<void> {
+  stop(): void {
     this.#poller.stop();
-    await Promise.all([this.#reports.close(), this.#listeners.close()]);
   }
 
   /** Asks for the changes since the member's last report, or for everything that this monitor needs from it. */
-  async #fetchReport(
-    group: GroupName,
-    { name, url }: GroupTarget['members'][number],
-    isEarly: boolean,
-  ): Promise<ReportOutcome> {
-    const { verdicts } = this.#options;
+  async #fetchReport(group: GroupName, { name, url }: Member, isEarly: boolean): Promise<ReportOutcome> {
+    const { verdicts, links } = this.#options;
     const { roundTripMs } = verdicts.network;
     const site = isSiteUrl(url) ? siteOfGroup(group) : undefined;
     // A new connection, its TLS handshake and a lost packet cost a round trip each.
-    const timeoutMs = this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
+    const timeoutMs = this.#stretch() * this.#timeoutMs + (site === undefined ? 2 : 3) * roundTripMs;
     const fetch = (request: Partial<ReportRequest>): Promise<ReportOutcome> =>
-      this.#reports.fetch(url, request, { cdn: verdicts.cdn, site }, timeoutMs);
+      fetchReport(links.client, url, request, { cdn: verdicts.cdn, site }, timeoutMs);
     // An older monitor logs each request, so it only ever gets this short one.
     const test = this.#fetched.has(name) || site !== undefined ? null : await fetch({ isWhole: false });
     if (test?.kind === 'failure') return test;
-    const relay = this.#unheardGroups();
+    const relay = this.#relays.toAsk(group, this.#unheardGroups());
     const last = this.#fetched.get(name);
     const isWhole = !isEarly || last === undefined || relay.some((one) => !last.relay.includes(one));
-    const request = verdicts.request(group, { isWhole, cursor: last?.cursor ?? 0, relay }, last?.cursorOf);
-    const outcome = await fetch(request);
+    const nowMs = monotonicNow();
+    const source = group === this.#own?.name ? name : group;
+    const hasNewRelay = relay.some((one) => !last?.relay.includes(one));
+    const wantsPaths =
+      isWhole && (hasNewRelay || nowMs - (this.#pathsMs.get(source) ?? NEVER) >= PROBE_INTERVAL_MS);
+    const wanted = { isWhole, cursor: last?.cursor ?? 0, relay, ...(isWhole && { wantsPaths }) };
+    if (!this.#askedMs.has(group)) this.#askedMs.set(group, nowMs);
+    const outcome = await fetch(verdicts.reports.request(group, wanted, last?.cursorOf));
+    if (outcome.kind === 'report') this.#relays.record(group, relay, outcome.report.reached ?? []);
+    if (outcome.kind === 'report' && wantsPaths) this.#pathsMs.set(source, nowMs);
     if (outcome.kind === 'report')
       this.#fetched.set(name, {
         cursor: outcome.report.cursor,
@@ -227,9 +233,17 @@ export class GroupPeering {
     return { kind: 'failure', failure, isUnknownRoute: false };
   }
 
-  /** Returns the groups that fail, and this monitor's own if one of its members does. */
+  /** Returns the groups that fail or are overdue, and this monitor's own if one of its members fails. */
   #unheardGroups(): readonly GroupName[] {
-    const failing = this.states.sorted.filter(({ error }) => error !== null).map(({ name }) => name);
+    const { network } = this.#options.verdicts;
+    const nowMs = monotonicNow();
+    // A monitor that is short of CPU finds every group overdue, and must not ask for more.
+    const isOverdue = (group: GroupName): boolean =>
+      this.#stretch() === 1 &&
+      nowMs - (this.#askedMs.get(group) ?? nowMs) > OVERDUE_MS + 2 * network.roundTripTo(group);
+    const failing = this.states.sorted.flatMap(({ name, error }) =>
+      error !== null || isOverdue(name) ? name : [],
+    );
     const isFailing = ({ name }: { name: MonitorName }): boolean => this.#contacts.get(name)?.error != null;
     return this.#own?.members.some(isFailing) === true ? [...failing, this.#own.name] : failing;
   }
@@ -239,10 +253,14 @@ export class GroupPeering {
     const { polled, known } = this.#read(result);
     const error = polled.outcome.kind === 'error' ? polled.outcome.reason : null;
     const unheard = this.#unheardGroups().length;
+    if (error === null) this.#askedMs.delete(group);
+    // The balancer of a dead site responds with 503 too.
+    if (polled.outcome.kind === 'error' && polled.outcome.isStarting && !isSiteUrl(result.url))
+      this.#options.verdicts.reports.groupIsStarting(group);
     this.#noteContact(member, error, endMs);
     if ('isUnknownRoute' in outcome) this.#failures.set(member, outcome);
     else this.#failures.delete(member);
-    if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, member);
+    if (outcome.kind === 'answer' && error !== null) this.#poller.reconnect(group, result.url);
     // One failed member does not make its group unreachable while there is another member to try. An
     // unreadable answer does not either: the last answer of another member counts until it expires.
     const hasOther =
@@ -283,11 +301,16 @@ export class GroupPeering {
       this.#poller.asksForRaw(member, isLegacy);
       return { polled, known: caches.keys() };
     }
-    const reported = verdicts.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
+    const reported = verdicts.reports.receive(group, outcome.report, outcome.sentMs, outcome.arrivedMs);
     const caches = new Map<CacheName, PeerOpinion>();
+    const opinions = new Map<Observation, PeerOpinion>();
     const known: CacheName[] = [];
     for (const [cache, { isKnown, best }] of reported) {
-      if (outcome.isWhole) caches.set(cache, opinionOf(best));
+      if (outcome.isWhole)
+        caches.set(
+          cache,
+          getOrCreate(opinions, best, () => opinionOf(best)),
+        );
       if (isKnown) known.push(cache);
     }
     const answer = { ...NO_ANSWER, caches };

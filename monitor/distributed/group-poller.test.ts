@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import type { AssignedGroup } from '../../common/assignment/document.ts';
 import { groupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
 import type { Listen } from '../poll/change-listener.ts';
 import { badStatus } from '../poll/fetch-failure.ts';
+import { linksOf } from '../testing/links.ts';
 import { onRequest, type RunningServer, tcpServer } from '../testing/servers.ts';
-import { GroupPoller, type GroupResult, type GroupTarget, MemberRotation } from './group-poller.ts';
+import { GroupPoller, type GroupPollerOptions, type GroupResult } from './group-poller.ts';
 import type { ReportOutcome } from './report-client.ts';
+import { OBSERVATIONS_ROUTE } from './verdicts/report-format.ts';
 
 const pollOptions = {
   intervalMs: 40,
@@ -46,30 +49,51 @@ async function memberOf(t: TestContext, name: string): Promise<Member> {
   return Object.assign(member, { server });
 }
 
-const groupOf = (name: string, members: readonly Member[]): GroupTarget => ({
+const groupOf = (name: string, members: readonly Member[]): AssignedGroup => ({
   name: groupName(name),
+  cachegroups: [],
   members: members.map((member) => ({
     name: monitorName(member.name),
-    url: `http://127.0.0.1:${member.server.port}/publish/CrStates?local`,
+    host: '127.0.0.1',
+    port: member.server.port,
   })),
 });
+
+/** A poller that gets its links from `apply`. */
+function linkedPoller(
+  t: TestContext,
+  options: Pick<GroupPollerOptions, 'onResult' | 'listen' | 'fetchReport'>,
+) {
+  const links = linksOf(t);
+  const poller = new GroupPoller({
+    ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', verdictsPath: '/publish/CrStates?local' },
+    ...{ links, ...options },
+  });
+  t.after(() => poller.stop());
+  return {
+    apply(groups: readonly AssignedGroup[], polling: typeof pollOptions): void {
+      links.apply(groups, groupName('own'));
+      poller.apply(polling);
+    },
+    pollEarly: () => poller.pollEarly(),
+    isAnswering: (name: string) => links.isAnswering(monitorName(name)),
+    isOlder: (name: string) => links.missing.has(`${links.urlOf(monitorName(name))}`, OBSERVATIONS_ROUTE),
+  };
+}
 
 function pollerOf(
   t: TestContext,
   onAnswer: (answer: GroupResult) => void = () => {},
   listen: Listen = () => ({ close() {} }),
-): { poller: GroupPoller; answers: GroupResult[] } {
+) {
   const answers: GroupResult[] = [];
-  const poller = new GroupPoller({
-    userAgent: 'traffic_monitor/1.2.3',
-    seed: 'tm-1',
+  const poller = linkedPoller(t, {
     listen,
     onResult: (answer) => {
       answers.push(answer);
       onAnswer(answer);
     },
   });
-  t.after(() => poller.stop());
   return { poller, answers };
 }
 
@@ -84,22 +108,33 @@ describe('the members of another group', () => {
     assert.deepEqual([...new Set(answers.map(({ group }) => group))], ['apac']);
   });
 
-  it('are polled immediately if they announce a change', async (t) => {
+  async function listening(t: TestContext, intervalMs: number) {
     const members = [await memberOf(t, 'apac-0'), await memberOf(t, 'apac-1')];
-    const group = groupOf('apac', members);
-    const listeners = new Map<string, () => void>();
-    const { poller, answers } = pollerOf(
-      t,
-      () => {},
-      (url, onChange) => {
-        listeners.set(url, onChange);
-        return { close() {} };
-      },
-    );
-    poller.apply([group], { ...pollOptions, intervalMs: 3_600_000 });
-    listeners.get(group.members[1]?.url ?? '')?.();
+    const listeners = new Map<Member | undefined, () => void>();
+    const listen: Listen = (url, onChange) => {
+      const member = members.find(({ server }) => url.endsWith(`:${server.port}`));
+      listeners.set(member, onChange);
+      return { close: () => listeners.delete(member) };
+    };
+    const { poller, answers } = pollerOf(t, () => {}, listen);
+    poller.apply([groupOf('apac', members)], { ...pollOptions, intervalMs });
+    const [[announcer, announce] = []] = listeners;
+    assert.ok(announcer && announce && listeners.size === 1);
+    return { listeners, answers, announcer, announce };
+  }
+
+  it('have one announcer, which is polled immediately after a change', async (t) => {
+    const { answers, announcer, announce } = await listening(t, 3_600_000);
+    announce();
     await until('it has answered', () => answers.length === 1);
-    assert.equal(answers[0]?.member, 'apac-1');
+    assert.equal(answers[0]?.member, announcer.name);
+  });
+
+  it('get another announcer if theirs fails', async (t) => {
+    const { listeners, announcer } = await listening(t, pollOptions.intervalMs);
+    announcer.isHealthy = false;
+    await until('the announcer is replaced', () => !listeners.has(announcer));
+    assert.equal(listeners.size, 1);
   });
 
   it('replace a failing member, so that their group stays reachable', async (t) => {
@@ -158,8 +193,8 @@ describe('the members of another group', () => {
 
 it('a regular poll follows an early one that was running at its tick', async (t) => {
   const requests: { readonly isEarly: boolean; readonly finish: () => void }[] = [];
-  const poller = new GroupPoller({
-    ...{ userAgent: 'traffic_monitor/1.2.3', seed: 'tm-1', onResult: () => {} },
+  const poller = linkedPoller(t, {
+    onResult: () => {},
     fetchReport: (group, _member, isEarly) =>
       new Promise((resolve) => {
         const finish = (): void =>
@@ -171,11 +206,10 @@ it('a regular poll follows an early one that was running at its tick', async (t)
         }
       }),
   });
-  t.after(() => poller.stop());
   let ticks = 0;
-  const members = (name: string) => [{ name: monitorName(name), url: 'http://127.0.0.1:9' }];
+  const members = (name: string) => [{ name: monitorName(name), host: '127.0.0.1', port: 9 }];
   poller.apply(
-    ['apac', 'clock'].map((name) => ({ name: groupName(name), members: members(name) })),
+    ['apac', 'clock'].map((name) => ({ name: groupName(name), cachegroups: [], members: members(name) })),
     pollOptions,
   );
   poller.pollEarly();
@@ -199,14 +233,8 @@ describe('a member that lacks the route for reports', () => {
     const fetchReport = t.mock.fn(async (): Promise<ReportOutcome> => refusal);
     const results: GroupResult[] = [];
     const onResult = (result: GroupResult): unknown => results.push(result);
-    const poller = new GroupPoller({
-      userAgent: 'traffic_monitor/1.2.3',
-      seed: 'tm-1',
-      fetchReport,
-      onResult,
-    });
-    t.after(() => poller.stop());
-    poller.apply([{ ...groupOf('apac', [member]), isOwn }], pollOptions);
+    const poller = linkedPoller(t, { fetchReport, onResult });
+    poller.apply([groupOf(isOwn ? 'own' : 'apac', [member])], pollOptions);
     await until('it counts as older', () => poller.isOlder(monitorName('apac-0')));
     return { member, clock, fetchReport, results, poller };
   }
@@ -232,60 +260,5 @@ describe('a member that lacks the route for reports', () => {
     clock.nowMs += 15_000;
     await until('it is asked again', () => fetchReport.mock.callCount() > 1);
     assert.deepEqual([member.asked, results], [0, []]);
-  });
-});
-
-/** Runs `count` ticks in which only the members in `dead` fail. Returns the polled members of each tick. */
-function run(ticks: MemberRotation, count: number, dead: readonly string[] = []): string[] {
-  return Array.from({ length: count }, () => {
-    const asked: string[] = [];
-    const queue = [...ticks.next()];
-    for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-      asked.push(name);
-      if (dead.includes(name)) {
-        const instead = ticks.failed(name);
-        if (instead !== null) queue.push(instead);
-      } else ticks.succeeded(name);
-    }
-    return asked.join(' ');
-  });
-}
-
-describe('choosing members', () => {
-  it('picks one per tick, round-robin', () => {
-    assert.deepEqual(run(new MemberRotation(['a', 'b', 'c'], 1), 4), ['b', 'c', 'a', 'b']);
-  });
-
-  it('replaces a failing member in the same tick, and then takes it out of the rotation', () => {
-    const ticks = new MemberRotation(['a', 'b', 'c'], 0);
-    assert.equal(run(ticks, 1, ['a'])[0], 'a b');
-    // Every tick has an answer. The dead member is polled in addition, with backoff.
-    const later = run(ticks, 40, ['a']);
-    assert.ok(later.every((asked) => /[bc]/.test(asked)));
-    assert.ok(later.filter((asked) => asked.includes('a')).length < 8);
-  });
-
-  it('puts a recovered member back into the rotation', () => {
-    const ticks = new MemberRotation(['a', 'b'], 0);
-    run(ticks, 3, ['a']);
-    run(ticks, 20);
-    assert.deepEqual(run(ticks, 4).sort(), ['a', 'a', 'b', 'b']);
-  });
-
-  it('tries all members while all fail, at least one per tick', () => {
-    const ticks = new MemberRotation(['a', 'b'], 0);
-    const asked = run(ticks, 20, ['a', 'b']);
-    assert.ok(asked.every((names) => names !== ''));
-    assert.ok(asked.some((names) => names.includes('a')) && asked.some((names) => names.includes('b')));
-    assert.deepEqual(run(ticks, 1).length, 1);
-  });
-
-  it('skips members with a running request, without delaying the others', () => {
-    const ticks = new MemberRotation(['a', 'b'], 0);
-    assert.deepEqual(ticks.next(), ['a']);
-    assert.deepEqual(ticks.next(), ['b']);
-    assert.deepEqual(ticks.next(), []);
-    ticks.succeeded('b');
-    assert.deepEqual(ticks.next(), ['b']);
   });
 });

@@ -1,19 +1,12 @@
 import type { GroupName, MonitorName } from '../../common/ids.ts';
-import { getOrCreate, keepOnly } from '../../common/maps.ts';
-import { stableHash } from '../../common/strings.ts';
+import { getOrCreate } from '../../common/maps.ts';
+import type { Link, Links, Member } from '../links/links.ts';
 import { EarlyPolls, earlySpacingMs, type Listen } from '../poll/change-listener.ts';
 import type { FetchOutcome } from '../poll/exchange.ts';
 import { PeerConnection, type PeerPollOptions } from '../poll/peer-poller.ts';
 import { PollLoop } from '../poll/poll-loop.ts';
 import type { ReportOutcome } from './report-client.ts';
-
-/** Another group and the URLs of its members, or one member of this monitor's group. */
-export interface GroupTarget {
-  readonly name: GroupName;
-  /** True for a member of this monitor's group. Only its report is fetched here; its verdicts are a peer's. */
-  readonly isOwn?: boolean;
-  readonly members: readonly { readonly name: MonitorName; readonly url: string }[];
-}
+import { OBSERVATIONS_ROUTE } from './verdicts/report-format.ts';
 
 /** The result of one request to a member of another group. */
 export interface GroupResult {
@@ -30,40 +23,45 @@ export interface GroupResult {
 
 export interface GroupPollerOptions {
   readonly userAgent: string;
+  readonly links: Links;
+  /** The path at which a member without reports has the verdicts of its group. */
+  readonly verdictsPath: string;
   /** Shifts the schedule, so that two monitors poll a group at different times. */
   readonly seed: string;
+  /** Returns a factor for the pause between early polls. The default is 1. */
+  readonly stretch?: () => number;
   readonly onResult: (result: GroupResult) => void;
   /** If given, a member that announces a change is polled early. */
   readonly listen?: Listen;
-  /** If given, members are asked for a report, and only those without the route at their `url`. Never rejects. */
-  readonly fetchReport?: (
-    group: GroupName,
-    member: GroupTarget['members'][number],
-    isEarly: boolean,
-  ) => Promise<ReportOutcome>;
+  /** If given, members are asked for a report, and only those without the route for verdicts. Never rejects. */
+  readonly fetchReport?: (group: GroupName, member: Member, isEarly: boolean) => Promise<ReportOutcome>;
 }
 
 interface PolledGroup {
-  target: GroupTarget;
+  target: Link;
   readonly options: PeerPollOptions;
-  readonly rotation: MemberRotation;
   /** One per member and view of CrStates. */
   readonly connections: Map<string, PeerConnection>;
   readonly early: EarlyPolls;
-  /** Keyed by member name. */
-  readonly listeners: Map<string, ReturnType<Listen> | undefined>;
-  /** The member that announced a change last. It reports for its whole group, so it is the most current. */
-  announcer: string | null;
+  /** The one member whose announcements this monitor listens to. It announces for its whole group. */
+  announcer: { readonly member: Member; readonly listener: ReturnType<Listen> | undefined } | null;
+  /** True if it has announced a change that no poll has fetched yet. */
+  hasNews: boolean;
+  /** The start of the last early poll. */
+  earlyMs: number;
   /** True if the last tick found every member busy. An early poll, which gets only changes, must not replace it. */
   isTickDue: boolean;
   isClosed: boolean;
 }
 
-/** A monitor without reports is asked for one again after this long, because it may have been upgraded. */
-const OLDER_MS = 15_000;
-
 /** Early reports have only the changes, so they can follow each other more closely than whole CrStates. */
 const EARLY_REPORT_SPACING_MS = 250;
+
+/** If more groups than this have news, each further one prolongs the pause between early polls, up to a limit. */
+const MANY_GROUPS = { count: 4, delayMs: 125, maxDelayMs: 1250 };
+
+/** A group counts as having news for this long after an early poll. */
+const ACTIVE_MS = 3000;
 
 /** A group of n members uses each connection once in n intervals. Few groups have more than ten. */
 const MAX_IDLE_INTERVALS = 20;
@@ -71,18 +69,17 @@ const MAX_IDLE_INTERVALS = 20;
 /** Polls one member of each other group per interval, round-robin. If that member fails, it polls another one. */
 export class GroupPoller {
   readonly #options: GroupPollerOptions;
-  /** True for the members that send reports. For the others, the time at which they last refused one. */
-  readonly #olderMs = new Map<string, number | true>();
   readonly #rawMembers = new Set<string>();
-  readonly #loop = new PollLoop<GroupTarget, PeerPollOptions, PolledGroup>({
-    nameOf: ({ name, isOwn, members }) => (isOwn === true ? `${name} ${members[0]?.name}` : name),
-    isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
-    open: (group, options) => this.#open(group, options),
+  readonly #loop = new PollLoop<Link, PeerPollOptions, PolledGroup>({
+    nameOf: ({ name }) => name,
+    isSame: (a, b) => a === b,
+    open: (link, options) => this.#open(link, options),
     close: (polled) => {
       polled.isClosed = true;
       polled.early.close();
-      for (const listener of polled.listeners.values()) listener?.close();
+      polled.announcer?.listener?.close();
       for (const connection of polled.connections.values()) connection.close();
+      for (const { name } of polled.target.members) polled.target.rotation.abandoned(name);
     },
     onTick: (polled) => this.#tick(polled),
     scheduleOptions: () => ({ seed: this.#options.seed }),
@@ -92,30 +89,24 @@ export class GroupPoller {
     this.#options = options;
   }
 
-  /** Polls these groups from now on. Unchanged groups keep their connections and their slots. */
-  apply(groups: readonly GroupTarget[], options: PeerPollOptions): void {
-    const withMembers = groups.filter(({ members }) => members.length > 0);
-    keepOnly(
-      this.#olderMs,
-      new Set<string>(groups.flatMap(({ members }) => members.map(({ name }) => name))),
-    );
-    this.#loop.apply(withMembers, options);
+  /** Polls the current links from now on. Unchanged ones keep their connections and their slots. */
+  apply(options: PeerPollOptions): void {
+    this.#loop.apply(this.#options.links.all, options);
   }
 
-  /** Polls each group that answers now, or as soon as its last early poll allows. */
-  pollEarly(): void {
-    for (const { rotation, early } of this.#loop.states.values())
-      if (rotation.hasHealthyMember) early.requestNow();
+  /** Polls each of these groups, or of all, that answers: now, or as soon as its last early poll allows. */
+  pollEarly(groups?: ReadonlySet<GroupName>): void {
+    for (const { early, target } of this.#loop.states.values())
+      if (target.rotation.hasHealthyMember && (groups?.has(target.group) ?? true)) early.requestNow();
   }
 
-  /** Returns true if a member has been found to send no reports. */
-  isOlder(member: MonitorName): boolean {
-    return typeof this.#olderMs.get(member) === 'number';
-  }
-
-  /** Returns true if this member responded to the last request, or has not been polled yet. */
-  isAnswering(member: MonitorName): boolean {
-    return [...this.#loop.states.values()].some(({ rotation }) => rotation.isAnswering(member));
+  /** By how much the pause between early polls is prolonged, because many groups have news or CPU is short. */
+  get newsDelayMs(): number {
+    const sinceMs = performance.now() - ACTIVE_MS;
+    let active = 0;
+    for (const { earlyMs } of this.#loop.states.values()) if (earlyMs > sinceMs) active++;
+    const crowdedMs = Math.min((active - MANY_GROUPS.count) * MANY_GROUPS.delayMs, MANY_GROUPS.maxDelayMs);
+    return Math.max(crowdedMs, EARLY_REPORT_SPACING_MS * ((this.#options.stretch?.() ?? 1) - 1));
   }
 
   /** Sets whether an older member is asked only for its own polls, instead of the verdicts of its group. */
@@ -124,80 +115,92 @@ export class GroupPoller {
   }
 
   /** Makes the next poll of a member use a new connection. Call it after an answer that cannot be used. */
-  reconnect(group: GroupName, member: MonitorName): void {
-    this.#loop.states.get(group)?.connections.get(this.#connectionKey(member))?.reconnect();
+  reconnect(group: GroupName, url: string): void {
+    this.#loop.states.get(group)?.connections.get(url)?.reconnect();
   }
 
   stop(): void {
     this.#loop.stop();
   }
 
-  #connectionKey(member: MonitorName): string {
-    return this.#rawMembers.has(member) ? `${member}?raw` : member;
+  #isOlder({ url }: Member): boolean {
+    return this.#options.links.missing.has(url, OBSERVATIONS_ROUTE);
   }
 
-  #open(target: GroupTarget, options: PeerPollOptions): PolledGroup {
-    const names = target.members.map(({ name }) => name);
-    const rotation = new MemberRotation(names, stableHash(`${this.#options.seed} ${target.name}`));
+  #verdictsUrl({ name, url }: Member): string {
+    return url + (this.#rawMembers.has(name) ? '/publish/CrStates?raw' : this.#options.verdictsPath);
+  }
+
+  #open(target: Link, options: PeerPollOptions): PolledGroup {
     const spacingMs = (): number => {
-      const { size } = this.#loop.states;
-      const wholeMs = earlySpacingMs(options.intervalMs, size);
-      const hasReports = names.every((name) => this.#olderMs.get(name) === true);
-      return hasReports ? Math.min(wholeMs, earlySpacingMs(4 * EARLY_REPORT_SPACING_MS, size)) : wholeMs;
+      const wholeMs = earlySpacingMs(options.intervalMs, this.#loop.states.size);
+      const hasOlder = target.members.some((member) => this.#isOlder(member));
+      return (hasOlder ? wholeMs : Math.min(wholeMs, EARLY_REPORT_SPACING_MS)) + this.newsDelayMs;
     };
     const early = new EarlyPolls(spacingMs, () => {
-      const member = rotation.startEarly(polled.announcer);
+      const member = target.rotation.startEarly(
+        polled.hasNews ? (polled.announcer?.member.name ?? null) : null,
+      );
       if (member === null) return false;
-      polled.announcer = null;
+      polled.hasNews = false;
+      polled.earlyMs = performance.now();
       this.#poll(polled, member, true);
       return true;
     });
     const polled: PolledGroup = {
-      ...{ target, options, rotation, early, connections: new Map(), listeners: new Map() },
+      ...{ target, options, early, connections: new Map() },
       announcer: null,
+      hasNews: false,
+      earlyMs: Number.NEGATIVE_INFINITY,
       isTickDue: false,
       isClosed: false,
     };
-    for (const member of target.members) this.#listen(polled, member);
+    const [first] = target.inTurn;
+    if (first !== undefined) this.#listen(polled, first);
     return polled;
   }
 
   #tick(polled: PolledGroup): void {
-    const members = polled.rotation.next();
+    const members = polled.target.rotation.next();
     polled.isTickDue = members.length === 0;
     for (const member of members) this.#poll(polled, member, false);
   }
 
-  #listen(polled: PolledGroup, { name, url }: GroupTarget['members'][number]): void {
+  #listen(polled: PolledGroup, member: Member): void {
     const onChange = (): void => {
-      polled.announcer = name;
+      polled.hasNews = true;
       polled.early.request();
     };
-    polled.listeners.get(name)?.close();
-    polled.listeners.set(name, this.#options.listen?.(url, onChange));
+    polled.announcer?.listener?.close();
+    polled.announcer = { member, listener: this.#options.listen?.(member.url, onChange) };
+  }
+
+  /** Returns true if a member that has just responded should become the one that this monitor listens to. */
+  #isBetterAnnouncer({ announcer, target }: PolledGroup, member: Member): boolean {
+    // After an outage the listener may be waiting to reconnect, or on a dead connection.
+    if (announcer === null || !target.rotation.isAnswering(announcer.member.name)) return true;
+    return this.#isOlder(announcer.member) && !this.#isOlder(member);
   }
 
   #poll(polled: PolledGroup, memberName: string, isEarly: boolean): void {
-    const { target, rotation } = polled;
-    const member = target.members.find(({ name }) => name === memberName);
+    const { group, members, rotation } = polled.target;
+    const member = members.find(({ name }) => name === memberName);
     if (member === undefined || polled.isClosed) return;
     const startMs = performance.now();
-    this.#fetch(polled, member, isEarly, (outcome) => {
+    const url = this.#verdictsUrl(member);
+    this.#fetch(polled, member, url, isEarly, (outcome) => {
       if (polled.isClosed) return;
       const hasFailed = outcome?.kind === 'failure';
-      // After an outage the listener may be waiting to reconnect, or on a dead connection.
-      if (!hasFailed && !rotation.isAnswering(memberName)) this.#listen(polled, member);
+      if (!hasFailed && this.#isBetterAnnouncer(polled, member)) this.#listen(polled, member);
       const substitute = hasFailed ? rotation.failed(memberName) : null;
       if (!hasFailed) rotation.succeeded(memberName);
       if (isEarly && polled.isTickDue && !hasFailed) this.#tick(polled);
       if (outcome === null) return;
       this.#options.onResult({
-        group: target.name,
+        ...{ group, url, outcome },
         member: member.name,
-        url: member.url,
         endMs: Date.now(),
         durationMs: performance.now() - startMs,
-        outcome,
         isGroupUnreachable: !rotation.hasHealthyMember,
       });
       if (substitute !== null) this.#poll(polled, substitute, isEarly);
@@ -207,136 +210,28 @@ export class GroupPoller {
   /** Fetches a member's report, or else its verdicts. The outcome is null for an older member of the own group. */
   #fetch(
     polled: PolledGroup,
-    member: GroupTarget['members'][number],
+    member: Member,
+    url: string,
     isEarly: boolean,
     done: (outcome: GroupResult['outcome'] | null) => void,
   ): void {
     const { target, options, connections } = polled;
-    const { fetchReport, userAgent } = this.#options;
-    const { name } = member;
-    const key = this.#connectionKey(name);
-    const url = this.#rawMembers.has(name) ? new URL('?raw', member.url).href : member.url;
-    const known = this.#olderMs.get(name);
+    const { fetchReport, userAgent, links } = this.#options;
+    const connect = (): PeerConnection => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS);
     const fetchVerdicts = (): void => {
-      if (target.isOwn === true || polled.isClosed) done(null);
-      else
-        getOrCreate(
-          connections,
-          key,
-          () => new PeerConnection(url, userAgent, options, MAX_IDLE_INTERVALS),
-        ).fetch(done);
+      if (target.kind === 'member' || polled.isClosed) done(null);
+      else getOrCreate(connections, url, connect).fetch(done);
     };
-    if (fetchReport === undefined || (typeof known === 'number' && performance.now() - known < OLDER_MS)) {
+    if (fetchReport === undefined || links.missing.isPaused(member.url, OBSERVATIONS_ROUTE)) {
       fetchVerdicts();
       return;
     }
-    void fetchReport(target.name, member, isEarly).then((outcome) => {
-      if (outcome.kind === 'report') this.#olderMs.set(name, true);
-      else if (outcome.isUnknownRoute || typeof known === 'number')
-        this.#olderMs.set(name, performance.now());
-      if (this.isOlder(name)) fetchVerdicts();
+    void fetchReport(target.group, member, isEarly).then((outcome) => {
+      if (outcome.kind === 'report') links.missing.delete(member.url, OBSERVATIONS_ROUTE);
+      else if (outcome.isUnknownRoute || this.#isOlder(member))
+        links.missing.add(member.url, OBSERVATIONS_ROUTE);
+      if (this.#isOlder(member)) fetchVerdicts();
       else done(outcome);
     });
-  }
-}
-
-/** Number of ticks until a failing member is retried. It doubles with each failure, up to the maximum. */
-const FIRST_PAUSE_TICKS = 1;
-const MAX_PAUSE_TICKS = 16;
-
-interface MemberState {
-  /** Number of consecutive failed polls. */
-  failures: number;
-  /** Number of ticks until a failing member is retried. */
-  pause: number;
-  isRunning: boolean;
-}
-
-/**
- * Chooses which members of a group to poll in each tick. Healthy members are polled round-robin. A failing
- * member is polled in addition, with backoff, until it recovers. While all members fail, all are tried
- * round-robin.
- */
-export class MemberRotation {
-  readonly #states: ReadonlyMap<string, MemberState>;
-  readonly #names: readonly string[];
-  #nextIndex: number;
-
-  /** @param start index of the first member to poll; differs between monitors to spread the load */
-  constructor(names: readonly string[], start: number) {
-    this.#names = names;
-    this.#nextIndex = names.length === 0 ? 0 : start % names.length;
-    this.#states = new Map(names.map((name) => [name, { failures: 0, pause: 0, isRunning: false }]));
-  }
-
-  /** Returns the members to poll in this tick. They count as running until `succeeded` or `failed`. */
-  next(): readonly string[] {
-    const chosen: string[] = [];
-    const regular = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
-    if (regular !== null) chosen.push(regular);
-    else {
-      const fallback = this.#findNext(({ isRunning }) => !isRunning);
-      if (fallback !== null) chosen.push(fallback);
-    }
-    for (const [name, state] of this.#states) {
-      if (state.failures === 0 || state.isRunning || chosen.includes(name)) continue;
-      if (--state.pause <= 0) chosen.push(name);
-    }
-    for (const name of chosen) this.#stateOf(name).isRunning = true;
-    return chosen;
-  }
-
-  /** Marks a member as running for an early tick: the given one, or else any healthy one. Returns null if it is busy. */
-  startEarly(wanted: string | null): string | null {
-    const name = wanted ?? this.#names.find((one) => this.isAnswering(one) && !this.#stateOf(one).isRunning);
-    if (name === undefined || this.#stateOf(name).isRunning) return null;
-    this.#stateOf(name).isRunning = true;
-    return name;
-  }
-
-  succeeded(name: string): void {
-    const state = this.#stateOf(name);
-    state.isRunning = false;
-    state.failures = 0;
-  }
-
-  /** Returns the member to poll instead, immediately, or null if no other member is healthy and idle. */
-  failed(name: string): string | null {
-    const state = this.#stateOf(name);
-    const wasRegular = state.failures === 0;
-    state.isRunning = false;
-    state.failures++;
-    state.pause = Math.min(FIRST_PAUSE_TICKS * 2 ** (state.failures - 1), MAX_PAUSE_TICKS);
-    if (!wasRegular) return null;
-    const other = this.#findNext(({ failures, isRunning }) => failures === 0 && !isRunning);
-    if (other !== null) this.#stateOf(other).isRunning = true;
-    return other;
-  }
-
-  /** True if any member is expected to respond to the next request. */
-  get hasHealthyMember(): boolean {
-    return [...this.#states.values()].some(({ failures }) => failures === 0);
-  }
-
-  /** Returns true if this member responded to the last request, or has not been polled yet. */
-  isAnswering(name: string): boolean {
-    return this.#states.get(name)?.failures === 0;
-  }
-
-  #findNext(matches: (state: MemberState) => boolean): string | null {
-    for (let step = 0; step < this.#names.length; step++) {
-      const index = (this.#nextIndex + step) % this.#names.length;
-      const name = this.#names[index];
-      if (name === undefined || !matches(this.#stateOf(name))) continue;
-      this.#nextIndex = index + 1;
-      return name;
-    }
-    return null;
-  }
-
-  #stateOf(name: string): MemberState {
-    const state = this.#states.get(name);
-    if (state === undefined) throw new RangeError(`no member ${name}`);
-    return state;
   }
 }

@@ -11,9 +11,10 @@ import { resolveNameTo } from '../../common/testing/slow-server.ts';
 import { until } from '../../common/testing/waiting.ts';
 import { TrafficOpsSession } from '../../common/traffic-ops/session.ts';
 import { GroupPeering } from '../distributed/group-peering.ts';
-import { MonitorClient } from '../distributed/monitor-client.ts';
+import { MonitorClient } from '../links/monitor-client.ts';
 import { answered, connectTo, fetchOver } from '../testing/fetching.ts';
 import { verdictsOf } from '../testing/group-verdicts.ts';
+import { linksOf } from '../testing/links.ts';
 import { httpServer } from '../testing/servers.ts';
 import { Peering } from './peering.ts';
 import { at, edge1, pollingOf } from './testing/polling.ts';
@@ -109,7 +110,12 @@ for (const status of [502, 404, 200]) {
 
     it('is replaced for a group', async (t) => {
       const { port } = await stuckServer(t, status);
-      const groups = new GroupPeering({ ...monitor, ...verdictsOf('emea'), onAnswer: ignore });
+      const groups = new GroupPeering({
+        ...monitor,
+        ...verdictsOf('emea'),
+        links: linksOf(t),
+        onAnswer: ignore,
+      });
       t.after(() => groups.stop());
       const members = [{ name: monitorName('apac-0'), host: '127.0.0.1', port }];
       groups.apply([{ name: groupName('apac'), cachegroups: [], members }], null, options);
@@ -120,10 +126,12 @@ for (const status of [502, 404, 200]) {
 
 it('after a 502, second opinions use a new connection', async (t) => {
   const { port } = await stuckServer(t, 502);
-  const client = new MonitorClient('tm', 1);
+  const client = new MonitorClient('tm');
   t.after(() => client.close());
-  await assert.rejects(client.text(`http://127.0.0.1:${port}/`, signal), { status: 502 });
-  assert.equal(await client.text(`http://127.0.0.1:${port}/`, signal), GOOD);
+  await assert.rejects(client.text(`http://127.0.0.1:${port}/`, { timeoutMs: 120_000, maxBytes: 1000 }), {
+    status: 502,
+  });
+  assert.equal(await client.text(`http://127.0.0.1:${port}/`, { timeoutMs: 120_000, maxBytes: 1000 }), GOOD);
 });
 
 it('a kept connection is replaced once when its name has moved, although it still works', async (t) => {

@@ -13,6 +13,7 @@ import { trustContext } from '../../common/http/trust.ts';
 import { inNextIteration } from '../../common/slicer.ts';
 import { systemTimers, type Timers } from '../../common/time.ts';
 import { type BodyBudget, cacheBodies } from './body-budget.ts';
+import type { EventLoopStalls } from './event-loop-stalls.ts';
 import { Exchange, type ExchangeConnection, type FetchOutcome } from './exchange.ts';
 import { ResponseError } from './fetch-failure.ts';
 import type { PathTime } from './path-time.ts';
@@ -44,6 +45,8 @@ export interface ConnectionOptions {
   readonly secureContext?: (() => SecureContext | undefined) | undefined;
   /** Defaults to the system timers. */
   readonly timers?: Timers;
+  /** If given, the time of stalls does not count towards the timeout. */
+  readonly stalls?: EventLoopStalls | undefined;
   /** Limits the memory of all bodies together. Defaults to `cacheBodies`. */
   readonly budget?: BodyBudget;
   /**
@@ -80,6 +83,7 @@ export class CacheConnection implements ExchangeConnection {
   readonly path: PathTime | undefined;
   readonly isStatusOnly: boolean;
   readonly timers: Timers;
+  readonly stalls: EventLoopStalls | undefined;
   readonly budget: BodyBudget;
   readonly #options: ConnectionOptions;
   /** The request text, or null if a header contains characters that HTTP does not allow. */
@@ -110,6 +114,7 @@ export class CacheConnection implements ExchangeConnection {
     this.path = options.path;
     this.isStatusOnly = options.isStatusOnly ?? false;
     this.timers = options.timers ?? systemTimers;
+    this.stalls = options.stalls;
     this.budget = options.budget ?? cacheBodies;
     this.#request = requestOf(options);
     const host = hostOf(options.url);

@@ -227,6 +227,7 @@ export class CachePoller {
       secureContext: this.#options.secureContext,
       gzip: this.#options.gzip,
       timers: this.#timers,
+      stalls: this.#stalls,
     });
   }
 

@@ -1,6 +1,6 @@
 import { monotonicNow, type Timers } from '../../common/time.ts';
 import type { BodyBudget, BodyHolder } from './body-budget.ts';
-import { MIN_STALL_MS } from './event-loop-stalls.ts';
+import { type EventLoopStalls, MIN_STALL_MS } from './event-loop-stalls.ts';
 import {
   BodyLimitError,
   badStatus,
@@ -63,6 +63,7 @@ export interface ExchangeConnection {
   /** True if any 2xx or 3xx is a good answer, whatever its body contains. */
   readonly isStatusOnly: boolean;
   readonly timers: Timers;
+  readonly stalls: EventLoopStalls | undefined;
   readonly budget: BodyBudget;
   /** Sends the request, and passes the response to the exchange. */
   send(exchange: Exchange): void;
@@ -98,6 +99,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
   /** The start and the deadline, on the clock of the timers. */
   readonly #startMs: number;
   #dueMs: number;
+  readonly #stalledBeforeMs: number;
   #hasStalled = false;
   /** The time of the request on the same clock, or -1 until it is sent, and the time from then until the headers. */
   #requestMs = -1;
@@ -125,6 +127,7 @@ export class Exchange implements ResponseHandler, BodyHolder {
     this.#done = done;
     this.#body = new ReceivedBody(connection.maxBodyBytes, connection.budget, this);
     this.#startMs = connection.timers.now();
+    this.#stalledBeforeMs = connection.stalls?.excessAt(this.#startMs) ?? 0;
     this.#dueMs = this.#startMs + timeoutMs;
     this.#deadline = connection.timers.set(() => this.#expire(), timeoutMs);
   }
@@ -235,18 +238,19 @@ export class Exchange implements ResponseHandler, BodyHolder {
   }
 
   /**
-   * After an event loop stall the response may be waiting unread, so the deadline is extended once by the
-   * lost time.
+   * The time of long event loop stalls does not count. After a stall beyond that allowance the response may still be
+   * waiting unread, so the deadline is extended once more.
    */
   #expire(): void {
-    const { timers } = this.#connection;
+    const { timers, stalls } = this.#first;
     const nowMs = timers.now();
     const lateMs = nowMs - this.#dueMs;
     const allowedMs = Math.min(
       this.#timeoutMs + this.#pathMs(Number.POSITIVE_INFINITY),
       MAX_FAR_TIMEOUTS * this.#timeoutMs,
     );
-    let moreMs = allowedMs > this.#timeoutMs ? this.#startMs + allowedMs - nowMs : 0;
+    const totalMs = allowedMs + (stalls?.allowanceMs(this.#stalledBeforeMs, this.#timeoutMs) ?? 0);
+    let moreMs = totalMs > this.#timeoutMs ? this.#startMs + totalMs - nowMs : 0;
     if (moreMs <= 0 && lateMs > MIN_STALL_MS && !this.#hasStalled) {
       this.#hasStalled = true;
       moreMs = Math.min(lateMs, this.#timeoutMs);

@@ -8,8 +8,8 @@ export interface RetryingConnectionOptions extends ConnectionOptions {
    * Returns true if a failure without a response counts only when it happens twice, half the timeout apart.
    */
   readonly retriesRefusals: () => boolean;
-  /** True if even the first request and those after a failure are retried. */
-  readonly alwaysRetries?: boolean;
+  /** Returns true if even the first request and those after a failure are retried. */
+  readonly alwaysRetries?: () => boolean;
   /** Called just before a retry. */
   readonly onRetry?: (() => void) | undefined;
 }
@@ -44,6 +44,9 @@ export class RetryingConnection {
   fetch(done: (outcome: FetchOutcome) => void, timeoutMs = this.#options.timeoutMs): void {
     const halfMs = timeoutMs / 2;
     const startMs = this.#timers.now();
+    const { stalls } = this.#options;
+    const stalledBeforeMs = stalls?.excessAt(startMs) ?? 0;
+    let allowedMs = 0;
     let pending = 0;
     /** A failure with a response. It says more about the cache than the other request's silence. */
     let badResponse: FetchOutcome | null = null;
@@ -74,11 +77,18 @@ export class RetryingConnection {
     };
     const retry = (): void => {
       if (this.#connection.hasResponse) return;
+      // The response may be waiting unread, and other monitors take a retry for bad news of the cache.
+      const allowanceMs = stalls?.allowanceMs(stalledBeforeMs, timeoutMs) ?? 0;
+      if (allowanceMs > allowedMs) {
+        this.#timer = this.#timers.set(retry, Math.min(allowanceMs - allowedMs, halfMs));
+        allowedMs = allowanceMs;
+        return;
+      }
       this.#options.onRetry?.();
       this.#second = new CacheConnection(this.#options);
       send(this.#second, halfMs, this.#timers.now());
     };
-    if (this.#wasFast || this.#options.alwaysRetries === true) this.#timer = this.#timers.set(retry, halfMs);
+    if (this.#wasFast || this.#options.alwaysRetries?.()) this.#timer = this.#timers.set(retry, halfMs);
     send(this.#connection, timeoutMs);
   }
 

@@ -1,3 +1,4 @@
+import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
 import {
   type CacheValues,
   isAnswered,
@@ -6,8 +7,7 @@ import {
   prefersOwnValues,
   type Substitute,
   withCapacityOf,
-} from '../distributed/values/cache-values.ts';
-import { type CacheState, isPolledLocally } from '../health/cache-state.ts';
+} from '../values/cache-values.ts';
 import type { Served } from './served.ts';
 import { reportedKbps } from './totals.ts';
 

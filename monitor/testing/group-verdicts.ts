@@ -46,6 +46,8 @@ export function verdictsOf(
     ...{ self, states, ownersOf: () => [apac], now: clock.now, wallNow: Date.now },
     ...{ sendPoll: ignore, pollSoon: ignore, pollMonitors: ignore, notifyPeers: ignore, onStatuses: ignore },
     opinions,
+    stretch: () => 1,
+    newsDelayMs: () => 0,
     minimums: states.combined,
   });
   verdicts.apply(groups.verdicts.config, groups.verdicts.polling);

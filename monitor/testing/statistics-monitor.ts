@@ -9,7 +9,7 @@ import {
 } from '../../common/ids.ts';
 import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import { finish } from '../../common/work.ts';
-import { reportDocument } from '../distributed/statistics-format.ts';
+import { reportDocument } from '../group-statistics/statistics-format.ts';
 import type { AvailabilityEvent } from '../health/events.ts';
 import { groupStatistics } from '../serve/distributed/group-statistics.ts';
 import { parseQuery } from '../serve/http/url.ts';

@@ -2,6 +2,7 @@
 
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { stableHash } from '../../../common/strings.ts';
+import { NEAR_MS } from '../verdicts/deputies.ts';
 import { isAnswer, type Observation, type Observer } from '../verdicts/observation.ts';
 import type { Address, ObservedCache } from '../verdicts/observed-cache.ts';
 import { type Observers, pathKey } from '../verdicts/observers.ts';
@@ -54,9 +55,6 @@ export interface Choice extends Pick<Neglect, 'addresses'> {
   /** True if a group must have an answer from one of the addresses. */
   readonly needsAnswer: boolean;
 }
-
-/** Groups whose probes differ by less are equally near, and share the cachegroups by a hash. */
-const NEAR_MS = 100;
 
 /** Returns the group that reaches the cachegroup best. Among equals, one that has answers stays, and then the nearest wins. */
 export function chooseStandIn({

@@ -98,12 +98,14 @@ export class Takeovers {
     const [before, neglectedMs] = [this.#current, this.#neglectedMs];
     const current = new Map<CachegroupName, Takeover>();
     this.#neglectedMs = new Map();
-    for (const [cachegroup, members] of caches.byCachegroup) {
+    // All other caches answer their owner.
+    const notable = Map.groupBy(caches.notable, ({ cachegroup }) => cachegroup);
+    for (const cachegroup of caches.byCachegroup.keys()) {
       const owners = responsibility.ownersOf(cachegroup);
       const isOwner = ({ group, name }: Observer, cache: CacheName): boolean =>
         owners.includes(group) &&
         (group !== self.group || responsibility.isInShare(cache, monitorName(name)));
-      const neglected = neglectedAddresses(members, isOwner);
+      const neglected = neglectedAddresses(notable.get(cachegroup) ?? [], isOwner);
       const sinceMs = neglectedMs.get(cachegroup) ?? self.heardMs;
       if (neglected.addresses.length > 0) this.#neglectedMs.set(cachegroup, sinceMs);
       const isOverdue = neglected.lacksPoller && self.heardMs - sinceMs >= groupFailoverMs;

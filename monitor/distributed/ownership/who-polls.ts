@@ -1,7 +1,8 @@
 import type { CachegroupName, GroupName } from '../../../common/ids.ts';
 import type { Polling } from '../../history/causes/moves.ts';
 import { someNames } from '../../history/causes/texts.ts';
-import { OWN_SITE, siteOfGroup } from '../verdicts/other-sites.ts';
+import { siteOfGroup } from '../../links/site-names.ts';
+import { OWN_SITE } from '../verdicts/other-sites.ts';
 import type { OwnershipConfig } from './cache-ownership.ts';
 import type { Responsibility, Takeover } from './responsibility.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { makeChain } from '../../../common/testing/certificate-chain.ts';
 import { hasOpenssl, SiteAuthority, writeSiteCertificate } from '../../../sim/sites/certificates.ts';
-import { SiteCertificate, type SitePem } from './certificate.ts';
+import { SiteCertificate, type SitePem } from '../../links/certificate.ts';
 import { CertificateFiles } from './certificate-files.ts';
 
 const skip = !hasOpenssl() && 'openssl is missing: apt-get install openssl';

@@ -1,7 +1,7 @@
 import { type Log, LogThrottle, messageOf } from '../../../common/log.ts';
 import type { SiteSettings } from '../../config/settings.ts';
 import { readText } from '../../config/text-file.ts';
-import { SiteCertificate } from './certificate.ts';
+import { SiteCertificate } from '../../links/certificate.ts';
 
 export interface CertificateFilesOptions {
   /** A reload may change the paths. */

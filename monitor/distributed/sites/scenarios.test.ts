@@ -171,19 +171,22 @@ it("a verdict reaches every monitor of every site within 2 s of the owner's", as
   }
 });
 
-it('another site gets one poll of a healthy cache, but all polls once one of them fails', async () => {
+it('another site gets no row for a healthy cache, but all polls once one of them fails', async () => {
   const cdn = await started(cdnOf({ groupsPerSite: 1 }));
   const [first, second, reader] = cdn.monitors;
   assert.ok(first !== undefined && second !== undefined && reader !== undefined);
-  const pollsOf = (cache: string): number | undefined => {
+  const pollsOf = (cache: string, changes = {}): number | undefined => {
     const wanted = { isWhole: true, cursor: first.machine.nowMs, relay: [] };
-    const request = reader.read(({ verdicts }) => verdicts.request(first.group, wanted, 'group-0/a-0'));
-    const report = first.read((mode) => mode.report(request));
+    const request = reader.read(({ verdicts }) =>
+      verdicts.reports.request(first.group, wanted, 'group-0/a-0'),
+    );
+    const report = first.read((mode) => mode.report({ ...request, ...changes }));
     return report?.caches.find(([name]) => name === cache)?.[2].length;
   };
   cdn.pathOf = (from, { name }) => (from === second && name === 'a1-0' ? 'silent' : 'open');
   await cdn.run(30_000);
-  assert.deepEqual([pollsOf('a1-0'), pollsOf('a1-1')], [2, 1]);
+  assert.deepEqual([pollsOf('a1-0'), pollsOf('a1-1')], [2, undefined]);
+  assert.equal(pollsOf('a1-1', { layout: 'of another snapshot' }), 1);
 });
 
 it("no change is lost when a site's balancer switches to a monitor whose clock is behind", async () => {
@@ -195,7 +198,7 @@ it("no change is lost when a site's balancer switches to a monitor whose clock i
   setCaches(cdn, 'a1-0', 'withdrawn');
   await cdn.run(9000);
   const request = reader.read(({ verdicts }) =>
-    verdicts.request(ahead.group, wanted, `group-0/${ahead.name}`),
+    verdicts.reports.request(ahead.group, wanted, `group-0/${ahead.name}`),
   );
   assert.ok(behind.read((mode) => mode.report(request))?.caches.some(([name]) => name === 'a1-0'));
 });

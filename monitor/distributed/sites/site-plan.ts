@@ -1,8 +1,9 @@
 import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../../common/assignment/document.ts';
 import { type GroupName, monitorName } from '../../../common/ids.ts';
 import { type Split, shareOf } from '../../../common/sites/split.ts';
+import { groupOfSite } from '../../links/site-names.ts';
 import type { SitePlacements } from '../ownership/takeovers.ts';
-import { groupOfSite, OWN_SITE, type SitesConfig } from '../verdicts/other-sites.ts';
+import { OWN_SITE, type SitesConfig } from '../verdicts/other-sites.ts';
 
 /** The part of a plan that sites add. */
 export interface SitePlan {
@@ -59,6 +60,3 @@ function memberAt(url: string): GroupMember {
   const { hostname, port } = new URL(url);
   return { name: monitorName(url), host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 443) };
 }
-
-/** Returns true for a site's URL, which is also its name as a member. Monitors of this site have http URLs. */
-export const isSiteUrl = (url: string): boolean => url.startsWith('https://');

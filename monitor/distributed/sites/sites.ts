@@ -2,10 +2,11 @@ import type { AssignedGroup, Failover } from '../../../common/assignment/documen
 import type { Log } from '../../../common/log.ts';
 import type { OtherSite, SiteStatus } from '../../../common/sites/site-status.ts';
 import { monotonicNow } from '../../../common/time.ts';
+import { siteOfGroup } from '../../links/site-names.ts';
 import type { GroupsView } from '../../peers/groups-view.ts';
 import type { GroupPeering } from '../group-peering.ts';
 import type { Takeovers } from '../ownership/takeovers.ts';
-import { type OtherSites, OWN_SITE, siteOfGroup } from '../verdicts/other-sites.ts';
+import { type OtherSites, OWN_SITE } from '../verdicts/other-sites.ts';
 import type { CertificateFiles } from './certificate-files.ts';
 import { siteLogLines } from './site-log.ts';
 import type { SitePlan } from './site-plan.ts';

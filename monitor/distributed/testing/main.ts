@@ -34,14 +34,15 @@ async function printSeeds(kind: Kind, first: number, runs: number, isWhole: bool
 
 async function printCosts(size: Size): Promise<void> {
   const round = (value: number): number => Number(value.toPrecision(3));
-  for await (const { phase, pollsPerLive, pollsPerDead, routes, mostBytes, wrongVerdicts } of countCosts(
-    size,
-  )) {
+  for await (const costs of countCosts(size)) {
+    const { phase, pollsPerLive, pollsPerDead, routes, mostBytes, healthyDown, deadUpUntilMs } = costs;
     const all = [...routes.values()].reduce(
       (total, { requests, bytes }) => ({ requests: total.requests + requests, bytes: total.bytes + bytes }),
       { requests: 0, bytes: 0 },
     );
-    console.log(`${phase}: ${wrongVerdicts} wrong verdicts at the end`);
+    console.log(
+      `${phase}: ${healthyDown} healthy caches down, dead ones available until ${deadUpUntilMs / 1000} s`,
+    );
     console.log(
       `  polls per interval: ${round(pollsPerLive)} of a live cache, ${round(pollsPerDead)} of a dead one`,
     );

@@ -63,6 +63,7 @@ export class SimulatedCdn implements NetworkWorld {
   packetLoss = 0;
   roundTripMs: NetworkWorld['roundTripMs'];
   canConnect: NetworkWorld['canConnect'] = () => true;
+  reachesTrafficOps: NetworkWorld['reachesTrafficOps'] = () => true;
   pathOf: NetworkWorld['pathOf'] = () => 'open';
   /** Null saves time in a large CDN. */
   onVerdict: NetworkWorld['onVerdict'] = () => {};

@@ -19,6 +19,7 @@ export interface NetworkWorld extends MonitorWorld {
   roundTripMs(site: string, other: string): number;
   /** Returns true if one monitor can open connections to another. */
   canConnect(from: SimulatedMonitor, to: SimulatedMonitor): boolean;
+  reachesTrafficOps(from: SimulatedMonitor): boolean;
   pathOf(from: SimulatedMonitor, to: SimulatedCache, family: Family): PathState;
 }
 
@@ -48,7 +49,7 @@ export class SimulatedNetwork {
     const trafficOps = new SimulatedTrafficOps(world, world.caches);
     this.#servers.set(addressOf('trafficOps'), (from) => ({
       place: from.group,
-      fate: () => 'open',
+      fate: () => (world.reachesTrafficOps(from) ? 'open' : 'refused'),
       accept: plainServer((target, send) => send(trafficOps.answer(target, from, world.snapshotOf(from)))),
     }));
     for (const cache of world.caches)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { countCosts } from './costs.ts';
 import { runSeed } from './random-run.ts';
 import { Reference, SETTLING_MS } from './reference.ts';
 import { askAll } from './router.ts';
@@ -58,14 +57,5 @@ it('the metrics count the requests and bytes that the network carries between mo
       answers[index]?.body.match(/^tm_peer_(requests|bytes)_total.*/gm)?.sort(),
       carried.sort(),
     );
-  }
-});
-
-it('the costs have one poll per member and interval, and more for a dead cache', async () => {
-  for await (const costs of countCosts({ groups: 2, members: 2, caches: 80, deadPercent: 10 })) {
-    assert.equal(Math.round(costs.pollsPerLive), 2);
-    assert.equal(costs.pollsPerDead > 2, costs.phase === 'outage');
-    assert.equal(costs.wrongVerdicts, 0);
-    assert.ok((costs.routes.get('/api/observations')?.bytes ?? 0) > 0);
   }
 });

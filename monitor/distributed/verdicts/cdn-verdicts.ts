@@ -6,7 +6,6 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isOlderVerdict, OlderMonitors } from '../../compat/older-monitors.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { ParsedPoll } from '../../health/parsed-poll.ts';
-import { readStays } from '../../peers/minimum-state.ts';
 import type { PollReview, Response } from '../../pipeline/poll-review.ts';
 import { PathTime } from '../../poll/path-time.ts';
 import { CheckRequests } from './check-requests.ts';
@@ -22,9 +21,8 @@ import { OwnNetwork } from './own-network.ts';
 import { type OwnPoll, OwnPolls } from './own-polls.ts';
 import { scheduledResult } from './poll-results.ts';
 import { Probes } from './probes.ts';
-import type { Report, ReportCauses, ReportRequest } from './report-format.ts';
-import type { Knowledge, MergedReport } from './reports.ts';
-import { mergeReport, writeReport } from './reports.ts';
+import { ReportExchange } from './report-exchange.ts';
+import type { Knowledge } from './reports.ts';
 import type { CdnVerdictsOptions, VerdictsConfig } from './verdicts-config.ts';
 import { wantedChecks } from './wanted-checks.ts';
 
@@ -50,15 +48,13 @@ export class CdnVerdicts implements PollReview {
   readonly #checks: Checks;
   readonly #requests: CheckRequests;
   readonly older: OlderMonitors;
+  readonly reports: ReportExchange;
   readonly #paths = new Map<CachegroupName, PathTime>();
   #config: VerdictsConfig | null = null;
   #self: Observer;
-  #causes: ReportCauses | null = null;
   #pollersRevision = 0;
   #tickedMs = NEVER;
   #slowTickedMs = NEVER;
-  /** Until this time, another monitor relies on this one for news of third groups. */
-  #relaysUntilMs = NEVER;
 
   constructor(options: CdnVerdictsOptions) {
     this.#options = options;
@@ -71,11 +67,22 @@ export class CdnVerdicts implements PollReview {
     const caches = new ObservedCaches({
       ...{ states, minimums, observers, self, ownersOf, wallNow },
       roundTripMs: () => network.roundTripMs,
+      stretch: options.stretch,
+      newsDelayMs: options.newsDelayMs,
+      placeOf: (monitor) => this.sites.placeOf(monitor),
       givesOpinions: (group) => opinions.groups().includes(group),
       onChange: notifyPeers,
     });
     this.#caches = caches;
     this.#requests = new CheckRequests(caches);
+    this.reports = new ReportExchange({
+      ...{ ...options, network, statuses: this.statuses, sites: this.sites, requests: this.#requests },
+      config: () => this.#config,
+      knowledge: (nowMs) => {
+        this.#updateSelf(nowMs);
+        return this.knowledge;
+      },
+    });
     this.older = new OlderMonitors({
       ...{ self, observers, caches, opinions, now, wallNow },
       canCheck: () => this.#config?.usesNetwork === true,
@@ -83,18 +90,19 @@ export class CdnVerdicts implements PollReview {
     });
     this.#probes = new Probes(
       {
-        ...{ self, caches, observers, network, now, intervalMs },
+        ...{ self, caches, observers, network, now, intervalMs, stretch: options.stretch },
         onlineCaches: () => this.#config?.onlineCaches ?? [],
         send: (poll, done) => poll.family !== this.#config?.missingFamily && options.sendPoll(poll, done),
       },
       stableHash(options.self),
     );
     this.#own = new OwnPolls({
-      ...{ self, observers, network, now, intervalMs },
+      ...{ self, observers, network, now, intervalMs, stretch: options.stretch },
       testNetwork: (address) => {
         this.#probes.testNetwork(address);
         pollMonitors();
       },
+      pollNeighbour: (address) => this.#probes.pollNeighbour(address),
       pollAgain: (address) => {
         if (isPolledLocally(address.cache.state)) options.pollSoon(address.cache.name, address.family);
         else this.#checks.repeat(address);
@@ -115,8 +123,7 @@ export class CdnVerdicts implements PollReview {
       onResponse: (address, poll, isUsable) => this.#recordResponse(address, poll, isUsable, now()),
     });
     this.#checks = new Checks({
-      maxRunning: MAX_CHECKS,
-      isWitness: ({ path }) => observers.isWitness(this.#self, path),
+      maxRunning: () => Math.floor(MAX_CHECKS / options.stretch()),
       start: (address, done) => checker.start(address, done),
     });
   }
@@ -135,10 +142,6 @@ export class CdnVerdicts implements PollReview {
     this.#caches.apply(config, polling, nowMs);
     keepOnly(this.#paths, this.#caches.byCachegroup);
     this.#observers.prune(this.#caches.byCachegroup, nowMs);
-  }
-
-  shareCauses(causes: ReportCauses): void {
-    this.#causes = causes;
   }
 
   pathTo(cache: CacheName): PathTime | undefined {
@@ -184,94 +187,22 @@ export class CdnVerdicts implements PollReview {
     // Answers may be waiting in the sockets after this process was stalled.
     const stalledMs = nowMs - this.#tickedMs - 2 * TICK_MS;
     if (stalledMs > TICK_MS && this.#tickedMs > NEVER) this.#caches.extendWaits(this.#tickedMs, stalledMs);
-    const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
     this.#tickedMs = nowMs;
+    const isSlowTick = nowMs - this.#slowTickedMs >= SLOW_TICK_MS;
     this.#updateSelf(nowMs);
+    this.#caches.deputies.reset();
     this.#retractPolls();
     this.#own.tick(this.#caches.doubts, nowMs);
-    this.#caches.reviewDue(isSlowTick, nowMs);
+    const paths = this.#observers.takeChanges(nowMs);
+    this.#caches.reviewDue(isSlowTick, paths, nowMs);
+    this.reports.announcePaths(paths, nowMs);
     if (isSlowTick) {
       this.#slowTickedMs = nowMs;
       this.sites.tick(this.#self);
       this.#reportUnpollable(config, nowMs);
       if (config.usesNetwork) this.#probes.tick(nowMs);
     }
-    if (config.usesNetwork) this.#runChecks(config, nowMs);
-  }
-
-  /** Returns the request for the report of a monitor of `group`. */
-  request(
-    group: GroupName,
-    wanted: Pick<ReportRequest, 'isWhole' | 'cursor' | 'relay'>,
-    cursorOf = '',
-  ): ReportRequest {
-    const nowMs = this.#options.now();
-    const peerIntervalMs = this.#config?.peerIntervalMs ?? 0;
-    const checks = this.#requests.toSend(this.network.isDeaf(group, nowMs), 2 * peerIntervalMs, nowMs);
-    const { group: own, name: monitor } = this.#self;
-    const request = { ...wanted, group: own, monitor, ...this.statuses.dates, checks };
-    return this.sites.requestOut(group, request, cursorOf);
-  }
-
-  /** Answers another monitor's request. Returns null until there is a config. */
-  report(received: ReportRequest): Report | null {
-    const config = this.#config;
-    if (config === null) return null;
-    const { now, wallNow, pollMonitors } = this.#options;
-    const nowMs = now();
-    const request = this.sites.requestIn(received, this.#self);
-    const { group, relay, checks } = request;
-    const lifetimeMs = 2 * config.peerIntervalMs;
-    this.#updateSelf(nowMs);
-    if (group !== config.group && this.#observers.knowsGroup(group))
-      this.network.groupAsked(groupName(group), nowMs);
-    if (relay.length > 0 || checks.length > 0) this.#relaysUntilMs = nowMs + 2 * lifetimeMs;
-    if (this.#requests.receive(checks, lifetimeMs, nowMs)) pollMonitors();
-    // Older changes have expired, or are in the whole reports.
-    const cursor = Math.max(request.cursor, nowMs - 4 * config.peerIntervalMs);
-    const rows = writeReport(
-      this.knowledge,
-      { ...request, cursor, relay: this.sites.groupsFor(request) },
-      nowMs,
-      wallNow(),
-    );
-    const stays = this.#options.minimums.stays(wallNow());
-    const report = {
-      version: 1,
-      cdn: config.cdn,
-      ...rows,
-      ...this.statuses.newsFor(request, wallNow()),
-      ...(stays.length === 0 ? {} : { stays }),
-    } as const;
-    const withCauses = this.#causes?.addToReport(report, request, wallNow()) ?? report;
-    return this.sites.reportOut(withCauses, request, this.#self, nowMs);
-  }
-
-  /**
-   * Takes the report of a monitor of `group`.
-   *
-   * @returns the caches that the group polls
-   */
-  receive(group: GroupName, received: Report, sentMs: number, arrivedMs: number): MergedReport['polled'] {
-    const { now, wallNow, minimums, onStatuses, notifyPeers } = this.#options;
-    const own = this.#self.group;
-    const report = this.sites.reportIn(group, received, sentMs);
-    if (group !== own) this.network.groupResponded(group, sentMs, arrivedMs);
-    this.#causes?.readReport(report, group, wallNow() - Math.round(now() - arrivedMs));
-    if (this.statuses.offer(report, wallNow(), group)) onStatuses(group);
-    const nowMs = now();
-    this.#updateSelf(nowMs);
-    if (report.stays !== undefined) minimums.reviewMinimums(wallNow(), readStays(report.stays));
-    const { monitors, polled, changed } = mergeReport(this.knowledge, report, sentMs, nowMs);
-    for (const monitor of monitors) {
-      this.network.cachesReached(monitor.respondedMs, nowMs);
-      if (monitor.group !== own) this.network.cacheRespondedElsewhere(monitor.group, monitor.respondedMs);
-    }
-    // Another site may ask this monitor for the news of any group here.
-    const answersFor = this.#config?.sites?.localGroups ?? [own];
-    if (answersFor.some((one) => changed.has(one)) || (changed.size > 0 && nowMs < this.#relaysUntilMs))
-      notifyPeers();
-    return polled;
+    if (config.usesNetwork) this.#runChecks(config, isSlowTick, nowMs);
   }
 
   get cdn(): CdnName {
@@ -330,6 +261,7 @@ export class CdnVerdicts implements PollReview {
     self.heardMs = nowMs;
     self.respondedMs = this.network.respondedMs();
     self.isStarting = !this.#options.states.isLocalComplete;
+    if (self.isStarting) this.#observers.noteStarting(self.group, nowMs);
   }
 
   #addressOf(cache: CacheName, family: Family): Address | undefined {
@@ -369,11 +301,19 @@ export class CdnVerdicts implements PollReview {
     }
   }
 
-  #runChecks(config: VerdictsConfig, nowMs: number): void {
+  #runChecks(config: VerdictsConfig, isSlowTick: boolean, nowMs: number): void {
+    // In a long outage, most doubts are old and concern only other monitors.
+    const isUrgent = ({ own, deadlineMs, checksSinceMs }: Address): boolean =>
+      own !== null || nowMs < deadlineMs || nowMs - checksSinceMs < SLOW_TICK_MS;
+    const doubts = [...this.#caches.doubts].filter((address) => isSlowTick || isUrgent(address));
     const requested = [...this.#requests.wanted(nowMs)];
-    const { own, older, isWaiting } = wantedChecks(this.#caches.doubts, requested, config, nowMs);
-    this.#checks.run(own, config.intervalMs, nowMs);
+    const rules = { ...config, isShortOfCpu: this.#options.stretch() > 1 };
+    const { own, older, samples, awaited } = wantedChecks(this.knowledge, doubts, requested, rules, nowMs);
+    const isBehind = this.#checks.run(own, config.intervalMs, nowMs);
+    if (isBehind || rules.isShortOfCpu) this.#self.busyMs = nowMs;
+    for (const sample of samples) this.#probes.sample(sample, nowMs);
     this.older.ask(older, config.intervalMs, nowMs);
-    if (isWaiting || this.#own.isUnsure) this.#options.pollMonitors();
+    if (awaited === null || this.#own.isUnsure) this.#options.pollMonitors();
+    else if (awaited.size > 0) this.#options.pollMonitors(awaited);
   }
 }

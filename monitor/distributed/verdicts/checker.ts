@@ -74,7 +74,9 @@ export class Checker {
         own.record(address, { ...poll, ...result, isScheduled: false, lastPollMs: wallNow() });
     };
     const problem = config()?.unpollable.get(cache.name);
-    if (problem === undefined) sendPoll({ cache: cache.name, family, isProbe: false, onRetry }, record);
+    const isKnownDead = address.decision.row === 'down' && address.own?.isConfirmed === true;
+    if (problem === undefined)
+      sendPoll({ cache: cache.name, family, isProbe: false, isKnownDead, onRetry }, record);
     else record({ evaluation: { kind: 'error', reason: problem }, response: 'unsent', durationMs: 0 });
   }
 

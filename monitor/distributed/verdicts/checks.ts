@@ -9,13 +9,13 @@ export interface WantedCheck {
   readonly sinceMs: number;
   /** True if it is also checked once per interval. */
   readonly isRepeated: boolean;
+  /** True if the check will probably fail, so that others come first. */
+  readonly isFutile?: boolean;
 }
 
 export interface ChecksOptions {
   /** Half of them are kept for new doubts, because checks of dead caches take their whole timeout. */
-  readonly maxRunning: number;
-  /** Returns false if the checks of an address would probably fail, so that a sample of its cachegroup will do. */
-  readonly isWitness: (address: Address) => boolean;
+  readonly maxRunning: () => number;
   /** Starts a check, and calls `done` when it has ended. */
   readonly start: (address: Address, done: () => void) => void;
 }
@@ -25,8 +25,6 @@ export class Checks {
   readonly #options: ChecksOptions;
   readonly #startedMs = new WeakMap<Address, number>();
   readonly #running = new Set<Address>();
-  /** The last repeated check on each path for which the checker is no witness. */
-  readonly #sampledMs = new Map<string, number>();
 
   constructor(options: ChecksOptions) {
     this.#options = options;
@@ -37,27 +35,27 @@ export class Checks {
     this.#startedMs.delete(address);
   }
 
-  /** Starts the checks that are due: first those for new doubts, then the oldest. */
-  run(wanted: Iterable<WantedCheck>, intervalMs: number, nowMs: number): void {
-    const { maxRunning, isWitness } = this.#options;
-    if (this.#running.size >= maxRunning) return;
-    const [urgent, repeated]: [Address[], Address[]] = [[], []];
+  /**
+   * Starts the checks that are due: first those for new doubts, then the oldest.
+   *
+   * @returns true if the check for a new doubt has to wait
+   */
+  run(wanted: Iterable<WantedCheck>, intervalMs: number, nowMs: number): boolean {
+    const maxRunning = this.#options.maxRunning();
+    const [urgent, later]: [Address[], Address[]] = [[], []];
     const startedMs = (address: Address): number => this.#startedMs.get(address) ?? NEVER;
-    const isSampled = ({ path }: Address): boolean =>
-      nowMs - (this.#sampledMs.get(path) ?? NEVER) < intervalMs;
-    for (const { address, sinceMs, isRepeated } of wanted) {
+    for (const { address, sinceMs, isRepeated, isFutile } of wanted) {
       if (this.#running.has(address)) continue;
-      if (startedMs(address) < sinceMs) urgent.push(address);
-      else if (isRepeated && nowMs - startedMs(address) >= intervalMs && !isSampled(address))
-        repeated.push(address);
+      if (startedMs(address) < sinceMs) (isFutile ? later : urgent).push(address);
+      else if (isRepeated && nowMs - startedMs(address) >= intervalMs) later.push(address);
     }
-    for (const address of interleaved(urgent, maxRunning - this.#running.size)) this.#start(address, nowMs);
-    for (const address of repeated.sort((a, b) => startedMs(a) - startedMs(b) || 0)) {
+    const room = Math.max(0, maxRunning - this.#running.size);
+    for (const address of interleaved(urgent, room)) this.#start(address, nowMs);
+    for (const address of later.sort((a, b) => startedMs(a) - startedMs(b) || 0)) {
       if (this.#running.size >= maxRunning / 2) break;
-      if (isSampled(address)) continue;
-      if (!isWitness(address)) this.#sampledMs.set(address.path, nowMs);
       this.#start(address, nowMs);
     }
+    return urgent.length > room;
   }
 
   #start(address: Address, nowMs: number): void {

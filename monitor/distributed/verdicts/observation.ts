@@ -21,6 +21,8 @@ export interface Observer {
   isStarting: boolean;
   /** True if it takes over the cachegroups for which it is chosen. False for version 0.2.0 and `group_failover_ms` 0. */
   takesOver: boolean;
+  /** The last time at which it was short of CPU, or had checks that could not start yet. */
+  busyMs: number;
   /** Keyed by `pathKey`. */
   readonly paths: Map<string, Path>;
 }

@@ -23,6 +23,8 @@ export interface ObservedCache extends CachePolling {
   readonly cachegroup: CachegroupName;
   readonly state: CacheState;
   readonly addresses: readonly Address[];
+  /** Its number in the `Layout`. */
+  index: number;
 }
 
 const NONE: readonly Observation[] = [];
@@ -50,6 +52,8 @@ export class Address {
   needsChecks = false;
   /** The time at which the checks became necessary. */
   checksSinceMs = NEVER;
+  /** The time of the latest check by any monitor. */
+  checkedMs = NEVER;
   /** The last time that it had a poller, and whether it has had one under its current status. */
   reportedMs: number;
   wasReported = false;
@@ -193,6 +197,7 @@ export class Address {
       known === undefined ? [...this.observations, next] : this.observations.with(index, next);
     if (isAnswer(next) && !next.observer.isOlder) this.answeredMs = Math.max(this.answeredMs, next.atMs);
     if (isRoutine(next)) this.#measuredMs = Math.max(this.#measuredMs, next.atMs);
+    if (!next.isScheduled) this.checkedMs = Math.max(this.checkedMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
     return isChange;
   }

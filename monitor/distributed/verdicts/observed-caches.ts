@@ -1,20 +1,22 @@
 import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
+import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
-import { hasSameFamilies } from '../../health/overload.ts';
-import type { Verdict } from '../../health/verdict.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
+import { Deputies, type DeputiesOptions, isFailingOn, silentSinceMs } from './deputies.ts';
 import { decidingParts, hasPoller, isUnpolled } from './families.ts';
-import { isAnswer, isBlindTo, NEVER, type Observation, type Observer } from './observation.ts';
-import { Address, type CachePolling, type ObservedCache } from './observed-cache.ts';
+import { Layout } from './layout.ts';
+import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
+import { Address, type CachePolling, isRoutine, type ObservedCache } from './observed-cache.ts';
 import type { Observers } from './observers.ts';
-import { type AddressVerdict, addressVerdict, cacheVerdict, unreachedVerdict } from './published-verdict.ts';
-import type { Decision } from './rule.ts';
+import { type PublishOptions, publish } from './publish.ts';
+import { type AddressVerdict, addressVerdict } from './published-verdict.ts';
 import { decide, type Facts, isOvertaken } from './rule.ts';
 import {
   freshMs,
+  MAX_WAIT_MS,
+  newsMs,
   POLLS_TO_MEASURE_LOAD,
   patienceMs,
   usesSecondOpinions,
@@ -22,33 +24,47 @@ import {
   waitMs,
 } from './timing.ts';
 
-export interface ObservedCachesOptions {
+export interface ObservedCachesOptions extends PublishOptions, Pick<DeputiesOptions, 'placeOf'> {
   readonly states: Pick<CacheStates, 'sorted' | 'receive' | 'adoptHoldsOf'>;
   readonly minimums: Pick<CombinedStates, 'inBatch'>;
   readonly observers: Observers;
-  readonly self: () => Observer;
   readonly ownersOf: (cachegroup: CachegroupName) => readonly GroupName[];
   readonly roundTripMs: () => number;
   /** Returns true if a group of older monitors can be asked to poll a cache. */
   readonly givesOpinions: (group: GroupName) => boolean;
-  /** Returns the time in ms since the epoch. */
-  readonly wallNow: () => number;
-  /** Called when the rule changes the verdict on a cache that this monitor polls. */
-  readonly onChange: () => void;
+  /** Returns how much longer than usual the news of other groups takes. */
+  readonly newsDelayMs: () => number;
+  /** As in `EventLoopStalls`. */
+  readonly stretch: () => number;
 }
+
+/** A wait is prolonged in steps of this length, so that it ends soon after its reason. */
+const WAIT_STEP_MS = 500;
 
 /** Holds the observations of all caches, applies the rule to them, and gives the results to `CacheStates`. */
 export class ObservedCaches {
   /** The addresses that are in doubt or need checks. */
   readonly doubts = new Set<Address>();
+  /** The caches that this group observes or that have news. Unless it relays, a report has no others. */
+  readonly notable = new Set<ObservedCache>();
   readonly unpollable: ObservedCache[] = [];
+  readonly deputies: Deputies;
+  layout = new Layout([]);
   readonly #options: ObservedCachesOptions;
   #rules: VerdictRules | null = null;
+  /** No address needs a review before this time. */
+  #firstReviewMs = NEVER;
   #caches = new Map<CacheName, ObservedCache>();
   #byCachegroup = new Map<CachegroupName, ObservedCache[]>();
 
   constructor(options: ObservedCachesOptions) {
     this.#options = options;
+    this.deputies = new Deputies({
+      ...options,
+      cachesOf: (cachegroup) => this.#byCachegroup.get(cachegroup) ?? [],
+      heard: (cache) => this.#heard(cache),
+      isOwner: ({ group }, { cachegroup }) => options.ownersOf(cachegroup).includes(group),
+    });
   }
 
   /** Follows the caches of `CacheStates`. Those that remain keep their observations. */
@@ -58,6 +74,8 @@ export class ObservedCaches {
     this.#caches = new Map();
     this.#byCachegroup = new Map();
     this.unpollable.length = 0;
+    this.notable.clear();
+    this.#firstReviewMs = NEVER;
     for (const state of this.#options.states.sorted) {
       if (state.phase === 'online') continue;
       const { name, hasIpv4 } = state.monitored;
@@ -65,8 +83,10 @@ export class ObservedCaches {
       const cache = this.#follow(state, polling.get(name) ?? unpollable, before.get(name), nowMs);
       if (!polling.has(name)) this.unpollable.push(cache);
       this.#caches.set(cache.name, cache);
+      this.notable.add(cache);
       getOrCreate(this.#byCachegroup, cache.cachegroup, () => []).push(cache);
     }
+    this.layout = new Layout(this.#byCachegroup.values());
     for (const address of this.doubts)
       if (this.#caches.get(address.cache.name)?.addresses.includes(address) !== true)
         this.doubts.delete(address);
@@ -130,12 +150,18 @@ export class ObservedCaches {
     }, wallNow());
   }
 
-  /** Reviews the caches whose wait has ended, and with `all` also those whose observations have expired. */
-  reviewDue(all: boolean, nowMs: number): void {
+  /** Reviews the waits that have ended or have news of their paths, and with `all` also expired observations. */
+  reviewDue(all: boolean, changedPaths: { has(path: string): boolean }, nowMs: number): void {
     const due = new Set<ObservedCache>();
-    for (const { cache, reviewMs } of this.doubts) if (reviewMs <= nowMs) due.add(cache);
-    for (const cache of all ? this.#caches.values() : [])
-      if (cache.addresses.some(({ reviewMs }) => reviewMs <= nowMs)) due.add(cache);
+    for (const { cache, reviewMs, deadlineMs, path } of this.doubts)
+      if (reviewMs <= nowMs || (nowMs < deadlineMs && changedPaths.has(path))) due.add(cache);
+    if (all && nowMs >= this.#firstReviewMs) {
+      this.#firstReviewMs = Number.POSITIVE_INFINITY;
+      for (const cache of this.#caches.values())
+        for (const { reviewMs } of cache.addresses)
+          if (reviewMs <= nowMs) due.add(cache);
+          else this.#firstReviewMs = Math.min(this.#firstReviewMs, reviewMs);
+    }
     if (due.size > 0) this.review(due, nowMs);
   }
 
@@ -154,7 +180,16 @@ export class ObservedCaches {
       if (address.decision.row === 'down')
         address.keepLastState({ ...part.by, result: 'unhealthy', verdict: part.verdict });
     }
-    this.#publish(cache, decidingParts(parts), nowMs);
+    publish(this.#options, cache, decidingParts(parts), nowMs);
+    for (const { reviewMs } of cache.addresses) this.#firstReviewMs = Math.min(this.#firstReviewMs, reviewMs);
+    const { group } = this.#options.self();
+    const isNotable = ({ observations, decision, changedMs, needsChecks }: Address): boolean =>
+      decision.row !== 'owner' ||
+      needsChecks ||
+      decision.by?.result !== 'healthy' ||
+      nowMs - changedMs <= newsMs(rules) ||
+      observations.some((one) => one.observer.group === group || !isRoutine(one));
+    this.notable[cache.addresses.some(isNotable) ? 'add' : 'delete'](cache);
   }
 
   /** Prolongs the waits that had not ended at `fromMs`. */
@@ -170,7 +205,7 @@ export class ObservedCaches {
   ): ObservedCache {
     const { name, server } = state.monitored;
     const addresses: Address[] = [];
-    const cache = { ...polling, name, cachegroup: server.cachegroup, state, addresses };
+    const cache = { ...polling, name, cachegroup: server.cachegroup, state, addresses, index: 0 };
     for (const family of ['ipv4', 'ipv6'] as const) {
       const kept = known?.state === state ? known.addresses.find((one) => one.family === family) : undefined;
       const hasFamily = family === 'ipv4' ? state.monitored.hasIpv4 : state.monitored.hasIpv6;
@@ -228,6 +263,7 @@ export class ObservedCaches {
 
   /** Starts or ends the wait for other monitors, and decides whether they have to check the cache. */
   #updateDoubt(address: Address, facts: Facts, rules: VerdictRules, nowMs: number): void {
+    const { observers, ownersOf, stretch } = this.#options;
     const { observations, status } = facts;
     const standing = observations.filter((one) => isAnswer(one) && !isOvertaken(one, facts));
     // A check cannot see an overload, so it must not keep the old answer of a dead monitor in force.
@@ -241,28 +277,67 @@ export class ObservedCaches {
       !standing.some(isHealthy) &&
       (standing.length === 0 ? observations.length > 0 : observations.some(isHealthy));
     if (!isInDoubt) address.endDoubt();
-    else if (address.doubtMs === null) {
-      const probeMs = Math.max(0, ...facts.heard().map(({ paths }) => paths.get(address.path)?.probeMs ?? 0));
-      address.startDoubt(waitMs(rules, address.cache.timeoutMs, this.#options.roundTripMs(), probeMs), nowMs);
-    }
+    else if (address.doubtMs === null) address.startDoubt(this.#waitMs(address, rules), nowMs);
+    else if (nowMs >= address.deadlineMs && address.decision.row !== 'down')
+      this.#awaitBusy(address, rules, nowMs);
     if (nowMs < address.deadlineMs) address.reviewMs = Math.min(address.reviewMs, address.deadlineMs);
 
     const isPolled = hasPoller(address);
     if (isPolled) address.wasReported = true;
-    if (isPolled || (!address.wasReported && this.#isOwnerStarting(facts))) address.reportedMs = nowMs;
-    const checkMs = address.reportedMs + patienceMs(rules, address.wasReported);
+    if (isPolled) address.reportedMs = nowMs;
+    for (const owner of address.wasReported ? [] : ownersOf(address.cache.cachegroup))
+      address.reportedMs = Math.max(address.reportedMs, observers.startingMs(owner));
+    const checkMs = address.reportedMs + patienceMs(rules, address.wasReported, stretch());
     if (!isPolled && nowMs < checkMs) address.reviewMs = Math.min(address.reviewMs, checkMs);
     if (!address.needsChecks) address.checksSinceMs = nowMs;
     address.needsChecks =
       status === 'REPORTED' && (isPolled ? facts.usesSecondOpinions && !hasScheduled : nowMs >= checkMs);
   }
 
-  #isOwnerStarting({ heard, isOwner }: Facts): boolean {
-    return heard().some((monitor) => monitor.isStarting && isOwner(monitor));
+  #waitMs({ cache, path }: Address, rules: VerdictRules): number {
+    const { roundTripMs, newsDelayMs } = this.#options;
+    const probeMs = Math.max(0, ...this.#heard(cache).map(({ paths }) => paths.get(path)?.probeMs ?? 0));
+    return waitMs(rules, cache.timeoutMs, roundTripMs() + newsDelayMs(), probeMs);
+  }
+
+  /** Prolongs a wait while news is slow, or a deputy that reaches the cachegroup may not have got to its check yet. */
+  #awaitBusy(address: Address, rules: VerdictRules, nowMs: number): void {
+    const { observations, path, doubtMs } = address;
+    const pending = this.deputies
+      .of(address)
+      .filter((one) => !isFailingOn(one, path) && !observations.some(({ observer }) => observer === one));
+    const sinceMs = doubtMs ?? NEVER;
+    const busyMs = Math.max(
+      this.#options.newsDelayMs() > 0 ? sinceMs : NEVER,
+      ...pending.map((one) => one.busyMs),
+    );
+    const untilMs = Math.min(busyMs + this.#waitMs(address, rules), sinceMs + MAX_WAIT_MS);
+    if (untilMs > nowMs) address.deadlineMs = Math.min(untilMs, nowMs + WAIT_STEP_MS);
+  }
+
+  /** Returns the monitors that this one hears, including itself, and the older groups that give opinions. */
+  #heard({ timeoutMs }: ObservedCache): readonly Observer[] {
+    const { observers, self, givesOpinions } = this.#options;
+    return observers
+      .heardSince(this.#rules === null ? 0 : self().heardMs - freshMs(this.#rules, 0, timeoutMs))
+      .filter(({ isOlder, name, group }) => !isOlder || (name === '' && givesOpinions(group)));
+  }
+
+  #awaited(address: Address): readonly Observer[] {
+    const [deputies, candidates] = [this.deputies.of(address), this.deputies.candidates(address)];
+    const isSilent = silentSinceMs(address) !== null;
+    return this.#heard(address.cache).filter((one) => {
+      if (!candidates.includes(one)) return true;
+      if (!isSilent) return deputies.includes(one);
+      // A busy deputy lets its probe stand for the whole cachegroup.
+      return (
+        !isFailingOn(one, address.path) || (deputies.includes(one) && one.busyMs < (address.doubtMs ?? 0))
+      );
+    });
   }
 
   #factsOf(address: Address, rules: VerdictRules, nowMs: number): Facts {
-    const { observers, ownersOf, givesOpinions } = this.#options;
+    const { observers, ownersOf } = this.#options;
     const { cache, last, answeredMs } = address;
     const asks = usesSecondOpinions(rules);
     const isOwner = ({ group }: Observer): boolean => ownersOf(cache.cachegroup).includes(group);
@@ -286,85 +361,11 @@ export class ObservedCaches {
           return isOwner(one) && !cache.addresses.some(({ path }) => observers.hasLost(one, path));
         return asks ? observers.isWitness(one, address.path) : observers.hasReached(one, address.path);
       },
-      heard: () =>
-        observers
-          .heardSince(nowMs - freshMs(rules, 0, cache.timeoutMs))
-          .filter(({ isOlder, name, group }) => !isOlder || (name === '' && givesOpinions(group))),
+      awaited: () => this.#awaited(address),
       otherFamily: () => {
         const other = cache.addresses.find((one) => one !== address);
         return other === undefined ? null : this.#factsOf(other, rules, nowMs);
       },
     };
   }
-
-  #publish(cache: ObservedCache, parts: readonly AddressVerdict[], nowMs: number): void {
-    const { states, self, wallNow, onChange } = this.#options;
-    const { name, state } = cache;
-    const { latest, verdict } = cacheVerdict(parts);
-    if (latest === null) {
-      // The readiness gate must not wait for a cache that is out of service anyway.
-      if (state.phase !== 'unreported' || state.monitored.status === 'REPORTED') return;
-      states.receive(name, {
-        verdict: unreachedVerdict(state.monitored),
-        lastPollMs: null,
-        from: null,
-        receivedMs: wallNow(),
-      });
-      return;
-    }
-    if (isTooEarly(cache, parts, verdict)) return;
-    const isOld = latest.address.decision.row === 'unknown';
-    const { observer, lastPollMs, atMs, errorShare } = latest.by;
-    const hasChanged = states.receive(name, {
-      verdict,
-      lastPollMs,
-      from: observer.group === self().group ? observer.name : observer.group,
-      receivedMs: isOld && !hasOwnVerdict(state) ? wallNow() - Math.round(nowMs - atMs) : wallNow(),
-      errorShare: isOld ? undefined : errorShare,
-      replacesOwn: replacesOwn(cache, parts)
-        ? { family: latest.address.family, upFrom: upFromOf(parts) }
-        : undefined,
-    });
-    if (hasChanged) onChange();
-  }
-}
-
-const hasOwnFailure = ({ addresses }: ObservedCache): boolean =>
-  addresses.some(({ own }) => own?.result === 'failed');
-
-/** Returns true if the published verdict should stay, because polls that say more are under way. */
-function isTooEarly(cache: ObservedCache, parts: readonly AddressVerdict[], verdict: Verdict): boolean {
-  const { phase, decided, monitored } = cache.state;
-  const has = (row: Decision['row']): boolean => parts.some(({ address }) => address.decision.row === row);
-  // An answer from before a move brings no cache back.
-  if (
-    cache.state.verdict?.isAvailable === false &&
-    parts.some(({ address, by }) => by.result === 'healthy' && address.last === null)
-  )
-    return true;
-  if (decided !== null) return has('waiting') && hasSameFamilies(decided, verdict);
-  // A starting monitor prefers its own first polls to an old state.
-  if (phase === 'starting' && !hasOwnFailure(cache) && (has('unknown') || has('no-state'))) return true;
-  // The cache may be up over the other IP family, which has no result yet.
-  return (
-    monitored.status === 'REPORTED' &&
-    parts.length === 1 &&
-    !cache.addresses.some(isUnpolled) &&
-    parts.every(({ by }) => by.isScheduled && by.pollsBoth && !isAnswer(by))
-  );
-}
-
-/** Older monitors read the local verdict, so their own must never become a part of it. */
-const replacesOwn = (cache: ObservedCache, parts: readonly AddressVerdict[]): boolean =>
-  !parts.some(({ by }) => by.observer.isOlder && by.isScheduled && isAnswer(by)) &&
-  (hasOwnFailure(cache) ||
-    parts.some(
-      ({ address: { own }, by, upFrom }) => upFrom !== null || (own !== null && isBlindTo(own, by)),
-    ));
-
-function upFromOf(parts: readonly AddressVerdict[]): CacheState['upFrom'] {
-  const over = (family: Family): GroupName | null =>
-    parts.find(({ address }) => address.family === family && address.own?.result === 'failed')?.upFrom ??
-    null;
-  return { ipv4: over('ipv4'), ipv6: over('ipv6') };
 }

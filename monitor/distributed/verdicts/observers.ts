@@ -1,5 +1,5 @@
 import { type CachegroupName, cachegroupName, type GroupName } from '../../../common/ids.ts';
-import { keepOnly } from '../../../common/maps.ts';
+import { getOrCreate, keepOnly } from '../../../common/maps.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { NEVER, type Observer, type Path } from './observation.ts';
 import { TIME_TOLERANCE_MS } from './rule.ts';
@@ -20,17 +20,32 @@ export class Observers {
   readonly #known = new Map<string, Observer>();
   /** The last answer that any monitor got, per path. */
   readonly #answeredMs = new Map<string, number>();
+  readonly #startingMs = new Map<GroupName, number>();
+  /** The monitors that fail on each path. A path that all reach has no entry. */
+  readonly #failing = new Map<string, Set<Observer>>();
+  /** The paths on which a monitor has begun to fail or to succeed: since the last `takeChanges`, and before. */
+  #changes = new Map<string, Set<Observer>>();
+  readonly #changedMs = new Map<string, number>();
 
   /** Returns a monitor, and adds it if it is new. */
   get(group: GroupName, name: string, isOlder = false): Observer {
     const key = JSON.stringify([group, name, isOlder]);
     let observer = this.#known.get(key);
     if (observer === undefined) {
-      const news = { heardMs: NEVER, respondedMs: NEVER, isStarting: false, takesOver: false };
-      observer = { group, name, isOlder, ...news, paths: new Map() };
+      const times = { heardMs: NEVER, respondedMs: NEVER, busyMs: NEVER };
+      observer = { group, name, isOlder, ...times, isStarting: false, takesOver: false, paths: new Map() };
       this.#known.set(key, observer);
     }
     return observer;
+  }
+
+  /** Notes that a group is starting at this time, so that it is not taken for dead. */
+  noteStarting(group: GroupName, timeMs: number): void {
+    this.#startingMs.set(group, Math.max(timeMs, this.startingMs(group)));
+  }
+
+  startingMs(group: GroupName): number {
+    return this.#startingMs.get(group) ?? NEVER;
   }
 
   knowsGroup(group: string): boolean {
@@ -42,7 +57,8 @@ export class Observers {
   }
 
   /** Adds news about a monitor's path, which may be older than what is known. */
-  mergePath({ paths }: Observer, key: string, news: Partial<Path>): void {
+  mergePath(observer: Observer, key: string, news: Partial<Path>): void {
+    const { paths } = observer;
     const known = paths.get(key) ?? NO_PATH;
     const answeredMs = Math.max(known.answeredMs, news.answeredMs ?? NEVER);
     const [one, other] = [known.failingMs, news.failingMs].filter((ms) => ms != null && ms > answeredMs);
@@ -51,6 +67,28 @@ export class Observers {
     const isCurrent = answeredMs === news.answeredMs;
     paths.set(key, { answeredMs, failingMs, probeMs: (isCurrent && news.probeMs) || known.probeMs });
     if (answeredMs > (this.#answeredMs.get(key) ?? NEVER)) this.#answeredMs.set(key, answeredMs);
+    if (known !== NO_PATH && (failingMs === null) === (known.failingMs === null)) return;
+    getOrCreate(this.#changes, key, () => new Set()).add(observer);
+    if (failingMs !== null) getOrCreate(this.#failing, key, () => new Set()).add(observer);
+    else this.#endFailure(observer, key);
+  }
+
+  /** Returns the paths that have changed since the last call, each with the monitors concerned. */
+  takeChanges(nowMs: number): ReadonlyMap<string, ReadonlySet<Observer>> {
+    const changes = this.#changes;
+    this.#changes = new Map();
+    for (const key of changes.keys()) this.#changedMs.set(key, nowMs);
+    return changes;
+  }
+
+  changedPaths(sinceMs: number): readonly string[] {
+    const keys = [...this.#changes.keys()];
+    for (const [key, changedMs] of this.#changedMs) if (changedMs >= sinceMs) keys.push(key);
+    return keys;
+  }
+
+  failingPaths(): Iterable<string> {
+    return this.#failing.keys();
   }
 
   hasReached({ paths }: Observer, key: string): boolean {
@@ -89,9 +127,18 @@ export class Observers {
   prune(cachegroups: { has(cachegroup: CachegroupName): boolean }, nowMs: number): void {
     const wanted = { has: (key: string) => cachegroups.has(cachegroupOf(key)) };
     keepOnly(this.#answeredMs, wanted);
-    for (const [key, { heardMs, paths }] of this.#known) {
-      if (nowMs - heardMs > FORGET_MS) this.#known.delete(key);
-      keepOnly(paths, wanted);
+    keepOnly(this.#failing, wanted);
+    keepOnly(this.#changedMs, wanted);
+    for (const [name, observer] of this.#known) {
+      keepOnly(observer.paths, wanted);
+      if (nowMs - observer.heardMs <= FORGET_MS) continue;
+      this.#known.delete(name);
+      for (const key of observer.paths.keys()) this.#endFailure(observer, key);
     }
+  }
+
+  #endFailure(observer: Observer, key: string): void {
+    const failing = this.#failing.get(key);
+    if (failing?.delete(observer) && failing.size === 0) this.#failing.delete(key);
   }
 }

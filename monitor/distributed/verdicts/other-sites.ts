@@ -1,5 +1,7 @@
 import { type CachegroupName, type GroupName, groupName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
+import { groupOfSite, siteOfGroup } from '../../links/site-names.ts';
+import type { Place } from './deputies.ts';
 import type { Observer } from './observation.ts';
 import { type Observers, pathKey } from './observers.ts';
 import type { OwnNetwork } from './own-network.ts';
@@ -31,15 +33,6 @@ const FRESH_INTERVALS = 5;
 
 const FAMILIES = ['ipv4', 'ipv6'] as const;
 
-const SUFFIX = ' (site)';
-
-/** Returns the name of the group that stands for another site. A group of this site may have the site's name. */
-export const groupOfSite = (site: string, localGroups: readonly string[]): GroupName =>
-  groupName(localGroups.includes(site) ? site + SUFFIX : site);
-
-export const siteOfGroup = (group: string): GroupName =>
-  groupName(group.endsWith(SUFFIX) ? group.slice(0, -SUFFIX.length) : group);
-
 /**
  * Translates requests and reports at the border of a site. Two clusters may use the same names for groups and
  * pods, so outside its site a monitor has the site as its group, and `GROUP/NAME` as its name. Without a
@@ -66,6 +59,15 @@ export class OtherSites {
 
   has(group: string): boolean {
     return this.#config.others.has(groupName(group));
+  }
+
+  placeOf({ group, name }: Observer): Place {
+    const { own, others } = this.#config;
+    if (others.size === 0) return { area: group, group, name };
+    const [area, fullName] = name.includes('/')
+      ? [siteOfGroup(group), name]
+      : [own, nameOutside({ group, name })];
+    return { area, group: `${area}/${fullName.slice(0, fullName.lastIndexOf('/'))}`, name: fullName };
   }
 
   /** Returns how a site splits the CDN, or null if it has not responded to this monitor lately. */

@@ -57,6 +57,7 @@ export class OwnNetwork {
   readonly #anyGroup = new Moments();
   readonly #roundTrips = new Map<GroupName, RecentMinimum>();
   readonly #fastestPolls = new Map<CachegroupName, RecentMinimum>();
+  readonly #answeredMs = new Map<GroupName, number>();
   readonly #askedMs = new Map<GroupName, number>();
   /** The last response of a cache to any monitor that is heard. */
   #reachedMs = NEVER;
@@ -119,7 +120,18 @@ export class OwnNetwork {
       sentMs,
       arrivedMs,
     );
+    this.#answeredMs.set(group, Math.max(sentMs, this.lastAnsweredMs(group)));
     if (this.#counts(group)) this.#anyGroup.add(workedMs);
+  }
+
+  /** Returns true if a group has responded to the latest regular request. */
+  reaches(group: GroupName, nowMs: number): boolean {
+    return nowMs - this.lastAnsweredMs(group) < 1.25 * this.#rules.peerIntervalMs + this.roundTripTo(group);
+  }
+
+  /** Returns the start of the last request that a group has answered. */
+  lastAnsweredMs(group: GroupName): number {
+    return this.#answeredMs.get(group) ?? NEVER;
   }
 
   /** Records a request from another group. */

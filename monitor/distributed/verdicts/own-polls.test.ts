@@ -19,7 +19,9 @@ it('a stand-in polls the other IP family early once, although its checks have fa
     network: new OwnNetwork(() => false),
     now: () => 0,
     intervalMs: () => 3000,
+    stretch: () => 1,
     testNetwork: () => {},
+    pollNeighbour: () => {},
     pollAgain: ({ family }) => early.push(family),
     onObservation: () => {},
   });

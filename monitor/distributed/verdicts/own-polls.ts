@@ -20,8 +20,11 @@ export interface OwnPollsOptions {
   readonly network: OwnNetwork;
   readonly now: () => number;
   readonly intervalMs: () => number;
+  /** As in `EventLoopStalls`. */
+  readonly stretch: () => number;
   /** Polls other caches and groups now, to find out whether this monitor's network works. */
   readonly testNetwork: (address: Address) => void;
+  readonly pollNeighbour: (address: Address) => void;
   readonly pollAgain: (address: Address) => void;
   readonly onObservation: (address: Address, observation: Observation) => void;
 }
@@ -161,6 +164,7 @@ export class OwnPolls {
     // This failure may confirm an earlier one over the other IP family.
     for (const one of cache.addresses) if (one !== address) this.#confirmLater(one, nowMs);
     if (needsProof) testNetwork(address);
+    else if (failures.count === 1) this.#options.pollNeighbour(address);
     // A dead cache stays up until both IP families have failed, so the other one comes first (D152).
     const mayBeUp = ({ own }: Address): boolean =>
       own?.result !== 'unhealthy' || isProtected(cache.state.monitored);
@@ -215,9 +219,9 @@ export class OwnPolls {
 
   /** Continues the failures of an address, unless this monitor has not polled it for a while, or its path is back. */
   #failuresOf(address: Address, startMs: number): Failures {
-    const { now, intervalMs, observers, self } = this.#options;
+    const { now, intervalMs, stretch, observers, self } = this.#options;
     const known = this.#failures.get(address);
-    const maxGapMs = (address.cache.addresses.length + 0.5) * intervalMs();
+    const maxGapMs = (address.cache.addresses.length + 0.5) * intervalMs() * stretch();
     // The answers that others got while the path was lost must not refute the failures after its return.
     const isPathBack =
       known?.isPathLost === true &&

@@ -3,6 +3,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { PollEvaluation } from '../../health/verdict.ts';
 import type { Response } from '../../pipeline/poll-review.ts';
+import { isFailingOn } from './deputies.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address, ObservedCache } from './observed-cache.ts';
 import type { ObservedCaches } from './observed-caches.ts';
@@ -16,6 +17,8 @@ export interface ExtraPoll {
   readonly family: Family;
   /** A probe uses a new connection, because a firewall may let old ones through. */
   readonly isProbe: boolean;
+  /** True if the cache is down and fails this monitor's checks, so that one request will do. */
+  readonly isKnownDead?: boolean;
   readonly onRetry?: () => void;
 }
 
@@ -35,9 +38,17 @@ export interface ProbesOptions {
   readonly network: OwnNetwork;
   readonly now: () => number;
   readonly intervalMs: () => number;
+  /** As in `EventLoopStalls`. All pauses between probes grow with it. */
+  readonly stretch: () => number;
   /** Returns caches with the status ONLINE, which show that the network works if all others are dead. */
   readonly onlineCaches: () => readonly ProbeTarget[];
   readonly send: SendPoll;
+}
+
+/** A failing address whose cachegroup should be probed. A probe from before `sinceMs` is too old. */
+export interface Sample {
+  readonly address: Address;
+  readonly sinceMs: number;
 }
 
 export interface ProbeTarget extends Pick<ObservedCache, 'name' | 'cachegroup' | 'families'> {}
@@ -70,6 +81,7 @@ export class Probes {
   /** Probes each cachegroup from which this monitor has had no answer for half a minute. */
   tick(nowMs: number): void {
     const { self, caches, network, intervalMs } = this.#options;
+    const stretch = this.#options.stretch();
     const needsProof =
       network.hearsNoGroup(nowMs) &&
       [...caches.doubts].some(({ own }) => own?.result === 'failed' && !own.isConfirmed);
@@ -81,29 +93,39 @@ export class Probes {
         const { startedMs = NEVER, failures = 0 } = this.#paths.get(key) ?? {};
         const isQuick = failingMs === null ? needsProof : failures <= QUICK_PROBES;
         const dueMs = isQuick
-          ? startedMs + intervalMs()
-          : Math.max(startedMs, answeredMs) + PROBE_INTERVAL_MS;
-        if (nowMs < dueMs || started === MAX_PROBES_PER_TICK) continue;
-        this.#paths.set(key, { startedMs: nowMs, failures: failingMs === null ? 0 : failures });
-        const cache = this.#living(members, family) ?? members[this.#turn % members.length];
-        if (cache === undefined || isPolledLocally(cache.state) || !cache.families.includes(family)) continue;
-        started++;
-        this.#probe(cache, family);
+          ? startedMs + stretch * intervalMs()
+          : Math.max(startedMs, answeredMs) + stretch * PROBE_INTERVAL_MS;
+        if (nowMs < dueMs || started >= MAX_PROBES_PER_TICK / stretch) continue;
+        if (this.#probePath(members, family, nowMs)) started++;
       }
     }
     if (network.isQuiet(nowMs) && this.#isDue(null, NEVER, intervalMs())) this.#probeAny(null);
   }
 
+  /** Probes the cachegroup of an address: once when it has fallen silent, and then once per interval. */
+  sample({ address: { cache, family, path }, sinceMs }: Sample, nowMs: number): void {
+    const { caches, intervalMs, stretch } = this.#options;
+    const startedMs = this.#paths.get(path)?.startedMs ?? NEVER;
+    const isCurrent = startedMs >= sinceMs;
+    if (isCurrent && nowMs - startedMs < stretch() * intervalMs()) return;
+    this.#probePath(caches.byCachegroup.get(cache.cachegroup) ?? [], family, nowMs);
+  }
+
   /** Polls another cache of a failing cache's cachegroup and one elsewhere, unless such have just responded. */
-  testNetwork({ cache, family }: Address): void {
-    const { caches, network } = this.#options;
+  testNetwork(address: Address): void {
+    this.pollNeighbour(address);
+    this.pollElsewhere(address.cache);
+  }
+
+  /** Polls another cache of the same cachegroup. Its answer tells other monitors that only this cache fails. */
+  pollNeighbour({ cache, family, path }: Address): void {
+    const { caches, self } = this.#options;
     const { cachegroup } = cache;
     const withinMs = networkToleranceMs(cache.timeoutMs) / 2;
-    if (this.#isDue(cachegroup, network.respondedMs(cachegroup), withinMs)) {
+    if (this.#isDue(cachegroup, self().paths.get(path)?.answeredMs ?? NEVER, withinMs)) {
       const mate = this.#living(caches.byCachegroup.get(cachegroup) ?? [], family, cache);
       if (mate !== undefined) this.#probe(mate, family);
     }
-    this.pollElsewhere(cache);
   }
 
   /** Polls a cache of another cachegroup. Its response also shows other groups that not all caches are cut off. */
@@ -112,9 +134,30 @@ export class Probes {
     if (this.#isDue(null, this.#options.network.respondedMs(), withinMs)) this.#probeAny(cachegroup);
   }
 
+  /** Returns false if the cachegroup has no cache to probe. */
+  #probePath(members: readonly ObservedCache[], family: Family, nowMs: number): boolean {
+    const cache = this.#living(members, family) ?? this.#lastToFail(members, family);
+    if (cache === undefined) return false;
+    const key = pathKey(family, cache.cachegroup);
+    const failures = isFailingOn(this.#options.self(), key) ? (this.#paths.get(key)?.failures ?? 0) : 0;
+    this.#paths.set(key, { startedMs: nowMs, failures });
+    if (isPolledLocally(cache.state) || !cache.families.includes(family)) return false;
+    this.#probe(cache, family);
+    return true;
+  }
+
+  /** Returns a cache that is not down yet, or else the next in turn. */
+  #lastToFail(members: readonly ObservedCache[], family: Family): ObservedCache | undefined {
+    const isUp = ({ addresses }: ObservedCache): boolean =>
+      addresses.some((one) => one.family === family && one.decision.by?.result === 'healthy');
+    const pool = members.some(isUp) ? members.filter(isUp) : members;
+    return pool[this.#turn % pool.length];
+  }
+
   #isDue(scope: CachegroupName | null, respondedMs: number, withinMs: number): boolean {
     const nowMs = this.#options.now();
-    if (nowMs - Math.max(respondedMs, this.#testedMs.get(scope) ?? NEVER) < withinMs) return false;
+    const pauseMs = withinMs * this.#options.stretch();
+    if (nowMs - Math.max(respondedMs, this.#testedMs.get(scope) ?? NEVER) < pauseMs) return false;
     this.#testedMs.set(scope, nowMs);
     return true;
   }

@@ -7,6 +7,7 @@ import { isJsonObject } from '../../../common/json/fields.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { Findings } from '../../health/cause.ts';
 import { Unreadable } from '../../parse/unreadable.ts';
+import type { Observation } from './observation.ts';
 
 export const OBSERVATIONS_ROUTE = '/api/observations';
 
@@ -22,7 +23,7 @@ export interface ReportRequest {
   readonly monitor: string;
   /** False for an early poll, which needs only the changes. */
   readonly isWhole: boolean;
-  /** The report includes the changes of any group since then. It is the previous report's `cursor`, or 0. */
+  /** The report includes the changes since then. It is the previous report's `cursor`, or 0. */
   readonly cursor: number;
   /** The groups that the asking monitor cannot poll. A whole report includes their observations. */
   readonly relay: readonly string[];
@@ -31,6 +32,10 @@ export interface ReportRequest {
   /** The same for a snapshot that is held back. Without it, the report has none. */
   readonly heldBackDate?: number;
   readonly checks: readonly CheckRequest[];
+  /** The hash of its `Layout`. Version 0.2.0 sends none, and gets the changes of all groups instead of `relay`. */
+  readonly layout?: string;
+  /** If false, a whole report has only the paths that are in question. */
+  readonly wantsPaths?: boolean;
   /** Set by another site: the hash of its split, and the `monitor` of the report that `cursor` is from. */
   readonly site?: { readonly split: string; readonly cursorOf: string };
 }
@@ -46,6 +51,11 @@ export interface Report {
   readonly monitors: readonly MonitorRow[];
   readonly verdicts: readonly VerdictRow[];
   readonly caches: readonly CacheRow[];
+  /** The healthy caches that have no row. Only for another group whose request has the sender's `layout`. */
+  readonly summaries?: readonly SummaryRow[];
+  readonly layout?: string;
+  /** The groups of `relay` that respond to the sender itself. Not for another site. */
+  readonly reached?: readonly string[];
   readonly snapshot?: SnapshotStatuses;
   /** The statuses of a still newer snapshot that is held back. It says nothing of the caches that it lacks. */
   readonly heldBack?: SnapshotStatuses;
@@ -93,6 +103,7 @@ export type MonitorRow = readonly [
   respondedAgeMs: number | null,
   paths: readonly PathRow[],
   takesOver?: boolean,
+  busyAgeMs?: number | null,
 ];
 
 export type PathRow = readonly [
@@ -112,6 +123,9 @@ export type VerdictRow = readonly [
 ];
 
 export type CacheRow = readonly [cache: string, family: Family, observations: readonly ObservationRow[]];
+
+/** Each of these caches has had such a poll, at this time or later. The runs are those of `toRuns`. */
+export type SummaryRow = readonly [family: Family, observation: ObservationRow, runs: readonly number[]];
 
 export type ObservationRow = readonly [
   monitor: number,
@@ -136,6 +150,19 @@ export const FLAGS = {
   LACKS_RATES: 64,
   LACKS_STATISTICS: 128,
 } as const;
+
+const LACKS = { rates: FLAGS.LACKS_RATES, statistics: FLAGS.LACKS_STATISTICS } as const;
+
+export const flagsOf = ({ result, isScheduled, isConfirmed, pollsBoth, lacks = [] }: Observation): number =>
+  (result === 'failed' ? FLAGS.FAILED : result === 'unhealthy' ? FLAGS.UNHEALTHY : 0) |
+  (isScheduled ? lacks.reduce((flags, one) => flags | LACKS[one] | FLAGS.CHECK, 0) : FLAGS.CHECK) |
+  (isConfirmed ? FLAGS.CONFIRMED : 0) |
+  (pollsBoth ? FLAGS.POLLS_BOTH : 0);
+
+export const lacksIn = (flags: number): Observation['lacks'] =>
+  flags & (LACKS.rates | LACKS.statistics)
+    ? (['rates', 'statistics'] as const).filter((one) => flags & LACKS[one])
+    : undefined;
 
 type Test = (value: unknown) => boolean;
 
@@ -178,6 +205,7 @@ const monitorRow = row(
   orNull(age),
   listOf(row(text, orNull(age), orNull(age), age)),
   optional(flag),
+  optional(orNull(age)),
 );
 
 const errorShares = object({
@@ -220,6 +248,9 @@ export function readReport(value: Readonly<Record<string, unknown>>): Report {
     monitors: (list) => listOf(monitorRow)(list) && indexOf(list)(0),
     verdicts: listOf(row(flag, flag, flag, text, optional(findings))),
     caches: listOf(row(text, family, listOf(observation))),
+    summaries: optional(listOf(row(family, observation, listOf(age)))),
+    layout: optional(text),
+    reached: optional(listOf(text)),
     snapshot: optional(statuses),
     heldBack: optional(statuses),
     site: optional(object({ name: text, split: text, monitor: text, share: optional(listOf(text)) })),
@@ -252,6 +283,8 @@ export function readReportRequest(json = '{}'): ReportRequest {
         relay: listOf(text),
         snapshotDate: integer,
         heldBackDate: optional(integer),
+        layout: optional(text),
+        wantsPaths: optional(flag),
         site: optional(object({ split: text, cursorOf: text })),
       },
       checks: (list) =>

@@ -17,7 +17,7 @@ const NOW = 100_000;
 
 const observerOf = (name: string): Observer => ({
   ...{ group: groupName(name.slice(0, 1)), name, isOlder: false },
-  ...{ heardMs: NOW, respondedMs: NOW, isStarting: false, takesOver: false, paths: new Map() },
+  ...{ heardMs: NOW, respondedMs: NOW, busyMs: NEVER, isStarting: false, takesOver: false, paths: new Map() },
 });
 
 /** Group `a` owns the cache. */
@@ -55,7 +55,7 @@ const factsOf = (observations: readonly Observation[], changes: Partial<Facts>):
   renewedMs: NEVER,
   isOwner: ({ group }) => group === 'a',
   isWitness: () => true,
-  heard: () => [a0, b0, c0],
+  awaited: () => [a0, b0, c0],
   otherFamily: () => null,
   ...changes,
 });
@@ -236,7 +236,7 @@ function published(
   const monitored = monitoredCache({ status: facts.status as 'REPORTED' });
   const cache = {
     ...{ name: monitored.name, cachegroup: cachegroupName('lima'), state: { monitored } as CacheState },
-    ...{ timeoutMs: 2000, families: [family], addresses: [] },
+    ...{ timeoutMs: 2000, families: [family], addresses: [], index: 0 },
   };
   const address = new Address(cache, family, NOW);
   address.observations = observations;
@@ -335,7 +335,7 @@ describe('the wait for checks over the second IP family', () => {
     const state = { monitored: monitoredCache() } as CacheState;
     const cache = {
       ...{ name: state.monitored.name, cachegroup: cachegroupName('a1'), state, addresses },
-      ...{ timeoutMs: 2000, families: [] },
+      ...{ timeoutMs: 2000, families: [], index: 0 },
     };
     const [ipv4, ipv6] = [new Address(cache, 'ipv4', 0), new Address(cache, 'ipv6', 0)];
     addresses.push(ipv4, ipv6);

@@ -28,8 +28,8 @@ export interface Facts {
   isOwner(observer: Observer): boolean;
   /** Returns true if a monitor can be expected to reach the cachegroup. */
   isWitness(observer: Observer): boolean;
-  /** Returns the monitors that this one hears, including itself. */
-  heard(): readonly Observer[];
+  /** Returns the monitors that may still get an answer: its pollers, its deputies, and those that probe its cachegroup. */
+  awaited(): readonly Observer[];
   /** Returns the facts of the cache's other IP family, or null if it has none. */
   otherFamily(): Facts | null;
 }
@@ -152,10 +152,10 @@ function counts({ observer, sinceMs, atMs }: Observation, facts: Facts): boolean
   return facts.isWitness(observer) && !isRefuted;
 }
 
-/** Returns true if every monitor that is heard has failed since the last answer. */
-function haveAllFailed({ observations, answeredMs, heard }: Facts): boolean {
+/** Returns true if every monitor that is awaited has failed since the last answer. */
+function haveAllFailed({ observations, answeredMs, awaited }: Facts): boolean {
   const failed = observations.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
-  return heard().every((monitor) => failed.some(({ observer }) => observer === monitor));
+  return awaited().every((monitor) => failed.some(({ observer }) => observer === monitor));
 }
 
 const cannotLift = (answer: Observation, finding: Observation, { overloadsSinceMs }: Facts): boolean =>

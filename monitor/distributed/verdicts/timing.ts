@@ -42,10 +42,20 @@ export const waitMs = (
   ROUND_TRIPS * roundTripMs +
   Math.min(probeMs, MAX_FAR_TIMEOUTS * timeoutMs);
 
+/** A verdict waits at most this long for deputies that are busy. */
+export const MAX_WAIT_MS = 30_000;
+
+/** Changes are sent for this long. Older ones have expired, or are in the whole reports. */
+export const newsMs = ({ peerIntervalMs }: VerdictRules): number => 4 * peerIntervalMs;
+
 /** Returns how long a cache may go without a report before others check it. */
-export function patienceMs({ groupFailoverMs, peerIntervalMs }: VerdictRules, wasReported: boolean): number {
+export function patienceMs(
+  { groupFailoverMs, peerIntervalMs }: VerdictRules,
+  wasReported: boolean,
+  stretch: number,
+): number {
   if (groupFailoverMs === 0) return Number.POSITIVE_INFINITY;
-  return wasReported ? groupFailoverMs : Math.min(groupFailoverMs, 2 * peerIntervalMs);
+  return wasReported ? groupFailoverMs : Math.min(groupFailoverMs, 2 * peerIntervalMs * stretch);
 }
 
 /** A checker needs this many polls to measure a cache's load as well as its owner did. */

@@ -16,11 +16,15 @@ export interface CdnVerdictsOptions {
   /** The monotonic clock and the wall clock. */
   readonly now: () => number;
   readonly wallNow: () => number;
+  /** Returns `EventLoopStalls.stretch`. */
+  readonly stretch: () => number;
+  /** Returns by how much the pause between early polls exceeds the usual one. */
+  readonly newsDelayMs: () => number;
   readonly sendPoll: SendPoll;
   /** Sends the next scheduled poll of a cache early. */
   readonly pollSoon: (cache: CacheName, family: Family) => void;
-  /** Asks the other monitors for their changes now, or as soon as the last such request allows. */
-  readonly pollMonitors: () => void;
+  /** Asks these groups, or all, for their changes: now, or as soon as the last such request allows. */
+  readonly pollMonitors: (groups?: ReadonlySet<GroupName>) => void;
   readonly opinions: SecondOpinions;
   /** Called when other monitors should poll this one early. */
   readonly notifyPeers: () => void;

@@ -1,8 +1,12 @@
+import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { WantedCheck } from './checks.ts';
-import { NEVER } from './observation.ts';
+import { DEPUTIES, hasAnswerSince, isFailingOn, silentSinceMs } from './deputies.ts';
+import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
+import type { Sample } from './probes.ts';
+import type { Knowledge } from './reports.ts';
 import { TIME_TOLERANCE_MS } from './rule.ts';
 import { usesSecondOpinions, type VerdictRules } from './timing.ts';
 
@@ -10,43 +14,91 @@ export interface WantedChecks {
   /** The checks by this monitor, and those to ask older groups for. */
   readonly own: readonly WantedCheck[];
   readonly older: readonly WantedCheck[];
-  /** True while a verdict waits for the polls of other monitors. */
-  readonly isWaiting: boolean;
+  /** Failing addresses whose cachegroups this monitor should probe, to learn whether it could help. */
+  readonly samples: readonly Sample[];
+  /** The groups whose checks a verdict waits for. Null stands for all. */
+  readonly awaited: ReadonlySet<GroupName> | null;
 }
 
 /** Returns the checks for this monitor's doubts, together with those that other monitors have requested. */
 export function wantedChecks(
-  doubts: Iterable<Address>,
+  knowledge: Knowledge,
+  doubts: readonly Address[],
   requested: readonly WantedCheck[],
-  rules: VerdictRules & { readonly missingFamily: Family | null },
+  rules: VerdictRules & { readonly missingFamily: Family | null; readonly isShortOfCpu: boolean },
   nowMs: number,
 ): WantedChecks {
+  const { self, observers, caches } = knowledge;
   const wanted = [...requested];
   const older: WantedCheck[] = [];
-  let isWaiting = requested.some(({ sinceMs }) => nowMs - sinceMs < rules.peerIntervalMs);
+  const samples: Sample[] = [];
+  const awaited = new Set<GroupName>();
+  let awaitsAll = requested.some(({ sinceMs }) => nowMs - sinceMs < rules.peerIntervalMs);
   for (const address of doubts) {
-    const { cache, doubtMs, checksSinceMs, deadlineMs, needsChecks, own } = address;
+    const { cache, doubtMs, checksSinceMs, deadlineMs, needsChecks, own, path, decision } = address;
     const sinceMs = Math.max(doubtMs ?? checksSinceMs, renewalMs(address, nowMs));
     const isNew = nowMs < deadlineMs;
-    isWaiting ||= isNew;
+    // An older owner's failure takes the cache down before the checks.
+    const isWaiting = isNew && (decision.row !== 'down' || decision.by?.observer.isOlder === true);
+    if (isWaiting) for (const { observer } of address.observations) awaited.add(observer.group);
     if (!needsChecks) {
       // Another monitor finds the cache unhealthy, so this one's healthy answer needs renewing.
       if (own?.result === 'healthy') wanted.push({ address, sinceMs, isRepeated: false });
       continue;
     }
+    const silentMs = silentSinceMs(address);
+    if (isWaiting) for (const { group } of caches.deputies.of(address)) awaited.add(group);
+    awaitsAll ||= isWaiting && silentMs !== null && own?.isScheduled === true;
+
+    // While this monitor fails on the whole cachegroup, one probe tells as much as a check of each cache.
+    const isFutile = isFailingOn(self, path);
+    const isSettled = isFutile && decision.row === 'down' && decision.by?.isScheduled === true;
+    if (isSettled) address.checkedMs = nowMs;
+    const awaitsSample = silentMs !== null && !hasAnswerSince(self, path, silentMs);
+    const isPutOff =
+      isSettled || (rules.isShortOfCpu && isNew && awaitsSample && !isPolledLocally(cache.state));
+    const isDeputy = !isPutOff && mustCheck(knowledge, address, rules, nowMs);
+    const isRepeated = !observers.hasLost(self, path);
+    const isSampled =
+      silentMs === null
+        ? isFutile && caches.deputies.of(address).includes(self)
+        : awaitsSample && (isNew || caches.deputies.keepsSampling(self, address));
+    if (isSampled) samples.push({ address, sinceMs: caches.deputies.silentSinceMs(address) ?? NEVER });
+
     // A dead cache is down only when both families have failed, so a new doubt covers both.
     for (const one of isNew ? cache.addresses : [address]) {
-      wanted.push({ address: one, sinceMs, isRepeated: one === address });
-      const isRepeated = one === address && own?.isScheduled === true;
-      if (usesSecondOpinions(rules) && (isNew || isRepeated))
-        older.push({ address: one, sinceMs, isRepeated });
+      if (isDeputy)
+        wanted.push({ address: one, sinceMs, isRepeated: isRepeated && one === address, isFutile });
+      const isOwn = one === address && own?.isScheduled === true;
+      if (usesSecondOpinions(rules) && (isNew || isOwn))
+        older.push({ address: one, sinceMs, isRepeated: isOwn });
     }
   }
   return {
     own: wanted.filter((check) => check.address.family !== rules.missingFamily && isUseful(check)),
     older,
-    isWaiting,
+    samples,
+    awaited: awaitsAll ? null : awaited,
   };
+}
+
+/** Returns true for a deputy. If no checks arrive, the next monitors join in, one after the other. */
+function mustCheck(
+  { self, caches }: Knowledge,
+  address: Address,
+  rules: VerdictRules,
+  nowMs: number,
+): boolean {
+  const { cache, observations, checksSinceMs, checkedMs } = address;
+  if (isPolledLocally(cache.state)) return true;
+  const candidates = caches.deputies.candidates(address);
+  const rank = candidates.indexOf(self);
+  if (rank < DEPUTIES) return true;
+  const hasAnswer = (monitor: Observer): boolean =>
+    observations.some((one) => one.observer === monitor && isAnswer(one));
+  if (hasAnswer(self)) return candidates.slice(0, rank).filter(hasAnswer).length < DEPUTIES;
+  const idleMs = nowMs - Math.max(checksSinceMs, checkedMs + 3 * rules.peerIntervalMs);
+  return rank < DEPUTIES + Math.floor(idleMs / (rules.intervalMs + cache.timeoutMs));
 }
 
 /**

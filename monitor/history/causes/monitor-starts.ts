@@ -48,8 +48,8 @@ export class MonitorStarts {
   }
 
   /** Returns this monitor's start, and the recent ones of others. */
-  rows(nowMs: number): StartRow[] {
-    const recent = [...this.#known.values()].filter(({ timeMs }) => nowMs - timeMs < RELAY_MS);
+  rows(nowMs: number, maxAgeMs = RELAY_MS): StartRow[] {
+    const recent = [...this.#known.values()].filter(({ timeMs }) => nowMs - timeMs < maxAgeMs);
     return [{ ...this.#own, timeMs: this.#own.startedMs }, ...recent.sort((a, b) => b.timeMs - a.timeMs)]
       .slice(0, MAX_ROWS)
       .map(({ name, startedMs, timeMs, version, site }) => [

@@ -1,11 +1,11 @@
 import type { CacheName, MonitorName } from '../../../common/ids.ts';
-import { isSiteUrl } from '../../distributed/sites/site-plan.ts';
 import {
   GROUP_STATISTICS,
   type OtherMonitors,
   type ReportHead,
   reportDocument,
-} from '../../distributed/statistics-format.ts';
+} from '../../group-statistics/statistics-format.ts';
+import { isSiteUrl } from '../../links/site-names.ts';
 import type { CacheReport } from '../../stats/received-reports.ts';
 import { sumReports } from '../../stats/received-sums.ts';
 import type { Statistics } from '../../stats/statistics.ts';

@@ -15,10 +15,10 @@ const edge = cacheName('edge-1');
 function verdictWithLostPath() {
   const { states, verdicts, poll, clock } = verdictsOf('apac');
   poll({ kind: 'error', reason: 'connection refused' });
-  const own = verdicts.report(readReportRequest()) ?? assert.fail();
+  const own = verdicts.reports.report(readReportRequest()) ?? assert.fail();
   clock.aheadMs += 1000;
   const nowMs = clock.now();
-  verdicts.receive(
+  verdicts.reports.receive(
     groupName('emea'),
     {
       ...own,

@@ -30,7 +30,7 @@ describe('/api/observations', () => {
   }
 
   it('compresses only large reports', () => {
-    const report = verdictsOf('apac').verdicts.report(readReportRequest());
+    const report = verdictsOf('apac').verdicts.reports.report(readReportRequest());
     const isPlain = (cdn: string) =>
       observationsReply(parseQuery(''), { report: () => report && { ...report, cdn } }).isPlain === true;
     assert.deepEqual([isPlain('cdn'), isPlain('cdn'.repeat(3000))], [true, false]);
@@ -38,9 +38,12 @@ describe('/api/observations', () => {
 
   it('answers with the report for the request', (t) => {
     const { verdicts } = verdictsOf('apac');
-    const report = t.mock.method(verdicts, 'report');
+    const report = t.mock.method(verdicts.reports, 'report');
     const request = { ...readReportRequest(), group: 'emea', monitor: 'a&b+c', relay: ['amer'] };
-    const { status, body } = observationsReply(parseQuery(reportPath(request).split('?')[1] ?? ''), verdicts);
+    const { status, body } = observationsReply(
+      parseQuery(reportPath(request).split('?')[1] ?? ''),
+      verdicts.reports,
+    );
     assert.equal(status, 200);
     assert.deepEqual(report.mock.calls[0]?.arguments, [request]);
     assert.deepEqual(

@@ -4,8 +4,8 @@ import { badRequest, json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';
 import type { ServedGroups } from '../served.ts';
 
-/** Most early reports are smaller. They fit into a few packets, and compressing them only costs time. */
-const MIN_GZIP_BYTES = 8192;
+/** Most reports are smaller. They fit into one packet, and compressing them only costs time. */
+const MIN_GZIP_BYTES = 1200;
 
 /** Serves `/api/observations`: what this monitor and those that it hears have seen (docs/distributed.md). */
 export function observationsReply(

@@ -4,8 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { makeChain } from '../../../common/testing/certificate-chain.ts';
 import { until } from '../../../common/testing/waiting.ts';
 import { hasOpenssl, SiteAuthority } from '../../../sim/sites/certificates.ts';
-import { SiteCertificate, type SitePem } from '../../distributed/sites/certificate.ts';
-import { MonitorClients } from '../../distributed/sites/site-client.ts';
+import { SiteCertificate, type SitePem } from '../../links/certificate.ts';
+import { MonitorClients } from '../../links/site-client.ts';
 import { freePort } from '../../testing/servers.ts';
 import { SiteListener } from './site-listener.ts';
 

@@ -2,8 +2,8 @@ import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { type Log, LogThrottle } from '../../../common/log.ts';
-import { certificateProblem, oneLine, type SitePem } from '../../distributed/sites/certificate.ts';
-import { REFUSAL_HEADER } from '../../distributed/sites/site-client.ts';
+import { certificateProblem, oneLine, type SitePem } from '../../links/certificate.ts';
+import { REFUSAL_HEADER } from '../../links/site-client.ts';
 import { admit, limitClients } from '../http/client-limits.ts';
 import { closeWithin, type Listener, listen, REQUEST_LIMITS, socketsOf } from '../http/listeners.ts';
 

@@ -1,11 +1,11 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { cacheName } from '../../../common/ids.ts';
-import { DETAILS_ROUTE, writeDetails } from '../../distributed/values/details-format.ts';
-import { MAX_HOPS } from '../../distributed/values/remote-details.ts';
-import type { ValuesScope } from '../../distributed/values/values-exchange.ts';
-import { VALUES_ROUTE } from '../../distributed/values/values-format.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
+import { DETAILS_ROUTE, writeDetails } from '../../values/details-format.ts';
+import { MAX_HOPS } from '../../values/remote-details.ts';
+import type { ValuesScope } from '../../values/values-exchange.ts';
+import { VALUES_ROUTE } from '../../values/values-format.ts';
 import type { Route } from '../http/app.ts';
 import { json, type Reply, textError } from '../http/reply.ts';
 import type { Query } from '../http/url.ts';

@@ -3,7 +3,7 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { linesOf } from '../../distributed/monitor-client.ts';
+import { linesOf } from '../../links/monitor-client.ts';
 
 /** Yields the lines of a gzipped file, whose checksum reveals any damage. Returns null if it does not exist. */
 export async function readHistoryFile(file: string): Promise<AsyncIterable<string> | null> {

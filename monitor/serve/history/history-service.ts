@@ -1,20 +1,15 @@
 import type { Log } from '../../../common/log.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { LineSource, type LineSourceOptions } from '../../distributed/monitor-client.ts';
 import type { Route } from '../http/app.ts';
 import { textError } from '../http/reply.ts';
-import { formatUserAgent } from '../identity.ts';
 import type { Served } from '../served.ts';
-import { HISTORY_ROUTE, HistoryKeeper } from './keeper.ts';
+import { HISTORY_ROUTE, HistoryKeeper, type KeeperOptions } from './keeper.ts';
 import { HistoryRecorder, TICK_MS } from './recorder.ts';
-
-/** A transfer fails after this long without data. */
-const MAX_SILENCE_MS = 15_000;
 
 /** A slow disk delays the end of the process by at most this long. */
 const MAX_STOP_MS = 5000;
 
-export interface HistoryServiceOptions extends Pick<LineSourceOptions, 'sitePem'> {
+export interface HistoryServiceOptions extends Pick<KeeperOptions, 'links' | 'isShortOfCpu'> {
   readonly served: Served;
   readonly log: Log;
   readonly onFault: (error: unknown) => void;
@@ -22,13 +17,10 @@ export interface HistoryServiceOptions extends Pick<LineSourceOptions, 'sitePem'
 
 /** Runs the recorder and the keeper of the history, and serves it to other monitors. */
 export class HistoryService {
-  readonly #source: LineSource;
   readonly #keeper: HistoryKeeper;
   readonly #timer: NodeJS.Timeout;
 
-  constructor({ served, log, sitePem, onFault }: HistoryServiceOptions) {
-    const userAgent = formatUserAgent(served.identity);
-    this.#source = new LineSource({ userAgent, sitePem, timeoutMs: MAX_SILENCE_MS });
+  constructor({ served, log, links, isShortOfCpu, onFault }: HistoryServiceOptions) {
     this.#keeper = new HistoryKeeper({
       history: served.cdnHistory,
       caches: served.combined,
@@ -37,7 +29,8 @@ export class HistoryService {
       backupFile: () => served.settings().monitor.tmConfigBackupFile,
       groups: () => served.groupsView(Date.now()).view,
       isTrafficOpsReachable: () => served.trafficOps().trafficOpsReachable,
-      source: this.#source,
+      links,
+      isShortOfCpu,
       log,
       now: Date.now,
     });
@@ -66,6 +59,5 @@ export class HistoryService {
     clearInterval(this.#timer);
     const limit = new Promise((resolve) => setTimeout(resolve, MAX_STOP_MS).unref());
     await Promise.race([this.#keeper.stop(), limit]);
-    await this.#source.close();
   }
 }

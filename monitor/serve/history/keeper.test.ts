@@ -15,8 +15,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { cachegroupName, groupName, monitorName } from '../../../common/ids.ts';
 import { recordingLog } from '../../../common/kube/testing/harness.ts';
-import { LineSource } from '../../distributed/monitor-client.ts';
 import { START_MS, started, veteran, watcher } from '../../history/testing/monitor.ts';
+import { linksOf } from '../../testing/links.ts';
 import { httpServer } from '../../testing/servers.ts';
 import { HistoryKeeper } from './keeper.ts';
 
@@ -54,15 +54,15 @@ async function keeperOf(
     }),
   );
   const log = recordingLog();
-  const source = new LineSource({ userAgent: 'test', timeoutMs: 60_000 });
-  t.after(() => source.close());
+  const cpu = { isShort: false };
   const keeper = new HistoryKeeper({
-    ...{ history: tm.history, caches: tm.combined, source, log, now: tm.nowMs },
+    ...{ history: tm.history, caches: tm.combined, links: linksOf(t), log, now: tm.nowMs },
     ...{ cdn: () => 'cdn', self: () => 'new', backupFile: () => backupFile },
     groups: () => ({ failovers: [], groups: [...groups.slice(1), ...groups.slice(0, 1)] }),
     isTrafficOpsReachable: () => true,
+    isShortOfCpu: () => cpu.isShort,
   });
-  return { keeper, asked, warnings: () => log.lines.filter((line) => /^(warning|error)/i.test(line)) };
+  return { keeper, asked, cpu, warnings: () => log.lines.filter((line) => /^(warning|error)/i.test(line)) };
 }
 
 function historyOf(tm = veteran()): string {
@@ -258,4 +258,16 @@ describe('other monitors', () => {
       ['new up', 'group-0 up', 'cg-0 failback', 'Traffic Ops up'],
     );
   });
+});
+
+it('a monitor that is short of CPU asks for the history later', async (t) => {
+  const tm = watcher('new');
+  const { keeper, asked, cpu } = await keeperOf(t, tm, '', [answering(historyOf())]);
+  tm.open(201);
+  cpu.isShort = true;
+  await keeper.tick(0);
+  assert.equal(asked.length, 0);
+  cpu.isShort = false;
+  await keeper.tick(1000);
+  assert.equal(asked.length, 1);
 });

@@ -2,11 +2,12 @@ import { requestProblem } from '../../../common/http/connections.ts';
 import { type Log, messageOf } from '../../../common/log.ts';
 import { Slicer } from '../../../common/slicer.ts';
 import { oneStep } from '../../../common/work.ts';
-import { type LineSource, StatusError } from '../../distributed/monitor-client.ts';
-import { isSiteUrl } from '../../distributed/sites/site-plan.ts';
 import { type Caches, type CdnHistory, OVERLAP_MS } from '../../history/cdn-history.ts';
 import { HistoryReader, historyLines, NoHistoryError } from '../../history/history-format.ts';
 import { WatchedTime } from '../../history/watched-time.ts';
+import type { Links } from '../../links/links.ts';
+import { StatusError } from '../../links/monitor-client.ts';
+import { isSiteUrl } from '../../links/site-names.ts';
 import type { GroupsView, GroupView } from '../../peers/groups-view.ts';
 import { monitorUrl } from '../../poll/peer-targets.ts';
 import { withPauses } from '../http/pieces.ts';
@@ -26,6 +27,9 @@ const RETRY_MS = [6000, 10_000, 30_000, 120_000];
 const MAX_TRANSFERS = 3;
 const MAX_TRANSFER_MS = 600_000;
 
+/** A transfer fails after this long without data. */
+const MAX_SILENCE_MS = 15_000;
+
 /** How far another monitor's clock may be ahead. */
 const CLOCK_SLACK_MS = 60_000;
 
@@ -39,7 +43,9 @@ export interface KeeperOptions {
   readonly backupFile: () => string;
   readonly groups: () => Pick<GroupsView, 'groups' | 'failovers'>;
   readonly isTrafficOpsReachable: () => boolean;
-  readonly source: Pick<LineSource, 'lines'>;
+  readonly links: Pick<Links, 'client' | 'missing'>;
+  /** While this is true, no history is fetched, and a change is not saved early. */
+  readonly isShortOfCpu: () => boolean;
   readonly log: Log;
   /** The time in ms since the epoch. */
   readonly now: () => number;
@@ -58,8 +64,6 @@ export class HistoryKeeper {
   readonly #options: KeeperOptions;
   readonly #slicer = new Slicer({ isSerial: true });
   readonly #stopped = new AbortController();
-  /** The URLs of older monitors and of Go monitors. */
-  readonly #withoutHistory = new Set<string>();
   #gap: Gap | null = { fromMs: 0, round: 0, nextMs: 0 };
   #firstTickMs: number | null = null;
   #loading: Promise<void> | null = null;
@@ -74,7 +78,7 @@ export class HistoryKeeper {
 
   /** Starts what is due at this monotonic time. Resolves when that is done. */
   async tick(nowMs: number): Promise<void> {
-    const { history, cdn } = this.#options;
+    const { history, cdn, isShortOfCpu } = this.#options;
     const { watched } = history;
     if (cdn() === null) return;
     this.#firstTickMs ??= nowMs;
@@ -87,14 +91,14 @@ export class HistoryKeeper {
     const gap = this.#gap;
     // A disk that hangs must not keep the monitor from asking the others.
     if (watched.isWatching && (this.#isLoaded || isOverdue) && this.#asking === null)
-      if (gap !== null && nowMs >= gap.nextMs) {
+      if (gap !== null && nowMs >= gap.nextMs && !isShortOfCpu()) {
         this.#asking = this.#ask(gap, nowMs).finally(() => {
           this.#asking = null;
         });
         await this.#asking;
       }
     const { atMs, revision, bytes } = this.#saved;
-    const waitMs = SAVE_MS[revision === history.log.revision ? 'always' : 'afterChange'];
+    const waitMs = SAVE_MS[revision === history.log.revision || isShortOfCpu() ? 'always' : 'afterChange'];
     if (this.#saving === null && nowMs - atMs >= Math.max(waitMs, bytes / SAVE_BYTES_PER_MS))
       await this.#save(nowMs);
   }
@@ -164,9 +168,11 @@ export class HistoryKeeper {
 
   /** Asks one monitor after the other, until one has watched the gap and has no gap to fill itself. */
   async #ask(gap: Gap, nowMs: number): Promise<void> {
-    const { history, groups, source, log } = this.#options;
+    const { history, groups, links, log } = this.#options;
     const gapEndMs = history.watched.resumedMs;
-    const others = otherMonitors(groups().groups).filter(({ url }) => !this.#withoutHistory.has(url));
+    const others = otherMonitors(groups().groups).filter(
+      ({ url }) => !links.missing.isPaused(url, HISTORY_ROUTE),
+    );
     let [transfers, isFilled] = [0, others.length === 0];
     for (const { name, url } of others.filter(({ isLive }) => isLive)) {
       if (transfers === MAX_TRANSFERS) break;
@@ -179,7 +185,7 @@ export class HistoryKeeper {
       try {
         const address = `${url}${HISTORY_ROUTE}?after=${Math.trunc(gap.fromMs)}`;
         const { isComplete, watched } = await this.#inherit(
-          source.lines(address, signal, { keepAlive: false }),
+          links.client.lines(address, signal, { timeoutMs: MAX_SILENCE_MS, keepAlive: false }),
         );
         transfers++;
         log.info(`got the history of monitor ${name}`);
@@ -191,7 +197,7 @@ export class HistoryKeeper {
       } catch (error) {
         if (this.#stopped.signal.aborted) return;
         if (error instanceof NoHistoryError || (error instanceof StatusError && error.status < 500))
-          this.#withoutHistory.add(url);
+          links.missing.add(url, HISTORY_ROUTE);
         else log.info(`cannot get the history of monitor ${name}: ${requestProblem(error)}; trying others`);
       } finally {
         ended.abort();

@@ -1,6 +1,6 @@
 import type { CdnName } from '../../../common/ids.ts';
 import { monotonicNow } from '../../../common/time.ts';
-import { GROUP_STATISTICS } from '../../distributed/statistics-format.ts';
+import { GROUP_STATISTICS } from '../../group-statistics/statistics-format.ts';
 import {
   type GroupStatisticsSource,
   groupStatistics,

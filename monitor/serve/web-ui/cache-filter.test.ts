@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cachegroupName } from '../../../common/ids.ts';
-import { ownValues } from '../../distributed/values/cache-values.ts';
 import { cacheServer, recordError, recordGood, statesOf } from '../../testing/configs.ts';
+import { ownValues } from '../../values/cache-values.ts';
 import { isStreamed } from '../http/reply.ts';
 import { ignoredParameters, parseQuery } from '../http/url.ts';
 import { NO_MARKS } from '../protection-marks.ts';

@@ -2,8 +2,6 @@ import { cacheName, type DeliveryServiceId } from '../../../common/ids.ts';
 import { getOrCreate } from '../../../common/maps.ts';
 import type { NetworkInterface } from '../../../common/traffic-ops/monitoring.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
-import type { CacheValues } from '../../distributed/values/cache-values.ts';
-import type { PollerDetails } from '../../distributed/values/details-format.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import { isPolledLocally, judgedBy } from '../../health/cache-state.ts';
 import type { PollerState } from '../../health/local-polls.ts';
@@ -13,6 +11,8 @@ import type { CdnHistory } from '../../history/cdn-history.ts';
 import type { RecentPolls } from '../../history/recent-polls.ts';
 import type { Since } from '../../peers/combined-states.ts';
 import type { PeerState } from '../../peers/peer-states.ts';
+import type { CacheValues } from '../../values/cache-values.ts';
+import type { PollerDetails } from '../../values/details-format.ts';
 import {
   currentVitals,
   interfaceStatus,

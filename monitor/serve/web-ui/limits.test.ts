@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cacheName } from '../../../common/ids.ts';
 import type { CacheServer, Comparator, Profile } from '../../../common/traffic-ops/monitoring.ts';
-import { NO_VALUES } from '../../distributed/values/cache-values.ts';
 import { REMEMBERED_POLLS } from '../../health/last-values.ts';
 import { failedPoll } from '../../health/testing/builders.ts';
 import type { Sample } from '../../parse/sample.ts';
@@ -15,6 +14,7 @@ import {
   sample,
   statesOf,
 } from '../../testing/configs.ts';
+import { NO_VALUES } from '../../values/cache-values.ts';
 import { type LimitContext, limitKbpsOf, limitsOf } from './limits.ts';
 
 const T = Date.UTC(2026, 4, 7);

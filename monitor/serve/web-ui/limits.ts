@@ -5,7 +5,6 @@ import type {
   Profile,
   Threshold,
 } from '../../../common/traffic-ops/monitoring.ts';
-import type { Substitute } from '../../distributed/values/cache-values.ts';
 import { type CacheState, isPolledLocally } from '../../health/cache-state.ts';
 import { whyErrorsAreUncounted } from '../../health/error-window.ts';
 import type { MonitoredCache } from '../../health/monitored-cache.ts';
@@ -19,6 +18,7 @@ import {
 } from '../../health/thresholds.ts';
 import { interfaceVitals, type Vitals } from '../../health/vitals.ts';
 import type { Outlier } from '../../peers/error-outliers.ts';
+import type { Substitute } from '../../values/cache-values.ts';
 import { currentVitals, soleInterfaceKbps } from '../cache-statuses.ts';
 
 export interface Limit {

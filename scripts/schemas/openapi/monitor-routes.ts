@@ -34,15 +34,15 @@ const reportRequest = named(
       group: string('The group of the monitor that asks.'),
       monitor: string('The monitor that asks. It is not sent its own observations.'),
       isWhole: boolean('False to get only changes.'),
-      cursor: integer(
-        'The `cursor` of the previous response, or 0. Changes of any group since then are included.',
-      ),
+      cursor: integer('The `cursor` of the previous response, or 0. Changes since then are included.'),
       relay: list(
         string(),
         'The groups that the asking monitor cannot poll. Their observations are included.',
       ),
       snapshotDate: integer('The date of its snapshot. The statuses of a newer one are included.'),
       heldBackDate: integer('The same for a snapshot that is held back.'),
+      layout: string('The hash of its list of caches. Without it, the changes of all groups are included.'),
+      wantsPaths: boolean('If false, a whole report has only the paths that are in question.'),
       checks: {
         ...list(
           row({ cache: string(), family, ageMs: integer(), lifetimeMs: integer() }),
@@ -78,7 +78,12 @@ const monitorRow = row(
     respondedAgeMs: nullable(integer('The last response that it got from any cache.')),
     paths: list(pathRow),
   },
-  { takesOver: boolean('True if it takes over the cachegroups for which it is chosen.') },
+  {
+    takesOver: boolean('True if it takes over the cachegroups for which it is chosen.'),
+    busyAgeMs: nullable(
+      integer('The last time at which it was short of CPU, or had checks that could not start.'),
+    ),
+  },
 );
 
 const findings = object(
@@ -134,6 +139,16 @@ const observations = object(
     caches: list(row({ cache: string(), family, observations: list(observationRow) })),
   },
   {
+    summaries: list(
+      row({
+        family,
+        observation: about(observationRow, 'Each of the caches has had such a poll, at this time or later.'),
+        runs: list(integer(), 'Pairs: how many caches of the layout to skip, and how many to take.'),
+      }),
+      'The healthy caches that have no row in `caches`. Only for another group with the same layout.',
+    ),
+    layout: string('The layout of the summaries.'),
+    reached: list(string(), 'The groups of `relay` that respond to the sender itself.'),
     snapshot: about(statuses, 'The statuses in a snapshot that is newer than `snapshotDate`.'),
     heldBack: about(
       statuses,

@@ -1,5 +1,5 @@
 /** The body of `/api/cache-polls`: what only a monitor that polls a cache knows about it. */
-import { RECENT_POLLS } from '../../history/recent-polls.ts';
+import { RECENT_POLLS } from '../history/recent-polls.ts';
 import { amount, flag, list, nullable, number, record, type Shape, text } from './shape.ts';
 
 export const DETAILS_ROUTE = '/api/cache-polls';

@@ -1,12 +1,13 @@
-import type { AssignmentDocument } from '../../../common/assignment/document.ts';
-import type { CacheName, GroupName } from '../../../common/ids.ts';
-import type { Log } from '../../../common/log.ts';
-import { keepOnly } from '../../../common/maps.ts';
-import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
-import type { PollResults } from '../../health/local-polls.ts';
-import { Unreadable } from '../../parse/unreadable.ts';
-import type { SitePem } from '../sites/certificate.ts';
-import { groupOfSite } from '../verdicts/other-sites.ts';
+import type { AssignmentDocument } from '../../common/assignment/document.ts';
+import type { CacheName, GroupName } from '../../common/ids.ts';
+import type { Log } from '../../common/log.ts';
+import { getOrCreate, keepOnly } from '../../common/maps.ts';
+import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import type { PollResults } from '../health/local-polls.ts';
+import type { Link, Links } from '../links/links.ts';
+import { MissingRouteError } from '../links/monitor-client.ts';
+import { groupOfSite } from '../links/site-names.ts';
+import { Unreadable } from '../parse/unreadable.ts';
 import {
   type CacheValues,
   isAnswered,
@@ -16,9 +17,8 @@ import {
   type Substitute,
   withCapacityOf,
 } from './cache-values.ts';
-import { JsonClient, MissingRouteError } from './json-client.ts';
 import { ReceivedValues } from './received-values.ts';
-import { relaysOf, type ValueSource, valueSources } from './value-sources.ts';
+import { relaysOf, valuesQuery } from './value-sources.ts';
 import {
   type Names,
   type Poller,
@@ -30,8 +30,7 @@ import {
 
 export interface ValuesExchangeOptions {
   readonly self: string;
-  readonly userAgent: string;
-  readonly sitePem?: (() => SitePem) | undefined;
+  readonly links: Links;
   readonly isDeveloperMonitor: boolean;
   readonly states: { readonly sorted: readonly CacheState[]; get(cache: CacheName): CacheState | undefined };
   /** Returns the current results of this monitor's checks of a cache, if they are answered. */
@@ -39,6 +38,8 @@ export interface ValuesExchangeOptions {
   /** Returns true if any monitor gets answers from a cache. This news is faster than the values. */
   readonly isAnswering: (cache: CacheName) => boolean;
   readonly log: Pick<Log, 'warning'>;
+  /** Returns `EventLoopStalls.stretch`. The default is 1. */
+  readonly stretch?: () => number;
   /** The monotonic clock. */
   readonly now: () => number;
 }
@@ -67,22 +68,14 @@ const MAX_BYTES = 32 * 2 ** 20;
 /** A round tries at most this many monitors of a source, and then as many others. */
 const MAX_ATTEMPTS = 3;
 
-/** The pause before a monitor without the route is asked again. It may log each request. */
-const OLDER_PAUSE_MS = 30_000;
-
 interface Polled {
-  source: ValueSource;
+  readonly link: Link;
   names: Names | null;
-  /** The monitor that sent the last values. It is asked first. */
+  /** The monitor that sent the last values. If it has passed them on, it is asked before other relays. */
   via: string | null;
   dueMs: number;
   rounds: number;
   isRunning: boolean;
-}
-
-interface Failure {
-  readonly error: unknown;
-  readonly timeMs: number;
 }
 
 /** Gets load, traffic and capacity of the caches that other monitors poll. No verdict depends on them. */
@@ -90,42 +83,36 @@ export class ValuesExchange {
   /** Changes whenever values may have arrived or expired. */
   revision = 0;
   readonly #options: ValuesExchangeOptions;
-  readonly #client: JsonClient;
   readonly #received = new ReceivedValues();
   readonly #checked = new ReceivedValues();
-  readonly #polled = new Map<string, Polled>();
-  /** The monitors whose last request has failed, by URL. */
-  readonly #failures = new Map<string, Failure>();
+  readonly #polled = new Map<Link, Polled>();
+  /** The errors of the monitors whose last request has failed, by URL. */
+  readonly #failures = new Map<string, unknown>();
   #urls: ReadonlySet<string> = new Set();
   #plan: ValuesPlan | null = null;
   #startedMs: number | null = null;
 
   constructor(options: ValuesExchangeOptions) {
     this.#options = options;
-    this.#client = new JsonClient(options.userAgent, MAX_BYTES, options.sitePem);
   }
 
+  /** Uses the current links from now on. */
   apply(plan: ValuesPlan): void {
-    const { self, isDeveloperMonitor, states, now } = this.#options;
-    const sources = valueSources(plan.document, self, isDeveloperMonitor);
+    const { links, states, now } = this.#options;
     this.#plan = plan;
     this.#startedMs ??= now();
-    this.#urls = new Set(sources.flatMap(({ urls }) => urls));
-    keepOnly(this.#polled, new Set(sources.map(({ name }) => name)));
+    this.#urls = new Set(links.all.flatMap(({ members }) => members.map(({ url }) => url)));
+    keepOnly(this.#polled, new Set(links.all));
     keepOnly(this.#failures, this.#urls);
-    for (const source of sources) {
-      const known = this.#polled.get(source.name);
-      if (known !== undefined) known.source = source;
-      else
-        this.#polled.set(source.name, {
-          source,
-          names: null,
-          via: null,
-          dueMs: 0,
-          rounds: 0,
-          isRunning: false,
-        });
-    }
+    for (const link of links.all)
+      getOrCreate(this.#polled, link, () => ({
+        link,
+        names: null,
+        via: null,
+        dueMs: 0,
+        rounds: 0,
+        isRunning: false,
+      }));
     for (const rows of [this.#received, this.#checked])
       rows.keepOnly({ has: (cache) => states.get(cache) !== undefined });
   }
@@ -142,9 +129,8 @@ export class ValuesExchange {
     for (const polled of this.#polled.values()) polled.dueMs = 0;
   }
 
-  stop(): Promise<void> {
+  stop(): void {
     this.#polled.clear();
-    return this.#client.close();
   }
 
   /** This monitor, or null until there is a plan. */
@@ -192,10 +178,17 @@ export class ValuesExchange {
    */
   pathsTo(cache: CacheName, owners: readonly GroupName[]): { url: string; error?: unknown }[] {
     const via = this.#received.current(cache, this.#oldestMs)?.via ?? '';
-    const ofOwners = this.#sources.flatMap(({ group, urls }) => (owners.includes(group) ? urls : []));
+    const { all } = this.#options.links;
+    const ofOwners = all.flatMap((link) =>
+      owners.includes(link.group) ? link.inTurn.map(({ url }) => url) : [],
+    );
+    const answering = new Set(all.flatMap((link) => link.answering.map(({ url }) => url)));
     return [...new Set([via, ...ofOwners])]
       .filter((url) => this.#urls.has(url))
-      .map((url) => ({ url, error: this.#failures.get(url)?.error }));
+      .map((url) => ({
+        url,
+        error: this.#failures.get(url) ?? (answering.has(url) ? undefined : 'it does not respond'),
+      }));
   }
 
   /** Writes the body of `/api/cache-values`, or returns null until there is a plan. */
@@ -233,10 +226,6 @@ export class ValuesExchange {
     return writeValues(this.#plan.document.cdn, rows, knownHash, nowMs);
   }
 
-  get #sources(): readonly ValueSource[] {
-    return [...this.#polled.values()].map(({ source }) => source);
-  }
-
   get #shortestIntervalMs(): number {
     return Math.max(MIN_INTERVAL_MS, this.#plan?.peerIntervalMs ?? 0);
   }
@@ -251,22 +240,22 @@ export class ValuesExchange {
   }
 
   async #poll(polled: Polled, nowMs: number): Promise<void> {
-    const { source } = polled;
-    const intervalMs = this.#intervalMs / (source.kind === 'member' ? MEMBER_SPEEDUP : 1);
+    const { link } = polled;
+    const { all, missing } = this.#options.links;
+    const intervalMs = this.#intervalMs / (link.kind === 'member' ? MEMBER_SPEEDUP : 1);
     // Monitors that start together have no values yet, so the first rounds are closer.
     const pauseMs = Math.min(intervalMs, (nowMs - (this.#startedMs ?? nowMs)) / 2);
-    polled.dueMs = nowMs + Math.max(this.#shortestIntervalMs, pauseMs);
+    polled.dueMs = nowMs + Math.max(this.#shortestIntervalMs, pauseMs) * (this.#options.stretch?.() ?? 1);
     polled.isRunning = true;
     try {
-      // A source that is known to be out of reach must not delay its relayed values by several timeouts.
-      const isRelayed = polled.via !== null && !source.urls.includes(polled.via);
-      for (const url of this.#choose(polled, source.urls).slice(0, isRelayed ? 1 : undefined))
+      for (const url of this.#urlsOf(link).slice(0, MAX_ATTEMPTS))
         if ((await this.#ask(polled, url)) !== null) return;
-      if (source.urls.every((url) => this.#failures.get(url)?.error instanceof MissingRouteError)) return;
-      const relays = relaysOf(source, this.#sources).flatMap(({ urls }) =>
-        urls.filter((url) => !this.#failures.has(url)).slice(0, 1),
-      );
-      for (const url of this.#choose(polled, relays)) if (await this.#ask(polled, url)) return;
+      if (link.members.every(({ url }) => missing.has(url, VALUES_ROUTE))) return;
+      const relays = relaysOf(link, all).flatMap((other) => {
+        const urls = this.#urlsOf(other).filter((url) => !this.#failures.has(url));
+        return urls.find((url) => url === polled.via) ?? urls.slice(0, 1);
+      });
+      for (const url of chooseRelays(polled, relays)) if (await this.#ask(polled, url)) return;
     } finally {
       polled.isRunning = false;
       polled.rounds++;
@@ -274,46 +263,47 @@ export class ValuesExchange {
     }
   }
 
-  /** Starts with the monitor that sent the last values. The others take turns, so that each is tried in time. */
-  #choose({ via, rounds }: Polled, urls: readonly string[]): readonly string[] {
-    const first = rounds % Math.max(1, urls.length);
-    const all = [...urls.filter((url) => url === via), ...urls.slice(first), ...urls.slice(0, first)];
-    const isPaused = ({ error, timeMs }: Failure): boolean =>
-      error instanceof MissingRouteError && this.#options.now() - timeMs < OLDER_PAUSE_MS;
-    return [...new Set(all)]
-      .filter((url) => !isPaused(this.#failures.get(url) ?? { error: null, timeMs: 0 }))
-      .slice(0, MAX_ATTEMPTS);
+  #urlsOf({ answering }: Link): readonly string[] {
+    const { missing } = this.#options.links;
+    return answering.flatMap(({ url }) => (missing.isPaused(url, VALUES_ROUTE) ? [] : url));
   }
 
   /** Returns the number of rows that a monitor has sent, or null if the request has failed. */
   async #ask(polled: Polled, url: string): Promise<number | null> {
-    const { states, log, now } = this.#options;
-    const { source, names: known } = polled;
+    const { links, isDeveloperMonitor, states, log, now } = this.#options;
+    const { link, names: known } = polled;
     const sentMs = now();
     try {
-      const query = `${source.query}&known=${encodeURIComponent(known?.hash ?? '')}`;
-      const body = await this.#client.get(
-        `${url}${VALUES_ROUTE}?${query}`,
-        TIMEOUT_MS + states.sorted.length,
-      );
+      const query = `${valuesQuery(link, isDeveloperMonitor)}&known=${encodeURIComponent(known?.hash ?? '')}`;
+      const limits = { timeoutMs: TIMEOUT_MS + states.sorted.length, maxBytes: MAX_BYTES };
+      const body = await links.client.json(`${url}${VALUES_ROUTE}?${query}`, limits);
       const { names, rows } = readValues(body, this.#plan?.document.cdn ?? '', known, sentMs);
       this.#failures.delete(url);
+      links.missing.delete(url, VALUES_ROUTE);
       if (rows.length > 0) polled.names = names;
       polled.via = rows.length > 0 ? url : null;
       const oldestMs = this.#oldestMs;
       for (const row of rows) {
         const store = row.origin.isCheck ? this.#checked : this.#received;
-        if (states.get(row.cache) !== undefined) store.record(row, source.name, url, oldestMs);
+        if (states.get(row.cache) !== undefined) store.record(row, link.name, url, oldestMs);
       }
       return rows.length;
     } catch (error) {
       // The polls for verdicts already report monitors that cannot be reached.
-      if (error instanceof Unreadable && !(this.#failures.get(url)?.error instanceof Unreadable))
+      if (error instanceof Unreadable && !(this.#failures.get(url) instanceof Unreadable))
         log.warning(
           `cannot use the cache values from ${url}: ${error.message}; the web UI may lack load and traffic of its caches, verdicts are not affected; check that this is a monitor of this CDN`,
         );
-      this.#failures.set(url, { error, timeMs: now() });
+      if (error instanceof MissingRouteError) links.missing.add(url, VALUES_ROUTE);
+      this.#failures.set(url, error);
       return null;
     }
   }
+}
+
+/** Starts with the monitor that sent the last values. The others take turns, so that each is tried in time. */
+function chooseRelays({ via, rounds }: Polled, urls: readonly string[]): readonly string[] {
+  const first = rounds % Math.max(1, urls.length);
+  const all = [...urls.filter((url) => url === via), ...urls.slice(first), ...urls.slice(0, first)];
+  return [...new Set(all)].slice(0, MAX_ATTEMPTS);
 }

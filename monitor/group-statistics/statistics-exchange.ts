@@ -1,31 +1,40 @@
-import type { AssignedGroup, AssignmentDocument, GroupMember } from '../../common/assignment/document.ts';
+import type { AssignmentDocument } from '../../common/assignment/document.ts';
 import { requestProblem } from '../../common/http/connections.ts';
-import { type CacheName, groupName, type MonitorName, monitorName } from '../../common/ids.ts';
+import {
+  type CachegroupName,
+  type CacheName,
+  type GroupName,
+  type MonitorName,
+  monitorName,
+} from '../../common/ids.ts';
 import type { Log } from '../../common/log.ts';
 import { Slicer } from '../../common/slicer.ts';
-import { stableHash } from '../../common/strings.ts';
 import { monotonicNow } from '../../common/time.ts';
 import { oneStep } from '../../common/work.ts';
+import type { Link, Links, Member } from '../links/links.ts';
+import { isSiteUrl } from '../links/site-names.ts';
 import type { PeerPollOptions } from '../poll/peer-poller.ts';
-import { monitorUrl } from '../poll/peer-targets.ts';
 import { PollLoop } from '../poll/poll-loop.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import type { CacheReport } from '../stats/received-reports.ts';
 import { ReportError } from '../stats/report-lines.ts';
 import type { Statistics } from '../stats/statistics.ts';
-import { type GroupTarget, MemberRotation } from './group-poller.ts';
-import { LineSource } from './monitor-client.ts';
-import type { SitePem } from './sites/certificate.ts';
-import { isSiteUrl } from './sites/site-plan.ts';
 import { GROUP_STATISTICS, type OtherMonitors, ReportReader } from './statistics-format.ts';
-import type { ObservedCaches } from './verdicts/observed-caches.ts';
+
+/** What the polls of all monitors show. */
+export interface Observed {
+  get(cache: CacheName): { readonly cachegroup: CachegroupName } | undefined;
+  /** Returns the cachegroups that answer the scheduled polls of these groups. */
+  polledBy(groups: readonly GroupName[]): readonly CachegroupName[];
+  restsOnAnswer(cache: CacheName): boolean;
+  hasLostOwnPath(): boolean;
+}
 
 export interface StatisticsExchangeOptions {
   readonly self: MonitorName;
-  readonly userAgent: string;
-  readonly sitePem?: (() => SitePem) | undefined;
+  readonly links: Links;
   readonly statistics: Statistics;
-  readonly observed: Pick<ObservedCaches, 'get' | 'polledBy' | 'restsOnAnswer' | 'hasLostOwnPath'>;
+  readonly observed: Observed;
   readonly log: Log;
   readonly hasGroupVerdict: OtherMonitors['hasGroupVerdict'];
   readonly groupOf: OtherMonitors['groupOf'];
@@ -54,9 +63,10 @@ const MAX_WAIT_MS = 5000;
 
 /** A polled group, or a polled member of the own group. Times are on the monotonic clock. */
 interface Source {
-  target: GroupTarget;
+  target: Link;
   readonly options: PeerPollOptions;
-  readonly rotation: MemberRotation;
+  /** The members that are being asked. */
+  readonly asked: Set<Member>;
   readonly closed: AbortController;
   /** The running transfers that have delivered data. */
   readonly transfers: Set<{ readonly startMs: number; dataMs: number }>;
@@ -76,30 +86,17 @@ const MAX_NAMES = 10;
  */
 export class StatisticsExchange implements OtherMonitors {
   readonly #options: StatisticsExchangeOptions;
-  readonly #loop = new PollLoop<GroupTarget, PeerPollOptions, Source>({
+  readonly #loop = new PollLoop<Link, PeerPollOptions, Source>({
     nameOf: ({ name }) => name,
-    isSame: (a, b) => JSON.stringify(a) === JSON.stringify(b),
-    open: (target, options) => {
-      const names = target.members.map(({ name }) => name);
-      const rotation = new MemberRotation(names, stableHash(`${this.#options.self} ${target.name}`));
-      const closed = new AbortController();
-      return {
-        target,
-        options,
-        rotation,
-        closed,
-        transfers: new Set(),
-        periodMs: 0,
-        nextMs: 0,
-        waitingSinceMs: null,
-      };
-    },
+    isSame: (a, b) => a === b,
+    open: (target, options) => ({
+      ...{ target, options, asked: new Set(), closed: new AbortController(), transfers: new Set() },
+      ...{ periodMs: 0, nextMs: 0, waitingSinceMs: null },
+    }),
     close: ({ closed }) => closed.abort(),
     onTick: (source) => this.#tick(source),
     scheduleOptions: () => ({ seed: `${this.#options.self} statistics` }),
   });
-  readonly #polls: LineSource;
-  readonly #requests: LineSource;
   readonly #slicer = new Slicer();
   /** The current problem of each monitor, so that it is logged only once. */
   readonly #problems = new Map<string, string>();
@@ -110,16 +107,13 @@ export class StatisticsExchange implements OtherMonitors {
 
   constructor(options: StatisticsExchangeOptions) {
     this.#options = options;
-    const { userAgent, sitePem } = options;
-    this.#polls = new LineSource({ userAgent, sitePem, timeoutMs: MAX_SILENCE_MS });
-    this.#requests = new LineSource({ userAgent, sitePem, timeoutMs: MAX_WAIT_MS });
   }
 
-  /** Polls the monitors of this assignment from now on. */
+  /** Polls the current links from now on. */
   apply(document: AssignmentDocument, options: PeerPollOptions, { statIntervalMs }: PollingParameters): void {
     this.#document = document;
     this.#statIntervalMs = statIntervalMs;
-    const targets = monitorsToPoll(document, this.#options.self).filter(({ members }) => members.length > 0);
+    const targets = this.#options.links.all;
     for (const target of targets) if (this.#isStandby(target)) this.#awaitedMs.set(target.name, 0);
     this.#loop.apply(targets, options);
   }
@@ -138,9 +132,8 @@ export class StatisticsExchange implements OtherMonitors {
       : `statistics of other monitors not requested yet: ${names.slice(0, MAX_NAMES).join(', ')}`;
   }
 
-  async stop(): Promise<void> {
+  stop(): void {
     this.#loop.stop();
-    await Promise.all([this.#polls.close(), this.#requests.close()]);
   }
 
   hasGroupVerdict(cache: CacheName): boolean {
@@ -156,15 +149,11 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   urlOf(monitor: MonitorName): string | null {
-    for (const group of this.#document?.groups ?? []) {
-      const member = group.members.find(({ name }) => name === monitor);
-      if (member !== undefined) return baseUrl(group, member);
-    }
-    return null;
+    return this.#options.links.urlOf(monitor);
   }
 
   lines(url: string, signal: AbortSignal): AsyncIterable<string> {
-    return this.#requests.lines(url, signal);
+    return this.#options.links.client.lines(url, signal, { timeoutMs: MAX_WAIT_MS, isForClient: true });
   }
 
   onFailure(message: string): void {
@@ -172,7 +161,7 @@ export class StatisticsExchange implements OtherMonitors {
   }
 
   #tick(source: Source): void {
-    const { target, options, rotation, transfers } = source;
+    const { target, options, transfers } = source;
     const nowMs = monotonicNow();
     this.#expire(nowMs - 2 * this.#renewalMs(options) - options.timeoutMs, nowMs);
     if (this.#isStandby(target) && !this.#options.observed.hasLostOwnPath()) return;
@@ -180,12 +169,12 @@ export class StatisticsExchange implements OtherMonitors {
     // A second transfer would slow down the first. One that has stalled goes on beside it.
     const isBusy = [...transfers].some(({ dataMs }) => nowMs - dataMs < options.timeoutMs);
     if (isBusy || nowMs < source.nextMs) return;
-    for (const member of rotation.next()) void this.#poll(source, member).catch(this.#options.onFault);
+    void this.#poll(source).catch(this.#options.onFault);
   }
 
   /** A member that polls the same caches as this monitor is needed only after a lost path. */
-  #isStandby({ isOwn }: GroupTarget): boolean {
-    return isOwn === true && this.#document?.redundancy === 'All';
+  #isStandby({ kind }: Link): boolean {
+    return kind === 'member' && this.#document?.redundancy === 'All';
   }
 
   /** Statistics take up to this long from another group's poll to this monitor, if transfers are fast. */
@@ -203,25 +192,33 @@ export class StatisticsExchange implements OtherMonitors {
     this.#options.statistics.expire(beforeMs, Date.now(), (from) => delays.get(from) ?? 0);
   }
 
-  async #poll(source: Source, member: string): Promise<void> {
-    const { target, rotation, closed } = source;
-    const url = target.members.find(({ name }) => name === member)?.url ?? '';
-    try {
-      await this.#transfer(source, url, !this.#problems.has(member));
-      this.#problems.delete(member);
-      rotation.succeeded(member);
-    } catch (error) {
-      if (closed.signal.aborted) return;
-      const problem =
-        error instanceof ReportError
-          ? `its statistics from ${url} are not used: ${error.message}`
-          : `cannot get its statistics from ${url}: ${requestProblem(error)}`;
-      this.#logProblem(member, problem);
-      const substitute = rotation.failed(member);
-      if (substitute !== null) return this.#poll(source, substitute);
-      if (rotation.hasHealthyMember) return;
+  /** Asks the link's members in turn, until one has sent its statistics. */
+  async #poll(source: Source): Promise<void> {
+    const { target, asked, closed } = source;
+    const { answering, inTurn } = target;
+    // Statistics may get through where verdicts do not, so a group that fails is still tried.
+    const members = (answering.length > 0 ? answering : inTurn.slice(0, 1)).filter((one) => !asked.has(one));
+    for (const member of members) {
+      const { name } = member;
+      const url = `${member.url}${GROUP_STATISTICS}${target.kind === 'member' ? '' : OF_GROUP}`;
+      if (asked.has(member)) return;
+      asked.add(member);
+      try {
+        await this.#transfer(source, url, !this.#problems.has(name));
+        this.#problems.delete(name);
+        break;
+      } catch (error) {
+        if (closed.signal.aborted) return;
+        const problem =
+          error instanceof ReportError
+            ? `its statistics from ${url} are not used: ${error.message}`
+            : `cannot get its statistics from ${url}: ${requestProblem(error)}`;
+        this.#logProblem(name, problem);
+      } finally {
+        asked.delete(member);
+      }
     }
-    this.#awaitedMs.set(target.name, 0);
+    if (members.length > 0) this.#awaitedMs.set(target.name, 0);
   }
 
   /**
@@ -230,7 +227,7 @@ export class StatisticsExchange implements OtherMonitors {
    * @param isTrusted false closes the connection afterwards, because it may lead to the wrong server
    */
   async #transfer(source: Source, url: string, isTrusted: boolean): Promise<void> {
-    const { statistics, observed } = this.#options;
+    const { statistics, observed, links } = this.#options;
     const { options, transfers, closed } = source;
     const transfer = { startMs: monotonicNow(), dataMs: 0 };
     source.waitingSinceMs ??= transfer.startMs;
@@ -262,7 +259,8 @@ export class StatisticsExchange implements OtherMonitors {
         statistics.receiveSum({ ...entry, reports: entry.reports.map(named) }, dueMs, Date.now());
       else statistics.receive(named(entry), Date.now());
     };
-    const lines = this.#polls.lines(url.endsWith(OF_GROUP) ? url + this.#relayQuery() : url, closed.signal, {
+    const lines = links.client.lines(url.endsWith(OF_GROUP) ? url + this.#relayQuery() : url, closed.signal, {
+      timeoutMs: MAX_SILENCE_MS,
       keepAlive: options.keepAlive && isTrusted,
       onChunk,
     });
@@ -286,7 +284,11 @@ export class StatisticsExchange implements OtherMonitors {
         waitingSinceMs !== null && monotonicNow() - waitingSinceMs > options.timeoutMs,
     );
     const cachegroups =
-      failing.length === 0 ? [] : this.#options.observed.polledBy(failing.map(({ target }) => target.name));
+      failing.length === 0
+        ? []
+        : this.#options.observed.polledBy(
+            failing.flatMap(({ target }) => (target.kind === 'member' ? [] : target.group)),
+          );
     return cachegroups.length === 0
       ? ''
       : `&relay=${encodeURIComponent(cachegroups.slice(0, MAX_RELAYED).join())}`;
@@ -299,28 +301,4 @@ export class StatisticsExchange implements OtherMonitors {
       `monitor ${member}: ${problem}; its last statistics are used until they are too old`,
     );
   }
-}
-
-const baseUrl = ({ isSite }: AssignedGroup, { name, host, port }: GroupMember): string | null =>
-  isSite ? name : monitorUrl(host, port);
-
-/** Returns the other groups, for which any member reports, and each other member of this monitor's group. */
-function monitorsToPoll({ group, groups }: AssignmentDocument, self: MonitorName): GroupTarget[] {
-  const asked: GroupTarget[] = [];
-  for (const one of groups) {
-    const { name, members } = one;
-    const isOwn = name === group;
-    const targets = members.flatMap((member) => {
-      const base = member.name === self ? null : baseUrl(one, member);
-      return base === null
-        ? []
-        : [{ name: member.name, url: `${base}${GROUP_STATISTICS}${isOwn ? '' : OF_GROUP}` }];
-    });
-    if (!isOwn) asked.push({ name, members: targets });
-    else {
-      for (const target of targets)
-        asked.push({ name: groupName(`member ${target.name}`), isOwn, members: [target] });
-    }
-  }
-  return asked;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { cacheName } from '../../../common/ids.ts';
+import { cacheName } from '../../common/ids.ts';
 import { NO_VALUES } from './cache-values.ts';
 import { ValueMonitors } from './testing/value-monitors.ts';
 

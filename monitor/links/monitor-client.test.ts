@@ -6,11 +6,12 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { beforeConnected, slowServer } from '../../common/testing/slow-server.ts';
 import { sleep, until } from '../../common/testing/waiting.ts';
+import { DeadlineError } from '../poll/fetch-failure.ts';
 import { makeCertificates } from '../testing/certificates.ts';
 import { httpServer, portOf } from '../testing/servers.ts';
-import { LineSource, MonitorClient, StatusError } from './monitor-client.ts';
+import { MonitorClient, StatusError } from './monitor-client.ts';
 
-const signal = AbortSignal.timeout(120_000);
+const limits = { timeoutMs: 120_000, maxBytes: 1000 };
 
 it('a monitor that serves HTTPS redirects to it, and answers there', async (t) => {
   const made = makeCertificates(t, 'localhost');
@@ -24,38 +25,46 @@ it('a monitor that serves HTTPS redirects to it, and answers there', async (t) =
   const { port } = await httpServer(t, (request, response) => {
     response.writeHead(302, { Location: `https://localhost:${portOf(secure)}${request.url}` }).end();
   });
-  const client = new MonitorClient('traffic_monitor/1.2.3', 1);
+  const client = new MonitorClient('traffic_monitor/1.2.3');
   t.after(() => client.close());
-  assert.equal(await client.text(`http://localhost:${port}/path?query=1`, signal), 'secure /path?query=1');
+  assert.equal(await client.text(`http://localhost:${port}/path?query=1`, limits), 'secure /path?query=1');
 });
 
 it('redirects to another host are not followed', async (t) => {
   const { port } = await httpServer(t, (_, response) => {
     response.writeHead(302, { Location: 'https://elsewhere.test/' }).end();
   });
-  const client = new MonitorClient('traffic_monitor/1.2.3', 1);
+  const client = new MonitorClient('traffic_monitor/1.2.3');
   t.after(() => client.close());
-  await assert.rejects(client.text(`http://127.0.0.1:${port}/`, signal), new StatusError(302));
+  await assert.rejects(client.text(`http://127.0.0.1:${port}/`, limits), new StatusError(302));
 });
 
 it('a request times out even while connecting', async (t) => {
   const server = await slowServer(t);
   if (server === null) return;
-  const client = new MonitorClient('traffic_monitor/1.2.3', 1);
+  const client = new MonitorClient('traffic_monitor/1.2.3');
   t.after(() => client.close());
-  // The client has only one connection, so the first attempt to connect must not block the second request.
-  for (const _request of [1, 2]) {
-    const text = client.text(`http://127.0.0.2:${server.port}/`, AbortSignal.timeout(100));
-    await beforeConnected(assert.rejects(text, { name: 'TimeoutError' }));
-  }
+  const text = client.text(`http://127.0.0.2:${server.port}/`, { ...limits, timeoutMs: 100 });
+  await beforeConnected(assert.rejects(text, DeadlineError));
 });
+
+for (const [how, headers, body] of [
+  ['plain', {}, 'x'.repeat(1001)],
+  ['compressed', { 'Content-Encoding': 'gzip' }, gzipSync('x'.repeat(1001))],
+] as const)
+  it(`a ${how} response beyond its limit is refused`, async (t) => {
+    const { port } = await httpServer(t, (_, response) => response.writeHead(200, headers).end(body));
+    const client = new MonitorClient('test');
+    t.after(() => client.close());
+    await assert.rejects(client.text(`http://127.0.0.1:${port}/`, limits), /than 1000 bytes/);
+  });
 
 async function sourceOf(t: TestContext, listener: RequestListener, timeoutMs = 5000) {
   const { port } = await httpServer(t, listener);
-  const source = new LineSource({ userAgent: 'test', timeoutMs });
+  const source = new MonitorClient('test');
   t.after(() => source.close());
   return (signal = new AbortController().signal) =>
-    source.lines(`http://127.0.0.1:${port}/path?query=1`, signal);
+    source.lines(`http://127.0.0.1:${port}/path?query=1`, signal, { timeoutMs });
 }
 
 async function all(lines: AsyncIterable<string>): Promise<string[]> {
@@ -112,9 +121,11 @@ describe('lines of another monitor', () => {
   it('do not wait longer than the timeout for a connection to a dead monitor', async (t) => {
     const server = await slowServer(t);
     if (server === null) return;
-    const source = new LineSource({ userAgent: 'test', timeoutMs: 200 });
+    const source = new MonitorClient('test');
     t.after(() => source.close());
-    const lines = source.lines(`http://127.0.0.2:${server.port}/`, new AbortController().signal);
+    const lines = source.lines(`http://127.0.0.2:${server.port}/`, new AbortController().signal, {
+      timeoutMs: 200,
+    });
     await beforeConnected(assert.rejects(all(lines), { message: 'no answer within 200 ms' }));
   });
 

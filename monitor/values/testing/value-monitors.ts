@@ -1,13 +1,14 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { AssignmentDocument } from '../../../../common/assignment/document.ts';
-import { type CacheName, cdnName, groupName, monitorName } from '../../../../common/ids.ts';
-import type { CacheState } from '../../../health/cache-state.ts';
-import { valuesRoutes } from '../../../serve/distributed/values-routes.ts';
-import { createDataApp } from '../../../serve/http/app.ts';
-import { RequestCounters } from '../../../serve/http/request-counters.ts';
-import type { Served } from '../../../serve/served.ts';
+import type { AssignmentDocument } from '../../../common/assignment/document.ts';
+import { type CacheName, cdnName, groupName, monitorName } from '../../../common/ids.ts';
+import type { CacheState } from '../../health/cache-state.ts';
+import { Links } from '../../links/links.ts';
+import { valuesRoutes } from '../../serve/distributed/values-routes.ts';
+import { createDataApp } from '../../serve/http/app.ts';
+import { RequestCounters } from '../../serve/http/request-counters.ts';
+import type { Served } from '../../serve/served.ts';
 import { type CacheValues, NO_VALUES } from '../cache-values.ts';
 import { ValuesExchange } from '../values-exchange.ts';
 
@@ -28,7 +29,7 @@ export class ValueMonitors {
   readonly warnings: string[] = [];
   readonly #monitors = new Map<
     string,
-    { exchange: ValuesExchange; server: Server; states: Map<CacheName, CacheState> }
+    { exchange: ValuesExchange; links: Links; server: Server; states: Map<CacheName, CacheState> }
   >();
   readonly #socketsBetweenGroups = new Set<Socket>();
 
@@ -43,11 +44,12 @@ export class ValueMonitors {
         port: (server.address() as AddressInfo).port,
       })),
     }));
-    for (const [name, { exchange }] of all.#monitors) {
+    for (const [name, { exchange, links }] of all.#monitors) {
       const document: AssignmentDocument = {
         ...{ version: 1, revision: 1, cdn: cdnName('cdn'), group: groupName(groupOf(name)) },
         ...{ redundancy: 'All', groups, handovers: [], failovers: [] },
       };
+      links.apply(groups, document.group);
       exchange.apply({ document, site: null, peerIntervalMs: PEER_INTERVAL_MS });
     }
     return all;
@@ -76,8 +78,8 @@ export class ValueMonitors {
   }
 
   async stop(): Promise<void> {
-    for (const { exchange, server } of this.#monitors.values()) {
-      await exchange.stop();
+    for (const { links, server } of this.#monitors.values()) {
+      await links.client.close();
       server.close().closeAllConnections();
     }
   }
@@ -90,8 +92,9 @@ export class ValueMonitors {
 
   async #add(self: string, caches: readonly CacheName[]): Promise<void> {
     const states = new Map(caches.map((cache) => [cache, stateOf(cache, null)]));
+    const links = new Links({ self: monitorName(self), userAgent: self, now: () => this.nowMs });
     const exchange = new ValuesExchange({
-      ...{ self, userAgent: self, isDeveloperMonitor: false, now: () => this.nowMs },
+      ...{ self, links, isDeveloperMonitor: false, now: () => this.nowMs },
       states: { sorted: [...states.values()], get: (cache) => states.get(cache) },
       checksOf: (cache) => {
         const values = this.checks.get(`${self} ${cache}`);
@@ -117,7 +120,7 @@ export class ValueMonitors {
       else link(request, response, () => app(request, response));
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
-    this.#monitors.set(self, { exchange, server, states });
+    this.#monitors.set(self, { exchange, links, server, states });
   }
 }
 

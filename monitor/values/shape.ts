@@ -1,5 +1,5 @@
 /** Readers for JSON from other monitors. Each returns only the members that it names, or throws `Unreadable`. */
-import { Unreadable } from '../../parse/unreadable.ts';
+import { Unreadable } from '../parse/unreadable.ts';
 
 export type Shape<T> = (value: unknown, path: string) => T;
 

@@ -1,8 +1,8 @@
 /** The body of `/api/cache-values`. It has columns of rounded numbers, because these compress best. */
 import { createHash } from 'node:crypto';
-import { type CacheName, cacheName } from '../../../common/ids.ts';
-import { getOrCreate } from '../../../common/maps.ts';
-import { Unreadable } from '../../parse/unreadable.ts';
+import { type CacheName, cacheName } from '../../common/ids.ts';
+import { getOrCreate } from '../../common/maps.ts';
+import { Unreadable } from '../parse/unreadable.ts';
 import type { CacheValues } from './cache-values.ts';
 import { amount, flag, list, nullable, record, text } from './shape.ts';
 

@@ -1,5 +1,5 @@
-import type { CacheName } from '../../../common/ids.ts';
-import { keepOnly } from '../../../common/maps.ts';
+import type { CacheName } from '../../common/ids.ts';
+import { keepOnly } from '../../common/maps.ts';
 import { type CacheValues, isAnswered, NO_VALUES, withCapacityOf } from './cache-values.ts';
 import type { ValuesRow } from './values-format.ts';
 

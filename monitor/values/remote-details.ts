@@ -1,13 +1,11 @@
-import { requestProblem } from '../../../common/http/connections.ts';
-import type { CacheName } from '../../../common/ids.ts';
-import type { SitePem } from '../sites/certificate.ts';
+import { requestProblem } from '../../common/http/connections.ts';
+import type { CacheName } from '../../common/ids.ts';
+import type { MonitorClient } from '../links/monitor-client.ts';
 import { DETAILS_ROUTE, type DetailsResult, readDetails } from './details-format.ts';
-import { JsonClient } from './json-client.ts';
 import type { ValuesExchange } from './values-exchange.ts';
 
 export interface RemoteDetailsOptions {
-  readonly userAgent: string;
-  readonly sitePem?: (() => SitePem) | undefined;
+  readonly client: MonitorClient;
   readonly cdn: () => string;
   readonly pathsTo: (cache: CacheName) => ReturnType<ValuesExchange['pathsTo']>;
   /** The monotonic clock. */
@@ -34,12 +32,10 @@ const failed = (error: string): DetailsResult => ({ details: null, error });
 /** Fetches the details of a cache from a monitor that polls it, along the path on which its values came. */
 export class RemoteDetails {
   readonly #options: RemoteDetailsOptions;
-  readonly #client: JsonClient;
   readonly #shared = new Map<string, { readonly result: Promise<DetailsResult>; untilMs: number }>();
 
   constructor(options: RemoteDetailsOptions) {
     this.#options = options;
-    this.#client = new JsonClient(options.userAgent, MAX_BYTES, options.sitePem);
   }
 
   /**
@@ -64,12 +60,8 @@ export class RemoteDetails {
     });
   }
 
-  stop(): Promise<void> {
-    return this.#client.close();
-  }
-
   async #ask(cache: CacheName, hops: number): Promise<DetailsResult> {
-    const { pathsTo, cdn, now, wallNow, timeoutMs = TIMEOUT_MS } = this.#options;
+    const { client, pathsTo, cdn, now, wallNow, timeoutMs = TIMEOUT_MS } = this.#options;
     const paths = pathsTo(cache);
     const endMs = now() + timeoutMs;
     // Only the first monitor tries other paths, so requests do not multiply on the way.
@@ -82,7 +74,10 @@ export class RemoteDetails {
       const sentMs = wallNow();
       try {
         const query = `cache=${encodeURIComponent(cache)}&hops=${hops - 1}`;
-        const body = await this.#client.get(`${url}${DETAILS_ROUTE}?${query}`, endMs - now());
+        const body = await client.json(`${url}${DETAILS_ROUTE}?${query}`, {
+          timeoutMs: endMs - now(),
+          maxBytes: MAX_BYTES,
+        });
         const result = readDetails(body, { cdn: cdn(), cache, sentMs, arrivedMs: wallNow() });
         if (result.error === null) return result;
         problem = result.error;

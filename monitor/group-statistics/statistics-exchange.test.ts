@@ -16,6 +16,7 @@ import type { MonitoringConfig } from '../../common/traffic-ops/monitoring.ts';
 import type { PollingParameters } from '../poll/polling-parameters.ts';
 import { Statistics } from '../stats/statistics.ts';
 import { monitoredWith } from '../stats/testing/samples.ts';
+import { linksOf } from '../testing/links.ts';
 import { httpServer } from '../testing/servers.ts';
 import { StatisticsExchange } from './statistics-exchange.ts';
 import { reportDocument } from './statistics-format.ts';
@@ -99,7 +100,7 @@ async function exchangeWith(
   const warnings: string[] = [];
   const exchange = new StatisticsExchange({
     self: monitorName('tm-0'),
-    userAgent: 'test',
+    links: linksOf(t, groups),
     statistics,
     log: { debug() {}, info() {}, warning: (text: string) => warnings.push(text), error() {} },
     observed: {

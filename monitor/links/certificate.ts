@@ -1,6 +1,6 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
-import { certificatesIn } from '../../../common/pem.ts';
-import type { CertificateStatus } from '../../../common/sites/site-status.ts';
+import { certificatesIn } from '../../common/pem.ts';
+import type { CertificateStatus } from '../../common/sites/site-status.ts';
 
 /** The content of a site's three files. */
 export interface SitePem {

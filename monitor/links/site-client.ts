@@ -3,9 +3,9 @@ import {
   type HttpClientOptions,
   type HttpResponse,
   type RequestOptions,
-} from '../../../common/http/client.ts';
+} from '../../common/http/client.ts';
 import { certificateProblem, type SitePem } from './certificate.ts';
-import { isSiteUrl } from './site-plan.ts';
+import { isSiteUrl } from './site-names.ts';
 
 /** The site port sends this header with its 403, so that a refused certificate does not look like a partition. */
 export const REFUSAL_HEADER = 'certificate-problem';

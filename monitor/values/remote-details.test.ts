@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { it, type TestContext } from 'node:test';
-import { cacheName } from '../../../common/ids.ts';
-import { httpServer } from '../../testing/servers.ts';
+import { cacheName } from '../../common/ids.ts';
+import { MonitorClient } from '../links/monitor-client.ts';
+import { httpServer } from '../testing/servers.ts';
 import { type PollerDetails, writeDetails } from './details-format.ts';
 import { MAX_HOPS, MAX_SHARED, RemoteDetails } from './remote-details.ts';
 
@@ -38,11 +39,12 @@ async function start(t: TestContext, listeners: readonly RequestListener[], time
     });
     state.paths.push({ url: `http://127.0.0.1:${port}` });
   }
+  const client = new MonitorClient('test');
   const remote = new RemoteDetails({
-    ...{ userAgent: 'test', cdn: () => 'cdn', pathsTo: () => state.paths, timeoutMs },
+    ...{ client, cdn: () => 'cdn', pathsTo: () => state.paths, timeoutMs },
     ...{ now: () => state.nowMs, wallNow: () => NOW_MS },
   });
-  t.after(() => remote.stop());
+  t.after(() => client.close());
   return { state, remote };
 }
 
@@ -94,7 +96,7 @@ for (const [body, problem] of [
   ['null', /not an object/],
   [bodyAt(NOW_MS).replace('"kbps":2', '"kbps":{}'), /kbps is not a number/],
   [bodyAt(NOW_MS).replace('"cdn":"cdn"', '"cdn":"other"'), /of CDN "other"/],
-  [' '.repeat(2 ** 21), /size/i],
+  [' '.repeat(2 ** 21), /more than 1048576 bytes/],
 ] as const)
   it(`a response is refused with ${problem}`, async (t) => {
     const { remote } = await start(t, [(_request, response) => response.end(body)]);

@@ -1,5 +1,5 @@
-import { type CacheState, hasOwnVerdict } from '../../health/cache-state.ts';
-import { monitoredCapacityKbps } from '../../health/vitals.ts';
+import { type CacheState, hasOwnVerdict } from '../health/cache-state.ts';
+import { monitoredCapacityKbps } from '../health/vitals.ts';
 
 /** The measurements of a cache. The first three are null while polls fail. The others are 0 if they are unknown. */
 export interface CacheValues {

@@ -1,0 +1,140 @@
+/** Chooses the few monitors that check a cache when its pollers fail. See "A second opinion" in docs/distributed.md. */
+
+import type { CachegroupName } from '../../../common/ids.ts';
+import { getOrCreate } from '../../../common/maps.ts';
+import { stableHash } from '../../../common/strings.ts';
+import { hasPoller } from './families.ts';
+import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
+import type { Address, ObservedCache } from './observed-cache.ts';
+import type { Observers } from './observers.ts';
+import { networkToleranceMs } from './timing.ts';
+
+/** The number of monitors that check one cache, whatever the size of the fleet. */
+export const DEPUTIES = 3;
+
+/** Monitors whose probes differ by less are equally near. */
+export const NEAR_MS = 100;
+
+/** A monitor's name and place, the same at every site. */
+export interface Place {
+  /** Its site, or its group if there are no sites. */
+  readonly area: string;
+  readonly group: string;
+  readonly name: string;
+}
+
+export interface DeputiesOptions {
+  readonly observers: Observers;
+  readonly cachesOf: (cachegroup: CachegroupName) => readonly ObservedCache[];
+  /** Returns the monitors that this one hears, including itself. */
+  readonly heard: (cache: ObservedCache) => readonly Observer[];
+  readonly isOwner: (monitor: Observer, cache: ObservedCache) => boolean;
+  readonly placeOf: (monitor: Observer) => Place;
+}
+
+/** Monitors that know the same choose the same deputies. Where they do not, a cache gets a few more checks. */
+export class Deputies {
+  readonly #options: DeputiesOptions;
+  /** The monitors in the order in which they become deputies, per path. */
+  readonly #ranked = new Map<string, readonly Observer[]>();
+  readonly #silences = new Map<string, { readonly sinceMs: number | null }>();
+
+  constructor(options: DeputiesOptions) {
+    this.#options = options;
+  }
+
+  /** Makes the next choice use the latest news. */
+  reset(): void {
+    this.#ranked.clear();
+    this.#silences.clear();
+  }
+
+  of(address: Address): readonly Observer[] {
+    return this.candidates(address).slice(0, DEPUTIES);
+  }
+
+  /** Returns the monitors that do not poll a cache, the best deputy first. */
+  candidates(address: Address): readonly Observer[] {
+    const { observations } = address;
+    return this.#rankedFor(address).filter(
+      (monitor) => !observations.some(({ observer, isScheduled }) => isScheduled && observer === monitor),
+    );
+  }
+
+  /** Returns true for the one member of each group that keeps probing a failing cachegroup. */
+  keepsSampling(monitor: Observer, address: Address): boolean {
+    return this.#rankedFor(address).find(({ group }) => group === monitor.group) === monitor;
+  }
+
+  /** Returns the earliest `silentSinceMs` in the cachegroup of an address, over the same IP family. */
+  silentSinceMs({ cache, path }: Address): number | null {
+    return getOrCreate(this.#silences, path, () => {
+      const addresses = this.#options.cachesOf(cache.cachegroup).flatMap((one) => one.addresses);
+      const times = addresses.flatMap((one) =>
+        one.path === path && one.needsChecks ? (silentSinceMs(one) ?? []) : [],
+      );
+      return { sinceMs: times.length === 0 ? null : times.reduce((a, b) => Math.min(a, b)) };
+    }).sinceMs;
+  }
+
+  #rankedFor(address: Address): readonly Observer[] {
+    return getOrCreate(this.#ranked, address.path, () => this.#rank(address));
+  }
+
+  /** Those that reach the cachegroup come first, from as many sites and groups as possible, and the nearest of them. */
+  #rank(address: Address): readonly Observer[] {
+    const { cache, path } = address;
+    const { observers, heard, isOwner, placeOf } = this.#options;
+    const silentMs = this.silentSinceMs(address) ?? Number.POSITIVE_INFINITY;
+    const monitors = heard(cache).filter(({ isOlder }) => !isOlder);
+    const ranked = monitors.map((monitor) => {
+      const place = placeOf(monitor);
+      const { probeMs = 0 } = monitor.paths.get(path) ?? {};
+      return {
+        monitor,
+        place,
+        reach: hasAnswerSince(monitor, path, silentMs) ? 0 : observers.isWitness(monitor, path) ? 1 : 2,
+        distance: Math.floor(probeMs / NEAR_MS),
+        hash: stableHash(`${cache.cachegroup} ${place.area} ${place.name}`),
+        turn: 0,
+      };
+    });
+    for (const key of ['group', 'area'] as const) {
+      // The owner's neighbours share its path, so they wait one turn.
+      const turns = new Map(monitors.flatMap((one) => (isOwner(one, cache) ? [[placeOf(one)[key], 1]] : [])));
+      for (const one of ranked.sort(byRank)) {
+        one.turn = turns.get(one.place[key]) ?? 0;
+        turns.set(one.place[key], one.turn + 1);
+      }
+    }
+    return ranked.sort(byRank).map(({ monitor }) => monitor);
+  }
+}
+
+type Rank = Readonly<Record<'reach' | 'turn' | 'distance' | 'hash', number>>;
+
+const byRank = (a: Rank, b: Rank): number =>
+  a.reach - b.reach || a.turn - b.turn || a.distance - b.distance || a.hash - b.hash;
+
+/** Returns true if a monitor's latest polls of a cachegroup have all failed. */
+export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths.get(path)?.failingMs != null;
+
+export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>
+  !isFailingOn(monitor, path) && (monitor.paths.get(path)?.answeredMs ?? NEVER) > sinceMs;
+
+/**
+ * Returns the time since which the pollers of a failing cache have had no answer from its whole cachegroup, or
+ * null if they have had one. If it has no poller, its checkers count.
+ */
+export function silentSinceMs(address: Address): number | null {
+  const { observations, path, cache } = address;
+  const isPolled = hasPoller(address);
+  const isBadNews = (one: Observation): boolean =>
+    one.isScheduled === isPolled && (!isAnswer(one) || (one.sinceMs ?? NEVER) > one.atMs);
+  let silentMs: number | null = null;
+  for (const { observer, sinceMs, atMs } of observations.filter(isBadNews)) {
+    if (hasAnswerSince(observer, path, (sinceMs ?? atMs) - networkToleranceMs(cache.timeoutMs))) return null;
+    silentMs = Math.max(silentMs ?? NEVER, sinceMs ?? atMs);
+  }
+  return silentMs;
+}

@@ -1,0 +1,12 @@
+import type { TestContext } from 'node:test';
+import type { AssignedGroup } from '../../common/assignment/document.ts';
+import { groupName, monitorName } from '../../common/ids.ts';
+import { Links } from '../links/links.ts';
+
+/** Returns the links of monitor `tm-0` in group `own`. They close when the test ends. */
+export function linksOf(t: TestContext, groups: readonly AssignedGroup[] = []): Links {
+  const links = new Links({ self: monitorName('tm-0'), userAgent: 'traffic_monitor/1.2.3' });
+  links.apply(groups, groupName('own'));
+  t.after(() => links.client.close());
+  return links;
+}

@@ -1,0 +1,19 @@
+import type { Link } from '../links/links.ts';
+import { siteOfGroup } from '../links/site-names.ts';
+
+/**
+ * Returns the query that selects a link's values, at its own monitors and at those that pass them on. A developer's
+ * monitor sees all running monitors as one group, so it asks them for the whole CDN.
+ */
+export function valuesQuery({ kind, group }: Link, isDeveloperMonitor: boolean): string {
+  if (kind === 'member') return 'own';
+  return isDeveloperMonitor
+    ? 'all'
+    : `${kind}=${encodeURIComponent(kind === 'site' ? siteOfGroup(group) : group)}`;
+}
+
+/** Returns the links that may pass on the values of one that cannot be reached. Sites hide their groups. */
+export const relaysOf = (link: Link, links: readonly Link[]): readonly Link[] =>
+  links.filter(
+    (other) => link.kind !== 'member' && other !== link && (other.kind !== 'site' || link.kind === 'site'),
+  );
