@@ -1,4 +1,4 @@
-// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites values operator memory ui] : measures monitor and operator on this machine and prints a table.
+// npm run bench [-- poll formats stats serve latency assign blocks sizing soak lost overload share sites scale-out values operator memory ui] : measures monitor and operator on this machine and prints a table.
 
 import { measureAssignment } from './assignment-time.ts';
 import { measureLostCaches } from './lost-caches.ts';
@@ -8,6 +8,7 @@ import { measureOperator } from './operator-scale.ts';
 import { measureOverload } from './overload.ts';
 import { compareFormats, comparePolls } from './poll-comparison.ts';
 import { measureAssignmentBlock, measureBlocks, measureSize, measureSoak, type Scenario } from './scale.ts';
+import { printScaleOut } from './scale-out.ts';
 import { compareServing } from './serve-rate.ts';
 import {
   budgetMb,
@@ -198,6 +199,7 @@ const measurements: ReadonlyMap<string, () => Promise<void>> = new Map([
   ['overload', overload],
   ['share', sharedGroup],
   ['sites', siteTraffic],
+  ['scale-out', printScaleOut],
   ['values', valueTraffic],
   ['operator', () => measureOperator(200, 5000)],
   ['memory', operatorMemory],
@@ -214,6 +216,7 @@ const onRequest = [
   'overload',
   'share',
   'sites',
+  'scale-out',
   'values',
   'operator',
   'memory',
