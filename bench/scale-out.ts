@@ -174,7 +174,14 @@ async function statesOf({ url }: Monitor): Promise<States | null> {
 }
 
 /** Returns the bytes of the requests that a monitor has served to others, in both directions. */
-async function peerBytesOf({ url }: Monitor): Promise<number> {
-  const metrics = await (await fetch(`${url}/metrics`)).text();
+async function peerBytesOf(monitor: Monitor, attempts = 5): Promise<number> {
+  const metrics = await fetch(`${monitor.url}/metrics`).then(
+    (response) => response.text(),
+    () => null,
+  );
+  // On a full machine, a monitor may exceed its own write timeout.
+  if (metrics === null && attempts > 1) return peerBytesOf(monitor, attempts - 1);
+  if (metrics === null)
+    throw new Error(`${monitor.url} sends no metrics; use an idle machine, or fewer caches`);
   return sum([...metrics.matchAll(/^tm_peer_bytes_total\S* (\S+)$/gm)].map(([, value]) => Number(value)));
 }

@@ -302,9 +302,11 @@ export class CdnVerdicts implements PollReview {
   }
 
   #runChecks(config: VerdictsConfig, isSlowTick: boolean, nowMs: number): void {
-    // In a long outage, most doubts are old and concern only other monitors.
-    const isUrgent = ({ own, deadlineMs, checksSinceMs }: Address): boolean =>
-      own !== null || nowMs < deadlineMs || nowMs - checksSinceMs < SLOW_TICK_MS;
+    // In an outage, most doubts are decided already.
+    const isUrgent = (address: Address): boolean =>
+      address.own?.isConfirmed === false ||
+      address.isWaiting(nowMs) ||
+      nowMs - address.checksSinceMs < SLOW_TICK_MS;
     const doubts = [...this.#caches.doubts].filter((address) => isSlowTick || isUrgent(address));
     const requested = [...this.#requests.wanted(nowMs)];
     const rules = { ...config, isShortOfCpu: this.#options.stretch() > 1 };

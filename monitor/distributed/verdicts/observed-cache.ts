@@ -174,6 +174,12 @@ export class Address {
     this.deadlineMs = NEVER;
   }
 
+  /** Returns true while checks are awaited. An older owner's failure takes the cache down before them. */
+  isWaiting(nowMs: number): boolean {
+    const { row, by } = this.decision;
+    return nowMs < this.deadlineMs && (row !== 'down' || by?.observer.isOlder === true);
+  }
+
   isOverdue(nowMs: number): boolean {
     return this.doubtMs !== null && nowMs >= this.deadlineMs;
   }
@@ -226,6 +232,8 @@ const differs = (a: Observation, b: Observation): boolean =>
   a.isScheduled !== b.isScheduled ||
   a.lacks?.length !== b.lacks?.length ||
   hasLatePoll(a) !== hasLatePoll(b) ||
-  (a.result === 'healthy' && !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
+  (a.result === 'healthy' &&
+    a.verdict !== b.verdict &&
+    !sameVerdict({ ...a.verdict, cause: b.verdict.cause }, b.verdict));
 
 const hasLatePoll = ({ sinceMs, atMs }: Observation): boolean => sinceMs !== null && sinceMs > atMs;

@@ -126,10 +126,9 @@ export class ReportExchange {
   /** Announces these changes of paths if other monitors may be waiting for them. */
   announcePaths(changes: ReadonlyMap<string, ReadonlySet<Observer>>, nowMs: number): void {
     const { knowledge, notifyPeers } = this.#options;
-    const isNews = ({ path, deadlineMs, decision }: Address): boolean =>
-      nowMs < deadlineMs &&
-      decision.row !== 'down' &&
-      [...(changes.get(path) ?? [])].some(({ group }) => this.#reportsOn(group, nowMs));
+    const isNews = (address: Address): boolean =>
+      address.isWaiting(nowMs) &&
+      [...(changes.get(address.path) ?? [])].some(({ group }) => this.#reportsOn(group, nowMs));
     if (changes.size > 0 && [...knowledge(nowMs).caches.doubts].some(isNews)) notifyPeers();
   }
 

@@ -38,8 +38,7 @@ export function wantedChecks(
     const { cache, doubtMs, checksSinceMs, deadlineMs, needsChecks, own, path, decision } = address;
     const sinceMs = Math.max(doubtMs ?? checksSinceMs, renewalMs(address, nowMs));
     const isNew = nowMs < deadlineMs;
-    // An older owner's failure takes the cache down before the checks.
-    const isWaiting = isNew && (decision.row !== 'down' || decision.by?.observer.isOlder === true);
+    const isWaiting = address.isWaiting(nowMs);
     if (isWaiting) for (const { observer } of address.observations) awaited.add(observer.group);
     if (!needsChecks) {
       // Another monitor finds the cache unhealthy, so this one's healthy answer needs renewing.
