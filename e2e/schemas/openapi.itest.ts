@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { cachegroupName, monitorName } from '../../common/ids.ts';
 import { until } from '../../common/testing/waiting.ts';
+import { Layout } from '../../monitor/distributed/verdicts/layout.ts';
+import type { ObservedCache } from '../../monitor/distributed/verdicts/observed-cache.ts';
+import { reportPath } from '../../monitor/distributed/verdicts/report-format.ts';
 import { API_DESCRIPTION_FILE } from '../../monitor/serve/api-description.ts';
 import { readStaticPages } from '../../monitor/serve/http/static-pages.ts';
 import { MonitorFolder } from '../../monitor/testing/monitor-child.ts';
@@ -25,7 +28,9 @@ const NOT_PROVOKED: readonly RegExp[] = [
   // Overload.
   /^\/(metrics|api\/(monitor-groups|openapi.json|overview|delivery-services|incidents|changes|trends|events)) 503$/,
   /^\/api\/(caches?|cache-(index|history)|verdict-news|group-statistics.*|history) 503$/,
+  /\.busyAgeMs$/,
   // Always empty, or not part of a response.
+  /^Observations.summaries\[\].observation.sinceAgeMs$/,
   /^(DeliveryServiceState.disabledLocations\[|DsStatValue.value\[|ObservationsRequest)/,
   // IPv6, several interfaces, and other caches than Traffic Server.
   /\.(ipv6|downFamily|familyFailure|monitoredKbps|health.service.(url|host))$/,
@@ -110,13 +115,23 @@ function fillServers({ trafficOps }: SimulatedCdn): void {
   trafficOps.replace({ ...trafficOps.content, monitoring: { ...monitoring, trafficServers } });
 }
 
+/** Returns the hash with which a request gets summaries. */
+function layoutOf({ world }: SimulatedCdn): string {
+  const caches = world.caches.map((cache) => ({ ...cache })).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const byCachegroup = Map.groupBy(caches as unknown as ObservedCache[], ({ cachegroup }) => cachegroup);
+  return new Layout(byCachegroup.values()).hash;
+}
+
 test('every response matches the OpenAPI description, and they confirm all of it', options, async (t) => {
   const { cdn, fleet, legacy, near, folders, children } = await startMonitors(t);
   assert.deepEqual(JSON.parse((await near.folder.get('/api/openapi.json')).text), document);
   const checker = new ResponseChecker(document);
   const caches = cdn.world.caches.map(({ name }) => name);
   const service = cdn.world.deliveryServices[0]?.xmlId ?? '';
-  const urls = urlsOf(document, { caches: caches.slice(0, 4), service, site: near.site });
+  const urls = [
+    ...urlsOf(document, { caches: caches.slice(0, 4), service, site: near.site }),
+    reportPath({ group: 'other', layout: layoutOf(cdn), relay: fleet.monitors.map(({ site }) => site) }),
+  ];
   const sitePort = { port: near.sitePort, pem: fleet.authority.issue(near.site) };
   const isOnSitePort = (url: string): boolean => checker.operationOf(url)['x-site-port'] === true;
 
