@@ -4,7 +4,7 @@ import type { CachegroupName, CacheName, GroupName } from '../../../common/ids.t
 import { monitorName } from '../../../common/ids.ts';
 import { keepOnly } from '../../../common/maps.ts';
 import type { Placement } from '../../../common/sites/split.ts';
-import type { Observer } from '../verdicts/observation.ts';
+import { NEVER, type Observer } from '../verdicts/observation.ts';
 import { OWN_SITE, type SiteSplit } from '../verdicts/other-sites.ts';
 import type { Knowledge } from '../verdicts/reports.ts';
 import { UnreachableGroups } from './failover.ts';
@@ -54,6 +54,8 @@ export class Takeovers {
   readonly #sites = new UnreachableGroups({ countsEarlierSilence: true });
   /** The time since which only other groups have had answers from some cache of each cachegroup. */
   #neglectedMs = new Map<CachegroupName, number>();
+  /** The last time at which only checks kept such a cache in service. */
+  readonly #unpolledMs = new Map<CachegroupName, number>();
   #current: ReadonlyMap<CachegroupName, Takeover> = new Map();
 
   constructor(news: GroupNews) {
@@ -92,8 +94,9 @@ export class Takeovers {
 
     const { self, observers, caches } = knowledge();
     const names = new Set([assignment.group, ...staffed.map(({ name }) => name)]);
+    const heardSinceMs = self.heardMs - HEARD_INTERVALS * peerIntervalMs;
     const heard = observers
-      .heardSince(self.heardMs - HEARD_INTERVALS * peerIntervalMs)
+      .heardSince(heardSinceMs)
       .filter(({ isOlder, group }) => !isOlder && names.has(group));
     const [before, neglectedMs] = [this.#current, this.#neglectedMs];
     const current = new Map<CachegroupName, Takeover>();
@@ -108,7 +111,10 @@ export class Takeovers {
       const neglected = neglectedAddresses(notable.get(cachegroup) ?? [], isOwner);
       const sinceMs = neglectedMs.get(cachegroup) ?? self.heardMs;
       if (neglected.addresses.length > 0) this.#neglectedMs.set(cachegroup, sinceMs);
-      const isOverdue = neglected.lacksPoller && self.heardMs - sinceMs >= groupFailoverMs;
+      if (neglected.lacksPoller) this.#unpolledMs.set(cachegroup, self.heardMs);
+      // Another member of the stand-in may have begun a moment earlier.
+      const wasUnpolled = (this.#unpolledMs.get(cachegroup) ?? NEVER) >= heardSinceMs;
+      const isOverdue = wasUnpolled && self.heardMs - sinceMs >= groupFailoverMs;
       const absences = owners.map((owner) => this.#absence(owner, cachegroup));
       let cause: Takeover['cause'] | undefined = absences.includes(undefined) ? undefined : absences[0];
       const isAbsent = cause !== undefined;
@@ -135,6 +141,7 @@ export class Takeovers {
       });
       if (standIn !== undefined) current.set(cachegroup, { standIn, cause });
     }
+    keepOnly(this.#unpolledMs, this.#neglectedMs);
     this.#current = current;
     return !isDeepStrictEqual(before, current);
   }

@@ -29,11 +29,19 @@ export interface ReportExchangeOptions
 /** An early report normally arrives within this time, plus a round trip. */
 const REPORT_DELAY_MS = 400;
 
+/** News of a monitor normally arrives once per peer interval, or twice as rarely if it is passed on. */
+const MAX_GAP_INTERVALS = 2.5;
+
+/** The same news seems a little younger or older over another route. */
+const SAME_NEWS_MS = 100;
+
 /** Asks for reports, answers such requests, and takes the answers. It does no I/O. */
 export class ReportExchange {
   readonly #options: ReportExchangeOptions;
   /** The time until which another monitor relies on this one for news of each third group. */
   readonly #relayedUntilMs = new Map<string, number>();
+  /** The latest news of each monitor, and the end of the last gap in its news. */
+  readonly #news = new WeakMap<Observer, Record<'heardMs' | 'arrivedMs' | 'returnedMs', number>>();
   #causes: ReportCauses | null = null;
 
   constructor(options: ReportExchangeOptions) {
@@ -111,7 +119,8 @@ export class ReportExchange {
     const { monitors, polled, changed } = mergeReport(knowledge(nowMs), report, sentMs, nowMs);
     for (const monitor of monitors) {
       network.cachesReached(monitor.respondedMs, nowMs);
-      if (monitor.group !== own) network.cacheRespondedElsewhere(monitor.group, monitor.respondedMs);
+      if (monitor.group !== own && this.#wasInReach(monitor, nowMs))
+        network.cacheRespondedElsewhere(monitor.group, monitor.respondedMs);
     }
     if ([...changed].some((one) => this.#reportsOn(one, nowMs))) notifyPeers();
     return polled;
@@ -146,6 +155,23 @@ export class ReportExchange {
       if (observers.knowsGroup(one)) this.#relayedUntilMs.set(one, nowMs + 2 * lifetimeMs);
     const delayMs = network.hearsNoGroup(nowMs) ? 0 : REPORT_DELAY_MS + network.roundTripTo(group);
     if (requests.receive(checks, delayMs, lifetimeMs, nowMs)) pollMonitors(new Set([group]));
+  }
+
+  /**
+   * Notes the news of a monitor. Returns false if its last response from a cache came while no news of it arrived,
+   * because such a response says nothing about this monitor's network.
+   */
+  #wasInReach(monitor: Observer, nowMs: number): boolean {
+    const { heardMs, respondedMs } = monitor;
+    const before = this.#news.get(monitor) ?? { heardMs: NEVER, arrivedMs: NEVER, returnedMs: NEVER };
+    const hadGap =
+      nowMs - before.arrivedMs > MAX_GAP_INTERVALS * (this.#options.config()?.peerIntervalMs ?? 0);
+    const isNews = heardMs > before.heardMs + SAME_NEWS_MS;
+    const news = isNews
+      ? { heardMs, arrivedMs: nowMs, returnedMs: hadGap ? nowMs : before.returnedMs }
+      : before;
+    this.#news.set(monitor, news);
+    return respondedMs >= news.returnedMs - this.#options.network.roundTripMs;
   }
 
   /** Another site may ask this monitor for the news of any group here. */
