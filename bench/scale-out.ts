@@ -118,7 +118,13 @@ async function startMonitor(
   monitor: SimulatedCdn['world']['monitors'][number],
   folder: string,
 ): Promise<Monitor> {
-  const settings = { distributed_polling: true, stat_polling: false, health_flush_interval_ms: 200 };
+  const settings = {
+    distributed_polling: true,
+    stat_polling: false,
+    health_flush_interval_ms: 200,
+    // On a full machine, the metrics take long.
+    serve_write_timeout_ms: START_LIMIT_MS,
+  };
   const files = await writeMonitorFiles(join(folder, monitor.name), cdn.trafficOps, monitor, settings);
   const cwd = process.env['BENCH_ROOT'] ?? dirname(import.meta.dirname);
   const args = ['monitor/main.ts', '--opsCfg', files.opsCfg, '--config', files.config];
@@ -174,14 +180,9 @@ async function statesOf({ url }: Monitor): Promise<States | null> {
 }
 
 /** Returns the bytes of the requests that a monitor has served to others, in both directions. */
-async function peerBytesOf(monitor: Monitor, attempts = 5): Promise<number> {
-  const metrics = await fetch(`${monitor.url}/metrics`).then(
-    (response) => response.text(),
-    () => null,
-  );
-  // On a full machine, a monitor may exceed its own write timeout.
-  if (metrics === null && attempts > 1) return peerBytesOf(monitor, attempts - 1);
-  if (metrics === null)
-    throw new Error(`${monitor.url} sends no metrics; use an idle machine, or fewer caches`);
+async function peerBytesOf({ url }: Monitor): Promise<number> {
+  // The monitor may close a kept connection just as it is used.
+  const response = await fetch(`${url}/metrics`).catch(() => fetch(`${url}/metrics`));
+  const metrics = await response.text();
   return sum([...metrics.matchAll(/^tm_peer_bytes_total\S* (\S+)$/gm)].map(([, value]) => Number(value)));
 }
