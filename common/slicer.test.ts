@@ -27,6 +27,14 @@ describe('a slicer', () => {
     assert.deepEqual([done(), slicer.size], ['aaaaaaaabbbbaabb', 0]);
   });
 
+  it('can have a longer slice', async () => {
+    const done: number[] = [];
+    const slicer = new Slicer({ sliceMs: 100, now: () => 40 * done.length });
+    const results = [1, 2, 3, 4, 5].map((job) => slicer.run(oneStep(() => done.push(job))));
+    assert.deepEqual(done, [1, 2, 3]);
+    assert.deepEqual(await Promise.all(results), [1, 2, 3, 4, 5]);
+  });
+
   it('can finish each piece of work before the next', async () => {
     const { slicer, work, done } = slicerOf(true);
     await Promise.all([slicer.run(work('a', 10)), slicer.run(work('b', 2))]);

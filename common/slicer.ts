@@ -1,6 +1,6 @@
 import type { Work } from './work.ts';
 
-/** Time budget of one slicer per event loop iteration. */
+/** The usual time budget of one slicer per event loop iteration. */
 export const SLICE_MS = 4;
 
 /** However busy the event loop is, a router waits at most this long for one slice. */
@@ -21,6 +21,8 @@ export interface CpuMeter {
 export interface SlicerOptions {
   /** Finish each piece of work before the next one starts. By default they alternate. */
   readonly isSerial?: boolean;
+  /** The time budget per event loop iteration. Default: `SLICE_MS`. */
+  readonly sliceMs?: number;
   /** After a step that overruns its slice, skip slices to make up for at most this long. Default: 0. */
   readonly maxOverrunMs?: number;
   /** A monotonic clock in ms, for tests. */
@@ -40,6 +42,7 @@ interface Job {
  */
 export class Slicer {
   readonly #isSerial: boolean;
+  readonly #sliceMs: number;
   readonly #maxOverrunMs: number;
   readonly #now: () => number;
   readonly #jobs: Job[] = [];
@@ -47,8 +50,14 @@ export class Slicer {
   #isWorking = false;
   #isSliceScheduled = false;
 
-  constructor({ isSerial = false, maxOverrunMs = 0, now = () => performance.now() }: SlicerOptions = {}) {
+  constructor({
+    isSerial = false,
+    sliceMs = SLICE_MS,
+    maxOverrunMs = 0,
+    now = () => performance.now(),
+  }: SlicerOptions = {}) {
     this.#isSerial = isSerial;
+    this.#sliceMs = sliceMs;
     this.#maxOverrunMs = maxOverrunMs;
     this.#now = now;
   }
@@ -68,7 +77,7 @@ export class Slicer {
 
   #work(): void {
     const startMs = this.#now();
-    const endMs = startMs + SLICE_MS - this.#spentMs;
+    const endMs = startMs + this.#sliceMs - this.#spentMs;
     this.#isWorking = true;
     for (let job = this.#jobs[0]; job !== undefined && this.#now() < endMs; job = this.#jobs[0]) {
       const isDone = this.#advance(job, endMs);
@@ -81,7 +90,7 @@ export class Slicer {
     this.#isSliceScheduled = true;
     inNextIteration(() => {
       this.#isSliceScheduled = false;
-      this.#spentMs = Math.min(this.#maxOverrunMs, Math.max(0, this.#spentMs - SLICE_MS));
+      this.#spentMs = Math.min(this.#maxOverrunMs, Math.max(0, this.#spentMs - this.#sliceMs));
       if (this.#jobs.length > 0 || this.#spentMs > 0) this.#work();
     });
   }

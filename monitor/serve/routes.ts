@@ -3,6 +3,7 @@ import { type CacheName, cdnName, monitorName } from '../../common/ids.ts';
 import { withoutCredentials } from '../../common/secrets.ts';
 import type { Snapshot } from '../../common/traffic-ops/monitoring.ts';
 import { SECOND_OPINION_ROUTE } from '../compat/opinion-format.ts';
+import { queueReport } from '../distributed/report-queue.ts';
 import { OBSERVATIONS_ROUTE } from '../distributed/verdicts/report-format.ts';
 import type { CacheState } from '../health/cache-state.ts';
 import type { PeerState } from '../peers/peer-states.ts';
@@ -166,7 +167,7 @@ export function createRoutes(served: Served): readonly Route[] {
       path: OBSERVATIONS_ROUTE,
       isUrgent: true,
       isUngated: true,
-      answer: ({ query }) => observationsReply(query, served.groups),
+      answer: ({ query }) => queueReport(() => observationsReply(query, served.groups)),
     },
     ...valuesRoutes(served, 'main'),
     ...webUiRoutes(served, values),
@@ -180,7 +181,8 @@ export const createSiteRoutes = (served: Served): readonly Route[] => [
     path: OBSERVATIONS_ROUTE,
     isUrgent: true,
     isUngated: true,
-    answer: ({ query }) => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } }),
+    answer: ({ query }) =>
+      queueReport(() => observationsReply(query, served.groups, { site: { split: '', cursorOf: '' } })),
   },
   siteStatisticsRoute(statisticsOf(served)),
   ...valuesRoutes(served, 'site'),
