@@ -67,7 +67,7 @@ export class Deputies {
   }
 
   /** Returns the earliest `silentSinceMs` in the cachegroup of an address, over the same IP family. */
-  silentSinceMs({ cache, path }: Address): number | null {
+  firstSilenceMs({ cache, path }: Address): number | null {
     return getOrCreate(this.#silences, path, () => {
       const addresses = this.#options.cachesOf(cache.cachegroup).flatMap((one) => one.addresses);
       const times = addresses.flatMap((one) =>
@@ -85,7 +85,7 @@ export class Deputies {
   #rank(address: Address): readonly Observer[] {
     const { cache, path } = address;
     const { observers, heard, isOwner, placeOf } = this.#options;
-    const silentMs = this.silentSinceMs(address) ?? Number.POSITIVE_INFINITY;
+    const silentMs = this.firstSilenceMs(address) ?? Number.POSITIVE_INFINITY;
     const monitors = heard(cache).filter(({ isOlder }) => !isOlder);
     const ranked = monitors.map((monitor) => {
       const place = placeOf(monitor);
@@ -118,6 +118,10 @@ const byRank = (a: Rank, b: Rank): number =>
 
 /** Returns true if a monitor's latest polls of a cachegroup have all failed. */
 export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths.get(path)?.failingMs != null;
+
+/** Returns true if a poller has taken a cache down, and a monitor's check could add nothing to its failing probes. */
+export const isSettledFor = (monitor: Observer, { decision, path }: Address): boolean =>
+  decision.row === 'down' && decision.by?.isScheduled === true && isFailingOn(monitor, path);
 
 export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>
   !isFailingOn(monitor, path) && (monitor.paths.get(path)?.answeredMs ?? NEVER) > sinceMs;

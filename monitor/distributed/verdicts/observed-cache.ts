@@ -52,7 +52,7 @@ export class Address {
   needsChecks = false;
   /** The time at which the checks became necessary. */
   checksSinceMs = NEVER;
-  /** The time of the latest check by any monitor. */
+  /** The time of the latest check by any monitor, or the last time at which probes stood in for checks. */
   checkedMs = NEVER;
   /** The last time that it had a poller, and whether it has had one under its current status. */
   reportedMs: number;
@@ -61,6 +61,8 @@ export class Address {
   reviewMs = NEVER;
   /** The time of the last change in `observations`. */
   changedMs = NEVER;
+  /** The same without a monitor's first routine poll, whose exact time does not matter. */
+  eventMs = NEVER;
   /** This monitor's own latest observation, which may have expired. */
   own: Observation | null = null;
   /** The key of its cachegroup in `Observer.paths`. */
@@ -205,6 +207,7 @@ export class Address {
     if (isRoutine(next)) this.#measuredMs = Math.max(this.#measuredMs, next.atMs);
     if (!next.isScheduled) this.checkedMs = Math.max(this.checkedMs, next.atMs);
     if (isChange) this.changedMs = nowMs;
+    if (isChange && (known !== undefined || !isRoutine(next) || this.doubtMs !== null)) this.eventMs = nowMs;
     return isChange;
   }
 

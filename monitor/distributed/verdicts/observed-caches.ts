@@ -4,7 +4,7 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
-import { Deputies, type DeputiesOptions, isFailingOn, silentSinceMs } from './deputies.ts';
+import { Deputies, type DeputiesOptions, isFailingOn, isSettledFor, silentSinceMs } from './deputies.ts';
 import { decidingParts, hasPoller, isUnpolled } from './families.ts';
 import { Layout } from './layout.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
@@ -234,7 +234,7 @@ export class ObservedCaches {
 
   #expire(address: Address, rules: VerdictRules, nowMs: number): void {
     const { addresses, timeoutMs } = address.cache;
-    const maxAgeMs = freshMs(rules, addresses.length, timeoutMs);
+    const maxAgeMs = freshMs(rules, addresses.length, timeoutMs, this.#options.stretch());
     const isFresh = ({ atMs }: Observation): boolean => nowMs - atMs < maxAgeMs;
     if (!address.observations.every(isFresh)) address.observations = address.observations.filter(isFresh);
     address.reviewMs = Number.POSITIVE_INFINITY;
@@ -256,6 +256,7 @@ export class ObservedCaches {
     if (by !== null && row !== 'no-state' && isAnswer(by)) address.keepLastState(by);
     else if (row === 'status' && by?.isConfirmed && facts.isWitness(by.observer))
       address.endLastState(by.atMs);
+    if (isSettledFor(this.#options.self(), address)) address.checkedMs = nowMs;
     address.findLostPaths(address.cache.addresses.length * rules.intervalMs + rules.peerIntervalMs);
     if (address.doubtMs !== null || address.needsChecks) this.doubts.add(address);
     else this.doubts.delete(address);
@@ -317,9 +318,9 @@ export class ObservedCaches {
 
   /** Returns the monitors that this one hears, including itself, and the older groups that give opinions. */
   #heard({ timeoutMs }: ObservedCache): readonly Observer[] {
-    const { observers, self, givesOpinions } = this.#options;
+    const { observers, self, givesOpinions, stretch } = this.#options;
     return observers
-      .heardSince(this.#rules === null ? 0 : self().heardMs - freshMs(this.#rules, 0, timeoutMs))
+      .heardSince(this.#rules === null ? 0 : self().heardMs - freshMs(this.#rules, 0, timeoutMs, stretch()))
       .filter(({ isOlder, name, group }) => !isOlder || (name === '' && givesOpinions(group)));
   }
 
@@ -347,7 +348,7 @@ export class ObservedCaches {
       last,
       answeredMs,
       overloadsSinceMs: nowMs - POLLS_TO_MEASURE_LOAD * rules.intervalMs,
-      renewedMs: nowMs - freshMs(rules, cache.addresses.length, cache.timeoutMs) + rules.peerIntervalMs,
+      renewedMs: nowMs - freshMs(rules, cache.addresses.length, cache.timeoutMs, 1) + rules.peerIntervalMs,
       protocol: rules.protocol,
       usesSecondOpinions: asks,
       isOverdue: address.isOverdue(nowMs),

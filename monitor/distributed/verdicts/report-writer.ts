@@ -77,7 +77,7 @@ export class ReportWriter {
     this.#wanted = new Set([self, ...others]);
     this.#monitors = new Map([self, ...others].map((monitor, index) => [monitor, index]));
     this.#asked = new Set(request.checks.map(([cache]) => caches.get(cacheName(cache))));
-    this.#hasSummaries = request.layout === caches.layout.hash && request.group !== self.group;
+    this.#hasSummaries = request.layout === caches.layout.hash;
   }
 
   write(): Pick<Report, 'timeMs' | 'cursor' | 'monitors' | 'verdicts' | 'caches' | 'layout' | 'summaries'> {
@@ -117,9 +117,12 @@ export class ReportWriter {
     if (isChanged || (isWhole && address.needsChecks)) this.#paths.add(address.path);
     else if (this.#times.nowMs < address.deadlineMs) this.#awaitedPaths.add(address.path);
     if (!isChanged && !isWhole) return;
-    const isQuiet = !isChanged && observations.every(isRoutine);
+    const isEvent = isChanged && (address.eventMs >= cursor || this.#asked.has(cache));
+    const isQuiet =
+      !isEvent && observations.every(({ result, sinceMs }) => result === 'healthy' && sinceMs === null);
     const sent: ObservationRow[] = [];
-    const isThinned = isQuiet && site !== undefined && !this.#hasSummaries;
+    const isThinned =
+      !isChanged && site !== undefined && !this.#hasSummaries && observations.every(isRoutine);
     for (const one of isThinned ? latestOfEachGroup(observations) : observations) {
       if (!this.#wanted.has(one.observer) || isRepeatedFamily(one, address)) continue;
       // A failure must not travel without the answers of the other monitors that poll the cache.
@@ -130,7 +133,8 @@ export class ReportWriter {
         // It may have restarted, and forgotten what it had found.
         if (outlastsPoller(one)) sent.push(this.#rowOf(one, FLAGS.LAST_STATE));
       } else if (isNews || (isWhole && this.#groups.has(one.observer.group))) {
-        if (isQuiet && this.#hasSummaries && !one.observer.isOlder) this.#summarize(address, one);
+        const isForeign = !one.observer.isOlder && one.observer.group !== this.#request.group;
+        if (isQuiet && isRoutine(one) && isForeign && this.#hasSummaries) this.#summarize(address, one);
         else sent.push(this.#rowOf(one, 0));
       }
     }

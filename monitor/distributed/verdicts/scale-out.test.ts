@@ -126,6 +126,21 @@ describe('deputies', () => {
     }
   });
 
+  it('are joined by the next monitors if their checks do not arrive', async (t) => {
+    const cdn = await started(cdnOf({ groupFailoverMs: 0 }));
+    change(cdn, 'a1-0', { state: 'frozen' });
+    assertDown(await cdn.run(9000), ['a1-0']);
+    const before = checksOf(await cdn.run(6000));
+    const after = checksOf(await cdn.run(6000));
+    const deputies = cdn.monitors.filter((_, index) => after[index] !== before[index]);
+    assert.equal(deputies.length, 3);
+    for (const { monitoring } of deputies) t.mock.method(monitoring.extraPolls, 'send', () => {});
+    change(cdn, 'a1-0', { state: 'healthy' });
+    cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-0' ? 'silent' : 'open');
+    assertDown(await cdn.run(6000), ['a1-0']);
+    assertDown(await cdn.run(18_000), []);
+  });
+
   it('get the time for checks that have to queue', async () => {
     const groups = {
       a: { members: 1, cachegroups: { a1: 5000 } },
@@ -151,6 +166,18 @@ describe('at the start', () => {
     );
   });
 
+  it('the first polls of healthy caches travel as summaries', async () => {
+    const bytesFor = async (size: number): Promise<number> => {
+      const groups = Object.fromEntries(
+        ['a', 'b'].map((name) => [name, { members: 1, cachegroups: { [`${name}1`]: size } }]),
+      );
+      const cdn = await started(new SimulatedCdn({ groups }));
+      return [...cdn.network.traffic.values()][0]?.get('/api/observations')?.sentBytes ?? Number.NaN;
+    };
+    const [few, many] = [await bytesFor(100), await bytesFor(1000)];
+    assert.ok(many < 2 * few, `${many} bytes against ${few}`);
+  });
+
   it('three monitors check the caches of a dead group', async () => {
     const cdn = cdnOf();
     assertDown(await cdn.start((_, group) => group !== 'a').run(20_000), []);
@@ -165,6 +192,29 @@ describe('a monitor that is short of CPU', () => {
     starve(cdn, cdn.monitors[0] as SimulatedMonitor, 1200);
     await cdn.run(60_000);
     assert.deepEqual(checksOf(cdn), NONE);
+  });
+
+  it('waits longer at its start for a group that it has not heard yet', async () => {
+    const cdn = cdnOf();
+    cdn.canConnect = (from, to) => from.group !== 'a' && to.group !== 'a';
+    for (const monitor of cdn.start().monitors) starve(cdn, monitor, 400);
+    await cdn.run(55_000);
+    assert.deepEqual(checksOf(cdn), NONE);
+    cdn.canConnect = () => true;
+    assertDown(await cdn.run(15_000), []);
+  });
+
+  it('keeps the news of other groups for longer', async () => {
+    const cdn = await started(cdnOf());
+    const [monitor] = cdn.monitors as [SimulatedMonitor];
+    const isUnknown = (): boolean => monitor.read((mode) => mode.isUnknown(cacheName('b1-0')));
+    starve(cdn, monitor, 300);
+    await cdn.run(10_000);
+    cdn.canConnect = (from) => from !== monitor;
+    await cdn.run(25_000);
+    assert.equal(isUnknown(), false);
+    await cdn.run(30_000);
+    assert.equal(isUnknown(), true);
   });
 
   it('still finds a dead cachegroup, and keeps it down', async () => {

@@ -18,9 +18,11 @@ export const usesSecondOpinions = ({ protocol, secondOpinionMs }: VerdictRules):
 /**
  * Returns the age at which an observation expires. It must outlast a poll over each family, and three hops: to
  * another member, to a third group, and from there.
+ *
+ * @param stretch as in `EventLoopStalls`. A monitor that reads its news late must not take it for missing.
  */
-export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number): number =>
-  families * rules.intervalMs + timeoutMs + 3 * rules.peerIntervalMs;
+export const freshMs = (rules: VerdictRules, families: number, timeoutMs: number, stretch: number): number =>
+  families * rules.intervalMs + timeoutMs + 3 * rules.peerIntervalMs * stretch;
 
 /** News of a failure travels to a checker and its answer travels back, each perhaps through a third group. */
 const ROUND_TRIPS = 3;
@@ -55,7 +57,9 @@ export function patienceMs(
   stretch: number,
 ): number {
   if (groupFailoverMs === 0) return Number.POSITIVE_INFINITY;
-  return wasReported ? groupFailoverMs : Math.min(groupFailoverMs, 2 * peerIntervalMs * stretch);
+  if (wasReported) return groupFailoverMs;
+  // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
+  return stretch > 1 ? groupFailoverMs * stretch : Math.min(groupFailoverMs, 2 * peerIntervalMs);
 }
 
 /** A checker needs this many polls to measure a cache's load as well as its owner did. */

@@ -2,7 +2,7 @@ import type { GroupName } from '../../../common/ids.ts';
 import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import { isPolledLocally } from '../../health/cache-state.ts';
 import type { WantedCheck } from './checks.ts';
-import { DEPUTIES, hasAnswerSince, isFailingOn, silentSinceMs } from './deputies.ts';
+import { DEPUTIES, hasAnswerSince, isFailingOn, isSettledFor, silentSinceMs } from './deputies.ts';
 import { isAnswer, NEVER, type Observer } from './observation.ts';
 import type { Address } from './observed-cache.ts';
 import type { Sample } from './probes.ts';
@@ -35,7 +35,7 @@ export function wantedChecks(
   const awaited = new Set<GroupName>();
   let awaitsAll = requested.some(({ sinceMs }) => nowMs - sinceMs < rules.peerIntervalMs);
   for (const address of doubts) {
-    const { cache, doubtMs, checksSinceMs, deadlineMs, needsChecks, own, path, decision } = address;
+    const { cache, doubtMs, checksSinceMs, deadlineMs, needsChecks, own, path } = address;
     const sinceMs = Math.max(doubtMs ?? checksSinceMs, renewalMs(address, nowMs));
     const isNew = nowMs < deadlineMs;
     const isWaiting = address.isWaiting(nowMs);
@@ -49,20 +49,9 @@ export function wantedChecks(
     if (isWaiting) for (const { group } of caches.deputies.of(address)) awaited.add(group);
     awaitsAll ||= isWaiting && silentMs !== null && own?.isScheduled === true;
 
-    // While this monitor fails on the whole cachegroup, one probe tells as much as a check of each cache.
-    const isFutile = isFailingOn(self, path);
-    const isSettled = isFutile && decision.row === 'down' && decision.by?.isScheduled === true;
-    if (isSettled) address.checkedMs = nowMs;
-    const awaitsSample = silentMs !== null && !hasAnswerSince(self, path, silentMs);
-    const isPutOff =
-      isSettled || (rules.isShortOfCpu && isNew && awaitsSample && !isPolledLocally(cache.state));
-    const isDeputy = !isPutOff && mustCheck(knowledge, address, rules, nowMs);
-    const isRepeated = !observers.hasLost(self, path);
-    const isSampled =
-      silentMs === null
-        ? isFutile && caches.deputies.of(address).includes(self)
-        : awaitsSample && (isNew || caches.deputies.keepsSampling(self, address));
-    if (isSampled) samples.push({ address, sinceMs: caches.deputies.silentSinceMs(address) ?? NEVER });
+    const { isDeputy, isSampler } = roleOf(knowledge, address, silentMs, rules, nowMs);
+    if (isSampler) samples.push({ address, sinceMs: caches.deputies.firstSilenceMs(address) ?? NEVER });
+    const [isRepeated, isFutile] = [!observers.hasLost(self, path), isFailingOn(self, path)];
 
     // A dead cache is down only when both families have failed, so a new doubt covers both.
     for (const one of isNew ? cache.addresses : [address]) {
@@ -78,6 +67,34 @@ export function wantedChecks(
     older,
     samples,
     awaited: awaitsAll ? null : awaited,
+  };
+}
+
+/**
+ * Returns whether this monitor checks a failing address, and whether it probes its cachegroup.
+ *
+ * @param silentMs the result of `silentSinceMs`
+ */
+function roleOf(
+  knowledge: Knowledge,
+  address: Address,
+  silentMs: number | null,
+  rules: VerdictRules & { readonly isShortOfCpu: boolean },
+  nowMs: number,
+): Readonly<Record<'isDeputy' | 'isSampler', boolean>> {
+  const { self, caches } = knowledge;
+  const { cache, path, deadlineMs } = address;
+  const isNew = nowMs < deadlineMs;
+  const awaitsSample = silentMs !== null && !hasAnswerSince(self, path, silentMs);
+  const isPutOff =
+    isSettledFor(self, address) ||
+    (rules.isShortOfCpu && isNew && awaitsSample && !isPolledLocally(cache.state));
+  return {
+    isDeputy: !isPutOff && mustCheck(knowledge, address, rules, nowMs),
+    isSampler:
+      silentMs === null
+        ? isFailingOn(self, path) && caches.deputies.of(address).includes(self)
+        : awaitsSample && (isNew || caches.deputies.keepsSampling(self, address)),
   };
 }
 
