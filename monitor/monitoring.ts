@@ -98,6 +98,7 @@ export class Monitoring {
     this.peering = new Peering({
       userAgent,
       seed: `${self} peer`,
+      sendsReports: (peer) => this.distributed?.isOlder(peer) === false,
       onEvent,
       onChange: (change, timeMs) => {
         const caches = this.distributed === null ? [] : change.caches;

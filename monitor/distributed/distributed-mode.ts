@@ -58,7 +58,7 @@ export class DistributedMode {
     const log = logs.for('groups');
     const isDeveloperMonitor = settings().monitor.developerCaches.length > 0;
     this.#log = log;
-    this.#opinions = new OpinionClient({ links, isOlder: (name) => this.#groups.isOlder(name) });
+    this.#opinions = new OpinionClient({ links, isOlder: (name) => this.isOlder(name) });
     this.verdicts = new CdnVerdicts({
       ...options,
       ownersOf: (cachegroup) => this.ownership.responsibility?.ownersOf(cachegroup) ?? [],
@@ -220,9 +220,14 @@ export class DistributedMode {
   /** Records the caches that a member of this monitor's group reports. */
   memberReported(name: MonitorName, caches: PeerAnswer['caches'], timeMs: number): void {
     const group = this.#assignment?.document.group;
-    if (group !== undefined && this.#groups.isOlder(name)) this.verdicts.older.receive(group, name, caches);
+    if (group !== undefined && this.isOlder(name)) this.verdicts.older.receive(group, name, caches);
     if (this.ownership.recordReport({ kind: 'member', name }, caches.keys(), timeMs))
       this.#ownershipChanged();
+  }
+
+  /** Returns true if a monitor has been found to send no reports. */
+  isOlder(monitor: MonitorName): boolean {
+    return this.#groups.isOlder(monitor);
   }
 
   /** The other groups, with their last answers. */

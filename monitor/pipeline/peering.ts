@@ -6,7 +6,12 @@ import type { PeerAnswer } from '../peers/peer-answer.ts';
 import { PEERS, type PeerChange, PeerStates, type PolledPeer } from '../peers/peer-states.ts';
 import { Quorum } from '../peers/quorum.ts';
 import { changeListeners, LISTENER_TIMEOUTS } from '../poll/change-listener.ts';
-import { PeerPoller, type PeerPollOptions, type PeerResult } from '../poll/peer-poller.ts';
+import {
+  PeerPoller,
+  type PeerPollerOptions,
+  type PeerPollOptions,
+  type PeerResult,
+} from '../poll/peer-poller.ts';
 import type { PeerTarget } from '../poll/peer-targets.ts';
 import { parsePeerPoll } from './parse-peer-poll.ts';
 
@@ -20,7 +25,7 @@ const EXPIRY_CHECK_MS = 250;
 /** At most this many peers are named in a log line. */
 const MAX_NAMES = 10;
 
-export interface PeeringOptions {
+export interface PeeringOptions extends Pick<PeerPollerOptions, 'sendsReports'> {
   readonly userAgent: string;
   /** A different value on each monitor, so that they do not all poll at the same moments. */
   readonly seed: string;
@@ -57,7 +62,8 @@ export class Peering {
   readonly #onCaches: PeeringOptions['onCaches'];
   #timer: NodeJS.Timeout | null = null;
 
-  constructor({ userAgent, seed, onEvent, onChange, onResult, onCaches, onEtag, onFault }: PeeringOptions) {
+  constructor(options: PeeringOptions) {
+    const { userAgent, seed, sendsReports, onEvent, onChange, onResult, onCaches, onEtag, onFault } = options;
     this.states = new PeerStates(PEERS, onEvent);
     this.#onChange = onChange;
     this.#onResult = onResult;
@@ -66,6 +72,7 @@ export class Peering {
     this.#poller = new PeerPoller({
       userAgent,
       seed,
+      sendsReports,
       listen: changeListeners(userAgent, () => client),
       onResult: (result) => {
         try {

@@ -92,7 +92,7 @@ export class ChangeListener {
 }
 
 const SPACING_FRACTION = 0.25;
-const MAX_SPACING_MS = 1000;
+export const MAX_SPACING_MS = 1000;
 
 /** Minimum time between the early polls of two members, if many announce a change at the same time. */
 const MIN_GAP_MS = 20;

@@ -1,7 +1,7 @@
 import type { MonitorName } from '../../common/ids.ts';
 import { monitorBodies } from './body-budget.ts';
 import { CacheConnection, type ConnectionOptions } from './cache-connection.ts';
-import { EarlyPolls, earlySpacingMs, type Listen } from './change-listener.ts';
+import { EarlyPolls, earlySpacingMs, type Listen, MAX_SPACING_MS } from './change-listener.ts';
 import type { FetchOutcome } from './exchange.ts';
 import type { PeerTarget } from './peer-targets.ts';
 import { PollLoop } from './poll-loop.ts';
@@ -33,6 +33,8 @@ export interface PeerPollerOptions {
   readonly onResult: (result: PeerResult) => void;
   /** If given, a peer that announces a change is polled early. */
   readonly listen?: Listen;
+  /** Returns true if a peer's changes arrive in its reports, so that it needs fewer early polls. */
+  readonly sendsReports?: ((peer: MonitorName) => boolean) | undefined;
 }
 
 interface PolledPeer {
@@ -83,7 +85,11 @@ export class PeerPoller {
 
   #open(target: PeerTarget, options: PeerPollOptions): PolledPeer {
     const connection = new PeerConnection(target.url, this.#options.userAgent, options, 2);
-    const spacingMs = () => earlySpacingMs(options.intervalMs, this.#loop.states.size);
+    const spacingMs = (): number =>
+      Math.max(
+        earlySpacingMs(options.intervalMs, this.#loop.states.size),
+        this.#options.sendsReports?.(target.peer) ? Math.min(options.intervalMs, MAX_SPACING_MS) : 0,
+      );
     const early = new EarlyPolls(spacingMs, () => this.#poll(polled));
     const listener = this.#options.listen?.(target.url, () => early.request());
     const polled: PolledPeer = {
