@@ -123,6 +123,13 @@ export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths
 export const isSettledFor = (monitor: Observer, { decision, path }: Address): boolean =>
   decision.row === 'down' && decision.by?.isScheduled === true && isFailingOn(monitor, path);
 
+/** Returns true if all checks but one have failed, from monitors that reach the rest of the cachegroup. */
+export function haveMostChecksFailed({ observations, path, answeredMs }: Address): boolean {
+  const failed = observations.filter((one) => !one.isScheduled && !isAnswer(one) && one.atMs > answeredMs);
+  const witnessed = failed.filter(({ observer }) => !observer.isOlder && !isFailingOn(observer, path));
+  return witnessed.length >= DEPUTIES - 1;
+}
+
 export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>
   !isFailingOn(monitor, path) && (monitor.paths.get(path)?.answeredMs ?? NEVER) > sinceMs;
 

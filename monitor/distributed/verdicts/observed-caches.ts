@@ -4,7 +4,14 @@ import type { Family } from '../../../common/traffic-ops/polling-protocols.ts';
 import type { CacheState } from '../../health/cache-state.ts';
 import type { CacheStates } from '../../health/cache-states.ts';
 import type { CombinedStates } from '../../peers/combined-states.ts';
-import { Deputies, type DeputiesOptions, isFailingOn, isSettledFor, silentSinceMs } from './deputies.ts';
+import {
+  Deputies,
+  type DeputiesOptions,
+  haveMostChecksFailed,
+  isFailingOn,
+  isSettledFor,
+  silentSinceMs,
+} from './deputies.ts';
 import { decidingParts, hasPoller, isUnpolled } from './families.ts';
 import { Layout } from './layout.ts';
 import { isAnswer, NEVER, type Observation, type Observer } from './observation.ts';
@@ -238,8 +245,8 @@ export class ObservedCaches {
     const isFresh = ({ atMs }: Observation): boolean => nowMs - atMs < maxAgeMs;
     if (!address.observations.every(isFresh)) address.observations = address.observations.filter(isFresh);
     address.reviewMs = Number.POSITIVE_INFINITY;
-    for (const { atMs } of address.observations)
-      address.reviewMs = Math.min(address.reviewMs, atMs + maxAgeMs);
+    const usualMs = freshMs(rules, addresses.length, timeoutMs, 1);
+    for (const { atMs } of address.observations) address.reviewAt(atMs + usualMs, atMs + maxAgeMs, nowMs);
   }
 
   #clear(address: Address, nowMs: number): void {
@@ -279,8 +286,7 @@ export class ObservedCaches {
       (standing.length === 0 ? observations.length > 0 : observations.some(isHealthy));
     if (!isInDoubt) address.endDoubt();
     else if (address.doubtMs === null) address.startDoubt(this.#waitMs(address, rules), nowMs);
-    else if (nowMs >= address.deadlineMs && address.decision.row !== 'down')
-      this.#awaitBusy(address, rules, nowMs);
+    else if (address.decision.row !== 'down') this.#adjustWait(address, address.doubtMs, rules, nowMs);
     if (nowMs < address.deadlineMs) address.reviewMs = Math.min(address.reviewMs, address.deadlineMs);
 
     const isPolled = hasPoller(address);
@@ -289,25 +295,32 @@ export class ObservedCaches {
     for (const owner of address.wasReported ? [] : ownersOf(address.cache.cachegroup))
       address.reportedMs = Math.max(address.reportedMs, observers.startingMs(owner));
     const checkMs = address.reportedMs + patienceMs(rules, address.wasReported, stretch());
-    if (!isPolled && nowMs < checkMs) address.reviewMs = Math.min(address.reviewMs, checkMs);
+    if (!isPolled && nowMs < checkMs)
+      address.reviewAt(address.reportedMs + patienceMs(rules, address.wasReported, 1), checkMs, nowMs);
     if (!address.needsChecks) address.checksSinceMs = nowMs;
     address.needsChecks =
       status === 'REPORTED' && (isPolled ? facts.usesSecondOpinions && !hasScheduled : nowMs >= checkMs);
   }
 
-  #waitMs({ cache, path }: Address, rules: VerdictRules): number {
-    const { roundTripMs, newsDelayMs } = this.#options;
+  #waitMs({ cache, path }: Address, rules: VerdictRules, delayMs = this.#options.newsDelayMs()): number {
     const probeMs = Math.max(0, ...this.#heard(cache).map(({ paths }) => paths.get(path)?.probeMs ?? 0));
-    return waitMs(rules, cache.timeoutMs, roundTripMs() + newsDelayMs(), probeMs);
+    return waitMs(rules, cache.timeoutMs, this.#options.roundTripMs() + delayMs, probeMs);
   }
 
-  /** Prolongs a wait while news is slow, or a deputy that reaches the cachegroup may not have got to its check yet. */
-  #awaitBusy(address: Address, rules: VerdictRules, nowMs: number): void {
-    const { observations, path, doubtMs } = address;
+  /**
+   * Prolongs a wait while news is slow, or a deputy that reaches the cachegroup may not have got to its check yet.
+   * The last deputy gets only the usual time, or one busy monitor would delay every verdict.
+   */
+  #adjustWait(address: Address, sinceMs: number, rules: VerdictRules, nowMs: number): void {
+    const { observations, path, deadlineMs } = address;
+    if (haveMostChecksFailed(address)) {
+      address.deadlineMs = Math.min(deadlineMs, sinceMs + this.#waitMs(address, rules, 0));
+      return;
+    }
+    if (nowMs < deadlineMs) return;
     const pending = this.deputies
       .of(address)
       .filter((one) => !isFailingOn(one, path) && !observations.some(({ observer }) => observer === one));
-    const sinceMs = doubtMs ?? NEVER;
     const busyMs = Math.max(
       this.#options.newsDelayMs() > 0 ? sinceMs : NEVER,
       ...pending.map((one) => one.busyMs),

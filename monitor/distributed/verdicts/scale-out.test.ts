@@ -28,10 +28,22 @@ const NONE = NAMES.map(() => 0);
 const checksOf = ({ monitors }: SimulatedCdn): readonly number[] =>
   monitors.map(({ monitoring }) => monitoring.extraPolls.total);
 
+/** Freezes a cache, and returns the monitors that keep checking it. */
+async function deputiesOfDead(cdn: SimulatedCdn, cache: string): Promise<readonly SimulatedMonitor[]> {
+  change(cdn, cache, { state: 'frozen' });
+  assertDown(await cdn.run(9000), [cache]);
+  const before = checksOf(await cdn.run(6000));
+  const after = checksOf(await cdn.run(6000));
+  const deputies = cdn.monitors.filter((_, index) => after[index] !== before[index]);
+  assert.equal(deputies.length, 3);
+  return deputies;
+}
+
 /** Lets a monitor work for only a moment in every `gapMs`. */
-function starve(cdn: SimulatedCdn, monitor: SimulatedMonitor, gapMs: number): void {
+function starve(cdn: SimulatedCdn, monitor: SimulatedMonitor, gapMs: number, forMs = Infinity): void {
+  if (forMs <= 0) return;
   monitor.machine.stalledUntilMs = cdn.clock.nowMs + gapMs - 5;
-  cdn.clock.after(gapMs, () => starve(cdn, monitor, gapMs));
+  cdn.clock.after(gapMs, () => starve(cdn, monitor, gapMs, forMs - gapMs));
 }
 
 it('three times the groups cost a failing cache no more polls, and a monitor no more than their links', async () => {
@@ -70,6 +82,18 @@ it('healthy caches of another group cost no bytes', async () => {
     return [...cdn.network.traffic.values()][0]?.get('/api/observations')?.sentBytes ?? Number.NaN;
   };
   assert.ok((await bytesFor(200)) < 1.2 * (await bytesFor(2)));
+});
+
+it('a member that sends reports is asked early for its CrStates only once a second', async () => {
+  const groups = { a: { members: 2, cachegroups: { a1: 50 } } };
+  const cdn = await started(new SimulatedCdn({ groups, intervalMs: 1000, peerIntervalMs: 1000 }));
+  cdn.network.traffic.clear();
+  for (const cache of cdn.caches) {
+    cache.state = 'withdrawn';
+    await cdn.run(200);
+  }
+  const requests = [...cdn.network.traffic.values()][0]?.get('/publish/CrStates')?.requests ?? 0;
+  assert.ok(requests > 10 && requests <= 22, `${requests} requests in 10 s`);
 });
 
 it('a monitor with other caches in its snapshot gets rows instead of summaries', async () => {
@@ -126,15 +150,20 @@ describe('deputies', () => {
     }
   });
 
+  it('do not delay a verdict if only one of them is busy', async (t) => {
+    const cdn = await started(cdnOf());
+    const [busy] = (await deputiesOfDead(cdn, 'a1-0')) as [SimulatedMonitor];
+    t.mock.method(busy.monitoring.extraPolls, 'send', () => {});
+    starve(cdn, busy, 200);
+    await cdn.run(5000);
+    change(cdn, 'a1-1', { state: 'frozen' });
+    assertDown(await cdn.run(9000), ['a1-0', 'a1-1']);
+  });
+
   it('are joined by the next monitors if their checks do not arrive', async (t) => {
     const cdn = await started(cdnOf({ groupFailoverMs: 0 }));
-    change(cdn, 'a1-0', { state: 'frozen' });
-    assertDown(await cdn.run(9000), ['a1-0']);
-    const before = checksOf(await cdn.run(6000));
-    const after = checksOf(await cdn.run(6000));
-    const deputies = cdn.monitors.filter((_, index) => after[index] !== before[index]);
-    assert.equal(deputies.length, 3);
-    for (const { monitoring } of deputies) t.mock.method(monitoring.extraPolls, 'send', () => {});
+    for (const { monitoring } of await deputiesOfDead(cdn, 'a1-0'))
+      t.mock.method(monitoring.extraPolls, 'send', () => {});
     change(cdn, 'a1-0', { state: 'healthy' });
     cdn.pathOf = ({ group }, { name }) => (group === 'a' && name === 'a1-0' ? 'silent' : 'open');
     assertDown(await cdn.run(6000), ['a1-0']);
@@ -202,6 +231,12 @@ describe('a monitor that is short of CPU', () => {
     assert.deepEqual(checksOf(cdn), NONE);
     cdn.canConnect = () => true;
     assertDown(await cdn.run(15_000), []);
+  });
+
+  it('stops waiting for a dead group as soon as it has enough CPU', async () => {
+    const cdn = cdnOf();
+    for (const monitor of cdn.start((_, group) => group !== 'a').monitors) starve(cdn, monitor, 400, 10_000);
+    assertDown(await cdn.run(25_000), []);
   });
 
   it('keeps the news of other groups for longer', async () => {
