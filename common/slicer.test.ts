@@ -101,7 +101,10 @@ describe('work for the next iteration', () => {
 
   it('waits until no more clients connect', async () => assert.equal(await iterationsUntilAction(10, 1), 11));
 
-  it('waits for 25 ms at most', async () => assert.equal(await iterationsUntilAction(1000, 5), 6));
+  it('waits for 25 ms in a flood', async () => assert.equal(await iterationsUntilAction(1000, 1), 26));
+
+  it('lets eight clients in even if iterations are slow', async () =>
+    assert.equal(await iterationsUntilAction(1000, 300), 8));
 
   it('is spread over several iterations if it takes long, and keeps its order', async () => {
     let nowMs = 0;

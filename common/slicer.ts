@@ -118,8 +118,11 @@ function threadCpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** Work yields to new connections for at most this long, so that a flood of them cannot starve it. */
-const MAX_WAIT_MS = 25;
+/**
+ * Work yields to new connections until it has waited this long and let this many in, so that a flood of them cannot
+ * starve it. On a full machine, one iteration alone takes longer.
+ */
+const YIELD = { ms: 25, connections: 8 };
 
 /** No further action starts in an event loop iteration after this long. */
 const ITERATION_MS = 6;
@@ -146,8 +149,9 @@ export function inNextIteration(action: () => void, now: () => number = () => pe
 function scheduleWaiting(now: () => number): void {
   if (isScheduled || waiting.length === 0) return;
   isScheduled = true;
-  const check = (before: number, endMs: number = now() + MAX_WAIT_MS): void => {
-    if (connections !== before && now() < endMs) setImmediate(check, connections, endMs);
+  const enough = connections + YIELD.connections;
+  const check = (before: number, endMs: number = now() + YIELD.ms): void => {
+    if (connections !== before && (now() < endMs || connections < enough)) setImmediate(check, connections, endMs);
     else runWaiting(now);
   };
   setImmediate(check, connections);
