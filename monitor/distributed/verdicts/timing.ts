@@ -57,8 +57,9 @@ export function patienceMs(
   stretch: number,
 ): number {
   if (groupFailoverMs === 0) return Number.POSITIVE_INFINITY;
-  // If a fleet starts short of CPU, both the sender of a report and its reader are slow.
-  return wasReported ? groupFailoverMs : Math.min(groupFailoverMs, 2 * peerIntervalMs * stretch ** 2);
+  if (wasReported) return groupFailoverMs;
+  // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
+  return stretch > 1 ? groupFailoverMs * stretch : Math.min(groupFailoverMs, 2 * peerIntervalMs);
 }
 
 /** A checker needs this many polls to measure a cache's load as well as its owner did. */
