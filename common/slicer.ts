@@ -151,7 +151,8 @@ function scheduleWaiting(now: () => number): void {
   isScheduled = true;
   const enough = connections + YIELD.connections;
   const check = (before: number, endMs: number = now() + YIELD.ms): void => {
-    if (connections !== before && (now() < endMs || connections < enough)) setImmediate(check, connections, endMs);
+    if (connections !== before && (now() < endMs || connections < enough))
+      setImmediate(check, connections, endMs);
     else runWaiting(now);
   };
   setImmediate(check, connections);
