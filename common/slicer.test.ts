@@ -104,7 +104,9 @@ describe('work for the next iteration', () => {
   it('waits for 25 ms in a flood', async () => assert.equal(await iterationsUntilAction(1000, 1), 26));
 
   it('lets eight clients in even if iterations are slow', async () =>
-    assert.equal(await iterationsUntilAction(1000, 300), 8));
+    assert.equal(await iterationsUntilAction(1000, 40), 8));
+
+  it('waits for 400 ms at most', async () => assert.equal(await iterationsUntilAction(1000, 300), 3));
 
   it('is spread over several iterations if it takes long, and keeps its order', async () => {
     let nowMs = 0;

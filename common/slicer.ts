@@ -120,9 +120,10 @@ function threadCpuMs(): number {
 
 /**
  * Work yields to new connections until it has waited this long and let this many in, so that a flood of them cannot
- * starve it. On a full machine, one iteration alone takes longer.
+ * starve it. On a full machine, one iteration alone takes longer. It never waits beyond `maxMs`, because retries by
+ * other monitors would keep it waiting.
  */
-const YIELD = { ms: 25, connections: 8 };
+const YIELD = { ms: 25, connections: 8, maxMs: 400 };
 
 /** No further action starts in an event loop iteration after this long. */
 const ITERATION_MS = 6;
@@ -150,9 +151,9 @@ function scheduleWaiting(now: () => number): void {
   if (isScheduled || waiting.length === 0) return;
   isScheduled = true;
   const enough = connections + YIELD.connections;
-  const check = (before: number, endMs: number = now() + YIELD.ms): void => {
-    if (connections !== before && (now() < endMs || connections < enough))
-      setImmediate(check, connections, endMs);
+  const check = (before: number, sinceMs: number = now()): void => {
+    const limitMs = connections < enough ? YIELD.maxMs : YIELD.ms;
+    if (connections !== before && now() - sinceMs < limitMs) setImmediate(check, connections, sinceMs);
     else runWaiting(now);
   };
   setImmediate(check, connections);
