@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { collectionFlags, SWITCHES } from './garbage-collection.ts';
+import { collectionFlags, SWITCHES, sizeFlags } from './garbage-collection.ts';
 
 describe('a switch for garbage collection', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
@@ -28,5 +28,14 @@ describe('the flags for garbage collection', () => {
 
   it('leave out what Node.js 22 does not know', () => {
     assert.deepEqual(collectionFlags(true, { ...plain, version: 'v22.18.0' }), ['--heap-growing-percent=50']);
+  });
+});
+
+describe('the flags for a large monitor', () => {
+  it('undo those for a small one, and are the defaults of this Node.js', () => {
+    const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
+    const names = (size: 'small' | 'large') => sizeFlags(size, process).map((flag) => flag.split('=')[0]);
+    assert.deepEqual(names('large'), names('small'));
+    for (const flag of sizeFlags('large', process)) assert.ok(known.includes(`default: ${flag}\n`), flag);
   });
 });

@@ -18,7 +18,7 @@ export function collectionFlags(
 ): string[] {
   const [countBuffers, growth] = SWITCHES;
   // Node.js 22 does not have this flag, and would print an error.
-  const flags: string[] = Number.parseInt(version.slice(1), 10) >= 24 ? [countBuffers] : [];
+  const flags: string[] = isNode24(version) ? [countBuffers] : [];
   if (!execArgv.some((flag) => flag.replaceAll('_', '-').startsWith(growth))) {
     flags.push(`${growth}=${hasStatistics ? 50 : 100}`);
   }
@@ -27,16 +27,30 @@ export function collectionFlags(
 
 export function collectByHeapSize(hasStatistics = true): void {
   for (const flag of collectionFlags(hasStatistics, process)) setFlagsFromString(flag);
-  // The young generation would soon take over 100 MB. See `growIfLarge`.
-  if (!hasStatistics) setFlagsFromString('--semi-space-growth-factor=1');
+  if (!hasStatistics) for (const flag of sizeFlags('small', process)) setFlagsFromString(flag);
 }
 
-/** Up to this many polled caches without statistics, a large young generation costs memory and saves no CPU. */
+/**
+ * Returns the flags that depend on how much a monitor has to do. The large values are V8's defaults. With them,
+ * a small monitor's young generation would soon take over 100 MB, and optimizing its code a second time
+ * would cost more CPU than it saves.
+ */
+export function sizeFlags(size: 'small' | 'large', { version }: Pick<NodeJS.Process, 'version'>): string[] {
+  const [growth, invocations] = size === 'small' ? [1, 30_000] : [2, 3000];
+  // Node.js 22 has only one optimizing compiler.
+  const compiler = isNode24(version) ? [`--invocation-count-for-turbofan=${invocations}`] : [];
+  return [`--semi-space-growth-factor=${growth}`, ...compiler];
+}
+
+const isNode24 = (version: string): boolean => Number.parseInt(version.slice(1), 10) >= 24;
+
+/** A monitor is small with up to this many polled caches and no statistics. */
 const SMALL_MONITOR = 500;
 
-/** Lets the young generation grow from now on, if the monitor has much to do. */
+/** Returns to V8's defaults, if the monitor has much to do. */
 export function growIfLarge(polledCaches: number, hasStatistics: boolean): void {
-  if (hasStatistics || polledCaches > SMALL_MONITOR) setFlagsFromString('--semi-space-growth-factor=2');
+  if (hasStatistics || polledCaches > SMALL_MONITOR)
+    for (const flag of sizeFlags('large', process)) setFlagsFromString(flag);
 }
 
 /** The delay of the collection, so that several changes in a row cause only one. */
