@@ -35,6 +35,7 @@ export const migration: Fault = {
     const start = async () => {
       await old.start();
       await stage.until('the old monitors to answer', () => old.areReady());
+      old.matchPodPriority();
     };
     const takeSnapshot = async (monitors: readonly WorldMonitor[]): Promise<void> => {
       await cdn.relay({ monitors });

@@ -58,6 +58,10 @@ export class SingleMonitors {
       ),
     );
     this.#processes = files.map((written) => new MonitorProcess(main, written));
+  }
+
+  /** Call it once they are ready. At this priority, loading their code would take a core from the cluster. */
+  matchPodPriority(): void {
     for (const { pid } of this.#processes) if (pid !== undefined) matchPodPriority(pid);
   }
 
