@@ -110,9 +110,11 @@ export class Sampler {
     const [first] = misreported;
     if (first === undefined) return;
     const after = ((sentMs - this.#startMs) / 1000).toFixed(1);
+    // This tells a late recovery from a cache that was taken down by mistake.
+    const workingS = ((this.#options.truth.workingForMs(first, sentMs) ?? 0) / 1000).toFixed(1);
     const why = await monitor.explain(first).catch((error: Error) => error.message);
     this.falseDowns.push(
-      `after ${after} s ${monitor.name} on ${misreported.length}: ${misreported.join(' ')}; ${why}`,
+      `after ${after} s ${monitor.name} on ${misreported.length}: ${misreported.join(' ')}; the first has worked for ${workingS} s; ${why}`,
     );
   }
 

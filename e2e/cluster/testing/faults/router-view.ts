@@ -161,7 +161,7 @@ export class RouterView {
     observations.falseDowns++;
     if (observations.falseDownExamples.length < 5)
       observations.falseDownExamples.push(
-        `${cache}, at ${this.#seconds(sentMs)} (${reported?.status ?? 'missing'})`,
+        `${cache}, at ${this.#seconds(sentMs)}, after working for ${(workingMs / 1000).toFixed(1)} s (${reported?.status ?? 'missing'})`,
       );
   }
 
