@@ -6,7 +6,6 @@ import type { FetchOutcome } from '../poll/exchange.ts';
 import { PeerConnection, type PeerPollOptions } from '../poll/peer-poller.ts';
 import { PollLoop } from '../poll/poll-loop.ts';
 import type { ReportOutcome } from './report-client.ts';
-import { queueReport } from './report-queue.ts';
 import { OBSERVATIONS_ROUTE } from './verdicts/report-format.ts';
 
 /** The result of one request to a member of another group. */
@@ -232,7 +231,7 @@ export class GroupPoller {
       else if (outcome.isUnknownRoute || this.#isOlder(member))
         links.missing.add(member.url, OBSERVATIONS_ROUTE);
       if (this.#isOlder(member)) fetchVerdicts();
-      else void queueReport(() => done(outcome));
+      else done(outcome);
     });
   }
 }

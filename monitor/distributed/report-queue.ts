@@ -6,5 +6,8 @@ const SLICE_MS = 100;
 
 const slicer = new Slicer({ sliceMs: SLICE_MS });
 
-/** Writes or reads a report: immediately, unless other reports have used up this iteration of the event loop. */
+/**
+ * Writes a report: immediately, unless other reports have used up this iteration of the event loop. Reports from
+ * other monitors are read at once, because this monitor's own verdicts depend on them.
+ */
 export const queueReport = <Result>(action: () => Result): Promise<Result> => slicer.run(oneStep(action));
