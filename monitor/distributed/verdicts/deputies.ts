@@ -123,9 +123,20 @@ export const isFailingOn = ({ paths }: Observer, path: string): boolean => paths
 export const isSettledFor = (monitor: Observer, { decision, path }: Address): boolean =>
   decision.row === 'down' && decision.by?.isScheduled === true && isFailingOn(monitor, path);
 
-/** Returns true if all checks but one have failed, from monitors that reach the rest of the cachegroup. */
-export function haveMostChecksFailed({ observations, path, answeredMs }: Address): boolean {
-  const failed = observations.filter((one) => !one.isScheduled && !isAnswer(one) && one.atMs > answeredMs);
+/**
+ * Returns true if all checks but one have failed, from monitors that reach the rest of the cachegroup. During a
+ * handover, the polls of the second group count as checks.
+ */
+export function haveMostChecksFailed({
+  observations,
+  path,
+  answeredMs,
+}: Pick<Address, 'observations' | 'path' | 'answeredMs'>): boolean {
+  const pollers = observations.find(({ isScheduled }) => isScheduled)?.observer.group;
+  const checks = observations.filter(
+    ({ isScheduled, observer }) => !isScheduled || observer.group !== pollers,
+  );
+  const failed = checks.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
   const witnessed = failed.filter(({ observer }) => !observer.isOlder && !isFailingOn(observer, path));
   return witnessed.length >= DEPUTIES - 1;
 }

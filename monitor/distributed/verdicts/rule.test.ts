@@ -7,6 +7,7 @@ import type { CacheState } from '../../health/cache-state.ts';
 import { statusText } from '../../health/status-text.ts';
 import { monitoredCache } from '../../health/testing/builders.ts';
 import type { Verdict } from '../../health/verdict.ts';
+import { haveMostChecksFailed } from './deputies.ts';
 import { NEVER, type Observation, type Observer } from './observation.ts';
 import { Address } from './observed-cache.ts';
 import { type AddressVerdict, addressVerdict, cacheVerdict } from './published-verdict.ts';
@@ -353,4 +354,20 @@ describe('the wait for checks over the second IP family', () => {
     it(`is a whole one after an answer to ${isOlder ? 'an older' : 'a current'} monitor`, () =>
       assert.equal(deadlineAfter(check({ ...b0, isOlder }, 'healthy', { atMs: NOW + 300 })), 5000));
   }
+});
+
+describe('the last deputy gets no extra time', () => {
+  const [owners, b1] = [[poll(a0, 'failed'), poll(a1, 'failed')], observerOf('b-1')];
+  const isLast = (...others: Observation[]) =>
+    haveMostChecksFailed({ observations: [...owners, ...others], path: '', answeredMs: NEVER });
+
+  it('after two failed checks', () => {
+    assert.equal(isLast(check(b0, 'failed')), false);
+    assert.equal(isLast(check(b0, 'failed'), check(c0, 'failed')), true);
+  });
+
+  it('after two failed polls by a second group, as in a handover', () => {
+    assert.equal(isLast(poll(b0, 'failed'), poll(b1, 'healthy')), false);
+    assert.equal(isLast(poll(b0, 'failed'), poll(b1, 'failed')), true);
+  });
 });
