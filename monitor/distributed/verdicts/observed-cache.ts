@@ -34,8 +34,8 @@ const NO_STATE: Decision = { row: 'no-state', by: null };
 /** After a restart a monitor's sequence may be lower. An observation that is this much newer wins anyway. */
 const CLEARLY_NEWER_MS = 5000;
 
-/** A shortage of CPU may end at any time, so a wait that it has prolonged is reviewed a few times. */
-const PROLONGED = { reviews: 4, minPauseMs: 2000 };
+/** A shortage of CPU may end at any time, so a wait that it has prolonged is reviewed, at first after this long. */
+const PROLONGED_REVIEW_MS = 2000;
 
 /** One cache over one IP family, with all that is known about it. The rule decides on each address alone. */
 export class Address {
@@ -176,7 +176,7 @@ export class Address {
 
   /** Asks for a review at the end of a wait, which a shortage of CPU has moved from `usualMs` to `endMs`. */
   reviewAt(usualMs: number, endMs: number, nowMs: number): void {
-    const pauseMs = Math.max(PROLONGED.minPauseMs, (endMs - usualMs) / PROLONGED.reviews);
+    const pauseMs = Math.max(PROLONGED_REVIEW_MS, nowMs - usualMs);
     const nextMs = nowMs < usualMs ? usualMs : Math.min(endMs, nowMs + pauseMs);
     this.reviewMs = Math.min(this.reviewMs, nextMs);
   }
