@@ -6,7 +6,6 @@ import { DistributedMode } from './distributed/distributed-mode.ts';
 import type { DistributedOptions } from './distributed/distributed-options.ts';
 import { ExtraPolls } from './distributed/extra-polls.ts';
 import { MissingAssignmentError, markFarTargets } from './distributed/group-plan.ts';
-import { growIfLarge, scheduleGc } from './garbage-collection.ts';
 import { CacheStates } from './health/cache-states.ts';
 import { DeliveryServiceStates } from './health/delivery-service-states.ts';
 import type { AvailabilityEvent } from './health/events.ts';
@@ -29,6 +28,7 @@ import { type PollTarget, planTargets } from './poll/poll-targets.ts';
 import { formatUserAgent, type Identity } from './serve/identity.ts';
 import type { ServedGroupsView } from './serve/served.ts';
 import type { Statistics } from './stats/statistics.ts';
+import { growIfLarge, scheduleGc } from './v8-tuning.ts';
 
 export interface MonitoringOptions {
   readonly identity: Identity;

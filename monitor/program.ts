@@ -7,11 +7,11 @@ import { readStartSettings, type SettingsRead, urlMissing } from './config/read-
 import type { Settings } from './config/settings.ts';
 import { logUnknownKeys } from './config/unknown-key.ts';
 import { ConfigReloader } from './config-reloader.ts';
-import { collectByHeapSize } from './garbage-collection.ts';
 import { createLogs, type MonitorLogs } from './log/logs.ts';
 import { formatUserAgent, type Identity, NO_REVISION } from './serve/identity.ts';
 import { useSnapshotSeed } from './snapshots.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
+import { collectByHeapSize } from './v8-tuning.ts';
 
 const READY_CHECK_INTERVAL_MS = 200;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { collectionFlags, SWITCHES, sizeFlags } from './garbage-collection.ts';
+import { collectionFlags, SWITCHES, sizeFlags } from './v8-tuning.ts';
 
 describe('a switch for garbage collection', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
