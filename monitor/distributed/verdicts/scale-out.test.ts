@@ -233,6 +233,12 @@ describe('a monitor that is short of CPU', () => {
     assertDown(await cdn.run(15_000), []);
   });
 
+  it('waits only a little longer for a dead group if it is only a little late', async () => {
+    const cdn = cdnOf();
+    for (const monitor of cdn.start((_, group) => group !== 'a').monitors) starve(cdn, monitor, 160);
+    assertDown(await cdn.run(25_000), []);
+  });
+
   it('stops waiting for a dead group as soon as it has enough CPU', async () => {
     const cdn = cdnOf();
     for (const monitor of cdn.start((_, group) => group !== 'a').monitors) starve(cdn, monitor, 400, 10_000);

@@ -59,7 +59,7 @@ export function patienceMs(
   if (groupFailoverMs === 0) return Number.POSITIVE_INFINITY;
   if (wasReported) return groupFailoverMs;
   // A monitor that starts short of CPU cannot tell a dead group from one that it has not heard yet.
-  return stretch > 1 ? groupFailoverMs * stretch : Math.min(groupFailoverMs, 2 * peerIntervalMs);
+  return Math.min(groupFailoverMs, 2 * peerIntervalMs) + groupFailoverMs * (stretch - 1);
 }
 
 /** A checker needs this many polls to measure a cache's load as well as its owner did. */
