@@ -125,20 +125,18 @@ export const isSettledFor = (monitor: Observer, { decision, path }: Address): bo
 
 /**
  * Returns true if all checks but one have failed, from monitors that reach the rest of the cachegroup. During a
- * handover, the polls of the second group count as checks.
+ * handover, two groups poll. Their polls count as checks, except those of the group with more failures.
  */
 export function haveMostChecksFailed({
   observations,
   path,
   answeredMs,
 }: Pick<Address, 'observations' | 'path' | 'answeredMs'>): boolean {
-  const pollers = observations.find(({ isScheduled }) => isScheduled)?.observer.group;
-  const checks = observations.filter(
-    ({ isScheduled, observer }) => !isScheduled || observer.group !== pollers,
-  );
-  const failed = checks.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
+  const failed = observations.filter((one) => !isAnswer(one) && one.atMs > answeredMs);
   const witnessed = failed.filter(({ observer }) => !observer.isOlder && !isFailingOn(observer, path));
-  return witnessed.length >= DEPUTIES - 1;
+  const groups = witnessed.flatMap(({ isScheduled, observer }) => (isScheduled ? observer.group : []));
+  const polls = Math.max(0, ...groups.map((group) => groups.filter((one) => one === group).length));
+  return witnessed.length - polls >= DEPUTIES - 1;
 }
 
 export const hasAnswerSince = (monitor: Observer, path: string, sinceMs: number): boolean =>

@@ -370,4 +370,12 @@ describe('the last deputy gets no extra time', () => {
     assert.equal(isLast(poll(b0, 'failed'), poll(b1, 'healthy')), false);
     assert.equal(isLast(poll(b0, 'failed'), poll(b1, 'failed')), true);
   });
+
+  it('whichever of two unequal groups reported first', () => {
+    for (const observations of [
+      [poll(b0, 'failed'), ...owners],
+      [...owners, poll(b0, 'failed')],
+    ])
+      assert.equal(haveMostChecksFailed({ observations, path: '', answeredMs: NEVER }), false);
+  });
 });
