@@ -27,6 +27,19 @@ describe('the availability of a cache', () => {
     );
   });
 
+  it('counts an outage once if only one of two monitors has begun the new hour before it', () => {
+    const [early, late] = [watched(), watched()];
+    early.until(3601);
+    late.until(3599);
+    for (const { history } of [early, late]) {
+      history.hours.observe('edge-1', 'down', START_MS + HOUR_MS + 5000);
+      history.hours.observe('edge-1', 'up', START_MS + HOUR_MS + 6000);
+    }
+    for (const one of [early, late]) one.until(3700);
+    late.inherit(early.lines());
+    assert.partialDeepStrictEqual(late.past().availability.day, { outages: 1, downMs: 1000 });
+  });
+
   it('is 0 for a cache that has been down since the start', () => {
     const tm = watcher('tm-1');
     tm.sees(0, 'down');

@@ -79,9 +79,13 @@ export class CacheHours {
   readonly #tallies = new Map<string, Tally>();
   /** The start of the hour that the tallies count, or null before the first. */
   #hourMs: number | null = null;
+  /** The hour of the last `advance`. */
+  #advancedMs: number | null = null;
 
   /** Records the state of a cache. Call it at each change, and regularly with its measurements. */
   observe(name: string, state: Uptime, timeMs: number, values?: CacheValues): void {
+    // Monitors inherit each other's hours, so all must count an outage in the same one.
+    if (timeMs >= (this.#hourMs ?? timeMs) + HOUR_MS) this.#startHour(hourOf(timeMs));
     const tally = this.#tallyOf(name);
     tally.count(timeMs);
     if (state === 'down' && tally.state !== 'down' && tally.state !== null) tally.outages++;
@@ -100,12 +104,9 @@ export class CacheHours {
   /** Starts a new hour if it is time. Then it forgets the caches that have left the CDN. */
   advance(nowMs: number, caches: { has(name: string): boolean }): void {
     const hourMs = hourOf(nowMs);
-    if (this.#hourMs !== null && this.#hourMs !== hourMs) {
-      this.#past = withNewest(this.#past, this.#current(this.#hourMs), SCALE);
-      keepOnly(this.#tallies, caches);
-      for (const tally of this.#tallies.values()) Object.assign(tally, NOTHING);
-    }
-    this.#hourMs = hourMs;
+    if (this.#hourMs !== hourMs) this.#startHour(hourMs);
+    if ((this.#advancedMs ?? hourMs) !== hourMs) keepOnly(this.#tallies, caches);
+    this.#advancedMs = hourMs;
   }
 
   /** Returns all hours including the current one, oldest first. */
@@ -168,6 +169,15 @@ export class CacheHours {
       ...this.#past.map((hour) => ({ timeMs: hour.timeMs, ...countsAt(hour, indexOf(hour.names, name)) })),
       { timeMs: this.#hourMs ?? nowMs, ...current },
     ].filter(({ timeMs }) => timeMs + HOUR_MS > nowMs - spanMs && timeMs <= nowMs);
+  }
+
+  #startHour(hourMs: number): void {
+    if (this.#hourMs !== null) {
+      this.#countUntil(Math.min(hourMs, this.#hourMs + HOUR_MS));
+      this.#past = withNewest(this.#past, this.#current(this.#hourMs), SCALE);
+      for (const tally of this.#tallies.values()) Object.assign(tally, NOTHING);
+    }
+    this.#hourMs = hourMs;
   }
 
   #countUntil(nowMs: number): void {
